@@ -24,13 +24,13 @@ function transport(page) {
 }
 
 // The default differs between versions of Chromium.
-for (const [shape, args, datagrams] of [
-  ['post-quantum, in two datagrams', ['--enable-features=WebRtcPqcForDtls'], 2],
-  ['small, in one datagram', ['--disable-features=WebRtcPqcForDtls'], 1],
+for (const [shape, args, disabled, datagrams] of [
+  ['post-quantum, in two datagrams', ['--enable-features=WebRtcPqcForDtls'], [], 2],
+  ['small, in one datagram', [], ['WebRtcPqcForDtls'], 1],
 ]) {
   test(`a ClientHello that is ${shape} connects`, async (t) => {
     const hellos = await recordHellos();
-    const browser = await launch(args);
+    const browser = await launch(args, disabled);
     try {
       const ada = await join(await visit(browser, node.url), 'Ada');
       const bob = await join(await visit(browser, node.url), 'Bob');

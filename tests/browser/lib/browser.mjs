@@ -16,12 +16,23 @@ const FLAGS = [
   // Without this, a namespace that only has loopback has no candidates.
   '--allow-loopback-in-peer-connection',
 ];
+/** Chromium reads only the last `--disable-features`, so this replaces the list of Playwright. */
+const DISABLED_FEATURES = [
+  // Each window would load two pages for its address bar, which take as much CPU time as the web client.
+  'WebUIOmniboxPopup', 'WebUIOmniboxAimPopup',
+  // These get in the way of Playwright.
+  'AvoidCorsURLLoaderRestartOnRedirect', 'AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose',
+  'HttpsFirstBalancedModeAutoEnable', 'HttpsUpgrades', 'PaintHolding', 'ThirdPartyStoragePartitioning',
+  // These contact other hosts.
+  'AimEnabled', 'LensOverlay', 'MediaRouter', 'NetworkTimeServiceQuerying', 'OptimizationHints', 'PreconnectToSearch',
+];
 /** The timeout of every condition. How long something should take is measured separately (`times.mjs`). */
 const WITHIN_MS = 60_000;
 
-/** Starts a browser; `args` are added to the arguments that all tests need. */
-export function launch(args = []) {
-  return chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: [...FLAGS, ...args], timeout: WITHIN_MS });
+/** Starts a browser; `args` are added to the arguments that all tests need, and `disabled` to the features that are off. */
+export function launch(args = [], disabled = []) {
+  const features = `--disable-features=${[...DISABLED_FEATURES, ...disabled]}`;
+  return chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: [...FLAGS, features, ...args], timeout: WITHIN_MS });
 }
 
 /** Opens an empty page in a context of its own, with these options of `newContext`. `faults` collects the errors of its scripts. */
@@ -76,7 +87,7 @@ export const cuttable = (page) =>
  * before the page loads. A phone has a touch screen. Most tests need no more of a video than that it arrives, and pages that
  * send and draw large ones keep the processor so busy that nothing else gets on: without a `scale`, the camera is small, and
  * videos are decoded but not drawn. With a `scale`, both are as for people; with less than 1, a page has fewer pixels, and
- * therefore receives smaller videos. Where durations are checked, all pages have one.
+ * therefore receives smaller videos. Where durations are checked, `scale` is 0.5 by default.
  */
 export async function visit(browser, url, { prepare, devices = true, viewport = { width: 1280, height: 720 }, scale = CHECK_LIMITS ? 0.5 : undefined, isPhone = false } = {}) {
   const page = await newPage(browser, { viewport, deviceScaleFactor: scale ?? 0.5, isMobile: isPhone, hasTouch: isPhone });
