@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { decoded, eventually, inbound, join, launch, receivesMedia, visit } from './lib/browser.mjs';
+import { decoded, eventually, inbound, join, launch, receivesMedia, until, visit } from './lib/browser.mjs';
 import { startNode } from './lib/process.mjs';
 import { limitBandwidth, removeLimit } from './lib/shape.mjs';
 import { assertIfIdle, reportDuration } from './lib/times.mjs';
@@ -62,8 +62,7 @@ test('with packet loss, audio is sent twice and little is concealed', { timeout:
   for (const name of ['Ada', 'Bob']) pages.push(await join(await visit(browser, node.url), name));
   await Promise.all(pages.map((page) => receivesMedia(page, 'each page')));
   // After losses have been reported, each audio packet is sent twice, and the receiver discards one of the two.
-  const until = performance.now() + 60_000;
-  for (const page of pages) while ((await audioStats(page)).twice < 50) assert.ok(performance.now() < until, 'audio must be sent twice');
+  for (const page of pages) await until('audio is sent twice', async () => (await audioStats(page)).twice >= 50);
   for (const stats of await listen(pages)) {
     t.diagnostic(summary(stats));
     assert.ok(stats.missing > 0.5 / LOSS_INTERVAL, 'no packets were lost');
@@ -82,6 +81,6 @@ test('with packet loss, audio is sent twice and little is concealed', { timeout:
   const from = performance.now();
   await removeLimit();
   await run('iptables', ['-F', 'INPUT']);
-  while (decoded(await inbound(bob)) < pictures + 5) assert.ok(performance.now() < from + 60_000, 'video must resume');
+  await until('video resumes', async () => decoded(await inbound(bob)) >= pictures + 5);
   reportDuration(t, 'video resumes without limit and loss', performance.now() - from, RESUME_MS);
 });

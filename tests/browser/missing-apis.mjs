@@ -62,8 +62,8 @@ const subscriptionsTo = (participants) => ({
   video: { mode: 'tracks', tracks: participants.map((participant) => ({ participant, source: 'camera', width: 320, height: 180 })) },
 });
 
-/** Joins with a page that lacks some APIs, and with a `scale` if its screen matters; also returns a function that sets its subscriptions. */
-async function joinPage(name, lacking, scale) {
+/** Joins with a page that lacks some APIs, and which draws videos if its screen matters; also returns a function that sets its subscriptions. */
+async function joinPage(name, lacking, drawsVideos) {
   let setSubscriptions;
   const prepare = async (page) => {
     const script = `{${WITHOUT}\n${lacking}\n}`;
@@ -74,7 +74,7 @@ async function joinPage(name, lacking, scale) {
     });
     setSubscriptions = await controlSubscriptions(page);
   };
-  const page = await join(await visit(browser, node.url, { prepare, viewport: { width: 800, height: 500 }, scale }), name);
+  const page = await join(await visit(browser, node.url, { prepare, viewport: { width: 800, height: 500 }, drawsVideos }), name);
   return { page, setSubscriptions, id: await page.evaluate(() => window.plenary.debug().participant) };
 }
 
@@ -100,7 +100,7 @@ async function showsUnderRightNames(page, screen, names) {
 
 for (const [what, lacking] of Object.entries({ ...LACKING, ...SILENT })) {
   test(`without ${what}`, { timeout: 240_000 }, async (t) => {
-    const [ada, bob] = await Promise.all([joinPage('Ada', lacking, 0.5), joinPage('Bob', lacking)]);
+    const [ada, bob] = await Promise.all([joinPage('Ada', lacking, true), joinPage('Bob', lacking)]);
     participants.talk([]);
     await Promise.all([ada.setSubscriptions(subscriptionsTo([bob.id])), bob.setSubscriptions(subscriptionsTo([ada.id]))]);
     await Promise.all([receivesMedia(ada.page, 'Ada'), receivesMedia(bob.page, 'Bob')]);

@@ -88,7 +88,7 @@ test(`4 video and 3 audio slots switch every second for ${SECONDS} s`, { timeout
 
   let setSubscriptions;
   const prepare = async (page) => (setSubscriptions = await controlSubscriptions(page));
-  const viewer = await visit(browser, cluster.nodes[1].url, { prepare, devices: false, viewport: { width: 800, height: 500 }, scale: 0.5 });
+  const viewer = await visit(browser, cluster.nodes[1].url, { prepare, devices: false, viewport: { width: 800, height: 500 }, drawsVideos: true });
   await join(viewer, 'Viewer');
   await eventually('the subscriber knows all participants', viewer, (count) => window.plenary.debug().tiles.length === count, NAMES.length + 1);
   talk(HALVES[0].slice(0, 3));

@@ -20,8 +20,8 @@ test('three pages on three nodes receive each other', async (t) => {
       const { tiles } = window.plenary.debug();
       return names.every((name) => tiles.some((tile) => tile.label === name && tile.slotMid !== null));
     }, others);
-    await receivesMedia(page, NAMES[index]);
   }
+  await Promise.all(pages.map((page, index) => receivesMedia(page, NAMES[index])));
   for (const [index, page] of pages.entries()) {
     // A page continues on another node if its own is slow to answer, and receives new streams there.
     const videos = await receivesVideos(page, NAMES[index], 2);

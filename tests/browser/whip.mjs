@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { eventually, join, newPage, receivesMedia, visit } from './lib/browser.mjs';
+import { eventually, join, newPage, receivesMedia, until, visit } from './lib/browser.mjs';
 import { useCluster } from './lib/stage.mjs';
 
 const shared = useCluster(2);
@@ -46,10 +46,8 @@ test('a WHEP client receives a WHIP publisher on another node', { timeout: 180_0
   const publisher = await connectStandardClient(first.url, 'whip', { sender: true });
   await receivesMedia(guest, 'the guest');
   const viewer = await connectStandardClient(second.url, 'whep', { sender: false });
-  const until = performance.now() + 60_000;
-  for (let seen = {}; !(seen.frames > 30 && seen.energy > 1e-4); seen = await received(viewer.page)) {
-    assert.ok(performance.now() < until, JSON.stringify(seen));
-  }
+  await until('the WHEP client receives video', async () => (await received(viewer.page)).frames > 30);
+  await until('the WHEP client receives audio', async () => (await received(viewer.page)).energy > 1e-4);
   const status = await publisher.page.evaluate(async (path) => (await fetch(path, { method: 'DELETE' })).status, publisher.location);
   assert.equal(status, 200);
   await eventually('the publisher has no tile any more', guest, () => window.plenary.debug().tiles.every(({ name }) => name !== 'whip'));

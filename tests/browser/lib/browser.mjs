@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { chromium } from 'playwright-core';
 
-import { smallCamera } from './devices.mjs';
+import { slowCamera, smallCamera } from './devices.mjs';
+import { STORES_PICTURES } from './pictures.mjs';
 import { CHECK_LIMITS } from './times.mjs';
 
 const FLAGS = [
@@ -84,17 +85,19 @@ export const cuttable = (page) =>
 
 /**
  * Opens the pre-join screen of a meeting, with camera and microphone unless `devices` is false. `prepare` is called
- * before the page loads. A phone has a touch screen. Most tests need no more of a video than that it arrives, and pages that
- * send and draw large ones keep the processor so busy that nothing else gets on: without a `scale`, the camera is small, and
- * videos are decoded but not drawn. With a `scale`, both are as for people; with less than 1, a page has fewer pixels, and
- * therefore receives smaller videos. Where durations are checked, `scale` is 0.5 by default.
+ * before the page loads. A phone has a touch screen.
+ *
+ * Most tests need no more of a video than that it arrives, and pages that send and draw large ones keep the processor so busy that
+ * nothing else gets on. So cameras have few frames, and are small unless the page has a `scale`; with less than 1, it has fewer pixels,
+ * and therefore receives smaller videos. Videos are decoded, but only drawn with `drawsVideos`. Where durations are checked or pictures
+ * are stored, all of that is as for people.
  */
-export async function visit(browser, url, { prepare, devices = true, viewport = { width: 1280, height: 720 }, scale = CHECK_LIMITS ? 0.5 : undefined, isPhone = false } = {}) {
+export async function visit(browser, url, { prepare, devices = true, viewport = { width: 1280, height: 720 }, scale, drawsVideos = false, isPhone = false } = {}) {
   const page = await newPage(browser, { viewport, deviceScaleFactor: scale ?? 0.5, isMobile: isPhone, hasTouch: isPhone });
   await page.addInitScript(recordNotices);
-  if (scale === undefined) {
-    await smallCamera(page);
-    await page.addInitScript(hideVideos);
+  if (!CHECK_LIMITS && !STORES_PICTURES) {
+    await (scale === undefined ? smallCamera : slowCamera)(page);
+    if (!drawsVideos) await page.addInitScript(hideVideos);
   }
   await prepare?.(page);
   if (!devices) {

@@ -8,6 +8,9 @@ export const camera = (video) => (page) =>
     devices.getUserMedia = (wanted) => open(wanted.video ? { ...wanted, video: { ...wanted.video, ...video } } : wanted);
   }, video);
 
+/** A camera of the usual size with few frames. */
+export const slowCamera = camera({ frameRate: 15 });
+
 /** A small camera with few frames, whose smallest layer is 160 pixels wide. */
 export const smallCamera = camera({ width: 640, height: 360, frameRate: 15 });
 

@@ -65,12 +65,14 @@ async function all(pages, what, condition) {
   for (const [index, page] of pages.entries()) await eventually(`${NAMES[index]} ${what}`, page, condition, NAMES.filter((name) => name !== NAMES[index]));
 }
 
+const allReceiveMedia = (pages) => Promise.all(pages.map((page, index) => receivesMedia(page, NAMES[index])));
+
 /** Three people join through this URL. The pages of the first `warm` ones prepare for a failure. */
 export async function startCall(browser, url, warm = 0) {
   const pages = [];
   for (const [index, name] of NAMES.entries()) pages.push(await join(await visit(browser, url, { prepare: prepare(index < warm) }), name));
   await all(pages, 'sees the others', showsAll);
-  for (const [index, page] of pages.entries()) await receivesMedia(page, NAMES[index]);
+  await allReceiveMedia(pages);
   for (const page of pages.slice(0, warm)) await eventually('a second connection is ready', page, () => window.connected() === 2);
   return pages;
 }
@@ -90,9 +92,9 @@ export async function interrupt(pages, fail) {
 
   await all(pages, 'has another connection', () => window.plenary.pc !== window.before);
   await all(pages, 'sees the others again', showsAll);
+  await allReceiveMedia(pages);
   const gaps = [];
   for (const [index, page] of pages.entries()) {
-    await receivesMedia(page, NAMES[index]);
     await receivesVideos(page, NAMES[index], 2);
     const { watched, participant } = await page.evaluate(() => ({ watched: window.watched, participant: window.plenary.debug().participant }));
     assert.deepEqual([participant, watched.prompts], before[index]);

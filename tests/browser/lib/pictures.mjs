@@ -6,8 +6,10 @@ import { join } from 'node:path';
 const FOLDER = process.env.PICTURES;
 const STEPS = process.env.SCREENSHOTS;
 
+export const STORES_PICTURES = Boolean(FOLDER || STEPS);
+
 /** How many pixels pages have: few, unless there are pictures. */
-export const scaleFor = (pictures) => (FOLDER || STEPS ? pictures : undefined);
+export const scaleFor = (pictures) => (STORES_PICTURES ? pictures : undefined);
 
 /**
  * Stores `NAME-DEVICE-SCHEME.png` for each of `pages`, by the name of its device. `open` shows what the picture is of, and `close` hides
