@@ -1,6 +1,9 @@
 //! Reads from AV1 packets what forwarding needs (RTP payload format 1.0 §4.4): the frame size, from the sequence header
 //! that starts each keyframe (AV1 specification §5.5.1), and the temporal layer, from the header of the first OBU.
 
+mod chain;
+
+pub(crate) use self::chain::{Chain, Links};
 use crate::bits::Bits;
 use crate::layer::Size;
 use crate::temporal::{self, SwitchUp, Temporal};
@@ -40,6 +43,13 @@ pub(crate) fn keyframe_size(payload: &[u8]) -> Option<Size> {
 /// Real-time encoders refer to lower layers and to nothing older, so each layer can start at any frame, once the one
 /// below is received.
 pub(crate) fn temporal(payload: &[u8]) -> Option<Temporal> {
+    let layer = first_extension(payload)? >> 5;
+    Some(Temporal { layer: layer.min(temporal::ALL), switch_up: SwitchUp::Here })
+}
+
+/// The extension of the header of a packet's first OBU, which names its layers; 0 if it has none. `None` when the packet continues
+/// an OBU of the previous one.
+fn first_extension(payload: &[u8]) -> Option<u8> {
     let (&aggregation, mut rest) = payload.split_first()?;
     if aggregation & CONTINUES != 0 {
         return None;
@@ -48,8 +58,7 @@ pub(crate) fn temporal(payload: &[u8]) -> Option<Temporal> {
         rest = after_length(rest)?;
     }
     let (&header, rest) = rest.split_first()?;
-    let layer = if header & HAS_EXTENSION == 0 { 0 } else { rest.first()? >> 5 };
-    Some(Temporal { layer: layer.min(temporal::ALL), switch_up: SwitchUp::Here })
+    if header & HAS_EXTENSION == 0 { Some(0) } else { rest.first().copied() }
 }
 
 /// §4.10.5, leb128: another byte follows as long as the highest bit is set.

@@ -9,6 +9,7 @@ use str0m::rtp::{RtpPacket, Ssrc};
 use super::formats::PayloadFormat;
 use super::offer::PublishLine;
 use super::output::SessionOutput;
+use crate::av1::{Chain, Links};
 use crate::capture::CaptureClock;
 use crate::dependency::{Descriptor, Structure};
 use crate::layer::Size;
@@ -57,6 +58,8 @@ pub(super) struct Layer {
     size: Size,
     /// The temporal layer of the latest frame for which a packet contained it, with the RTP timestamp of that packet.
     temporal: (u64, Temporal),
+    /// Only used for AV1.
+    chain: Chain,
 }
 
 impl Publication {
@@ -269,6 +272,11 @@ impl Ingress {
         {
             layer.size = size;
         }
+        let links = if codec == Codec::Av1 { layer.chain.handle_packet(&packet) } else { Links::default() };
+        let mut emit = |layer, mut packet| {
+            links.add_to(&mut packet);
+            emit(layer, packet);
+        };
         if simulcast || codec.is_sound() {
             emit(number, packet);
         } else {

@@ -18,6 +18,7 @@ const CONTINUES_IN_NEXT: u8 = 0x40;
 /// The fields of an OBU header.
 const TYPE: u8 = 0x78;
 const SEQUENCE_HEADER: u8 = 1 << 3;
+const PADDING: u8 = 15 << 3;
 const HAS_EXTENSION: u8 = 0x04;
 const HAS_SIZE: u8 = 0x02;
 
@@ -42,8 +43,11 @@ pub(super) fn join<'a>(payloads: impl Iterator<Item = &'a [u8]>) -> Option<Vec<u
     Some(frame)
 }
 
-/// Appends an OBU with its size.
+/// Appends an OBU with its size. Padding is left out: nodes add it for browsers.
 fn write(unit: &[u8], out: &mut Vec<u8>) -> Option<()> {
+    if unit.first()? & TYPE == PADDING {
+        return Some(());
+    }
     let (header, mut content) = unit.split_at_checked(header_length(*unit.first()?))?;
     if header.first()? & HAS_SIZE != 0 {
         content = take_sized(&mut content)?;
@@ -116,6 +120,12 @@ mod tests {
         assert_eq!(frame, [0x0a, 1, 5, 0x32, 4, 1, 2, 3, 4, 0x36, 0x20, 2, 6, 7]);
         assert_eq!(sequence_header(&frame).unwrap(), [0x0a, 1, 5]);
         assert_eq!(join([&[0x28, 9, 0x08][..]].into_iter()), None, "truncated");
+    }
+
+    #[test]
+    fn padding_is_left_out() {
+        let payloads: [&[u8]; 2] = [&[0x40, 2, 0x30, 1, 1, 0x78], &[0x80, 1, 0x80, 2, 0x30, 2]];
+        assert_eq!(join(payloads.into_iter()).unwrap(), [0x32, 1, 1, 0x32, 1, 2]);
     }
 
     #[test]

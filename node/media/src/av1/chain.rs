@@ -1,0 +1,210 @@
+//! Chains the packets of an AV1 temporal unit, so that receivers assemble it in one piece.
+//!
+//! Subscribers get no dependency descriptor. Without it, libwebrtc takes each packet that ends with a whole OBU for the end of
+//! a frame, and Chromium drops temporal units of several frames whose spatial layers it does not know. With SVC, that is every
+//! one. So where a packet ends between two OBUs of a temporal unit, a padding OBU (AV1 specification §5.7), which decoders
+//! ignore, is put across the gap:
+//!
+//! ```text
+//!  from the publisher    [ S0 ]              [ S1 ] marker
+//!  to subscribers        [ S0 | padding ] Y  Z [ padding | S1 ] marker
+//! ```
+
+use std::collections::VecDeque;
+
+use super::{CONTINUES, ELEMENTS, after_length, first_extension};
+use crate::packet::Packet;
+
+/// Aggregation header: the last element continues in the next packet.
+const UNFINISHED: u8 = 0x40;
+/// Aggregation header: a coded video sequence starts. Not allowed together with [`CONTINUES`].
+const NEW_SEQUENCE: u8 = 0x08;
+/// The two halves of the padding OBU: its header, and its trailing bits.
+const PADDING_HEADER: &[u8] = &[15 << 3];
+const PADDING_END: &[u8] = &[0x80];
+/// The spatial layer in the extension of an OBU header.
+const SPATIAL_LAYER: u8 = 0x18;
+/// How many gaps are remembered: those of about three seconds, after which no retransmission comes.
+const REMEMBERED: usize = 256;
+
+/// The gaps between the packets of one stream.
+#[derive(Debug, Default)]
+pub(crate) struct Chain {
+    /// The sequence numbers of packets after a gap, and whether it is closed. The packet that arrives first decides that for both
+    /// sides.
+    gaps: VecDeque<(u64, bool)>,
+    /// The sequence number and the timestamp of the newest packet.
+    newest: (u64, u64),
+}
+
+/// The sides of a packet that get a half of a padding OBU.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Links {
+    before: bool,
+    after: bool,
+}
+
+impl Chain {
+    /// Takes in a packet of the publisher.
+    pub(crate) fn handle_packet(&mut self, packet: &Packet) -> Links {
+        let Some(&aggregation) = packet.payload.first() else { return Links::default() };
+        // Only counts if the previous packet is missing.
+        let follows_others = (packet.sequence > self.newest.0 && packet.rtp_time == self.newest.1)
+            || first_extension(&packet.payload).is_some_and(|extension| extension & SPATIAL_LAYER != 0);
+        self.newest = self.newest.max((packet.sequence, packet.rtp_time));
+        Links {
+            before: aggregation & CONTINUES == 0 && self.is_closed(packet.sequence, follows_others),
+            after: aggregation & UNFINISHED == 0 && self.is_closed(packet.sequence.wrapping_add(1), !packet.marker),
+        }
+    }
+
+    /// Whether the gap before a packet is closed; `proposal` decides it unless the other side has.
+    fn is_closed(&mut self, sequence: u64, proposal: bool) -> bool {
+        if let Some((_, is_closed)) = self.gaps.iter().rev().find(|(known, _)| *known == sequence) {
+            return *is_closed;
+        }
+        if self.gaps.len() == REMEMBERED {
+            self.gaps.pop_front();
+        }
+        self.gaps.push_back((sequence, proposal));
+        proposal
+    }
+}
+
+impl Links {
+    /// Adds the padding to the packet of a layer. In smaller layers, the temporal unit ends earlier.
+    pub(crate) fn add_to(self, packet: &mut Packet) {
+        let links = Self { after: self.after && !packet.marker, ..self };
+        if (links.before || links.after)
+            && let Some(payload) = links.padded(&packet.payload)
+        {
+            packet.payload = payload.into();
+        }
+    }
+
+    /// A payload with the padding, in which each element has its length. `None` if it is malformed.
+    fn padded(self, payload: &[u8]) -> Option<Vec<u8>> {
+        let (&aggregation, mut rest) = payload.split_first()?;
+        let mut padded = Vec::with_capacity(payload.len() + 8);
+        padded.push(aggregation & !ELEMENTS);
+        if self.before {
+            padded[0] = padded[0] & !NEW_SEQUENCE | CONTINUES;
+            write_element(PADDING_END, &mut padded);
+        }
+        let count = usize::from((aggregation & ELEMENTS) >> 4);
+        for number in 1.. {
+            if rest.is_empty() {
+                break;
+            }
+            let element;
+            (element, rest) = if number == count { rest.split_at(rest.len()) } else { split_element(rest)? };
+            write_element(element, &mut padded);
+        }
+        if self.after {
+            padded[0] |= UNFINISHED;
+            write_element(PADDING_HEADER, &mut padded);
+        }
+        Some(padded)
+    }
+}
+
+/// Splits off an element that begins with its length (§4.10.5, leb128).
+fn split_element(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let rest = after_length(bytes)?;
+    let mut digits = bytes[..bytes.len() - rest.len()].iter().rev();
+    let length = digits.try_fold(0_usize, |length, byte| Some(length.checked_mul(128)? | usize::from(byte & 0x7f)))?;
+    rest.split_at_checked(length)
+}
+
+fn write_element(element: &[u8], out: &mut Vec<u8>) {
+    let mut length = element.len();
+    while length >= 0x80 {
+        out.push(length.to_le_bytes()[0] | 0x80);
+        length >>= 7;
+    }
+    out.push(length.to_le_bytes()[0]);
+    out.extend_from_slice(element);
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::packet::{Codec, sample};
+    use crate::testing::start;
+
+    fn packet(sequence: u64, rtp_time: u64, marker: bool, payload: &[u8]) -> Packet {
+        Packet { rtp_time, marker, codec: Codec::Av1, payload: payload.into(), ..sample(sequence, start()) }
+    }
+
+    /// The payloads that subscribers get if packets arrive in this order, in the order of their numbers.
+    fn chained(packets: &[Packet], order: &[usize]) -> Vec<Vec<u8>> {
+        let (mut chain, mut payloads) = (Chain::default(), vec![Vec::new(); packets.len()]);
+        for &at in order {
+            let mut packet = packets[at].clone();
+            chain.handle_packet(&packet).add_to(&mut packet);
+            payloads[at] = packet.payload.to_vec();
+        }
+        payloads
+    }
+
+    #[test]
+    fn spatial_layers_are_chained_in_whatever_order_they_arrive() {
+        let packets = [
+            packet(1, 100, false, &[0x28, 2, 0x08, 7, 0x34, 0x00, 1]),
+            packet(2, 100, false, &[0x50, 0x34, 0x08, 2]),
+            packet(3, 100, false, &[0x90, 3]),
+            packet(4, 100, true, &[0x00, 3, 0x34, 0x10, 4]),
+            packet(5, 200, true, &[0x10, 0x34, 0x00, 5]),
+        ];
+        let expected: [&[u8]; 5] = [
+            &[0x48, 2, 0x08, 7, 3, 0x34, 0x00, 1, 1, 0x78],
+            &[0xc0, 1, 0x80, 3, 0x34, 0x08, 2],
+            &[0xc0, 1, 3, 1, 0x78],
+            &[0x80, 1, 0x80, 3, 0x34, 0x10, 4],
+            &[0x10, 0x34, 0x00, 5],
+        ];
+        for order in [&[0, 1, 2, 3, 4][..], &[4, 3, 2, 1, 0], &[1, 3, 4, 0, 2], &[0, 1, 0, 2, 3, 1, 4, 3]] {
+            assert_eq!(chained(&packets, order), expected, "{order:?}");
+        }
+    }
+
+    #[test]
+    fn both_sides_agree_if_nothing_shows_that_a_packet_follows_others() {
+        let packets = [packet(1, 100, false, &[0x10, 0x30, 1]), packet(2, 100, true, &[0x10, 0x30, 2])];
+        assert_eq!(chained(&packets, &[0, 1]), [[0x40, 2, 0x30, 1, 1, 0x78], [0x80, 1, 0x80, 2, 0x30, 2]]);
+        assert_eq!(chained(&packets, &[1, 0]), [[0x10, 0x30, 1], [0x10, 0x30, 2]]);
+    }
+
+    #[test]
+    fn a_temporal_unit_can_begin_with_a_higher_layer() {
+        let packets = [packet(1, 100, true, &[0x10, 0x34, 0x00, 1]), packet(2, 200, true, &[0x10, 0x34, 0x08, 2])];
+        assert_eq!(chained(&packets, &[0, 1]), [[0x10, 0x34, 0x00, 1], [0x10, 0x34, 0x08, 2]]);
+    }
+
+    #[test]
+    fn a_smaller_layer_ends_without_padding() {
+        let base = packet(1, 100, false, &[0x10, 0x34, 0x00, 1]);
+        let mut of_smallest = Packet { marker: true, ..base.clone() };
+        Chain::default().handle_packet(&base).add_to(&mut of_smallest);
+        assert_eq!(of_smallest.payload, base.payload);
+    }
+
+    #[test]
+    fn long_elements_get_their_length() {
+        let payload = [&[0x10][..], &[0x30; 300]].concat();
+        let padded = Links { before: false, after: true }.padded(&payload).expect("well formed");
+        assert_eq!(padded, [&[0x40, 0xac, 0x02][..], &[0x30; 300], &[1, 0x78]].concat());
+        assert_eq!(split_element(&padded[1..]), Some((&[0x30; 300][..], &[1, 0x78][..])));
+    }
+
+    proptest! {
+        #[test]
+        fn any_payload_grows_by_a_few_bytes_at_most(payload in proptest::collection::vec(any::<u8>(), 0..300)) {
+            if let Some(padded) = (Links { before: true, after: true }).padded(&payload) {
+                prop_assert!(padded.len() <= payload.len() + 6);
+            }
+        }
+    }
+}
