@@ -321,6 +321,23 @@ async fn a_recording_has_what_people_said_and_wrote_in_its_time() {
 }
 
 #[tokio::test]
+async fn people_with_the_same_name_have_numbers_in_files() {
+    let scene = Scene::new().await;
+    let people = [scene.join("ada").await, scene.join("Ada").await];
+    let recording = scene.start().await;
+    let recorder = Recorder::assigned(&scene.open.world, &scene.meeting, &recording).await;
+    recorder.finish_with(&[&people[1].1, &scene.hosts, &people[0].1]).await;
+
+    let details = scene.get("host", "GET", &format!("recordings/{recording}"), Value::Null).await;
+    let chapters = String::from_utf8(scene.follow(&file(&details, "chapters.vtt")["url"], None).await.2).unwrap();
+    let names: Vec<&str> = chapters.trim().split("\n\n").skip(1).filter_map(|cue| cue.lines().last()).collect();
+    assert_eq!(names, ["Ada (1)", "host", "ada (2)"]);
+    let tracks = details["tracks"].as_array().expect("tracks");
+    let track = tracks.iter().find(|track| track["participant_id"] == people[0].1).expect("a track");
+    assert!(scene.saved_name(&track["url"]).await.ends_with(" ada (2) microphone.webm"));
+}
+
+#[tokio::test]
 async fn hosts_delete_recordings_unless_an_administrator_holds_them() {
     let scene = Scene::new().await;
     let (_bob, _) = scene.join("bob").await;
@@ -530,4 +547,6 @@ async fn what_is_on_nodes_that_are_offline_comes_later() {
     let video = file(&read, "recording.mp4");
     assert_eq!(video["active"], json!([span(0, 6_000)]), "people can play the last one until there is another");
     assert_eq!(scene.follow(&video["url"], None).await.2, COMPOSED.as_bytes());
+    let chapters = String::from_utf8(scene.follow(&file(&read, "chapters.vtt")["url"], None).await.2).unwrap();
+    assert!(chapters.contains("00:00:00.000 --> 00:00:06.000"), "chapters fit that video: {chapters}");
 }

@@ -4,7 +4,6 @@ mod consent;
 mod content;
 mod files;
 mod gaps;
-mod people;
 mod saved_name;
 mod view;
 

@@ -47,9 +47,17 @@ impl<'w> Recorder<'w> {
 
     /// Records six seconds in which somebody speaks, ends the recording, and lets people play it.
     pub(crate) async fn finish(self, speaker: &str) {
-        let part = self.record(speaker, 0).await;
+        self.finish_with(&[speaker]).await;
+    }
+
+    /// The same with people who speak one after the other.
+    pub(crate) async fn finish_with(self, speakers: &[&str]) {
+        let mut parts = Vec::new();
+        for (speaker, number) in speakers.iter().zip(0..) {
+            parts.push(self.record(speaker, number).await);
+        }
         self.stop().await;
-        self.publish(vec![part], &[]).await;
+        self.publish(parts, &[]).await;
         self.compose().await;
     }
 

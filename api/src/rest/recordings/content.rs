@@ -122,7 +122,8 @@ pub(super) async fn read(
         let picture = draw_picture(app, Arc::clone(&state), records.viewer(), whiteboard).await?;
         return Ok(finish(Response::new(picture), &name, file.media_type()));
     }
-    let composed = app.composed_index_of(&state, &recording).await.ok();
+    let composed =
+        if file.has_times_of_video() { Some(app.composed_index_of(&state, &recording).await?) } else { None };
     let (state, index) = (Arc::clone(&state), Arc::clone(&index));
     let write = move || {
         Records { state: &state, recording: &recording, index: &index, composed: composed.as_deref(), watcher }

@@ -12,9 +12,9 @@ use plenary_recording::{RecordingIndex, Span};
 use serde_json::{Value, json};
 
 use super::gaps::timeline;
-use super::people::Namesakes;
 use crate::activities::{Viewer, past_poll_info, past_question_info};
 use crate::captions::{Line, Words, transcript};
+use crate::namesakes::Namesakes;
 use crate::recordings::{Watcher, composed_file};
 use crate::rest::chat::Chat;
 use crate::rest::whiteboards;
@@ -88,6 +88,11 @@ impl RecordingFile {
         }
     }
 
+    /// Whether its times are those of the video of the whole recording.
+    pub(super) fn has_times_of_video(self) -> bool {
+        self.format == Format::WebVtt
+    }
+
     /// The whiteboard that it shows.
     pub(super) const fn whiteboard(self) -> Option<WhiteboardId> {
         match self.subject {
@@ -112,7 +117,7 @@ pub(super) struct Records<'a> {
     pub(super) state: &'a Arc<State>,
     pub(super) recording: &'a Recording,
     pub(super) index: &'a RecordingIndex,
-    /// What the video of the whole recording contains. The nodes that know it can be offline: everything else can be read without it.
+    /// What the video of the whole recording contains. Only subtitles and chapters need it, since the nodes that know it can be offline.
     pub(super) composed: Option<&'a RecordingIndex>,
     pub(super) watcher: Watcher,
 }
@@ -196,7 +201,8 @@ impl Records<'_> {
         let cue = |line: Line<'_>| {
             let Line { caption, start_ms, end_ms, .. } = line;
             let Span { start_ms, end_ms } = time_in_video(&shown, Span { start_ms, end_ms })?;
-            let speaker = Some(namesakes.tell(caption.participant, &caption.name)).filter(|name| !name.is_empty());
+            let speaker =
+                Some(namesakes.display_name(caption.participant, &caption.name)).filter(|name| !name.is_empty());
             Some(Cue { start_ms, end_ms, speaker, text: caption.text.clone() })
         };
         webvtt::write(&transcript(self.state, self.recording, self.index).filter_map(cue).collect::<Vec<_>>())
@@ -207,8 +213,8 @@ impl Records<'_> {
         let (whole, _) = timeline(self.state, self.recording, self.index);
         let namesakes = self.namesakes();
         transcript(self.state, self.recording, self.index).fold(String::new(), |mut text, line| {
-            let name =
-                Some(namesakes.tell(line.caption.participant, &line.caption.name)).filter(|name| !name.is_empty());
+            let name = Some(namesakes.display_name(line.caption.participant, &line.caption.name))
+                .filter(|name| !name.is_empty());
             let name = name.as_deref().unwrap_or("?");
             // Writing to a text never fails.
             let at = time(line.start_ms.saturating_sub(whole.start_ms));
@@ -222,7 +228,7 @@ impl Records<'_> {
         let (shown, namesakes) = (self.shown(), self.namesakes());
         let name = |id| {
             let name = self.state.participant(self.recording.meeting, id).map_or("", |one| one.name.as_str());
-            namesakes.tell(Some(id), name)
+            namesakes.display_name(Some(id), name)
         };
         let cue = |span: Span, text: String| {
             let Span { start_ms, end_ms } = time_in_video(&shown, span)?;

@@ -5,10 +5,10 @@ use plenary_cluster::state::State;
 use plenary_recording::{RecordingIndex, Track};
 
 use super::files::RecordingFile;
-use super::people::Namesakes;
+use crate::namesakes::Namesakes;
 
 /// The maximum length in bytes of what people have written in a name. File systems allow 255 bytes for all of it.
-const MAX_WRITTEN: usize = 60;
+const MAX_TEXT_BYTES: usize = 60;
 
 /// A file of a recording.
 pub(super) enum SavedFile<'a> {
@@ -22,7 +22,7 @@ pub(super) fn saved_name(state: &State, recording: &Recording, index: &Recording
     let meeting = state.meeting(recording.meeting).map_or("", |meeting| meeting.name.as_str());
     let started = recording.started_at.to_string();
     let day = started.split('T').next().unwrap_or_default();
-    let mut words = vec![written(meeting), written(&recording.room_name), day.to_owned()];
+    let mut words = vec![sanitized(meeting), sanitized(&recording.room_name), day.to_owned()];
     let name = match file {
         SavedFile::Track(track) => {
             words.extend(track_words(state, recording, index, track));
@@ -32,7 +32,7 @@ pub(super) fn saved_name(state: &State, recording: &Recording, index: &Recording
             let name = file.to_string();
             let whiteboard = file.whiteboard().and_then(|id| state.whiteboard(recording.meeting, id));
             let title = whiteboard.map_or_else(|| name.split('.').next().unwrap_or_default(), |one| one.name.as_str());
-            words.push(written(title));
+            words.push(sanitized(title));
             name
         }
     };
@@ -40,29 +40,29 @@ pub(super) fn saved_name(state: &State, recording: &Recording, index: &Recording
     format!("{}.{}", words.join(" "), name.rsplit('.').next().unwrap_or_default())
 }
 
-/// Whose track it is, and of what. Together, that is unique in the recording.
+/// Whose track it is, and of what.
 fn track_words(state: &State, recording: &Recording, index: &RecordingIndex, track: &Track) -> [String; 4] {
     let info = &track.info;
     let person = state.participant(recording.meeting, info.participant).map_or("", |one| one.name.as_str());
     let number = Namesakes::new(state, recording, index).number(info.participant);
     let is_same = |other: &&Track| (other.info.participant, other.info.source) == (info.participant, info.source);
-    let has_codecs = index.tracks().iter().filter(is_same).count() > 1;
+    let has_several_codecs = index.tracks().iter().filter(is_same).count() > 1;
     [
-        written(person),
+        sanitized(person),
         number.map(|number| format!("({number})")).unwrap_or_default(),
         info.source.to_string().replace('_', " "),
-        if has_codecs { track.codec().name().to_lowercase() } else { String::new() },
+        if has_several_codecs { track.codec().name().to_lowercase() } else { String::new() },
     ]
 }
 
 /// A text in a file name: short enough, and without characters that some systems don't allow there.
-fn written(text: &str) -> String {
+fn sanitized(text: &str) -> String {
     let is_allowed = |letter: char| !letter.is_control() && !r#"\/:*?"<>|"#.contains(letter);
     let text: String = text.chars().map(|letter| if is_allowed(letter) { letter } else { ' ' }).collect();
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     // A name that begins with a dot is hidden.
     let text = text.trim_start_matches(['.', ' ']);
-    text[..text.floor_char_boundary(MAX_WRITTEN)].trim_end().to_owned()
+    text[..text.floor_char_boundary(MAX_TEXT_BYTES)].trim_end().to_owned()
 }
 
 #[cfg(test)]
@@ -77,8 +77,8 @@ mod tests {
             ("\"Plan\" <b>|*", "Plan b"),
             (" . ", ""),
         ] {
-            assert_eq!(written(text), name);
+            assert_eq!(sanitized(text), name);
         }
-        assert_eq!(written(&"\u{4f1a}".repeat(70)), "\u{4f1a}".repeat(20));
+        assert_eq!(sanitized(&"\u{4f1a}".repeat(70)), "\u{4f1a}".repeat(20));
     }
 }

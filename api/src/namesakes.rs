@@ -2,17 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use icu_properties::CodePointMapData;
+use icu_properties::props::GeneralCategory;
 use plenary_cluster::model::{ParticipantId, Recording};
 use plenary_cluster::state::State;
 use plenary_recording::{RecordingIndex, Track};
 
-use crate::input::text::folded;
+use crate::input::text::compatible;
 
 /// People whose names can be mistaken for that of somebody else in the recording.
-pub(super) struct Namesakes<'a>(BTreeMap<ParticipantId, (&'a str, usize)>);
+#[derive(Debug)]
+pub struct Namesakes<'a>(BTreeMap<ParticipantId, (&'a str, usize)>);
 
 impl<'a> Namesakes<'a> {
-    pub(super) fn new(state: &'a State, recording: &Recording, index: &RecordingIndex) -> Self {
+    /// Those who have tracks in the index of a recording.
+    #[must_use]
+    pub fn new(state: &'a State, recording: &Recording, index: &RecordingIndex) -> Self {
         let mut tracks: Vec<&Track> = index.tracks().iter().collect();
         tracks.sort_by_key(|track| track.span.start_ms);
         let mut seen = BTreeSet::new();
@@ -24,7 +29,7 @@ impl<'a> Namesakes<'a> {
     fn among(people: impl Iterator<Item = (ParticipantId, &'a str)>) -> Self {
         let mut groups: BTreeMap<String, Vec<(ParticipantId, &str)>> = BTreeMap::new();
         for (id, name) in people {
-            groups.entry(look(name)).or_default().push((id, name));
+            groups.entry(normalized_name(name)).or_default().push((id, name));
         }
         let groups = groups.into_values().filter(|group| group.len() > 1);
         Self(
@@ -36,12 +41,13 @@ impl<'a> Namesakes<'a> {
     }
 
     /// The number of somebody among those with the same name.
-    pub(super) fn number(&self, id: ParticipantId) -> Option<usize> {
+    pub(crate) fn number(&self, id: ParticipantId) -> Option<usize> {
         self.0.get(&id).map(|(_, number)| *number)
     }
 
     /// What somebody was called, with their number if they still have that name.
-    pub(super) fn tell(&self, id: Option<ParticipantId>, name: &str) -> String {
+    #[must_use]
+    pub fn display_name(&self, id: Option<ParticipantId>, name: &str) -> String {
         match id.and_then(|id| self.0.get(&id)) {
             Some((now, number)) if *now == name => format!("{name} ({number})"),
             Some(_) | None => name.to_owned(),
@@ -49,12 +55,18 @@ impl<'a> Namesakes<'a> {
     }
 }
 
-/// The same for names that are easily mistaken for each other. A number at the end could be one of ours.
-fn look(name: &str) -> String {
-    let name = folded(name);
+/// The same for names that are easily mistaken for each other. A number at the end could be one of ours. The web client has the
+/// same rule (`api/web/src/call/names.ts`), so that a number means the same person on the page and in files.
+fn normalized_name(name: &str) -> String {
+    let category = |letter: char| CodePointMapData::<GeneralCategory>::new().get(letter);
+    let visible: String =
+        compatible(name).chars().filter(|letter| category(*letter) != GeneralCategory::Format).collect();
+    let name = visible.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
     let without_number = name.strip_suffix(')').and_then(|name| {
         let (name, number) = name.rsplit_once('(')?;
-        (!number.is_empty() && number.chars().all(|digit| digit.is_ascii_digit())).then(|| name.trim_end().to_owned())
+        let is_number =
+            !number.is_empty() && number.chars().all(|digit| category(digit) == GeneralCategory::DecimalNumber);
+        is_number.then(|| name.trim_end().to_owned())
     });
     without_number.unwrap_or(name)
 }
@@ -70,21 +82,21 @@ mod tests {
         let id = |number| ParticipantId::from_uuid(Uuid::from_u128(number));
         let namesakes = Namesakes::among([(id(3), "Ada"), (id(1), "Bob"), (id(2), "ada")].into_iter());
         assert_eq!([1, 2, 3].map(|one| namesakes.number(id(one))), [None, Some(2), Some(1)]);
-        assert_eq!(namesakes.tell(Some(id(2)), "ada"), "ada (2)");
-        assert_eq!(namesakes.tell(Some(id(2)), "Guest"), "Guest", "as they were called before");
+        assert_eq!(namesakes.display_name(Some(id(2)), "ada"), "ada (2)");
+        assert_eq!(namesakes.display_name(Some(id(2)), "Guest"), "Guest", "as they were called before");
         assert_eq!(
-            (namesakes.tell(Some(id(1)), "Bob"), namesakes.tell(None, "Ada")),
+            (namesakes.display_name(Some(id(1)), "Bob"), namesakes.display_name(None, "Ada")),
             ("Bob".to_owned(), "Ada".to_owned())
         );
     }
 
     #[test]
-    fn names_with_other_cases_accents_and_numbers_look_the_same() {
-        for name in ["Zo\u{eb}", "ZOE", "Zoe (2)", "zoe(13)"] {
-            assert_eq!(look(name), "zoe");
+    fn letter_case_invisible_characters_and_numbers_make_no_other_name() {
+        for name in ["Zo\u{200d}e", "\u{ff3a}oe", "ZOE", "Zoe  (2)", "zoe(13)", "Zoe (\u{662})"] {
+            assert_eq!(normalized_name(name), "zoe");
         }
-        for name in ["Zoe (IT)", "Zoe ()", "(2) Zoe"] {
-            assert_eq!(look(name), name.to_lowercase());
+        for name in ["Zo\u{eb}", "Zoe (IT)", "Zoe ()", "(2) Zoe"] {
+            assert_eq!(normalized_name(name), name.to_lowercase());
         }
     }
 }
