@@ -146,7 +146,7 @@ pub enum EventKind {
     CaptionsChanged {
         meeting: MeetingId,
     },
-    /// A stored object was deleted soon after it was recorded. Nodes compare states from time to time, and may never have seen its
+    /// A stored object was deleted soon after its upload began. Nodes compare states from time to time, and may never have seen its
     /// record.
     NewObjectDeleted {
         meeting: MeetingId,
