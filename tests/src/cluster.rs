@@ -274,7 +274,8 @@ impl Cluster {
     /// # Errors
     /// When the node does not respond.
     pub async fn relayed_bytes(&self, from: usize, to: usize) -> Result<u64> {
-        let status = self.node(from).status().await?;
+        // Without a process in between, since more is sent meanwhile.
+        let status = self.node(from).admin_request(&json!("status")).await?;
         let peer = self.node(to).ports().node;
         let links = status["links"].as_array().context("links")?;
         let bytes = |link: &Value| Some(link["datagram_bytes_sent"].as_u64()? + link["reliable_bytes_sent"].as_u64()?);

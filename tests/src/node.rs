@@ -23,8 +23,8 @@ const NO_LIMITS: &str = "[limits]\nrequests = 0\nmeetings = 0\npeople = 0\nmessa
 /// On a busy machine, nodes would send participants elsewhere, or refuse them.
 const NO_LOAD_LIMITS: &str = "soft_limit = 0\nhard_limit = 0\n";
 
-/// The timeout of a request to the admin socket.
-const ADMIN_TIMEOUT: Duration = Duration::from_secs(2);
+/// The timeout of a request to the admin socket. A healthy node responds much faster, unless the machine is busy.
+const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The addresses and the id in a node's `ready` line.
 #[derive(Debug, Clone, PartialEq, Eq)]

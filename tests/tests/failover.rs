@@ -171,6 +171,7 @@ async fn people_who_have_moved_are_gone_as_soon_as_they_leave() -> Result<()> {
         person.wait_for(|report| report.has_warm_standby, DEADLINE).await.context("no standby is ready")?;
     }
     cluster.kill(1);
+    // On a busy machine, somebody moves on from a node that is slow to answer.
     for person in &people {
         person.wait_for(|report| !report.moves.is_empty(), DEADLINE).await.context("somebody has not moved")?;
     }

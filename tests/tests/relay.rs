@@ -27,25 +27,26 @@ async fn assert_one_copy<const COUNTERS: usize>(
     relayed: impl AsyncFn() -> Result<[u64; COUNTERS]>,
 ) -> Result<()> {
     let published = async || publisher.report().await.published_rtp_bytes();
-    let (earliest, before, first) = (published().await, relayed().await?, published().await);
-    let mut measured = MEASURED_BYTES;
-    loop {
-        let enough = publisher.wait_for(|report| report.published_rtp_bytes() > first + measured, DEADLINE).await?;
-        let (last, after, latest) = (enough.published_rtp_bytes(), relayed().await?, published().await);
-        measured = last - first;
-        // On a busy machine, much is published while the counters are read.
-        if latest - earliest > measured + measured / 50 {
-            measured *= 2;
-            continue;
-        }
-        for ((name, before), after) in names.into_iter().zip(before).zip(after) {
-            #[expect(clippy::cast_precision_loss, reason = "at most some megabytes")]
-            let copies = (after - before) as f64 / measured as f64;
-            say(format!("relay: {copies:.3} copies of {measured} bytes {name} (limit 1.05)"));
-            assert!((0.9..=1.05).contains(&copies), "{name}: {copies} copies");
-        }
-        return Ok(());
+    // On a busy machine, much can be published while the counters are read, and nobody knows whether they have counted that.
+    let read = async || {
+        until("the counters are read without much delay", async || {
+            let (earlier, counters, later) = (published().await, relayed().await?, published().await);
+            Ok((later - earlier <= MEASURED_BYTES / 50).then_some((earlier.midpoint(later), counters)))
+        })
+        .await
+    };
+    let (first, before) = read().await?;
+    let enough = publisher.wait_for(|report| report.published_rtp_bytes() > first + MEASURED_BYTES, DEADLINE).await;
+    enough.context("too little is published")?;
+    let (last, after) = read().await?;
+    let measured = last - first;
+    for ((name, before), after) in names.into_iter().zip(before).zip(after) {
+        #[expect(clippy::cast_precision_loss, reason = "at most some megabytes")]
+        let copies = (after - before) as f64 / measured as f64;
+        say(format!("relay: {copies:.3} copies of {measured} bytes {name} (limit 1.05)"));
+        assert!((0.9..=1.05).contains(&copies), "{name}: {copies} copies");
     }
+    Ok(())
 }
 
 fn receives(publisher: u64) -> impl Fn(&Report) -> bool {
