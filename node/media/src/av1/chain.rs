@@ -30,11 +30,21 @@ const REMEMBERED: usize = 256;
 /// The gaps between the packets of one stream.
 #[derive(Debug, Default)]
 pub(crate) struct Chain {
-    /// The sequence numbers of packets after a gap, and whether it is closed. The packet that arrives first decides that for both
-    /// sides.
-    gaps: VecDeque<(u64, bool)>,
+    gaps: VecDeque<Gap>,
     /// The sequence number and the timestamp of the newest packet.
     newest: (u64, u64),
+    /// The spatial layer with which temporal units begin, as in [`SPATIAL_LAYER`]. Publishers can turn lower ones off.
+    first_layer: u8,
+}
+
+/// A gap between two packets. The one that arrives first decides for both sides whether it is closed.
+#[derive(Debug, Clone, Copy)]
+struct Gap {
+    /// The sequence number of the packet after it.
+    sequence: u64,
+    /// The timestamp of the packet that has decided.
+    rtp_time: u64,
+    is_closed: bool,
 }
 
 /// The sides of a packet that get a half of a padding OBU.
@@ -47,27 +57,35 @@ pub(crate) struct Links {
 impl Chain {
     /// Takes in a packet of the publisher.
     pub(crate) fn handle_packet(&mut self, packet: &Packet) -> Links {
+        let Packet { sequence, rtp_time, .. } = *packet;
+        let (newest, newest_time) = self.newest;
+        self.newest = self.newest.max((sequence, rtp_time));
         let Some(&aggregation) = packet.payload.first() else { return Links::default() };
-        // Only counts if the previous packet is missing.
-        let follows_others = (packet.sequence > self.newest.0 && packet.rtp_time == self.newest.1)
-            || first_extension(&packet.payload).is_some_and(|extension| extension & SPATIAL_LAYER != 0);
-        self.newest = self.newest.max((packet.sequence, packet.rtp_time));
+        let layer = first_extension(&packet.payload).unwrap_or(0) & SPATIAL_LAYER;
+        if sequence == newest.wrapping_add(1) && rtp_time != newest_time {
+            self.first_layer = layer;
+        }
+        // A guess, for when the previous packet is missing.
+        let follows_others = (sequence > newest && rtp_time == newest_time) || layer > self.first_layer;
+        let before = Gap { sequence, rtp_time, is_closed: follows_others };
+        let after = Gap { sequence: sequence.wrapping_add(1), rtp_time, is_closed: !packet.marker };
         Links {
-            before: aggregation & CONTINUES == 0 && self.is_closed(packet.sequence, follows_others),
-            after: aggregation & UNFINISHED == 0 && self.is_closed(packet.sequence.wrapping_add(1), !packet.marker),
+            before: aggregation & (CONTINUES | NEW_SEQUENCE) == 0 && self.is_closed(before),
+            after: aggregation & UNFINISHED == 0 && self.is_closed(after),
         }
     }
 
-    /// Whether the gap before a packet is closed; `proposal` decides it unless the other side has.
-    fn is_closed(&mut self, sequence: u64, proposal: bool) -> bool {
-        if let Some((_, is_closed)) = self.gaps.iter().rev().find(|(known, _)| *known == sequence) {
-            return *is_closed;
+    /// Whether a gap is closed: as proposed, unless the other side has decided.
+    fn is_closed(&mut self, proposal: Gap) -> bool {
+        if let Some(decided) = self.gaps.iter().rev().find(|gap| gap.sequence == proposal.sequence) {
+            // A temporal unit can lack its marker, and must not take the next one with it.
+            return decided.is_closed && decided.rtp_time == proposal.rtp_time;
         }
         if self.gaps.len() == REMEMBERED {
             self.gaps.pop_front();
         }
-        self.gaps.push_back((sequence, proposal));
-        proposal
+        self.gaps.push_back(proposal);
+        proposal.is_closed
     }
 }
 
@@ -88,7 +106,7 @@ impl Links {
         let mut padded = Vec::with_capacity(payload.len() + 8);
         padded.push(aggregation & !ELEMENTS);
         if self.before {
-            padded[0] = padded[0] & !NEW_SEQUENCE | CONTINUES;
+            padded[0] |= CONTINUES;
             write_element(PADDING_END, &mut padded);
         }
         let count = usize::from((aggregation & ELEMENTS) >> 4);
@@ -178,9 +196,22 @@ mod tests {
     }
 
     #[test]
-    fn a_temporal_unit_can_begin_with_a_higher_layer() {
-        let packets = [packet(1, 100, true, &[0x10, 0x34, 0x00, 1]), packet(2, 200, true, &[0x10, 0x34, 0x08, 2])];
-        assert_eq!(chained(&packets, &[0, 1]), [[0x10, 0x34, 0x00, 1], [0x10, 0x34, 0x08, 2]]);
+    fn temporal_units_can_begin_with_a_higher_layer() {
+        let payloads: [&[u8]; 5] =
+            [&[0x10, 0x34, 0x00, 1], &[], &[0x10, 0x34, 0x08, 2], &[0x10, 0x34, 0x08, 3], &[0x10, 0x34, 0x08, 4]];
+        let numbers = [(1, 100), (2, 100), (3, 200), (4, 300), (5, 400)];
+        let packets =
+            numbers.iter().zip(payloads).map(|(&(number, time), payload)| packet(number, time, true, payload));
+        let packets: Vec<Packet> = packets.collect();
+        for order in [[0, 1, 2, 3, 4], [0, 1, 2, 4, 3]] {
+            assert_eq!(chained(&packets, &order), payloads, "{order:?}");
+        }
+    }
+
+    #[test]
+    fn a_missing_marker_leaves_the_next_temporal_unit_as_it_is() {
+        let packets = [packet(1, 100, false, &[0x10, 0x30, 1]), packet(2, 200, true, &[0x10, 0x30, 2])];
+        assert_eq!(chained(&packets, &[0, 1])[1], [0x10, 0x30, 2]);
     }
 
     #[test]

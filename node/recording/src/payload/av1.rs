@@ -21,6 +21,8 @@ const SEQUENCE_HEADER: u8 = 1 << 3;
 const PADDING: u8 = 15 << 3;
 const HAS_EXTENSION: u8 = 0x04;
 const HAS_SIZE: u8 = 0x02;
+/// The second half of such padding as nodes add. No OBU begins like it.
+const PADDING_END: &[u8] = &[0x80];
 
 pub(super) fn join<'a>(payloads: impl Iterator<Item = &'a [u8]>) -> Option<Vec<u8>> {
     let (mut frame, mut unit) = (Vec::new(), Vec::new());
@@ -45,7 +47,7 @@ pub(super) fn join<'a>(payloads: impl Iterator<Item = &'a [u8]>) -> Option<Vec<u
 
 /// Appends an OBU with its size. Padding is left out: nodes add it for browsers.
 fn write(unit: &[u8], out: &mut Vec<u8>) -> Option<()> {
-    if unit.first()? & TYPE == PADDING {
+    if unit.first()? & TYPE == PADDING || unit == PADDING_END {
         return Some(());
     }
     let (header, mut content) = unit.split_at_checked(header_length(*unit.first()?))?;
@@ -126,6 +128,7 @@ mod tests {
     fn padding_is_left_out() {
         let payloads: [&[u8]; 2] = [&[0x40, 2, 0x30, 1, 1, 0x78], &[0x80, 1, 0x80, 2, 0x30, 2]];
         assert_eq!(join(payloads.into_iter()).unwrap(), [0x32, 1, 1, 0x32, 1, 2]);
+        assert_eq!(join(payloads[1..].iter().copied()).unwrap(), [0x32, 1, 2]);
     }
 
     #[test]
