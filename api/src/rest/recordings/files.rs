@@ -117,7 +117,8 @@ pub(super) struct Records<'a> {
     pub(super) state: &'a Arc<State>,
     pub(super) recording: &'a Recording,
     pub(super) index: &'a RecordingIndex,
-    /// What the video of the whole recording contains. Only subtitles and chapters need it, since the nodes that know it can be offline.
+    /// What the video of the whole recording contains. The nodes that know it can be offline: files other than subtitles and
+    /// chapters can be read without it.
     pub(super) composed: Option<&'a RecordingIndex>,
     pub(super) watcher: Watcher,
 }
