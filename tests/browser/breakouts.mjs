@@ -1,6 +1,6 @@
 // Breakout rooms, with a page on each of three nodes: people change rooms without reconnecting, and the rooms outlive a node.
 //
-// To measure how soon people see each other: CHANGES=44 CAMERA=640x360 tests/browser/run breakouts.mjs
+// To measure how soon people see each other: TIMES=held CHANGES=44 CAMERA=640x360 tests/browser/run breakouts.mjs
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
