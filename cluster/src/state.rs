@@ -76,7 +76,7 @@ pub use consents::ConsentCommand;
 pub use deduplication::{OUTCOMES_CAP, Outcome};
 pub use digest::Digest;
 pub use engagement::{Attendance, can_contribute};
-pub use event::{Ballot, Event, EventKind};
+pub use event::{Ballot, Event, EventKind, MeetingList};
 pub use files::{FILE_NAME_MAX, FileCommand, MEDIA_TYPE_MAX, MESSAGE_FILES_MAX};
 pub use forget::PersonIdentity;
 pub use hands::{REACTING_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, Reaction};

@@ -155,13 +155,10 @@ impl Reconciler {
             | EventKind::PollChanged { .. }
             | EventKind::QuestionChanged { .. }
             | EventKind::Voted { .. }
-            | EventKind::WhiteboardsChanged { .. }
-            | EventKind::ConsentsChanged { .. }
+            | EventKind::ListChanged { .. }
             | EventKind::CaptionsAdded { .. }
             | EventKind::CaptionsChanged { .. }
-            | EventKind::NewObjectDeleted { .. }
-            // Who is in them is part of the participants.
-            | EventKind::BreakoutsChanged { .. } => {}
+            | EventKind::NewObjectDeleted { .. } => {}
         }
     }
 

@@ -114,13 +114,11 @@ fn event_view(state: &Agreed, tenant: &TenantId, event: &Event) -> Option<Value>
         // Who votes, and when, is nobody's business.
         EventKind::Voted { .. } => None,
         EventKind::PollChanged { meeting, poll } => view_of("poll_changed", meeting, json!({"poll_id": poll})),
-        EventKind::BreakoutsChanged { meeting } => view_of("breakout_rooms_changed", meeting, json!({})),
         EventKind::QuestionChanged { meeting, question } => {
             view_of("question_changed", meeting, json!({"question_id": question}))
         }
-        EventKind::WhiteboardsChanged { meeting } => view_of("whiteboards_changed", meeting, json!({})),
+        EventKind::ListChanged { meeting, list } => view_of(list.event_name(), meeting, json!({})),
         EventKind::RecordingsChanged { meeting } => view_of("recordings_changed", meeting, json!({})),
-        EventKind::ConsentsChanged { meeting } => view_of("consents_changed", meeting, json!({})),
         EventKind::LiveCaptionsChanged { meeting } => view_of("live_captions_changed", meeting, json!({})),
         EventKind::CaptionsAdded { meeting, captions } => {
             view_of("captions_added", meeting, json!({"count": captions.len()}))

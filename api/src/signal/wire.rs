@@ -289,9 +289,8 @@ pub struct List {
     pub(super) is_empty: bool,
 }
 
-/// The lists of a meeting for a participant. Sessions ask for them after an event of the kind `MeetingChanged`,
-/// `WaitingChanged`, `BreakoutsChanged`, `WhiteboardsChanged`, `RecordingsChanged` or `ConsentsChanged`, and when their participant is in another room or has another
-/// role.
+/// The lists of a meeting for a participant. Sessions ask for them after an event of the kind `ListChanged`, `MeetingChanged`,
+/// `WaitingChanged`, `RecordingsChanged` or `LiveCaptionsChanged`, and when their participant is in another room or has another role.
 pub(super) fn lists_of(state: &State, (meeting, me): (MeetingId, ParticipantId), is_host: bool) -> Vec<List> {
     let settings = state.meeting(meeting).map(|record| settings_of(state, record)).unwrap_or_default();
     let rooms = state.breakouts(meeting).map(breakout_rooms_of).unwrap_or_default();

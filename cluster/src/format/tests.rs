@@ -21,8 +21,8 @@ use crate::raft::types::{Entry, SnapshotMeta, TypeConfig};
 use crate::raft::wire::{ObserverReport, examples_of_messages};
 use crate::state::{
     AccountCommand, Applied, AttemptResult, BreakoutCommand, CaptionCommand, Command, ConsentCommand, Digest,
-    EventContent, EventKind, FileCommand, MeetingPatch, ObjectCommand, Outcome, PollCommand, Proposal, QuestionCommand,
-    RecordingCommand, Rejection, WebhookCommand, WebhookEvent, WhiteboardCommand, examples_of_tables,
+    EventContent, EventKind, FileCommand, MeetingList, MeetingPatch, ObjectCommand, Outcome, PollCommand, Proposal,
+    QuestionCommand, RecordingCommand, Rejection, WebhookCommand, WebhookEvent, WhiteboardCommand, examples_of_tables,
 };
 
 /// Creates example values in which every field is set to a different value.
@@ -102,6 +102,7 @@ fn all(version: u8) -> Lines {
     add::<WebhookCommand>(to, "command about webhooks", version);
     add::<MeetingPatch>(to, "meeting patch", version);
     add::<EventKind>(to, "event", version);
+    add::<MeetingList>(to, "list of a meeting", version);
     add::<Applied>(to, "result", version);
     add::<Outcome>(to, "outcome", version);
     add::<Rejection>(to, "rejection", version);

@@ -10,7 +10,7 @@ mod visits;
 use std::sync::Arc;
 
 use super::index::{Index, is_live};
-use super::{Applied, EventKind, Rejection, State};
+use super::{Applied, EventKind, MeetingList, Rejection, State};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{BreakoutRoom, Breakouts, MeetingId, ParticipantId, RoomId, Timestamp};
 
@@ -193,7 +193,7 @@ impl State {
         if breakouts.rooms.is_empty() {
             let old = self.breakouts.remove(&meeting);
             self.index.change_breakouts(meeting, old.as_deref(), None);
-            self.emit(EventKind::BreakoutsChanged { meeting });
+            self.emit(EventKind::ListChanged { meeting, list: MeetingList::BreakoutRooms });
         } else {
             self.put_breakouts(meeting, breakouts);
         }
@@ -258,7 +258,7 @@ impl State {
         let breakouts = Arc::new(breakouts);
         let old = self.breakouts.insert(meeting, Arc::clone(&breakouts));
         self.index.change_breakouts(meeting, old.as_deref(), Some(&breakouts));
-        self.emit(EventKind::BreakoutsChanged { meeting });
+        self.emit(EventKind::ListChanged { meeting, list: MeetingList::BreakoutRooms });
     }
 
     /// Changes the names of the rooms in a meeting, also where visits to deleted ones still have them.

@@ -3,7 +3,7 @@
 //! The audit trail has each answer from the same log entry on, and so before any node can store media of that person.
 
 use super::index::is_live;
-use super::{Applied, EventKind, Rejection, State};
+use super::{Applied, EventKind, MeetingList, Rejection, State};
 use crate::format::enum_layout;
 use crate::model::{
     Consent, ConsentAnswer, ConsentSource, Meeting, MeetingId, ParticipantId, ParticipantStatus, Timestamp,
@@ -79,7 +79,7 @@ impl State {
     /// Emits an event in place of the last one. A thousand people can answer within seconds, and must not push out what else has
     /// happened.
     fn consents_changed(&mut self, meeting: MeetingId) {
-        let kind = EventKind::ConsentsChanged { meeting };
+        let kind = EventKind::ListChanged { meeting, list: MeetingList::Consents };
         self.take_recent_event(|recent| *recent == kind);
         self.emit(kind);
     }

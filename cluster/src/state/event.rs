@@ -118,20 +118,13 @@ pub enum EventKind {
         /// Each with the log index of their vote: earlier ones may have been reported before.
         voters: Vec<(u64, ParticipantId)>,
     },
-    /// The whiteboards of a meeting changed, apart from what is drawn on them.
-    WhiteboardsChanged {
+    /// A list changed that clients get as a whole, and that does not affect media.
+    ListChanged {
         meeting: MeetingId,
-    },
-    /// The breakout rooms of a meeting or their settings changed. Who is in them is part of the participants.
-    BreakoutsChanged {
-        meeting: MeetingId,
+        list: MeetingList,
     },
     /// A recording was started, paused, resumed, stopped, changed or deleted, or another node records it.
     RecordingsChanged {
-        meeting: MeetingId,
-    },
-    /// People have answered whether they may be recorded.
-    ConsentsChanged {
         meeting: MeetingId,
     },
     /// The speech recognition was turned on or off, or another node does it.
@@ -162,6 +155,29 @@ pub enum Ballot {
     Question(QuestionId),
 }
 
+/// A list that belongs to a meeting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MeetingList {
+    /// Without what is drawn on them.
+    Whiteboards,
+    /// With their settings. Who is in them is part of the participants.
+    BreakoutRooms,
+    /// The answers of people to whether they may be recorded.
+    Consents,
+}
+
+impl MeetingList {
+    /// What applications call the event that this list has changed.
+    #[must_use]
+    pub const fn event_name(self) -> &'static str {
+        match self {
+            Self::Whiteboards => "whiteboards_changed",
+            Self::BreakoutRooms => "breakout_rooms_changed",
+            Self::Consents => "consents_changed",
+        }
+    }
+}
+
 impl EventKind {
     /// The meeting that the event belongs to. `None` for what only concerns nodes.
     #[must_use]
@@ -182,10 +198,8 @@ impl EventKind {
             | Self::PollChanged { meeting, .. }
             | Self::QuestionChanged { meeting, .. }
             | Self::Voted { meeting, .. }
-            | Self::WhiteboardsChanged { meeting }
-            | Self::BreakoutsChanged { meeting }
+            | Self::ListChanged { meeting, .. }
             | Self::RecordingsChanged { meeting }
-            | Self::ConsentsChanged { meeting }
             | Self::LiveCaptionsChanged { meeting }
             | Self::CaptionsAdded { meeting, .. }
             | Self::CaptionsChanged { meeting } => Some(*meeting),
@@ -212,13 +226,12 @@ enum_layout!(EventKind {
     13 since 2: PollChanged { meeting, poll },
     14 since 2: QuestionChanged { meeting, question },
     15 since 2: Voted { meeting, ballot, voters },
-    16 since 2: WhiteboardsChanged { meeting },
-    17 since 2: BreakoutsChanged { meeting },
     18 since 2: RecordingsChanged { meeting },
-    19 since 2: ConsentsChanged { meeting },
     20 since 2: LiveCaptionsChanged { meeting },
     21 since 2: CaptionsAdded { meeting, captions },
     22 since 2: CaptionsChanged { meeting },
     23 since 2: NewObjectDeleted { meeting, file, object },
+    24 since 2: ListChanged { meeting, list },
 });
+enum_layout!(MeetingList { 0 since 2: Whiteboards, 1 since 2: BreakoutRooms, 2 since 2: Consents });
 enum_layout!(Ballot { 0: Poll(poll), 1: Question(question) });

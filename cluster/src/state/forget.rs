@@ -356,10 +356,8 @@ impl State {
             | EventKind::PollChanged { .. }
             | EventKind::QuestionChanged { .. }
             | EventKind::Voted { .. }
-            | EventKind::WhiteboardsChanged { .. }
-            | EventKind::BreakoutsChanged { .. }
+            | EventKind::ListChanged { .. }
             | EventKind::RecordingsChanged { .. }
-            | EventKind::ConsentsChanged { .. }
             | EventKind::LiveCaptionsChanged { .. }
             | EventKind::CaptionsChanged { .. }
             | EventKind::NewObjectDeleted { .. } => false,

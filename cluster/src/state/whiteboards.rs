@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use super::forget::is_forgotten;
-use super::{Applied, EventKind, Rejection, State};
+use super::{Applied, EventKind, MeetingList, Rejection, State};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     ElementId, ElementVersion, MeetingId, ParticipantId, Permission, RoomId, Source, Whiteboard, WhiteboardElement,
@@ -204,7 +204,7 @@ impl State {
             WhiteboardCommand::Delete { meeting, whiteboard } => {
                 if self.whiteboards.contains_key(&(*meeting, *whiteboard)) {
                     self.remove_whiteboard(*meeting, *whiteboard);
-                    self.emit(EventKind::WhiteboardsChanged { meeting: *meeting });
+                    self.emit(EventKind::ListChanged { meeting: *meeting, list: MeetingList::Whiteboards });
                 }
                 Ok(Applied::Done)
             }
@@ -286,7 +286,7 @@ impl State {
             self.hide_whiteboards(meeting, |one| one.room == new.room);
         }
         self.whiteboards.insert((meeting, new.id), Arc::new(new));
-        self.emit(EventKind::WhiteboardsChanged { meeting });
+        self.emit(EventKind::ListChanged { meeting, list: MeetingList::Whiteboards });
     }
 
     fn hide_whiteboards(&mut self, meeting: MeetingId, is_meant: impl Fn(&Whiteboard) -> bool) {
@@ -375,7 +375,7 @@ impl State {
     pub(super) fn end_whiteboards(&mut self, meeting: MeetingId) {
         if self.whiteboards(meeting).any(|one| one.is_shown) {
             self.hide_whiteboards(meeting, |_| true);
-            self.emit(EventKind::WhiteboardsChanged { meeting });
+            self.emit(EventKind::ListChanged { meeting, list: MeetingList::Whiteboards });
         }
     }
 
@@ -402,7 +402,7 @@ impl State {
     pub(super) fn delete_annotation(&mut self, meeting: MeetingId, sharer: ParticipantId) {
         if let Some(id) = self.annotation_of(meeting, sharer).map(|one| one.id) {
             self.remove_whiteboard(meeting, id);
-            self.emit(EventKind::WhiteboardsChanged { meeting });
+            self.emit(EventKind::ListChanged { meeting, list: MeetingList::Whiteboards });
         }
     }
 

@@ -69,10 +69,8 @@ impl Session {
                 EventKind::MeetingChanged { status: now, .. } => (status, lists) = (Some(*now), true),
                 EventKind::AudienceChanged { size, .. } => audience = Some(*size),
                 EventKind::WaitingChanged { .. }
-                | EventKind::WhiteboardsChanged { .. }
-                | EventKind::BreakoutsChanged { .. }
+                | EventKind::ListChanged { .. }
                 | EventKind::RecordingsChanged { .. }
-                | EventKind::ConsentsChanged { .. }
                 | EventKind::LiveCaptionsChanged { .. } => lists = true,
                 EventKind::CaptionsAdded { captions, .. } => {
                     pushes.extend(captions_push(event.revision, captions, self.room));

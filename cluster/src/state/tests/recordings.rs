@@ -10,8 +10,8 @@ use crate::model::{
     Recording, RecordingConfig, RecordingId, RecordingStatus, StorageQuota, StoredObject,
 };
 use crate::state::{
-    BreakoutCommand, BreakoutPatch, Change, ConsentCommand, MeetingPatch, RECORDED_OBJECTS_MAX, RECORDINGS_MAX,
-    RecordingCommand, RecordingPatch, RowError, StorageUse,
+    BreakoutCommand, BreakoutPatch, Change, ConsentCommand, MeetingList, MeetingPatch, RECORDED_OBJECTS_MAX,
+    RECORDINGS_MAX, RecordingCommand, RecordingPatch, RowError, StorageUse,
 };
 
 const NO_LIMIT: StorageQuota = StorageQuota { per_meeting: 0, per_tenant: 0 };
@@ -530,7 +530,7 @@ fn nobody_is_recorded_who_has_not_agreed() {
     log.run(answer(1, 1, true));
     log.run(answer(1, 2, false));
     assert_eq!(may_record(&log), [true, false, false]);
-    let changed = EventKind::ConsentsChanged { meeting: meeting(1) };
+    let changed = EventKind::ListChanged { meeting: meeting(1), list: MeetingList::Consents };
     assert_eq!(log.last_events(), std::slice::from_ref(&changed));
     let events = log.state.events_since(0).expect("nothing was trimmed");
     assert_eq!(events.filter(|event| event.kind == changed).count(), 1, "the last one says it all");

@@ -6,7 +6,9 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::model::{ElementId, ElementVersion, Permission, PublishedTrack, Source, WhiteboardElement, WhiteboardId};
-use crate::state::{DrawnElement, MeetingPatch, WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX, WhiteboardCommand};
+use crate::state::{
+    DrawnElement, MeetingList, MeetingPatch, WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX, WhiteboardCommand,
+};
 
 pub(super) fn board(n: u128) -> WhiteboardId {
     WhiteboardId::from_uuid(Uuid::from_u128(n))
@@ -107,7 +109,7 @@ fn one_whiteboard_is_shown_at_a_time_in_each_room() {
     let mut log = Log::with_node();
     log.live(1);
     assert_eq!(log.run(create(1, 1, 1, None, true)), Applied::Done);
-    assert_eq!(log.last_events(), [EventKind::WhiteboardsChanged { meeting: meeting(1) }]);
+    assert_eq!(log.last_events(), [EventKind::ListChanged { meeting: meeting(1), list: MeetingList::Whiteboards }]);
     log.run(create(1, 2, 1, None, false));
     assert_eq!(log.shown(), [board(1)]);
     log.run(show(2, true, Some(7)));
