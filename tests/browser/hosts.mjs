@@ -130,6 +130,7 @@ test('participants wait until the host starts the meeting', async () => {
   await Promise.all([isInCall(ada, 'Ada'), isInCall(bob, 'Bob')]);
   await receivesMedia(bob, 'Bob');
   assert.deepEqual([...ada.faults, ...bob.faults, ...eve.faults], []);
+  await Promise.all([ada, bob, eve].map((page) => page.context().close()));
 });
 
 test('somebody stands in for a host who is away', async () => {

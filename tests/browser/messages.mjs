@@ -84,6 +84,7 @@ test('data channel messages reach the others with the id of the sender', async (
   await Promise.all([ada, bob].map((page) => page.evaluate(() => clearInterval(window.sendTimer))));
   assert.equal(await ada.evaluate(() => window.plenary.pc.sctp.maxMessageSize), 15_000, 'applications must be able to read the limit');
   for (const page of pages) assert.deepEqual(page.faults, []);
+  await Promise.all(pages.map((page) => page.context().close()));
 });
 
 test('a channel is closed after too many messages, and can be reopened', async () => {

@@ -148,6 +148,7 @@ test('when a network path fails, the session continues on another one', async (t
   assert.ok(later.offers > before.offers);
   assert.equal(later.participant, before.participant);
   assert.equal(later.slots.length, before.slots.length);
+  await Promise.all([ada.context().close(), bob.context().close()]);
 });
 
 test('without UDP, media uses TCP', async () => {

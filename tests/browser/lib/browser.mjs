@@ -89,16 +89,17 @@ export const cuttable = (page) =>
  *
  * Most tests need no more of a video than that it arrives, and pages that send and draw large ones keep the processor so busy that
  * nothing else gets on. So cameras have few frames, and are small unless the page has a `scale`; with less than 1, it has fewer pixels,
- * and therefore receives smaller videos. Videos are decoded, but only drawn with `drawsVideos`. Where durations are checked or pictures
- * are stored, all of that is as for people.
+ * and therefore receives smaller videos. Videos are decoded, but they and animations are only drawn with `drawsVideos`. Where durations
+ * are checked or pictures are stored, all of that is as for people.
  */
 export async function visit(browser, url, { prepare, devices = true, viewport = { width: 1280, height: 720 }, scale, drawsVideos = false, isPhone = false } = {}) {
-  const page = await newPage(browser, { viewport, deviceScaleFactor: scale ?? 0.5, isMobile: isPhone, hasTouch: isPhone });
+  const isAsForPeople = CHECK_LIMITS || STORES_PICTURES;
+  const drawsAll = isAsForPeople || drawsVideos;
+  const reducedMotion = drawsAll ? 'no-preference' : 'reduce';
+  const page = await newPage(browser, { viewport, deviceScaleFactor: scale ?? 0.5, isMobile: isPhone, hasTouch: isPhone, reducedMotion });
   await page.addInitScript(recordNotices);
-  if (!CHECK_LIMITS && !STORES_PICTURES) {
-    await (scale === undefined ? smallCamera : slowCamera)(page);
-    if (!drawsVideos) await page.addInitScript(hideVideos);
-  }
+  if (!isAsForPeople) await (scale === undefined ? smallCamera : slowCamera)(page);
+  if (!drawsAll) await page.addInitScript(hideVideos);
   await prepare?.(page);
   if (!devices) {
     await page.addInitScript(() => {
