@@ -123,11 +123,14 @@ speech_models() {
   done
 }
 
+# web_digest: a hash of what the web client and the client library are built from.
+web_digest() { printf '%s-%s%s\n' "$(node --version)" "$(digest "$ROOT/api/web")" "$(digest "$ROOT/api/client")"; }
+
 # web: builds the web client and the client library if their sources have changed.
 web() {
   local hash
   need_node
-  hash=$(node --version)-$(digest "$ROOT/api/web")$(digest "$ROOT/api/client")
+  hash=$(web_digest)
   up_to_date web "$hash" "$ROOT/api/web/dist/index.html" && return
   npm_packages api/web
   say "building the web client and the client library"
