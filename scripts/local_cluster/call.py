@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import subprocess
+import sys
 import tempfile
 from typing import Any
 
@@ -25,6 +26,7 @@ def program() -> str:
     if plenary and (beside := pathlib.Path(plenary).resolve().with_name("crowd")).exists():
         return str(beside)
     build = ["cargo", "build", "--quiet", "--locked", "--offline", "--workspace", "--bin", "crowd"]
+    print("scripts/cluster: building the program that simulates participants; the first build takes minutes", file=sys.stderr)
     if subprocess.run(build, cwd=ROOT, stdin=subprocess.DEVNULL).returncode != 0:
         raise Failure("could not build the program that simulates participants, see above")
     return str(pathlib.Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve() / "debug/crowd")
