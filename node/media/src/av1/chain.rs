@@ -59,10 +59,15 @@ impl Chain {
     pub(crate) fn handle_packet(&mut self, packet: &Packet) -> Links {
         let Packet { sequence, rtp_time, .. } = *packet;
         let (newest, newest_time) = self.newest;
+        let Some(&aggregation) = packet.payload.first() else {
+            // Packets with only RTP padding can have the timestamp of either neighbour.
+            self.newest.0 = newest.max(sequence);
+            return Links::default();
+        };
         self.newest = self.newest.max((sequence, rtp_time));
-        let Some(&aggregation) = packet.payload.first() else { return Links::default() };
         let layer = first_extension(&packet.payload).unwrap_or(0) & SPATIAL_LAYER;
-        if sequence == newest.wrapping_add(1) && rtp_time != newest_time {
+        // A sequence header has no layer.
+        if sequence == newest.wrapping_add(1) && rtp_time != newest_time && aggregation & NEW_SEQUENCE == 0 {
             self.first_layer = layer;
         }
         // A guess, for when the previous packet is missing.
@@ -206,6 +211,27 @@ mod tests {
         for order in [[0, 1, 2, 3, 4], [0, 1, 2, 4, 3]] {
             assert_eq!(chained(&packets, &order), payloads, "{order:?}");
         }
+    }
+
+    #[test]
+    fn a_keyframe_does_not_show_with_which_layer_temporal_units_begin() {
+        let packets = [
+            packet(1, 100, true, &[0x10, 0x34, 0x08, 1]),
+            packet(2, 200, false, &[0x68, 2, 0x08, 7, 0x34, 0x08]),
+            packet(3, 200, true, &[0x90, 2]),
+            packet(4, 300, true, &[0x10, 0x34, 0x08, 3]),
+        ];
+        assert_eq!(chained(&packets, &[0, 1, 3, 2])[3], [0x10, 0x34, 0x08, 3]);
+    }
+
+    #[test]
+    fn an_empty_packet_does_not_begin_a_temporal_unit() {
+        let packets = [
+            packet(1, 100, true, &[0x10, 0x30, 1]),
+            packet(2, 200, false, &[]),
+            packet(3, 200, true, &[0x10, 0x30, 2]),
+        ];
+        assert_eq!(chained(&packets, &[0, 1, 2])[2], [0x10, 0x30, 2]);
     }
 
     #[test]
