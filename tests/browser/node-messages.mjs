@@ -22,17 +22,22 @@ after(async () => {
   await node?.stop();
 });
 
-/** Joins with a page; also returns a function that sends messages to it in the name of the node. */
+/**
+ * Joins with a page. `sendFromNode` sends it a message in the name of the node; `holdUntil` keeps its messages from the node until a
+ * promise is fulfilled.
+ */
 async function joinPage(name) {
   let sendFromNode;
+  let released = Promise.resolve();
   const prepare = (page) =>
     page.routeWebSocket('**/ws', (socket) => {
-      socket.connectToServer();
+      const server = socket.connectToServer();
+      socket.onMessage((message) => void released.then(() => server.send(message)));
       sendFromNode = (push) => socket.send(JSON.stringify({ v: 1, seq: 1, ...push }));
     });
   const page = await join(await visit(browser, node.url, { prepare }), name);
   await eventually(`${name} is connected`, page, () => window.plenary.pc.connectionState === 'connected');
-  return { page, sendFromNode };
+  return { page, sendFromNode, holdUntil: (promise) => void (released = promise) };
 }
 
 test('an ICE restart uses the latest relays and credentials', { timeout: 120_000 }, async (t) => {
@@ -42,7 +47,9 @@ test('an ICE restart uses the latest relays and credentials', { timeout: 120_000
   await once(relay, 'listening');
   const requested = new Promise((resolve) => relay.on('message', (message) => message.readUInt16BE(0) === ALLOCATE && resolve()));
 
-  const { page, sendFromNode } = await joinPage('Ada');
+  const { page, sendFromNode, holdUntil } = await joinPage('Ada');
+  // Chromium asks relays 50 ms after it has begun to gather candidates, and not at all if it is connected by then.
+  holdUntil(requested);
   const urls = [`turn:127.0.0.1:${relay.address().port}?transport=udp`];
   sendFromNode({ type: 'ice_servers', ice_servers: [{ urls, username: '4000000000:ada', credential: 'new' }] });
   sendFromNode({ type: 'media_silent' });
