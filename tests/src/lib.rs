@@ -23,6 +23,7 @@ mod lan;
 mod log;
 mod network;
 mod node;
+mod ports;
 mod quic_client;
 mod report;
 mod rest;

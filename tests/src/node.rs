@@ -11,6 +11,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
+use crate::ports::ReservedPorts;
 use crate::{Rest, binary, until};
 
 /// How many of the last lines of a log a failure shows.
@@ -83,6 +84,7 @@ impl Default for HostOptions {
 pub struct Node {
     folder: PathBuf,
     child: Option<Child>,
+    reserved: ReservedPorts,
     ports: Option<Ports>,
     workers: u16,
     settings: &'static str,
@@ -93,32 +95,33 @@ impl Node {
     /// A node in a new folder; does not start it.
     ///
     /// # Errors
-    /// When the folder or the configuration can't be written.
+    /// When the folder or the configuration can't be written, or no ports are free.
     pub(crate) fn new(folder: PathBuf, workers: u16, settings: &'static str, host: HostOptions) -> Result<Self> {
         fs::create_dir_all(&folder)?;
-        let node = Self { folder, child: None, ports: None, workers, settings, host };
+        let node = Self { folder, child: None, reserved: ReservedPorts::new()?, ports: None, workers, settings, host };
         node.write_config()?;
         Ok(node)
     }
 
-    /// Writes its configuration: with any free ports at first, later with the same ones again.
+    /// Writes its configuration, with the same ports for each start.
     fn write_config(&self) -> Result<()> {
-        let free = || SocketAddr::new(self.host.address, 0).to_string();
-        let at =
-            |port: fn(&Ports) -> SocketAddr| self.ports.as_ref().map_or_else(free, |ports| port(ports).to_string());
-        let media = if self.workers == 1 { at(|ports| ports.media[0]) } else { free() };
+        let at = |port| SocketAddr::new(self.host.address, port).to_string();
+        let used = |ports: &Ports| [ports.http, ports.control, ports.media_link, ports.media[0]].map(|one| one.port());
+        let [http, control, media_link, media] = self.ports.as_ref().map_or_else(|| self.reserved.ports(), used);
         let limits = if self.settings.contains("[limits]") { "" } else { NO_LIMITS };
         let load_limits = if self.settings.contains("hard_limit") { "" } else { NO_LOAD_LIMITS };
         let text = format!(
             "data_dir = {:?}\n[http]\nlisten = {:?}\n[control]\nlisten = {:?}\n[media_link]\nlisten = {:?}\n\
-             [media]\nlisten = {media:?}\ntcp = {:?}\nworkers = {}\n{load_limits}{}[auth]\nguest_users = true\n\
+             [media]\nlisten = {:?}\ntcp = {:?}\nworkers = {}\n{load_limits}{}[auth]\nguest_users = true\n\
              {limits}[log]\nfilter = \"info\"\nformat = \"text\"\n",
             self.data_dir(),
-            at(|ports| ports.http),
-            at(|ports| ports.control),
-            at(|ports| ports.media_link),
-            // A free UDP port may be in use for TCP.
-            free(),
+            at(http),
+            at(control),
+            at(media_link),
+            // Each worker needs a port.
+            at(if self.workers == 1 { media } else { 0 }),
+            // Clients learn this port when they connect, so it may change.
+            at(0),
             self.workers,
             self.settings,
         );
@@ -175,9 +178,8 @@ impl Node {
             .await
             .and_then(std::convert::identity)
             .with_context(|| format!("the end of its log:\n{}", self.tail()))?;
-        let ports = Ports::parse(&line)?;
-        self.ports = Some(ports);
-        self.write_config()
+        self.ports = Some(Ports::parse(&line)?);
+        Ok(())
     }
 
     /// The `ready` line once it is printed; an error once the process has ended.

@@ -1,0 +1,70 @@
+//! Ports that stay free for a node while its process is not running.
+
+use std::net::{Ipv4Addr, TcpListener, UdpSocket};
+use std::ops::Range;
+
+use anyhow::{Context, Result};
+
+/// Below the ephemeral ports, which the kernel gives to any socket that asks for port 0 (from 32768 on in Linux).
+const RANGE: Range<u16> = 10_000..30_000;
+
+/// The port that marks a block as reserved, and four for the node.
+const BLOCK: u16 = 5;
+
+/// A block of ports. No other test gets it until it is dropped, not even one in another process.
+#[derive(Debug)]
+pub(crate) struct ReservedPorts {
+    first: u16,
+    /// Bound to the first port. The kernel closes it however the test ends.
+    _lock: UdpSocket,
+}
+
+impl ReservedPorts {
+    /// Reserves a free block.
+    ///
+    /// # Errors
+    /// When none is free.
+    pub(crate) fn new() -> Result<Self> {
+        let mut blocks: Vec<u16> = RANGE.step_by(BLOCK.into()).collect();
+        // Not always the lowest one: the nodes of a test that is just ending may still send to it.
+        let start = rand::random_range(0..blocks.len());
+        blocks.rotate_left(start);
+        blocks.into_iter().find_map(Self::at).with_context(|| format!("no {BLOCK} free ports in a row in {RANGE:?}"))
+    }
+
+    /// Reserves the block that begins at `first`, unless one of its ports is in use.
+    fn at(first: u16) -> Option<Self> {
+        let any = |port| (Ipv4Addr::UNSPECIFIED, port);
+        let reserved = Self { first, _lock: UdpSocket::bind(any(first)).ok()? };
+        let is_free = |port| UdpSocket::bind(any(port)).is_ok() && TcpListener::bind(any(port)).is_ok();
+        reserved.ports().into_iter().all(is_free).then_some(reserved)
+    }
+
+    /// The ports for the node.
+    pub(crate) fn ports(&self) -> [u16; 4] {
+        [1, 2, 3, 4].map(|offset| self.first + offset)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_block_is_reserved_only_once() -> Result<()> {
+        let reserved = ReservedPorts::new()?;
+        assert!(reserved.ports().iter().all(|port| RANGE.contains(port)), "{reserved:?}");
+        assert!(ReservedPorts::at(reserved.first).is_none());
+        Ok(())
+    }
+
+    #[test]
+    fn a_block_with_a_port_in_use_is_skipped() -> Result<()> {
+        let reserved = ReservedPorts::new()?;
+        let (first, [port, ..]) = (reserved.first, reserved.ports());
+        let _server = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+        drop(reserved);
+        assert!(ReservedPorts::at(first).is_none());
+        Ok(())
+    }
+}
