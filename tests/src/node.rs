@@ -103,7 +103,7 @@ impl Node {
         Ok(node)
     }
 
-    /// Writes its configuration, with the same ports for each start.
+    /// Writes its configuration, with the reserved ports unless it was relocated.
     fn write_config(&self) -> Result<()> {
         let at = |port| SocketAddr::new(self.host.address, port).to_string();
         let used = |ports: &Ports| [ports.http, ports.control, ports.media_link, ports.media[0]].map(|one| one.port());
@@ -118,7 +118,7 @@ impl Node {
             at(http),
             at(control),
             at(media_link),
-            // Each worker needs a port.
+            // Only one media port is reserved, so several workers take any free ones.
             at(if self.workers == 1 { media } else { 0 }),
             // Clients learn this port when they connect, so it may change.
             at(0),
@@ -129,6 +129,7 @@ impl Node {
     }
 
     /// Lets the process listen at another address from its next start on, with ports that are higher by `ports`.
+    /// Those are not reserved, so the node needs a network namespace of its own.
     pub(crate) fn relocate(&mut self, address: IpAddr, ports: u16) -> Result<()> {
         self.host.address = address;
         if let Some(Ports { http, control, media_link, media, .. }) = &mut self.ports {

@@ -5,13 +5,13 @@ use std::ops::Range;
 
 use anyhow::{Context, Result};
 
-/// Below the ephemeral ports, which the kernel gives to any socket that asks for port 0 (from 32768 on in Linux).
+/// Below the ephemeral ports, which the kernel gives to any socket that asks for port 0 (by default from 32768 on).
 const RANGE: Range<u16> = 10_000..30_000;
 
 /// The port that marks a block as reserved, and four for the node.
 const BLOCK: u16 = 5;
 
-/// A block of ports. No other test gets it until it is dropped, not even one in another process.
+/// A block of ports. Until it is dropped, no other test in the same network namespace gets it.
 #[derive(Debug)]
 pub(crate) struct ReservedPorts {
     first: u16,
@@ -26,7 +26,7 @@ impl ReservedPorts {
     /// When none is free.
     pub(crate) fn new() -> Result<Self> {
         let mut blocks: Vec<u16> = RANGE.step_by(BLOCK.into()).collect();
-        // Not always the lowest one: the nodes of a test that is just ending may still send to it.
+        // Start at a random block: the nodes of a test that is ending may still send to one that it has released.
         let start = rand::random_range(0..blocks.len());
         blocks.rotate_left(start);
         blocks.into_iter().find_map(Self::at).with_context(|| format!("no {BLOCK} free ports in a row in {RANGE:?}"))
@@ -60,11 +60,12 @@ mod tests {
 
     #[test]
     fn a_block_with_a_port_in_use_is_skipped() -> Result<()> {
-        let reserved = ReservedPorts::new()?;
-        let (first, [port, ..]) = (reserved.first, reserved.ports());
-        let _server = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
-        drop(reserved);
-        assert!(ReservedPorts::at(first).is_none());
+        let (tcp, udp) = (ReservedPorts::new()?, ReservedPorts::new()?);
+        let firsts = [tcp.first, udp.first];
+        let _listener = TcpListener::bind((Ipv4Addr::LOCALHOST, tcp.ports()[0]))?;
+        let _socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, udp.ports()[3]))?;
+        drop((tcp, udp));
+        assert!(firsts.into_iter().all(|first| ReservedPorts::at(first).is_none()));
         Ok(())
     }
 }

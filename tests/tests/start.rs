@@ -105,6 +105,18 @@ async fn a_node_for_development_prints_a_link_for_the_host_and_one_for_guests() 
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_test_node_restarts_on_the_same_ports_and_none_is_ephemeral() -> Result<()> {
+    let mut cluster = Cluster::start(1).await?;
+    let ports = cluster.node(1).ports().clone();
+    let addresses = [ports.http, ports.control, ports.media_link, ports.media[0]];
+    assert!(addresses.iter().all(|address| address.port() < 32_768), "{ports:?}");
+    cluster.kill(1);
+    cluster.restart(1).await?;
+    assert_eq!(cluster.node(1).ports(), &ports);
+    Ok(())
+}
+
 #[test]
 fn ports_in_use_are_reported_before_a_cluster_is_created() -> Result<()> {
     let folder = tempfile::tempdir()?;

@@ -257,7 +257,10 @@ async fn errors_name_the_step_that_failed() {
     let late = Participant::join(impatient).await.unwrap_err();
     assert!(matches!(late, JoinError::TimedOut(_)), "{late:?}");
 
-    let nobody: SocketAddr = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap().local_addr().unwrap();
+    // Bound but not listening: it refuses connections, and no other test gets its port.
+    let closed = tokio::net::TcpSocket::new_v4().unwrap();
+    closed.bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+    let nobody: SocketAddr = closed.local_addr().unwrap();
     let refused = Participant::join(options(&format!("http://{nobody}"))).await.unwrap_err();
     assert!(matches!(refused, JoinError::Rest(RestError::Unreachable(_))), "{refused:?}");
 }
