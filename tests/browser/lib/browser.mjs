@@ -16,6 +16,9 @@ const FLAGS = [
   '--disable-renderer-backgrounding', '--disable-backgrounding-occluded-windows', '--disable-background-timer-throttling',
   // Without this, a namespace that only has loopback has no candidates.
   '--allow-loopback-in-peer-connection',
+  // On a busy machine, Chromium would scale cameras down, and no layer would have the width that a test expects. This simulates the load
+  // of the encoder: 1 ms as measured, 1 ms too high, then a day low. Adapting to the bandwidth is not affected.
+  '--force-fieldtrials=WebRTC-ForceSimulatedOveruseIntervalMs/1-1-86400000/',
 ];
 /** Chromium reads only the last `--disable-features`, so this replaces the list of Playwright. */
 const DISABLED_FEATURES = [
@@ -206,8 +209,22 @@ export async function showsWidth(page, width) {
   await eventually(`a ${width} px wide video`, page, (width) => {
     const shown = window.plenary.debug().slots.filter(({ kind, shown }) => kind === 'video' && shown !== null);
     return shown.some(({ mid }) => document.querySelector(`video[data-slot-mid="${mid}"]`).videoWidth === width);
-  }, width);
+  }, width).catch(async (error) => {
+    const pages = page.context().browser().contexts().flatMap((context) => context.pages());
+    const streams = await Promise.all(pages.map((one) => videoStreams(one).catch(String)));
+    assert.fail(`${error.message}\nvideo streams of page ${pages.indexOf(page) + 1} and the others:\n${streams.map((one) => JSON.stringify(one)).join('\n')}`);
+  });
   return performance.now() - from;
+}
+
+/** The videos that a page sends and receives. They tell whether a wrong size comes from the publisher or from a node. */
+function videoStreams(page) {
+  return page.evaluate(async () => {
+    const report = (await window.plenary?.pc?.getStats()) ?? [];
+    const fields = ['type', 'rid', 'frameWidth', 'framesPerSecond', 'qualityLimitationReason', 'targetBitrate', 'pliCount'];
+    const videos = [...report.values()].filter(({ kind, frameWidth }) => kind === 'video' && frameWidth !== undefined);
+    return videos.map((video) => Object.fromEntries(fields.map((field) => [field, video[field]])));
+  });
 }
 
 /** The time in ms from the click on Join to the first decoded frame of another participant. */
