@@ -8,6 +8,11 @@ import { slowCamera, smallCamera } from './devices.mjs';
 import { STORES_PICTURES } from './pictures.mjs';
 import { CHECK_LIMITS } from './times.mjs';
 
+/**
+ * CPU adaptation scales cameras down on a busy machine, so that no layer has the width that a test expects. The value is the time in ms of
+ * real load, simulated overuse and simulated underuse; none may be 0. Bandwidth adaptation stays on.
+ */
+const NO_CPU_ADAPTATION = '--force-fieldtrials=WebRTC-ForceSimulatedOveruseIntervalMs/1-1-86400000/';
 const FLAGS = [
   '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
   '--disable-component-update', '--disable-sync', '--use-fake-ui-for-media-stream',
@@ -16,9 +21,8 @@ const FLAGS = [
   '--disable-renderer-backgrounding', '--disable-backgrounding-occluded-windows', '--disable-background-timer-throttling',
   // Without this, a namespace that only has loopback has no candidates.
   '--allow-loopback-in-peer-connection',
-  // On a busy machine, Chromium would scale cameras down, and no layer would have the width that a test expects. This simulates the load
-  // of the encoder: 1 ms as measured, 1 ms too high, then a day low. Adapting to the bandwidth is not affected.
-  '--force-fieldtrials=WebRTC-ForceSimulatedOveruseIntervalMs/1-1-86400000/',
+  // Measurements need an idle machine and browsers that behave as usual.
+  ...(CHECK_LIMITS ? [] : [NO_CPU_ADAPTATION]),
 ];
 /** Chromium reads only the last `--disable-features`, so this replaces the list of Playwright. */
 const DISABLED_FEATURES = [
@@ -211,8 +215,11 @@ export async function showsWidth(page, width) {
     return shown.some(({ mid }) => document.querySelector(`video[data-slot-mid="${mid}"]`).videoWidth === width);
   }, width).catch(async (error) => {
     const pages = page.context().browser().contexts().flatMap((context) => context.pages());
-    const streams = await Promise.all(pages.map((one) => videoStreams(one).catch(String)));
-    assert.fail(`${error.message}\nvideo streams of page ${pages.indexOf(page) + 1} and the others:\n${streams.map((one) => JSON.stringify(one)).join('\n')}`);
+    const describe = async (one, index) => {
+      const streams = await Promise.race([videoStreams(one).catch(String), sleep(5000, 'no answer', { ref: false })]);
+      return `page ${index + 1}${one === page ? ', which waited' : ''}: ${JSON.stringify(streams)}`;
+    };
+    assert.fail([error.message, ...(await Promise.all(pages.map(describe)))].join('\n'));
   });
   return performance.now() - from;
 }
@@ -221,8 +228,8 @@ export async function showsWidth(page, width) {
 function videoStreams(page) {
   return page.evaluate(async () => {
     const report = (await window.plenary?.pc?.getStats()) ?? [];
-    const fields = ['type', 'rid', 'frameWidth', 'framesPerSecond', 'qualityLimitationReason', 'targetBitrate', 'pliCount'];
-    const videos = [...report.values()].filter(({ kind, frameWidth }) => kind === 'video' && frameWidth !== undefined);
+    const fields = ['type', 'mid', 'rid', 'active', 'frameWidth', 'framesPerSecond', 'qualityLimitationReason', 'targetBitrate', 'pliCount'];
+    const videos = [...report.values()].filter(({ kind, type }) => kind === 'video' && ['inbound-rtp', 'outbound-rtp'].includes(type));
     return videos.map((video) => Object.fromEntries(fields.map((field) => [field, video[field]])));
   });
 }
