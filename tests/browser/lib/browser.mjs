@@ -9,8 +9,8 @@ import { STORES_PICTURES } from './pictures.mjs';
 import { CHECK_LIMITS } from './times.mjs';
 
 /**
- * CPU adaptation scales cameras down on a busy machine, so that no layer has the width that a test expects. The value is the time in ms of
- * real load, simulated overuse and simulated underuse; none may be 0. Bandwidth adaptation stays on.
+ * On a busy machine, Chromium scales cameras down, and no layer has the width that a test expects. This flag simulates a low load instead.
+ * Its three numbers are the ms of real load, simulated overuse and simulated underuse; none may be 0. Bandwidth adaptation stays on.
  */
 const NO_CPU_ADAPTATION = '--force-fieldtrials=WebRTC-ForceSimulatedOveruseIntervalMs/1-1-86400000/';
 const FLAGS = [
@@ -21,7 +21,7 @@ const FLAGS = [
   '--disable-renderer-backgrounding', '--disable-backgrounding-occluded-windows', '--disable-background-timer-throttling',
   // Without this, a namespace that only has loopback has no candidates.
   '--allow-loopback-in-peer-connection',
-  // Measurements need an idle machine and browsers that behave as usual.
+  // Where durations are checked, the machine is idle, so CPU adaptation stays on, as it is for users.
   ...(CHECK_LIMITS ? [] : [NO_CPU_ADAPTATION]),
 ];
 /** Chromium reads only the last `--disable-features`, so this replaces the list of Playwright. */
