@@ -38,11 +38,14 @@ const ENCODE_SOUND: &[&str] =
     &["-i", "pipe:0", "-af", "alimiter=limit=0.9:level=0", "-c:a", "aac", "-b:a", "128k", SOUND];
 
 /// How the MP4 is written. Its index is at the beginning, so that players can start before they have all of it.
+///
+/// Raw H.264 has no timestamps. `-r` makes exact ones, unlike `-framerate`, and `setts` only copies them: the time base in
+/// which it computes differs between versions of ffmpeg.
 #[rustfmt::skip]
 const WRITE_VIDEO: &[&str] = &[
-    "-f", "h264", "-framerate", "30", "-i", "pipe:0", "-i", SOUND, "-f", "ffmetadata", "-i", CHAPTERS,
+    "-f", "h264", "-r", "30", "-i", "pipe:0", "-i", SOUND, "-f", "ffmetadata", "-i", CHAPTERS,
     "-map", "0:v", "-map", "1:a", "-map_metadata", "2", "-map_chapters", "2", "-c", "copy",
-    "-bsf:v", "setts=pts=N*1000:dts=N*1000:duration=1000:time_base=1/30000", "-video_track_timescale", "30000",
+    "-bsf:v", "setts=pts=DTS", "-video_track_timescale", "30000",
     "-movflags", "+faststart", VIDEO,
 ];
 
