@@ -396,7 +396,7 @@ impl Webhooks {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Log {
-    /// A filter such as `info,plenary=debug`.
+    /// A filter such as `info,openraft=error,plenary=debug`.
     pub filter: String,
     /// Shape of a line.
     pub format: LogFormat,
@@ -438,7 +438,7 @@ impl Default for Config {
             http: Http::default(),
             limits: Limits::default(),
             control: Control::default(),
-            media_link: Link::on_port(MEDIA_LINK_PORT),
+            media_link: Link::default(),
             media: Media::default(),
             turn: Turn::default(),
             auth: Auth::default(),
@@ -485,12 +485,6 @@ pub fn origin(text: &str) -> anyhow::Result<HeaderValue> {
     })
 }
 
-impl Link {
-    const fn on_port(port: u16) -> Self {
-        Self { listen: SocketAddr::new(ANY, port), advertise: None }
-    }
-}
-
 impl Default for Control {
     fn default() -> Self {
         Self { listen: SocketAddr::new(ANY, CONTROL_PORT), advertise: None, peers: Vec::new() }
@@ -499,7 +493,7 @@ impl Default for Control {
 
 impl Default for Link {
     fn default() -> Self {
-        Self::on_port(0)
+        Self { listen: SocketAddr::new(ANY, MEDIA_LINK_PORT), advertise: None }
     }
 }
 
@@ -795,6 +789,14 @@ mod tests {
         assert_eq!(limits("soft_limit = 95"), Ok((95, 95)));
         assert_eq!(limits("hard_limit = 0"), Ok((70, 0)));
         assert_eq!(limits("hard_limit = 80"), Ok((70, 80)));
+    }
+
+    #[test]
+    fn a_section_has_the_same_defaults_whether_it_is_named_or_not() {
+        let sections: Vec<&str> = SAMPLE.lines().filter(|line| line.starts_with('[')).collect();
+        assert!(sections.iter().any(|line| line.starts_with("[media_link]")), "{sections:?}");
+        let named = load(&sections.join("\n")).expect("empty sections are valid");
+        assert_eq!(format!("{named:?}"), format!("{:?}", Config::default()));
     }
 
     #[test]

@@ -19,8 +19,9 @@ const SILENCED_TARGETS: [&str; 2] = ["openraft::raft::api::management=off", "ope
 /// # Errors
 /// When `log.filter` is not a filter.
 pub fn start_logging(config: &Log) -> anyhow::Result<()> {
-    let filter = EnvFilter::try_new(&config.filter)
-        .map_err(|error| anyhow::anyhow!("configuration: `log.filter`: {error}; try \"info,plenary=debug\""))?;
+    let filter = EnvFilter::try_new(&config.filter).map_err(|error| {
+        anyhow::anyhow!("configuration: `log.filter`: {error}; try \"info,openraft=error,plenary=debug\"")
+    })?;
     let filter = SILENCED_TARGETS
         .into_iter()
         .fold(filter, |filter, directive| filter.add_directive(directive.parse().expect("a directive")));
