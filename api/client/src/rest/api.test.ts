@@ -15,6 +15,13 @@ function apiReplying(status: number, body: unknown): { api: Api; requests: { url
 
 const REQUEST = { name: 'Ada', password: undefined, video: true, audio: false, screen: true, browser: 'chrome' };
 
+describe('the user token', () => {
+  it('is absent if it is blank, and has no white space around it', () => {
+    const tokens = ['', ' \n', 'user-token\n'].map((userToken) => new Api('/', { userToken }).userToken);
+    expect(tokens).toEqual([undefined, undefined, 'user-token']);
+  });
+});
+
 describe('Api.join', () => {
   it('reads the response', async () => {
     const { api, requests } = apiReplying(200, {

@@ -98,7 +98,9 @@ export class Api {
     private readonly server: string,
     { userToken, invitation, usesCookie = false, fetch }: ApiOptions = {},
   ) {
-    this.userToken = userToken;
+    // As from an environment variable that is empty, or a file that ends with a line break.
+    const token = userToken?.trim();
+    this.userToken = token === '' ? undefined : token;
     this.#invitation = invitation;
     this.#usesCookie = this.#mayUseCookie = usesCookie;
     this.#fetch = fetch ?? ((input, init) => globalThis.fetch(input, init));
