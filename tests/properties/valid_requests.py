@@ -1,25 +1,25 @@
-"""Hooks for schemathesis (scripts/properties): provide one valid request for each operation that random requests rarely
-satisfy, and separate objects for operations that delete something. At the end, print the operations that never succeeded,
-and exit with 1 if there are any.
+"""A valid request for each operation that random requests rarely satisfy, with the objects that it needs.
 
-PLENARY_URL is the URL of the node. PLENARY_TOKENS is a command that prints a user token; the name and options are appended.
+PLENARY_URL is the URL of the node, and PLENARY_SECOND_NODE the id of another. PLENARY_TOKENS is a command that prints a
+user token; the name and options are appended.
 """
 
-import atexit
 import itertools
 import json
 import os
 import subprocess
+import time
 import urllib.request
 
-import schemathesis
 from websockets.sync.client import connect
 
 URL = os.environ["PLENARY_URL"]
+SECOND_NODE = os.environ["PLENARY_SECOND_NODE"]
 ADMIN = ["--type", "admin"]
 names = (f"somebody{number}" for number in itertools.count())
 sessions = []
-succeeded = set()
+POLL = {"question": "Which day suits you?", "options": ["Monday", "Friday"]}
+QUESTION = {"text": "Will there be slides?"}
 
 
 def token(name, *arguments):
@@ -59,9 +59,82 @@ def join(where, who, answer):
 
 
 def live():
-    where = meeting()
-    join(where, HOST, "joined")
-    return {"meeting_id": where}, None
+    return present(), None
+
+
+def present(**fields):
+    """A meeting to which its host is connected."""
+    where = meeting(**fields)
+    return {"meeting_id": where, "participant_id": join(where, HOST, "joined")}
+
+
+def create(path, resource, body=None):
+    return ask("POST", f"/api/meeting/{path['meeting_id']}/{resource}", body)
+
+
+def poll():
+    path = present()
+    return {**path, "poll_id": create(path, "polls", POLL)["id"]}
+
+
+def question():
+    path = present()
+    return {**path, "question_id": create(path, "questions", QUESTION)["id"]}
+
+
+def whiteboard():
+    path = present()
+    return {**path, "whiteboard_id": create(path, "whiteboards")["id"]}
+
+
+def breakout_room():
+    path = present(features={"breakout_rooms_enabled": True})
+    return {**path, "room_id": create(path, "breakout-rooms", {"rooms": ["Ideas"]})["rooms"][0]["id"]}
+
+
+def open_room():
+    path = breakout_room()
+    ask("PATCH", f"/api/meeting/{path['meeting_id']}/breakout-rooms", {"open": True})
+    return path
+
+
+def entering():
+    path = open_room()
+    return path, {"room_id": path["room_id"]}
+
+
+def entered():
+    path, body = entering()
+    create(path, "breakout-rooms/enter", body)
+    return path
+
+
+def assignment():
+    path = breakout_room()
+    return path, {"room_id": path["room_id"], "participant_ids": [path["participant_id"]]}
+
+
+def recording():
+    path = present(features={"recording_enabled": True})
+    return {**path, "recording_id": create(path, "recordings/start")["id"]}
+
+
+def recorded():
+    """A recording that has ended. It has no tracks, since nobody sends media."""
+    path = recording()
+    create(path, "recordings/stop")
+    url = f"/api/meeting/{path['meeting_id']}/recordings/{path['recording_id']}"
+    deadline = time.monotonic() + 60
+    while (status := ask("GET", url)["status"]) not in ("ready", "failed"):
+        assert time.monotonic() < deadline, f"the recording is still {status}"
+        time.sleep(0.1)
+    return path
+
+
+def denied():
+    path, body = waiting()
+    create(path, "waiting-room/deny", body)
+    return {**path, "participant_id": body["participant_ids"][0]}
 
 
 def said(**more):
@@ -150,11 +223,12 @@ def opened(protocol, fragment=None):
     return {"meeting_id": where, "participant": participant, "session": session}, fragment
 
 
-@schemathesis.serializer("application/sdp", "application/trickle-ice-sdpfrag")
-def as_text(_context, value):
-    return (value if isinstance(value, str) else json.dumps(value)).encode()
+def of(make_path, body=None):
+    return lambda: (make_path(), body)
 
 
+MEETING = "/api/meeting/{meeting_id}"
+PARTICIPANT = MEETING + "/participants/{participant_id}"
 # For each operation, a function that creates the path parameters and, if needed, the body.
 GOOD = {
     "POST /whip/{meeting_id}": lambda: endpoint("whip"),
@@ -196,53 +270,54 @@ GOOD = {
     "POST /api/webhooks/{webhook_id}/deliveries/{delivery_id}/replay": lambda: (webhook(), None),
     "PATCH /api/meeting/{meeting_id}/occurrences/{occurrence_id}": weekly,
     "DELETE /api/meeting/{meeting_id}/occurrences/{occurrence_id}": lambda: (weekly()[0], None),
+    f"DELETE {MEETING}/blocked/{{participant_id}}": of(denied),
+    f"GET {PARTICIPANT}/attributes": of(present),
+    f"PATCH {PARTICIPANT}/attributes": of(present, {"attributes": {"seat": "12"}}),
+    **{f"{method} {PARTICIPANT}/{state}": of(present) for method in ("PUT", "DELETE") for state in ("hand", "spotlight", "captions")},
+    f"POST {MEETING}/reactions": of(present, {"reaction": "👏"}),
+    f"POST {MEETING}/polls": of(present, POLL),
+    f"GET {MEETING}/polls/{{poll_id}}": of(poll),
+    f"PATCH {MEETING}/polls/{{poll_id}}": of(poll, {"status": "closed"}),
+    f"DELETE {MEETING}/polls/{{poll_id}}": of(poll),
+    f"PUT {MEETING}/polls/{{poll_id}}/vote": of(poll, {"choices": [0]}),
+    f"DELETE {MEETING}/polls/{{poll_id}}/vote": of(poll),
+    f"POST {MEETING}/questions": of(present, QUESTION),
+    f"PATCH {MEETING}/questions/{{question_id}}": of(question, {"answer": "Yes"}),
+    f"DELETE {MEETING}/questions/{{question_id}}": of(question),
+    f"PUT {MEETING}/questions/{{question_id}}/vote": of(question),
+    f"DELETE {MEETING}/questions/{{question_id}}/vote": of(question),
+    f"GET {MEETING}/whiteboards/{{whiteboard_id}}": of(whiteboard),
+    f"PATCH {MEETING}/whiteboards/{{whiteboard_id}}": of(whiteboard, {"name": "Ideas"}),
+    f"DELETE {MEETING}/whiteboards/{{whiteboard_id}}": of(whiteboard),
+    f"GET {MEETING}/whiteboards/{{whiteboard_id}}/export": of(whiteboard),
+    f"POST {MEETING}/breakout-rooms": of(breakout_room, {"rooms": ["Risks"]}),
+    f"PATCH {MEETING}/breakout-rooms": of(breakout_room, {"open": True}),
+    f"POST {MEETING}/breakout-rooms/assign": assignment,
+    f"POST {MEETING}/breakout-rooms/distribute": of(breakout_room, {}),
+    f"POST {MEETING}/breakout-rooms/enter": entering,
+    f"PATCH {MEETING}/breakout-rooms/{{room_id}}": of(breakout_room, {"name": "Plans"}),
+    f"DELETE {MEETING}/breakout-rooms/{{room_id}}": of(breakout_room),
+    f"PUT {PARTICIPANT}/help": of(entered),
+    f"DELETE {PARTICIPANT}/help": of(entered),
+    f"POST {MEETING}/captions": of(present, {"captions": [{"text": "Good morning."}]}),
+    f"PUT {MEETING}/captions/live": of(present, {"enabled": False}),
+    f"DELETE {MEETING}/captions": of(present),
+    f"POST {MEETING}/recordings/start": of(recorded, {}),
+    f"POST {MEETING}/recordings/consent": of(recording, {"consent": True}),
+    f"GET {MEETING}/recordings/{{recording_id}}": of(recorded),
+    f"PATCH {MEETING}/recordings/{{recording_id}}": of(recorded, {"retention_days": 30}),
+    f"DELETE {MEETING}/recordings/{{recording_id}}": of(recorded),
+    f"GET {MEETING}/recordings/{{recording_id}}/transcript": of(recorded),
+    f"GET {MEETING}/recordings/{{recording_id}}/files/{{file_name}}": lambda: ({**recorded(), "file_name": "chat.txt"}, None),
+    f"DELETE {PARTICIPANT}/recordings": of(recorded),
+    "POST /api/outbox/retry": of(dict, {}),
 }
-# These get a new object for each request, because other requests still need the existing ones.
+# These always get an object of their own, because other requests still need the existing ones.
 DESTROYS = {
     "POST /api/meeting/{meeting_id}/end": lambda: {"meeting_id": meeting()},
     "DELETE /api/meeting/{meeting_id}": lambda: {"meeting_id": planned()},
+    # The first node must keep accepting participants.
+    "POST /api/nodes/{node_id}/drain": lambda: {"node_id": SECOND_NODE},
+    "DELETE /api/nodes/{node_id}/drain": lambda: {"node_id": SECOND_NODE},
     "DELETE /api/people/{user_id}": lambda: {"user_id": member()[0]["user_id"]},
 }
-
-
-@schemathesis.hook
-def before_call(context, case, kwargs):
-    label = case.operation.label
-    if case.method.upper() != case.operation.method.upper():
-        return
-    who = HOST
-    if label in DESTROYS:
-        case.path_parameters = DESTROYS[label]()
-    if label == "DELETE /api/me":
-        who = token(member()[0]["user_id"])
-    if label == "POST /api/auth/password":
-        made, known = account()
-        who = made["token"]
-        if label not in succeeded:
-            case.body = {"old_password": known["password"], "new_password": "battery staple"}
-            case.media_type = "application/json"
-    if label in GOOD and label not in succeeded:
-        path, body = GOOD[label]()
-        case.path_parameters = path
-        if body is not None:
-            # An operation with a text as its body has only one media type, which is already set.
-            types = {str: case.media_type, bytes: "application/octet-stream"}
-            case.body, case.media_type = body, types.get(type(body), "application/json")
-    case.headers["Authorization"] = f"Bearer {who}"
-
-
-@schemathesis.hook
-def after_call(context, case, response):
-    if 200 <= response.status_code < 300:
-        succeeded.add(case.operation.label)
-
-
-@atexit.register
-def tell():
-    with urllib.request.urlopen(URL + "/openapi.json") as answer:
-        paths = json.load(answer)["paths"]
-    described = {f"{method.upper()} {path}" for path, methods in paths.items() for method in methods}
-    never = sorted(described - succeeded)
-    print(f"{len(described) - len(never)} of {len(described)} operations succeeded at least once", *never, sep="\n  ", flush=True)
-    if never:
-        os._exit(1)
