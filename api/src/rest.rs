@@ -41,13 +41,14 @@ mod outbox;
 mod page;
 mod participants;
 pub(crate) mod participation;
+pub(crate) mod path;
 mod people;
 mod poll_export;
 mod polls;
 mod privacy;
 mod probe;
 pub(crate) mod problem;
-mod query;
+pub(crate) mod query;
 mod questions;
 mod recordings;
 mod retention;
@@ -239,7 +240,7 @@ fn endpoints(app: &App) -> Vec<Endpoint> {
             Member(ViewMeeting),
             calendar::read,
         )
-        .media_type(crate::calendar::MEDIA_TYPE)
+        .media_types(&[crate::calendar::MEDIA_TYPE])
         .description("An iCalendar file (RFC 5545) for calendar subscriptions and e-mail attachments."),
         Endpoint::get(WAITING_ROOM, "List the waiting room", Member(AdmitPeople), moderation::waiting)
             .description(WAITING_ROOM_DESCRIPTION),

@@ -12,42 +12,41 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::body::Bytes;
-use axum::extract::{self, DefaultBodyLimit, FromRequest, Path, Query, State};
+use axum::extract::{self, DefaultBodyLimit, FromRequest, State};
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, ETAG, IF_MATCH, LINK, LOCATION};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{patch, post};
-use plenary_cluster::model::{Device, MeetingId, ParticipantId, SessionId};
+use plenary_cluster::model::{MeetingId, ParticipantId, SessionId};
 use plenary_cluster::state::{Command, Rejection};
 use plenary_protocol::{
     ClientInfo, ErrorCode, IceServer, Interest, ProtocolError, Reply, Request, TrackInfo, VideoInterest,
 };
-use serde::Deserialize;
 use tokio::time::timeout;
 use tower_http::cors::{Any, CorsLayer};
 use tower_http::set_header::SetResponseHeaderLayer;
 
 use crate::app::App;
-use crate::auth::User;
 use crate::client_address::ClientAddress;
 use crate::entity_tag::Condition;
-use crate::fields::text_error;
+use crate::input;
 use crate::input::encoding::{decode, media_type};
-use crate::input::{self, text};
 use crate::port::{Codecs, MediaCommand};
 use crate::rest::caller::{MeetingPath, count_anonymous};
-use crate::rest::join::JoinRequest;
 use crate::rest::participation::JoinCredentials;
+use crate::rest::path::Path;
 use crate::rest::problem::{Code, Problem};
 use crate::signal::InternalClient;
 
 mod describe;
 mod offered_media;
+mod options;
 mod redirect;
 
 pub(crate) use describe::{ABOUT, paths};
 
 use offered_media::{OfferedMedia, UnsupportedOffer};
+use options::Options;
 use redirect::{Client, Refusal};
 
 /// The protocol of a client.
@@ -114,67 +113,6 @@ pub(crate) fn routes() -> Router<App> {
 /// The handler for OPTIONS. The CORS layer adds the headers.
 async fn preflight() {}
 
-/// The query parameters.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-struct Options {
-    /// The participant's name. Default: the name of the user.
-    name: Option<String>,
-    /// Whether what the client publishes may be recorded. The header [`RECORDING_CONSENT`] can say it, too.
-    recording_consent: Option<String>,
-}
-
-impl Options {
-    /// Whether the client says that what it publishes may be recorded.
-    fn recording_consent(&self, headers: &HeaderMap) -> Result<Option<bool>, Problem> {
-        let in_header = headers.get(&RECORDING_CONSENT).map(|value| value.to_str().unwrap_or("?"));
-        let given = self.recording_consent.as_deref().or(in_header).map(text::symbol).unwrap_or_default();
-        match given.to_lowercase().as_str() {
-            "" => Ok(None),
-            "true" | "1" | "yes" => Ok(Some(true)),
-            "false" | "0" | "no" => Ok(Some(false)),
-            _ => {
-                let message = "`recording_consent` must be `true` or `false`";
-                Err(Problem::of_field(Code::ValidationFailed, "recording_consent", "wrong_type", message))
-            }
-        }
-    }
-
-    fn join_request(
-        self,
-        protocol: Protocol,
-        user: Option<&User>,
-        address: ClientAddress,
-        recording_consent: Option<bool>,
-    ) -> Result<JoinRequest, Problem> {
-        let given = self.name.map(|name| text::line(&name)).filter(|name| !name.is_empty());
-        let fault = given.as_ref().and_then(|name| {
-            // What decoding the query puts in place of invalid bytes.
-            let is_broken = name.contains(char::REPLACEMENT_CHARACTER);
-            let encoding =
-                is_broken.then(|| "`name` is not valid UTF-8: encode its letters as UTF-8 before `%`".to_owned());
-            encoding.or_else(|| text_error("name", name, &(1..=100)))
-        });
-        if let Some(fault) = fault {
-            return Err(Problem::of_field(Code::ValidationFailed, "name", "out_of_range", fault));
-        }
-        let known = || user.and_then(|user| user.name.clone());
-        let device = Device { platform: protocol.platform().to_owned(), browser: String::new() };
-        let name = given.or_else(known).unwrap_or_else(|| protocol.platform().to_owned());
-        Ok(JoinRequest {
-            name,
-            password: None,
-            device,
-            separate: true,
-            audience: false,
-            address,
-            invitation: None,
-            request: None,
-            recording_consent,
-        })
-    }
-}
-
 /// The result of an accepted offer.
 struct CreatedSession {
     answer: String,
@@ -192,7 +130,6 @@ struct OfferRequest {
     meeting: MeetingPath,
     credentials: JoinCredentials,
     address: ClientAddress,
-    #[from_request(via(Query))]
     options: Options,
     uri: Uri,
     headers: HeaderMap,

@@ -416,7 +416,9 @@ async fn documented_responses_match_the_real_ones() {
         for (method, operation) in methods.as_object().unwrap() {
             let (status, done) =
                 operation["responses"].as_object().unwrap().iter().find(|(status, _)| *status != "default").unwrap();
-            let answer = done["content"].get("application/json");
+            // Files have several formats, and no examples.
+            let is_file = done["content"].as_object().is_some_and(|formats| formats.len() > 1);
+            let answer = done["content"].get("application/json").filter(|_| !is_file);
             assert!(
                 answer.is_none_or(|answer| answer["examples"].is_object()),
                 "{method} {path} ({status}) has no example"

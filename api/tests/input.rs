@@ -506,3 +506,45 @@ async fn what_people_write_in_a_meeting_is_understood_or_refused() {
         assert_eq!(updated.json()["data"]["status"], status, "{}", updated.text);
     }
 }
+
+#[tokio::test]
+async fn paths_that_are_not_utf_8_get_an_error_of_the_api() {
+    let world = World::new();
+    let admin = world.token_with("root", "default", Some("admin"));
+    let meeting = world.meeting(&admin, &json!({"meeting_name": "M"})).await;
+    let document = world.ask("GET", "/openapi.json", None, None).await.json();
+    for (template, methods) in document["paths"].as_object().expect("paths") {
+        let with_meeting = template.replace("{meeting_id}", &meeting);
+        for template in [template, &with_meeting].into_iter().filter(|template| template.contains('{')) {
+            let parts: Vec<&str> =
+                template.split('/').map(|part| if part.starts_with('{') { "%FC" } else { part }).collect();
+            for method in methods.as_object().expect("methods").keys() {
+                let answer = world.ask(&method.to_uppercase(), &parts.join("/"), Some(&admin), None).await;
+                assert!(answer.status.is_client_error(), "{method} {template}: {}", answer.text);
+                assert_eq!(answer.json()["success"], false, "{method} {template}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_repeated_parameter_of_whip_and_whep_must_have_one_value() {
+    let world = World::new();
+    let (meeting, host) = world.live().await;
+    for protocol in ["whip", "whep"] {
+        let send = async |query: &str| {
+            let path = format!("/{protocol}/{meeting}?{query}");
+            world.ask_as(("POST", &path), Some(&host), ("application/sdp", offer(&path))).await
+        };
+        for query in ["name=Stage&name=Stage", "name=&name=Stage", "name=Stage&other=1&other=%FC"] {
+            let answer = send(query).await;
+            assert_eq!(answer.status, StatusCode::CREATED, "{query}: {}", answer.text);
+        }
+        for (name, query) in
+            [("name", "name=Stage&name=Hall"), ("recording_consent", "recording_consent=true&recording_consent=false")]
+        {
+            let answer = send(query).await;
+            assert_eq!((answer.code().as_str(), answer.paths()), ("VALIDATION_FAILED", vec![name.to_owned()]));
+        }
+    }
+}

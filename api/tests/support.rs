@@ -1,5 +1,6 @@
 //! A server with an in-memory directory and a fake media plane.
 
+mod conformance;
 pub(crate) mod forged;
 pub(crate) mod peers;
 pub(crate) mod recorder;
@@ -258,12 +259,16 @@ impl World {
         self.router.clone().oneshot(request).await.expect("the router answers")
     }
 
+    /// Sends a request. Fails if the response differs from what the OpenAPI description promises.
     pub(crate) async fn send(&self, request: Request<Body>) -> Answer {
+        let (method, path) = (request.method().clone(), request.uri().path().to_owned());
         let response = self.respond(request).await;
         let (parts, body) = response.into_parts();
         let bytes = to_bytes(body, 1 << 20).await.expect("a body");
         let text = String::from_utf8(bytes.to_vec()).expect("a text");
-        Answer { status: parts.status, headers: parts.headers, text }
+        let answer = Answer { status: parts.status, headers: parts.headers, text };
+        conformance::check(&method, &path, &answer).await;
+        answer
     }
 
     pub(crate) async fn ask(&self, method: &str, path: &str, token: Option<&str>, body: Option<&Value>) -> Answer {

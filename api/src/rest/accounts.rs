@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use axum::extract::{Path, State};
+use axum::extract::State;
 use plenary_cluster::model::{Account, ApiKey, KeyId, TenantId, UserId};
 use plenary_cluster::state::{AccountCommand, Command, DisabledBy, Rejection, State as Agreed, Webhook};
 use serde_json::{Value, json};
 
 use super::caller::Admin;
 use super::page::Page;
+use super::path::Path;
 use super::problem::{Code, Problem};
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};

@@ -59,7 +59,7 @@ pub(super) fn endpoints() -> [Endpoint; 12] {
             export,
         )
         .query(read_format)
-        .media_type(crate::spreadsheet::MEDIA_TYPE)
+        .media_types(super::file::MEDIA_TYPES)
         .description("The last 100 visits of each participant, also to rooms that have been deleted."),
         Endpoint::patch(ROOM, "Rename a breakout room", manage, rename).body(read_name),
         Endpoint::delete(ROOM, "Delete a breakout room", manage, delete_one),

@@ -50,7 +50,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             ),
         Endpoint::get(EXPORT, "Export the chat", use_chat, export::export)
             .query(export::read_options)
-            .media_type("text/plain")
+            .media_types(&["text/plain", crate::spreadsheet::MEDIA_TYPE, "application/json"])
             .description("All messages that the caller can read, as a file."),
         Endpoint::get(MESSAGE, "Get a chat message", use_chat, read),
         Endpoint::patch(MESSAGE, "Edit a chat message", use_chat, changes::edit)

@@ -5,12 +5,16 @@ use std::collections::BTreeSet;
 use axum::handler::Handler;
 use axum::routing::{MethodRouter, delete, get, options, patch, post, put};
 use axum::{Extension, Router};
+use schemars::{JsonSchema, schema_for};
 use serde_json::Value;
 
 use crate::app::App;
 use crate::auth::Action;
 use crate::fields::Fields;
 use crate::quota::{Quota, Quotas};
+
+/// The media types of a stored file, which can also be read in ranges.
+pub(super) const STORED_FILE: &[&str] = &["*/*"];
 
 /// Who can use an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,8 +65,12 @@ pub(super) struct Endpoint {
     pub(super) body: Option<Value>,
     /// The query parameters, as the JSON Schema of an object.
     pub(super) query: Option<Value>,
-    /// The media type of the response, if it is not JSON.
-    pub(super) media_type: Option<&'static str>,
+    /// The media types that the response can have, if it is a file.
+    pub(super) media_types: &'static [&'static str],
+    /// The JSON Schema of a type of the signalling protocol that the response contains.
+    pub(super) protocol_type: Option<Value>,
+    /// A field of the response's `data` that its example has, and other responses may not.
+    pub(super) optional_field: Option<&'static str>,
     /// Whether the request body is a file.
     pub(super) takes_file: bool,
     service: MethodRouter<App>,
@@ -84,7 +92,9 @@ macro_rules! methods {
                 description: "",
                 body: None,
                 query: None,
-                media_type: None,
+                media_types: &[],
+                protocol_type: None,
+                optional_field: None,
                 takes_file: false,
                 service,
             }
@@ -100,9 +110,20 @@ impl Endpoint {
         Self { description, ..self }
     }
 
-    /// Sets the media type of the response.
-    pub(super) fn media_type(self, media_type: &'static str) -> Self {
-        Self { media_type: Some(media_type), ..self }
+    /// Responds with a file of one of these media types.
+    pub(super) fn media_types(self, media_types: &'static [&'static str]) -> Self {
+        Self { media_types, ..self }
+    }
+
+    /// Names a type of the signalling protocol that the response contains. Such types leave out empty fields, which an
+    /// example cannot show.
+    pub(super) fn returns<T: JsonSchema>(self) -> Self {
+        Self { protocol_type: Some(schema_for!(T).to_value()), ..self }
+    }
+
+    /// Names a field of the response's `data` that can be missing.
+    pub(super) fn may_omit(self, field: &'static str) -> Self {
+        Self { optional_field: Some(field), ..self }
     }
 
     /// Takes a file as the request body.

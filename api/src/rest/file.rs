@@ -21,6 +21,9 @@ pub(super) enum FileFormat {
 
 pub(super) const FORMATS: [(&str, FileFormat); 2] = [("csv", FileFormat::Csv), ("json", FileFormat::Json)];
 
+/// The media types of [`FORMATS`].
+pub(super) const MEDIA_TYPES: &[&str] = &[MEDIA_TYPE, "application/json"];
+
 /// A file, with the name under which browsers save it.
 pub(super) fn file(name: &str, media_type: &'static str, revision: u64, content: impl Into<Body>) -> Response {
     let disposition = format!("attachment; filename=\"{name}\"");

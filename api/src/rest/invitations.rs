@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Path, State};
+use axum::extract::State;
 use axum::http::StatusCode;
 use plenary_cluster::model::{Invitation, InvitationId, Timestamp, UserId};
 use plenary_cluster::state::{AccountCommand, Command, NewAccount, Rejection};
@@ -12,6 +12,7 @@ use uuid::Uuid;
 use super::body::JsonObject;
 use super::caller::{Admin, count_anonymous};
 use super::origin::Site;
+use super::path::Path;
 use super::people;
 use super::problem::{Code, Problem};
 use super::revision::{ApiResponse, Consistency};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Path, State};
+use axum::extract::State;
 use axum::http::StatusCode;
 use plenary_cluster::model::{ApiKey, KeyId, Timestamp, UserId};
 use plenary_cluster::state::{Command, Rejection};
@@ -12,6 +12,7 @@ use uuid::Uuid;
 use super::body::JsonObject;
 use super::caller::Admin;
 use super::page::Page;
+use super::path::Path;
 use super::people;
 use super::problem::Problem;
 use super::query::{Parameters, parameters};

@@ -1,6 +1,6 @@
 //! `/api/nodes`: the nodes of the cluster, and moving people away from one.
 
-use axum::extract::{Path, State};
+use axum::extract::State;
 use plenary_cluster::model::{Node, NodeId, NodeStatus};
 use plenary_cluster::state::{self, Command, Rejection};
 use serde_json::{Value, json};
@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::body::JsonObject;
 use super::caller::ClusterAdmin;
 use super::endpoint::{Access, Endpoint};
+use super::path::Path;
 use super::problem::{Code, Problem};
 use super::revision::{ApiResponse, Consistency};
 use crate::app::App;

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, LazyLock};
 
-use axum::extract::{Path, State};
+use axum::extract::State;
 use plenary_cluster::model::{Meeting, MeetingId, Recurrence, Timestamp};
 use plenary_cluster::state::{Command, MeetingPatch, State as Agreed};
 use serde_json::{Value, json};
@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::access::{check, check_read};
 use super::body::JsonObject;
 use super::caller::{Caller, MeetingPath, SignedInUser};
+use super::path::Path;
 use super::problem::{Code, Problem};
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};

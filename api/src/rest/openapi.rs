@@ -6,7 +6,7 @@ use axum::extract::State;
 use plenary_cluster::model::Role;
 use serde_json::{Map, Value, json};
 
-use super::endpoint::{Access, Endpoint};
+use super::endpoint::{Access, Endpoint, STORED_FILE};
 use super::problem::Code;
 use crate::app::App;
 use crate::auth::{Action, allows, allows_room_token};
@@ -18,6 +18,9 @@ const EXAMPLES: &str = include_str!("examples.json");
 /// The fields in these examples that can be `null`: the end of a meeting without a planned end, and the URL of a
 /// missing recording. In all other examples, every field can.
 const NULLABLE: [&str; 2] = ["meeting_end_time", "recording_url"];
+
+/// Objects whose fields vary: the attributes that applications choose, and the event of a webhook delivery.
+const FREE_FORM: [&str; 2] = ["attributes", "payload"];
 
 /// More examples. `tests/examples.rs` compares them with real responses.
 const ANSWERS: &str = include_str!("answers.json");
@@ -91,19 +94,25 @@ fn matches_endpoint(example: &Value, endpoint: &Endpoint) -> bool {
 }
 
 fn operation(endpoint: &Endpoint, example: Option<Example<'_>>, fields: &Map<String, Value>) -> Value {
-    let schema = example.map_or_else(
+    let mut schema = example.map_or_else(
         || json!({"type": "object"}),
         |(example, can_be_null)| schema_of(&example["response"], can_be_null),
     );
+    if let Some(protocol_type) = &endpoint.protocol_type {
+        mark_optional_fields(&mut schema, protocol_type);
+    }
+    if let Some(Value::Array(required)) = schema.pointer_mut("/properties/data/required") {
+        required.retain(|name| endpoint.optional_field.is_none_or(|optional| name != optional));
+    }
     let mut content = json!({"schema": schema});
     let example = example.map(|(example, _)| example);
     let response = example.and_then(|example| example.get("response"));
     if let Some(response) = response {
         content["examples"] = examples_of(response);
     }
-    let content = match endpoint.media_type {
-        Some(media_type) => json!({media_type: {"schema": {"type": "string"}}}),
-        None => json!({"application/json": content}),
+    let content = match endpoint.media_types {
+        [] => json!({"application/json": content}),
+        files => files.iter().map(|media_type| (*media_type, file_content(media_type))).collect(),
     };
     let status = example.and_then(|example| example["status"].as_u64()).unwrap_or(200).to_string();
     let problem = json!({"schema": {"$ref": "#/components/schemas/Problem"}});
@@ -121,6 +130,9 @@ fn operation(endpoint: &Endpoint, example: Option<Example<'_>>, fields: &Map<Str
         },
         "security": if endpoint.access == Access::Anyone { json!([]) } else { json!([{"user": []}]) },
     });
+    if endpoint.media_types == STORED_FILE {
+        operation["responses"]["206"] = json!({"description": "The part that `Range` asks for", "content": content});
+    }
     if let Some(schema) = &endpoint.body {
         let mut body = json!({"schema": with_descriptions(schema, &description_of)});
         if let Some(request) = example.and_then(|example| example.get("request")) {
@@ -136,6 +148,11 @@ fn operation(endpoint: &Endpoint, example: Option<Example<'_>>, fields: &Map<Str
         }});
     }
     operation
+}
+
+/// Describes a response that is a file.
+fn file_content(media_type: &str) -> Value {
+    json!({"schema": {"type": if media_type.ends_with("json") { "object" } else { "string" }}})
 }
 
 /// Wraps an example in the `examples` object of OpenAPI, because some tools misread a plain `example` that is an
@@ -239,7 +256,8 @@ fn parameters(endpoint: &Endpoint, description_of: impl Fn(&str) -> Option<Value
 /// Derives a schema from an example: all its fields are required, with the same types. Some can be `null`.
 fn schema_of(example: &Value, can_be_null: CanBeNull) -> Value {
     let within = |(key, value): (&String, &Value)| {
-        let mut schema = schema_of(value, can_be_null);
+        let is_free_form = value.is_object() && FREE_FORM.contains(&key.as_str());
+        let mut schema = if is_free_form { json!({"type": "object"}) } else { schema_of(value, can_be_null) };
         if can_be_null(key) && schema["type"].is_string() {
             schema["type"] = json!([schema["type"], "null"]);
         }
@@ -280,6 +298,26 @@ fn schema_of_items(examples: &[Value], can_be_null: CanBeNull) -> Value {
         }
     }
     schema
+}
+
+/// Finds the objects in a schema that have all required fields of a type, and makes its other fields optional there.
+fn mark_optional_fields(schema: &mut Value, of_type: &Value) {
+    let always = of_type["required"].as_array().map_or(&[][..], Vec::as_slice);
+    if let Some(Value::Array(required)) = schema.get_mut("required")
+        && always.iter().all(|name| required.contains(name))
+    {
+        let belongs_to_type =
+            |name: &Value| name.as_str().is_some_and(|name| of_type["properties"].get(name).is_some());
+        required.retain(|name| always.contains(name) || !belongs_to_type(name));
+    }
+    if let Some(items) = schema.get_mut("items") {
+        mark_optional_fields(items, of_type);
+    }
+    if let Some(Value::Object(properties)) = schema.get_mut("properties") {
+        for property in properties.values_mut() {
+            mark_optional_fields(property, of_type);
+        }
+    }
 }
 
 /// The schema of errors, with the list of error codes.

@@ -42,7 +42,7 @@ pub(super) fn endpoints() -> [Endpoint; 8] {
             "It is open at once unless `status` is `draft`. If an option is `correct`, the poll is a quiz: the right answer \
              is revealed when it closes.",
         ),
-        Endpoint::get(POLL, "Get a poll", take_part, read).description(
+        Endpoint::get(POLL, "Get a poll", take_part, read).may_omit("votes").description(
             "Unless the poll is anonymous, hosts and co-hosts also get `votes`, with what each person has chosen.",
         ),
         Endpoint::patch(POLL, "Update a poll", manage, update).body(read_patch).description(
@@ -56,9 +56,10 @@ pub(super) fn endpoints() -> [Endpoint; 8] {
         Endpoint::delete(VOTE, "Withdraw a vote", take_part, withdraw),
         Endpoint::get("/api/meeting/{meeting_id}/polls/export", "Export polls as a file", manage, export)
             .query(read_export)
-            .media_type(crate::spreadsheet::MEDIA_TYPE)
+            .media_types(super::file::MEDIA_TYPES)
             .description("All polls except drafts. The names of voters are not in anonymous polls."),
     ]
+    .map(Endpoint::returns::<PollInfo>)
 }
 
 async fn list(

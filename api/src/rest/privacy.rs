@@ -1,6 +1,6 @@
 //! Exports and deletes the data of a person (GDPR, articles 15, 17 and 20).
 
-use axum::extract::{Path, State};
+use axum::extract::State;
 use axum::response::Response;
 use plenary_cluster::model::UserId;
 use plenary_cluster::state::{Command, Rejection};
@@ -9,6 +9,7 @@ use uuid::Uuid;
 
 use super::caller::{Admin, Caller, SignedInUser};
 use super::export::export;
+use super::path::Path;
 use super::problem::Problem;
 use super::revision::{ApiResponse, Consistency};
 use super::{accounts, people};

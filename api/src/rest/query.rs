@@ -52,8 +52,7 @@ pub(super) fn parameters<T>(
     for (name, value) in pairs {
         let value = Value::from(value);
         if object.get(&name).is_some_and(|before| *before != value) {
-            let message = format!("`{name}` is in the query twice, with different values: send it once");
-            return Err(invalid(FieldError { path: name, code: "duplicate".to_owned(), message }));
+            return Err(repeated_parameter(&name));
         }
         object.insert(name, value);
     }
@@ -62,6 +61,12 @@ pub(super) fn parameters<T>(
     context.add_unknown_fields(fields.unknown());
     Problem::of_fields(fields.finish())?;
     value.ok_or_else(Problem::internal)
+}
+
+/// The error for a parameter that has several different values.
+pub(crate) fn repeated_parameter(name: &str) -> Problem {
+    let message = format!("`{name}` is in the query twice, with different values: send it once");
+    invalid(FieldError { path: name.to_owned(), code: "duplicate".to_owned(), message })
 }
 
 fn invalid(error: FieldError) -> Problem {

@@ -56,8 +56,9 @@ pub(super) fn endpoints() -> [Endpoint; 7] {
         Endpoint::delete(VOTE, "Withdraw a vote for a question", take_part, withdraw),
         Endpoint::get("/api/meeting/{meeting_id}/questions/export", "Export questions as a file", manage, export)
             .query(read_format)
-            .media_type(crate::spreadsheet::MEDIA_TYPE),
+            .media_types(super::file::MEDIA_TYPES),
     ]
+    .map(Endpoint::returns::<QuestionInfo>)
 }
 
 /// A place in the order of questions: the one with the most votes first, and the oldest first among those with the same

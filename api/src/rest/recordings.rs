@@ -122,7 +122,7 @@ pub(super) fn endpoints() -> [Endpoint; 14] {
             view,
             content::read,
         )
-        .media_type("*/*")
+        .media_types(super::endpoint::STORED_FILE)
         .description(FILE_DESCRIPTION),
         Endpoint::delete(
             "/api/meeting/{meeting_id}/participants/{participant_id}/recordings",

@@ -6,7 +6,7 @@ mod payload;
 
 use std::sync::Arc;
 
-use axum::extract::{Path, State};
+use axum::extract::State;
 use axum::http::StatusCode;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -19,6 +19,7 @@ use self::fields::{read_new, read_overlap, read_patch};
 use super::body::JsonObject;
 use super::caller::{Admin, SignedInUser};
 use super::endpoint::{Access, Endpoint};
+use super::path::Path;
 use super::people;
 use super::problem::Problem;
 use super::revision::{ApiResponse, Consistency};

@@ -64,11 +64,12 @@ pub(super) fn endpoints() -> [Endpoint; 6] {
         ),
         Endpoint::get(EXPORT, "Export a whiteboard as a file", take_part, export)
             .query(read_format)
-            .media_type(MEDIA_TYPE)
+            .media_types(&[MEDIA_TYPE, PICTURE_TYPE])
             .description(
                 "For Excalidraw, or as a picture (`image/svg+xml`). What people have drawn in the last second can be missing.",
             ),
     ]
+    .map(Endpoint::returns::<WhiteboardInfo>)
 }
 
 async fn list(request: ParticipantRequest, consistency: Consistency) -> Result<ApiResponse, Problem> {

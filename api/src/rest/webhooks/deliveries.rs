@@ -2,7 +2,7 @@
 
 use std::mem::discriminant;
 
-use axum::extract::{Path, State};
+use axum::extract::State;
 use plenary_cluster::model::{DeliveryId, Timestamp};
 use plenary_cluster::state::{
     Applied, Command, Delivery, DeliveryStatus, Rejection, ReplaySelection, Webhook, WebhookCommand,
@@ -16,6 +16,7 @@ use crate::input;
 use crate::rest::body::JsonObject;
 use crate::rest::caller::{Admin, SignedInUser};
 use crate::rest::page::Page;
+use crate::rest::path::Path;
 use crate::rest::problem::Problem;
 use crate::rest::query::{Parameters, parameters};
 use crate::rest::revision::{ApiResponse, Consistency};
