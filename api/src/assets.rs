@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use aws_lc_rs::digest::{SHA256, digest};
 use axum::Router;
-use axum::extract::{Path, State};
+use axum::extract::State;
 use axum::http::header::{
     ACCESS_CONTROL_ALLOW_ORIGIN, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, IF_NONE_MATCH, LOCATION,
     REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
@@ -19,6 +19,7 @@ use crate::client_address::ClientAddress;
 use crate::entity_tag::Condition;
 use crate::input::path::page_for;
 use crate::rest::origin::is_forwarded_from_https;
+use crate::rest::path::Path;
 use crate::rest::problem::{Code, Problem};
 use crate::signal::node_origins;
 use crate::starting;

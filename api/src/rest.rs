@@ -205,7 +205,7 @@ fn endpoints(app: &App) -> Vec<Endpoint> {
             .description(CREATE_DESCRIPTION)
             .limited_as(LimitedAction::Meeting),
         Endpoint::get(MEETINGS, "List meetings", User, list::list).query(list::Filter::read),
-        Endpoint::get(MEETING, "Get a meeting", Member(ViewMeeting), meeting::read),
+        Endpoint::get(MEETING, "Get a meeting", Member(ViewMeeting), meeting::read).conditional(),
         Endpoint::put(MEETING, "Update a meeting", Member(UpdateMeeting), meeting::update).body(draft),
         Endpoint::patch(MEETING, "Update a meeting", Member(UpdateMeeting), meeting::update).body(draft),
         Endpoint::delete(MEETING, "Delete a meeting", Member(DeleteMeeting), meeting::delete),

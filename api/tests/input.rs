@@ -512,6 +512,10 @@ async fn paths_that_are_not_utf_8_get_an_error_of_the_api() {
     let world = World::new();
     let admin = world.token_with("root", "default", Some("admin"));
     let meeting = world.meeting(&admin, &json!({"meeting_name": "M"})).await;
+    for path in ["/api/webhooks/%FC", "/assets/%FC", "/client/%FC"] {
+        let answer = world.ask("GET", path, Some(&admin), None).await;
+        assert_eq!((answer.code().as_str(), answer.paths()), ("VALIDATION_FAILED", vec!["path".to_owned()]), "{path}");
+    }
     let document = world.ask("GET", "/openapi.json", None, None).await.json();
     for (template, methods) in document["paths"].as_object().expect("paths") {
         let with_meeting = template.replace("{meeting_id}", &meeting);
@@ -520,7 +524,7 @@ async fn paths_that_are_not_utf_8_get_an_error_of_the_api() {
                 template.split('/').map(|part| if part.starts_with('{') { "%FC" } else { part }).collect();
             for method in methods.as_object().expect("methods").keys() {
                 let answer = world.ask(&method.to_uppercase(), &parts.join("/"), Some(&admin), None).await;
-                assert!(answer.status.is_client_error(), "{method} {template}: {}", answer.text);
+                assert!(matches!(answer.status.as_u16(), 400 | 404), "{method} {template}: {}", answer.text);
                 assert_eq!(answer.json()["success"], false, "{method} {template}");
             }
         }
@@ -536,7 +540,7 @@ async fn a_repeated_parameter_of_whip_and_whep_must_have_one_value() {
             let path = format!("/{protocol}/{meeting}?{query}");
             world.ask_as(("POST", &path), Some(&host), ("application/sdp", offer(&path))).await
         };
-        for query in ["name=Stage&name=Stage", "name=&name=Stage", "name=Stage&other=1&other=%FC"] {
+        for query in ["name=Stage&name=Stage", "name=", "name=Stage&other=1&other=%FC"] {
             let answer = send(query).await;
             assert_eq!(answer.status, StatusCode::CREATED, "{query}: {}", answer.text);
         }

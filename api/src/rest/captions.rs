@@ -29,9 +29,13 @@ pub(super) fn endpoints() -> [Endpoint; 6] {
     const PERMISSION: &str = "/api/meeting/{meeting_id}/participants/{participant_id}/captions";
     let (take_part, moderate) = (Access::Member(Action::TakePart), Access::Member(Action::ModeratePeople));
     [
-        Endpoint::get(CAPTIONS, "List captions, or search in them", take_part, list).query(read_search).returns::<CaptionInfo>().description(
-            "Oldest first. Hosts and co-hosts see all captions, other participants what was said in a room while they were there.",
-        ),
+        Endpoint::get(CAPTIONS, "List captions, or search in them", take_part, list)
+            .query(read_search)
+            .returns::<CaptionInfo>()
+            .description(
+                "Oldest first. Hosts and co-hosts see all captions, other participants what was said in a room while they were \
+                 there.",
+            ),
         Endpoint::post(CAPTIONS, "Write captions", take_part, write)
             .body(read_lines)
             .description(

@@ -71,6 +71,8 @@ pub(super) struct Endpoint {
     pub(super) protocol_type: Option<Value>,
     /// A field of the response's `data` that its example has, and other responses may not.
     pub(super) optional_field: Option<&'static str>,
+    /// Whether it understands `If-None-Match`.
+    pub(super) is_conditional: bool,
     /// Whether the request body is a file.
     pub(super) takes_file: bool,
     service: MethodRouter<App>,
@@ -95,6 +97,7 @@ macro_rules! methods {
                 media_types: &[],
                 protocol_type: None,
                 optional_field: None,
+                is_conditional: false,
                 takes_file: false,
                 service,
             }
@@ -124,6 +127,11 @@ impl Endpoint {
     /// Names a field of the response's `data` that can be missing.
     pub(super) fn may_omit(self, field: &'static str) -> Self {
         Self { optional_field: Some(field), ..self }
+    }
+
+    /// Responds with 304 if the caller has the current version.
+    pub(super) fn conditional(self) -> Self {
+        Self { is_conditional: true, ..self }
     }
 
     /// Takes a file as the request body.

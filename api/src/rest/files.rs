@@ -52,6 +52,7 @@ pub(super) fn endpoints() -> [Endpoint; 5] {
             .description(UPLOAD_DESCRIPTION),
         Endpoint::get(FILE, "Get the content of a file", use_chat, download::read)
             .media_types(super::endpoint::STORED_FILE)
+            .conditional()
             .description(READ_DESCRIPTION),
         Endpoint::delete(FILE, "Delete a file", use_chat, delete).description(
             "Hosts and co-hosts can delete every file that is not private, other participants only their own. Its message loses \

@@ -133,6 +133,9 @@ fn operation(endpoint: &Endpoint, example: Option<Example<'_>>, fields: &Map<Str
     if endpoint.media_types == STORED_FILE {
         operation["responses"]["206"] = json!({"description": "The part that `Range` asks for", "content": content});
     }
+    if endpoint.is_conditional {
+        operation["responses"]["304"] = json!({"description": "Not changed since the `ETag` in `If-None-Match`"});
+    }
     if let Some(schema) = &endpoint.body {
         let mut body = json!({"schema": with_descriptions(schema, &description_of)});
         if let Some(request) = example.and_then(|example| example.get("request")) {

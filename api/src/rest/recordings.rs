@@ -123,6 +123,7 @@ pub(super) fn endpoints() -> [Endpoint; 14] {
             content::read,
         )
         .media_types(super::endpoint::STORED_FILE)
+        .conditional()
         .description(FILE_DESCRIPTION),
         Endpoint::delete(
             "/api/meeting/{meeting_id}/participants/{participant_id}/recordings",

@@ -36,7 +36,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Options {
 /// The value of one parameter. The others can be anything, since encoders and players add their own.
 fn parameter(query: &str, name: &str) -> Result<Option<String>, Problem> {
     let pairs = form_urlencoded::parse(query.as_bytes());
-    let mut values = pairs.filter(|(given, value)| given == name && !value.trim().is_empty()).map(|(_, value)| value);
+    let mut values = pairs.filter(|(given, _)| given == name).map(|(_, value)| value);
     let Some(first) = values.next() else { return Ok(None) };
     if values.any(|other| other != first) {
         return Err(repeated_parameter(name));

@@ -15,9 +15,6 @@ static DOCUMENT: OnceCell<Value> = OnceCell::const_new();
 pub(super) async fn check(method: &Method, path: &str, answer: &Answer) {
     let document = DOCUMENT.get_or_init(read_document).await;
     let Some((template, operation)) = find_operation(document, method, path) else { return };
-    if answer.text.is_empty() {
-        return;
-    }
     let differences = differences(document, &operation["responses"], answer);
     let Answer { status, text, .. } = answer;
     assert!(
@@ -44,7 +41,10 @@ fn find_operation<'d>(document: &'d Value, method: &Method, path: &str) -> Optio
 }
 
 fn differences(document: &Value, responses: &Value, answer: &Answer) -> Vec<String> {
-    let response = responses.get(answer.status.as_str()).unwrap_or(&responses["default"]);
+    let response = responses.get(answer.status.as_str()).unwrap_or_else(|| &responses["default"]);
+    if answer.text.is_empty() && response["content"].is_null() {
+        return Vec::new();
+    }
     let given = answer.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let without_parameters = |media_type: &str| media_type.split(';').next().map(str::to_owned);
     let mut formats = response["content"].as_object().into_iter().flatten();
@@ -53,7 +53,7 @@ fn differences(document: &Value, responses: &Value, answer: &Answer) -> Vec<Stri
     let mut found = Vec::new();
     if media_type.ends_with("json") {
         let reference = format["schema"]["$ref"].as_str().and_then(|path| document.pointer(path.strip_prefix('#')?));
-        compare(reference.unwrap_or(&format["schema"]), &answer.json(), "", &mut found);
+        compare(reference.unwrap_or_else(|| &format["schema"]), &answer.json(), "", &mut found);
     }
     found
 }
@@ -69,7 +69,7 @@ fn compare(schema: &Value, value: &Value, path: &str, found: &mut Vec<String>) {
         Value::Object(_) => "object",
     };
     let fits = |wanted: &Value| wanted == kind || wanted == "integer" && value.is_i64();
-    if schema.get("type").is_some_and(|wanted| !wanted.as_array().map_or(fits(wanted), |all| all.iter().any(fits))) {
+    if schema.get("type").is_some_and(|wanted| !fits(wanted) && !wanted.as_array().into_iter().flatten().any(fits)) {
         found.push(format!("{path} is {kind}"));
     }
     for item in value.as_array().into_iter().flatten() {
