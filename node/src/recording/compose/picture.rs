@@ -146,8 +146,9 @@ impl Drawing {
         self.arguments.extend(["-threads", "1", "-reinit_filter", "0"].map(str::to_owned));
         self.arguments.extend(input(number, &track));
         self.tracks.push(track);
+        // `tpad` needs the frame rate, which `setpts` of ffmpeg 7 does not pass on: it would never end.
         Some(format!(
-            "[{number}:v]fps={FRAME_RATE}:start_time={begin},setpts=PTS-STARTPTS,tpad=stop=-1:stop_mode=clone"
+            "[{number}:v]fps={FRAME_RATE}:start_time={begin},tpad=stop=-1:stop_mode=clone,setpts=PTS-STARTPTS"
         ))
     }
 }
