@@ -1,7 +1,8 @@
 //! The function in which callgrind counts instructions.
 
 /// Runs a part of the server's work. `scripts/count` passes the name of this function to `--toggle-collect`, which
-/// starts counting when it is entered and stops when it returns. Calls must therefore not be nested.
+/// starts counting when it is entered and stops when it returns. Calls must therefore not be nested, and the name must
+/// be exact: a pattern that also matches [`counted_if`] would count the warm-up and nothing else.
 #[inline(never)]
 pub(crate) fn counted<T>(work: impl FnOnce() -> T) -> T {
     let done = work();
