@@ -50,7 +50,8 @@ def meeting(**fields):
 def join(where, who, answer):
     """Joins a meeting over the WebSocket and waits for a message of the type `answer`. Returns the id of the participant."""
     place = ask("POST", f"/api/meeting/{where}/join", who=who)
-    session = connect(URL.replace("http", "ws", 1) + "/ws")
+    # Nobody reads the later messages, and a full queue would also hold back pings.
+    session = connect(URL.replace("http", "ws", 1) + "/ws", max_queue=None)
     sessions.append(session)
     session.send(json.dumps({"v": 1, "id": 1, "type": "join", "meeting": where, "token": place["access_token"]}))
     while json.loads(session.recv(timeout=10))["type"] != answer:
