@@ -11,8 +11,10 @@ the members use the addresses that are stored in the data.
 from __future__ import annotations
 
 import base64
+import hashlib
 import json
 import os
+import re
 import signal
 import socket
 import struct
@@ -24,8 +26,11 @@ import time
 import urllib.error
 import urllib.request
 import uuid
+from datetime import datetime
 from pathlib import Path
 from typing import Any
+
+from workshop import store_workshop
 
 CASES = {"one-stopped": (1, signal.SIGTERM), "one-killed": (1, signal.SIGKILL), "three-stopped": (3, signal.SIGTERM), "three-killed": (3, signal.SIGKILL)}
 READY_WITHIN = 60.0
@@ -53,6 +58,8 @@ VOLATILE = {
     "live_stats", "load_distribution", "next_attempt_at", "quality_metrics", "request_id", "revision", "system_uptime",
     "system_uptime_seconds", "text", "timestamp", "turn_servers", "updated_at", "uptime", "webrtc_config", "worker_stats",
 }
+# The node that was asked, and the key of a link to a recording.
+VOLATILE_IN_LINKS = re.compile(r"^http://127\.77\.0\.\d:47100|\?key=.*")
 
 
 class Node:
@@ -94,15 +101,19 @@ class Node:
             raise SystemExit(f"plenary {' '.join(arguments)}: {ran.stderr}")
         return ran.stdout.split()[-1]
 
-    def call(self, method: str, path: str, token: str, body: dict[str, Any] | None = None, *, refused: bool = False) -> Any:
+    def call(self, method: str, path: str, token: str, body: dict[str, Any] | bytes | None = None, *, refused: bool = False) -> Any:
         headers = {"authorization": f"Bearer {token}", "content-type": "application/json", "plenary-consistency": "linearizable"}
         if method == "POST":
             headers["idempotency-key"] = str(uuid.uuid4())
-        data = None if body is None else json.dumps(body).encode()
+        data = json.dumps(body).encode() if isinstance(body, dict) else body
+        if isinstance(body, bytes):
+            headers["content-type"] = "text/plain"
         request = urllib.request.Request(self.url + path, method=method, data=data, headers=headers)
         try:
             with urllib.request.urlopen(request, timeout=20) as answer:
-                return json.loads(answer.read() or b"null")
+                content = answer.read() or b"null"
+                is_json = answer.headers.get_content_subtype().endswith("json") or content == b"null"
+                return json.loads(content) if is_json else {"sha256": hashlib.sha256(content).hexdigest()}
         except urllib.error.HTTPError as error:
             text = error.read().decode(errors="replace")
             if refused:
@@ -190,18 +201,29 @@ def store(nodes: list[Node]) -> list[str]:
     return [planned, series, live, over]
 
 
-def api_responses(node: Node, meetings: list[str]) -> dict[str, Any]:
-    """All data that the API of a node returns."""
+def api_responses(node: Node, meetings: list[str], content: list[str]) -> dict[str, Any]:
+    """All data that the API of a node returns. `content` has further paths below the last meeting."""
     admin = node.command("token", "user", "--user", "root", "--type", "admin")
     ada = node.command("token", "user", "--user", "ada")
     said = {f"ada {path}": node.call("GET", path, ada) for path in ("/api/meeting?limit=100", "/api/me", "/api/me/export")}
-    for path in ("/api/meeting?scope=all&limit=100", "/api/accounts", "/api/auth/invitations", "/api/keys", "/api/outbox", "/api/audit?limit=500"):
+    for path in ("/api/meeting?scope=all&limit=100", "/api/accounts", "/api/auth/invitations", "/api/keys", "/api/outbox", "/api/audit?limit=500", "/api/webhooks"):
         said[f"root {path}"] = node.call("GET", path, admin)
     for meeting in meetings:
         for part in ("", "/participants", "/chat", "/occurrences", "/analytics", "/recordings"):
             path = f"/api/meeting/{meeting}{part}"
             said[f"ada {path}"] = node.call("GET", path, ada, refused=True)
+    for part in content:
+        path = f"/api/meeting/{meetings[-1]}{part}"
+        said[f"ada {path}"] = answer = node.call("GET", path, ada)
+        for track in answer["data"]["tracks"] if part.startswith("/recordings/") else []:
+            track["content"] = node.call("GET", track["url"].removeprefix(node.url), ada)
     return said
+
+
+def has_expired(entry: Any) -> bool:
+    """Whether a node may have deleted this entry of a list by now, such as an invitation."""
+    end = entry.get("expires_at") if isinstance(entry, dict) else None
+    return end is not None and datetime.fromisoformat(end).timestamp() < time.time() + READY_WITHIN
 
 
 def missing(old: Any, new: Any, at: str) -> list[str]:
@@ -213,11 +235,14 @@ def missing(old: Any, new: Any, at: str) -> list[str]:
                 lines += missing(value, new[key], f"{at}.{key}") if key in new else [f"{at}.{key} is missing"]
         return lines
     if isinstance(old, list) and isinstance(new, list):
+        old = [one for one in old if not has_expired(one)]
         if len(new) < len(old):
             return [f"{at}: {len(old)} before, {len(new)} now"]
         by_id = {one["id"]: one for one in new if isinstance(one, dict) and "id" in one}
         pairs = ((one, by_id.get(one["id"]) if isinstance(one, dict) and "id" in one else new[index]) for index, one in enumerate(old))
         return [line for index, (one, now) in enumerate(pairs) for line in missing(one, now, f"{at}[{index}]")]
+    if isinstance(old, str) and isinstance(new, str):
+        old, new = (VOLATILE_IN_LINKS.sub("", text) for text in (old, new))
     return [] if old == new else [f"{at}: was {old!r:.80}, is {new!r:.80}"]
 
 
@@ -229,7 +254,9 @@ def fill(binary: Path, folder: Path) -> None:
             nodes = create_cluster(binary, Path(scratch), count)
             try:
                 meetings = store(nodes)
-                kept[case] = {"meetings": meetings, "answers": api_responses(nodes[0], meetings)}
+                workshop, content = store_workshop(nodes[-1])
+                meetings.append(workshop)
+                kept[case] = {"meetings": meetings, "content": content, "answers": api_responses(nodes[0], meetings, content)}
             finally:
                 for node in nodes:
                     node.end(how)
@@ -254,7 +281,7 @@ def check(binary: Path, folder: Path) -> int:
                 lines = []
                 for node in nodes:
                     node.until_ready()
-                    now = api_responses(node, kept["meetings"])
+                    now = api_responses(node, kept["meetings"], kept.get("content", []))
                     for path, old in kept["answers"].items():
                         lines += [f"node {node.number}: {line}" for line in missing(old, now[path], path)]
             finally:
