@@ -13,10 +13,10 @@
 ///
 /// This is also the newest *cluster version* that this program supports. Records that need a newer version are only
 /// written once every member supports it.
-pub const FORMAT: u8 = 2;
+pub const FORMAT: u8 = 3;
 
 /// The newest released [`FORMAT`]. The bytes of released versions never change; later ones may.
-pub const RELEASED_FORMAT: u8 = 1;
+pub const RELEASED_FORMAT: u8 = 2;
 
 /// The version of a store's folders and files if it contains nothing newer than format 1. Each newer format adds one,
 /// so that older programs detect that the store is too new.
