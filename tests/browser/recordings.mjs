@@ -66,7 +66,7 @@ test('who agrees is recorded, whatever happens to the nodes, and can play it at 
   await cleo.getByTestId('recording-notice').getByText('This meeting is being recorded.').waitFor();
   await cleo.getByTestId('prejoin-decline').check();
   await join(cleo, 'Cleo');
-  await cleo.getByTestId('recording-indicator').getByText('not you').waitFor();
+  await cleo.getByTestId('recording-indicator').getByText('without you').waitFor();
   await pressShortcut(ada, 'o');
   await ada.getByTestId('answers-agreed').getByText('Bob').waitFor();
   await ada.getByTestId('answers-declined').getByText('Cleo').waitFor();

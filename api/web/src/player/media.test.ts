@@ -1,7 +1,7 @@
 import type { RecordedSpan, RecordedTrack, RecordingDetails } from '@plenary/client';
 import { describe, expect, it } from 'vitest';
 
-import { chaptersOf, EVERYTHING, fileTime, mediaOf, pictureAt, select, skipGap, type Selection } from './media';
+import { chaptersOf, COMPOSITE, fileTime, mediaOf, pictureAt, select, skipGap, type Selection } from './media';
 import { linesAt } from '../ui/player/lines-at';
 import { timecode } from './timecode';
 
@@ -19,7 +19,7 @@ const recording = {
   gaps: [span(20, 30)],
   speakers: [chapter('ada', 2, 10), chapter('bob', 10, 60)],
   screens: [chapter('bob', 40, 50)],
-  files: [{ name: EVERYTHING, active: [span(1, 20), span(30, 60)] }],
+  files: [{ name: COMPOSITE, active: [span(1, 20), span(30, 60)] }],
   tracks: [
     track('ada', 'camera', [span(1, 20), span(30, 35)]),
     track('ada', 'microphone', [span(1, 60)], [span(2, 9), span(31, 32)]),
@@ -35,7 +35,7 @@ describe('the timeline', () => {
   it('finds a time in each file', () => {
     expect(fileTime(medium('ada-camera'), 3000)).toBe(2000);
     expect(fileTime(medium('bob-camera'), 31_000), 'pauses are in the files of tracks').toBe(26_000);
-    expect(fileTime(medium(EVERYTHING), 31_000), 'and not in that of everything').toBe(20_000);
+    expect(fileTime(medium(COMPOSITE), 31_000), 'and not in the composite video').toBe(20_000);
     expect([fileTime(medium('ada-camera'), 25_000), fileTime(medium('bob-camera'), 3000)]).toEqual([undefined, undefined]);
   });
 
@@ -75,14 +75,14 @@ describe('what is played', () => {
     expect(names(select(recording, media, 8000))).toEqual(['ada-camera', 'ada-microphone', 'bob-camera', 'bob-microphone']);
     expect(select(recording, media, 8000).needed.map(({ name }) => name)).toEqual(['ada-camera', 'ada-microphone']);
     expect(names(select(recording, media, 45_000))).toEqual(['bob-microphone', 'bob-screen']);
-    expect(names(select(recording, media, 45_000, EVERYTHING))).toEqual([EVERYTHING]);
+    expect(names(select(recording, media, 45_000, COMPOSITE))).toEqual([COMPOSITE]);
   });
 
-  it('plays from the tracks what the video of everything does not have yet', () => {
-    const files = [{ name: EVERYTHING, active: [span(1, 20), span(40, 60)] }] as RecordingDetails['files'];
+  it('plays from the tracks what the composite video does not have yet', () => {
+    const files = [{ name: COMPOSITE, active: [span(1, 20), span(40, 60)] }] as RecordingDetails['files'];
     const completed = { ...recording, files };
-    const played = (at: number): string[] => names(select(completed, mediaOf(completed), at * 1000, EVERYTHING));
-    expect([played(10), played(25), played(33), played(45)]).toEqual([[EVERYTHING], [EVERYTHING], ['ada-microphone', 'bob-camera', 'bob-microphone'], [EVERYTHING]]);
+    const played = (at: number): string[] => names(select(completed, mediaOf(completed), at * 1000, COMPOSITE));
+    expect([played(10), played(25), played(33), played(45)]).toEqual([[COMPOSITE], [COMPOSITE], ['ada-microphone', 'bob-camera', 'bob-microphone'], [COMPOSITE]]);
   });
 
   it('plays no more files than browsers have connections', () => {

@@ -12,7 +12,7 @@ export interface Piece extends RecordedSpan {
 export interface Medium {
   /** Its name in the recording. */
   name: string;
-  kind: 'everything' | 'camera' | 'screen' | 'sound';
+  kind: 'composite' | 'camera' | 'screen' | 'sound';
   participant: string;
   pieces: readonly Piece[];
   /** When there is something to hear. */
@@ -21,30 +21,32 @@ export interface Medium {
   size?: number;
 }
 
-/** The file with everything in one video. */
-export const EVERYTHING = 'recording.mp4';
+/** The composite video. */
+export const COMPOSITE = 'recording.mp4';
 
 /** Browsers have six connections to a server, and each file that is played can take one. */
-const MAX_SOUNDS = 3;
+export const MAX_SOUNDS = 3;
+/** The one that is shown, and the next one. */
+export const MAX_PICTURES = 2;
 /** How long before somebody speaks, or is shown, their file is loaded. */
 const AHEAD_MS = 4000;
 /** How long it stays after that: people pause while they talk. */
 const AFTER_MS = 1500;
 
 export function mediaOf({ files, tracks }: RecordingDetails): Medium[] {
-  const shown = files.find(({ name }) => name === EVERYTHING)?.active;
-  return [...(shown ? [everything(shown)] : []), ...tracks.map(mediumOf)];
+  const shown = files.find(({ name }) => name === COMPOSITE)?.active;
+  return [...(shown ? [composite(shown)] : []), ...tracks.map(mediumOf)];
 }
 
-/** The video of everything has these times one after the other. */
-function everything(shown: readonly RecordedSpan[]): Medium {
+/** The composite video has these times one after the other. */
+function composite(shown: readonly RecordedSpan[]): Medium {
   let file_ms = 0;
   const pieces = shown.map((span) => {
     const piece = { ...span, file_ms };
     file_ms += span.end_ms - span.start_ms;
     return piece;
   });
-  return { name: EVERYTHING, kind: 'everything', participant: '', pieces, heard: pieces };
+  return { name: COMPOSITE, kind: 'composite', participant: '', pieces, heard: pieces };
 }
 
 function mediumOf(track: RecordedTrack): Medium {
@@ -102,10 +104,10 @@ export interface Selection {
 
 /** Chooses what to play. `chosen` is the name of a picture to show large, as long as there is one. */
 export function select(recording: RecordingDetails, media: readonly Medium[], at: number, chosen?: string): Selection {
-  const all = media.find(({ name }) => name === EVERYTHING);
+  const all = media.find(({ name }) => name === COMPOSITE);
   // What has come later is only in the tracks until there is a new video.
   const hasAll = all?.pieces.some((piece) => isIn(at, piece)) === true || at >= recording.end_ms || recording.gaps.some((gap) => isIn(at, gap));
-  if (chosen === EVERYTHING && all !== undefined && hasAll) return { picture: all, needed: [all], loaded: [all] };
+  if (chosen === COMPOSITE && all !== undefined && hasAll) return { picture: all, needed: [all], loaded: [all] };
   const picture = pictureAt(recording, media, at, chosen);
   const next = pictureAt(recording, media, skipGap(recording, at + AHEAD_MS), chosen);
   const speaker = speakerAt(recording, at);

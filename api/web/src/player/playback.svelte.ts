@@ -3,7 +3,8 @@ import type { RecordingDetails } from '@plenary/client';
 import { untrack } from 'svelte';
 
 import { localUrl } from '../rest/link';
-import { EVERYTHING, fileTime, isSameFile, mediaOf, select, skipGap, type Medium } from './media';
+import { ElementPool, type LoadedMedium } from './element-pool.svelte';
+import { COMPOSITE, fileTime, isSameFile, mediaOf, select, skipGap, type Medium } from './media';
 
 /** How often the elements are compared with the clock. */
 const TICK_MS = 200;
@@ -14,16 +15,15 @@ const MAX_SLEW = 0.04;
 const EXACT_MS = 20;
 /** Links are valid for five minutes. */
 const LINKS_MS = 4 * 60_000;
-/** Whatever is not there by then is left out. */
+/** How soon to ask for new links again if that has failed. */
+const RENEW_AGAIN_MS = 5000;
+/** A file that somebody has waited for this long is left out. */
 const PATIENCE_MS = 15_000;
 /** `HTMLMediaElement.readyState`. */
 const [HAVE_METADATA, HAVE_FUTURE_DATA] = [1, 3];
 
-/** A file that the page has to load. */
-export interface LoadedMedium {
-  medium: Medium;
-  url: string;
-}
+/** By the wall clock: `performance.now()` stops while the computer sleeps. */
+const isOld = (linkedAt: number): boolean => Date.now() - linkedAt > LINKS_MS;
 
 export class Playback {
   /** In milliseconds since the start of the recording. */
@@ -35,20 +35,21 @@ export class Playback {
   speed = $state(1);
   volume = $state(1);
   isMuted = $state(false);
-  /** The name of the picture that the user wants to see, or of the video of everything. */
+  /** The name of the picture that the user wants to see, or of the composite video. */
   chosen = $state<string | undefined>();
-  /** The files for which there has to be an element. */
-  loaded = $state.raw<readonly LoadedMedium[]>([]);
   picture = $state.raw<Medium | undefined>();
   /** The names of those that can't be played. */
   failed = $state.raw<readonly string[]>([]);
   recording = $state.raw() as RecordingDetails;
   readonly media = $derived(mediaOf(this.recording));
-  readonly #elements: Record<string, HTMLMediaElement | undefined> = {};
+  readonly #pool = new ElementPool();
   /** The time of the last comparison, if the clock has run since then. */
   #runsSince: number | undefined;
   #waitsSince: number | undefined;
-  #linkedAt = performance.now();
+  /** When the links in `recording` were issued, and when we last asked for new ones. */
+  #linkedAt = Date.now();
+  #askedAt = 0;
+  #renewal: Promise<void> | undefined;
 
   /** `renew` gets the recording with new links. */
   constructor(
@@ -57,7 +58,12 @@ export class Playback {
   ) {
     this.recording = recording;
     this.position = recording.start_ms;
-    if (this.media.some(({ name }) => name === EVERYTHING)) this.chosen = EVERYTHING;
+    if (this.media.some(({ name }) => name === COMPOSITE)) this.chosen = COMPOSITE;
+  }
+
+  /** The file of each of `ELEMENTS`. */
+  get loaded(): readonly (LoadedMedium | undefined)[] {
+    return this.#pool.files;
   }
 
   /** Begins to follow the clock, until the returned function is called. */
@@ -70,7 +76,7 @@ export class Playback {
   play(): void {
     if (this.position >= this.recording.end_ms) this.position = this.recording.start_ms;
     this.isPlaying = true;
-    // At once: some browsers only allow it while they handle a click.
+    this.#pool.unlock();
     this.update();
   }
 
@@ -87,45 +93,37 @@ export class Playback {
     this.position = Math.min(end, Math.max(start, position));
     this.#waitsSince = undefined;
     this.update();
-    // What is not loaded yet needs a valid link.
-    if (this.#areLinksOld) void this.#renewLinks(() => true).catch(() => undefined);
   }
 
-  /** Shows one picture large as long as there is one, or the video of everything. Undefined: what matters most. */
+  /** Shows one picture large as long as there is one, or the composite video. Undefined: what matters most. */
   choose(name: string | undefined): void {
     this.chosen = name;
     this.update();
   }
 
-  /** Takes in what is new about the recording, such as that the video of everything is ready, or that missing parts have come back. */
+  /** Takes in what is new about the recording, such as that the composite video is ready, or that missing parts have come back. */
   replace(recording: RecordingDetails): void {
     this.recording = recording;
-    this.#linkedAt = performance.now();
+    this.#linkedAt = Date.now();
     // Whatever else is in a file now has other times, too.
-    this.loaded = this.loaded.map((one) => {
-      const now = this.media.find(({ name }) => name === one.medium.name);
-      return now === undefined || isSameFile(one.medium, now) ? one : { medium: now, url: this.#urlOf(now.name) };
-    });
+    for (const medium of this.media) {
+      const file = this.#pool.fileOf(medium);
+      if (file !== undefined && !isSameFile(file.medium, medium)) this.#load(medium);
+    }
   }
 
-  /** For the element of a file. It is for one URL. */
-  readonly follow = ({ medium: { name } }: LoadedMedium) => (element: HTMLMediaElement): (() => void) => {
-    this.#elements[name] = element;
-    untrack(() => this.update());
-    return () => {
-      if (this.#elements[name] === element) this.#elements[name] = undefined;
-      // Otherwise, browsers keep the connection.
-      element.removeAttribute('src');
-      element.load();
-    };
-  };
+  /** The attachment for one of `ELEMENTS`. */
+  readonly follow = (index: number) => (element: HTMLMediaElement): (() => void) => untrack(() => this.#pool.attach(index, element));
 
-  /** An element can't load or play its file. */
-  async fail({ medium: { name }, url }: LoadedMedium): Promise<void> {
-    const isOld = this.#areLinksOld;
-    await this.#renewLinks((one) => isOld && one === name).catch(() => undefined);
-    // Unless it has a new link, or has changed since.
-    if (this.loaded.some((one) => one.medium.name === name && one.url === url)) this.#leaveOut([name]);
+  /** One of `ELEMENTS` can't load or play its file. */
+  async fail(index: number): Promise<void> {
+    const file = this.loaded[index];
+    if (file === undefined) return;
+    await this.#renewLinks();
+    // It has a new link, or has changed since.
+    if (this.loaded[index] !== file) return;
+    if (this.#hasNewerLink(file)) this.#load(file.medium);
+    else this.#leaveOut([file.medium.name]);
   }
 
   /** Tries again to play what has failed. */
@@ -141,21 +139,20 @@ export class Playback {
     const playable = this.media.filter(({ name }) => !this.failed.includes(name));
     const { picture, needed, loaded } = select(this.recording, playable, at, this.chosen);
     this.picture = picture;
-    this.#load(loaded);
-    const missing = needed.filter((medium) => !this.#isReady(medium, at));
+    this.#pool.retain(loaded);
+    for (const medium of loaded) if (this.#pool.fileOf(medium) === undefined) this.#load(medium);
+    // In a background tab, browsers stop videos without sound. The sound goes on without them.
+    const isUsed = ({ kind }: Medium): boolean => !document.hidden || kind === 'sound' || kind === 'composite';
+    const missing = needed.filter((medium) => isUsed(medium) && !this.#isReady(medium, at));
     this.isWaiting = missing.length > 0;
     const runs = this.isPlaying && !this.isWaiting;
     this.#runsSince = runs ? performance.now() : undefined;
-    for (const medium of loaded) this.#align(medium, at, runs);
-    this.#waitsSince = this.isWaiting ? (this.#waitsSince ?? performance.now()) : undefined;
-    if (this.#waitsSince !== undefined && performance.now() - this.#waitsSince > PATIENCE_MS) {
-      this.#waitsSince = undefined;
-      this.#leaveOut(missing.map(({ name }) => name));
+    this.#refreshLinks(missing);
+    for (const medium of loaded) {
+      if (isUsed(medium)) this.#align(medium, at, runs);
+      else this.#pool.elementOf(medium)?.pause();
     }
-  }
-
-  get #areLinksOld(): boolean {
-    return performance.now() - this.#linkedAt > LINKS_MS;
+    this.#limitWaiting(missing);
   }
 
   #advance(): void {
@@ -166,24 +163,43 @@ export class Playback {
     if (this.position >= end) this.isPlaying = false;
   }
 
-  /** Has elements for these files only. */
-  #load(wanted: readonly Medium[]): void {
-    const isSame = wanted.length === this.loaded.length && wanted.every(({ name }) => this.loaded.some(({ medium }) => medium.name === name));
-    if (isSame) return;
-    this.loaded = wanted.map((medium) => this.loaded.find((one) => one.medium.name === medium.name) ?? { medium, url: this.#urlOf(medium.name) });
-  }
-
-  #urlOf(name: string): string {
+  /** Loads a file with its latest link. */
+  #load(medium: Medium): void {
     const { files, tracks } = this.recording;
-    return localUrl([...files, ...tracks].find((one) => one.name === name)?.url ?? '');
+    const url = localUrl([...files, ...tracks].find(({ name }) => name === medium.name)?.url ?? '');
+    this.#pool.load({ medium, url, linkedAt: this.#linkedAt });
   }
 
-  /** Gets new links, and uses them for these files. Their elements begin anew. */
-  async #renewLinks(isMeant: (name: string) => boolean): Promise<void> {
-    // Not again at the next click.
-    this.#linkedAt = performance.now();
-    this.replace(await this.renew());
-    this.loaded = this.loaded.map((one) => (isMeant(one.medium.name) ? { ...one, url: this.#urlOf(one.medium.name) } : one));
+  /** A file keeps its link while it plays, since a new one interrupts it. It gets a new one when it has to load more. */
+  #refreshLinks(missing: readonly Medium[]): void {
+    const needsLinks = this.isPlaying || this.isWaiting;
+    if (needsLinks && isOld(this.#linkedAt) && Date.now() - this.#askedAt > RENEW_AGAIN_MS) void this.#renewLinks();
+    for (const medium of missing) {
+      const file = this.#pool.fileOf(medium);
+      if (file !== undefined && this.#hasNewerLink(file)) this.#load(medium);
+    }
+  }
+
+  #hasNewerLink({ linkedAt }: LoadedMedium): boolean {
+    return isOld(linkedAt) && !isOld(this.#linkedAt);
+  }
+
+  /** If it fails, the links stay as they are. */
+  #renewLinks(): Promise<void> {
+    this.#askedAt = Date.now();
+    this.#renewal ??= this.renew()
+      .then((recording) => this.replace(recording), () => undefined)
+      .finally(() => (this.#renewal = undefined));
+    return this.#renewal;
+  }
+
+  /** Only the time counts in which files can load: on iOS they don't before a click, in Chrome not in a background tab. */
+  #limitWaiting(missing: readonly Medium[]): void {
+    const counts = this.isWaiting && this.isPlaying && !document.hidden;
+    this.#waitsSince = counts ? (this.#waitsSince ?? performance.now()) : undefined;
+    if (this.#waitsSince === undefined || performance.now() - this.#waitsSince <= PATIENCE_MS) return;
+    this.#waitsSince = undefined;
+    this.#leaveOut(missing.map(({ name }) => name));
   }
 
   #leaveOut(names: readonly string[]): void {
@@ -193,15 +209,15 @@ export class Playback {
   }
 
   #isReady(medium: Medium, at: number): boolean {
-    const [element, time] = [this.#elements[medium.name], fileTime(medium, at)];
+    const [element, time] = [this.#pool.elementOf(medium), fileTime(medium, at)];
     if (time === undefined || element?.ended === true) return true;
     return element !== undefined && !element.seeking && element.readyState >= HAVE_FUTURE_DATA && Math.abs(element.currentTime * 1000 - time) <= JUMP_MS;
   }
 
   #align(medium: Medium, at: number, runs: boolean): void {
-    const element = this.#elements[medium.name];
+    const element = this.#pool.elementOf(medium);
     if (element === undefined) return;
-    const hasSound = medium.kind === 'sound' || medium.kind === 'everything';
+    const hasSound = medium.kind === 'sound' || medium.kind === 'composite';
     [element.muted, element.volume] = [!hasSound || this.isMuted, this.volume];
     const time = fileTime(medium, at);
     // Before its next piece, it waits there.
@@ -214,7 +230,9 @@ export class Playback {
     const slew = Math.abs(ahead) > SYNC_MS ? Math.min(MAX_SLEW, Math.max(-MAX_SLEW, ahead / 2000)) : 0;
     const rate = this.speed * (1 - slew);
     if (element.playbackRate !== rate) element.playbackRate = rate;
-    if (!runs || time === undefined) {
+    // iOS loads no more than the metadata until `play()`. The element can't get ahead while it has no data.
+    const loads = this.isPlaying && element.readyState < HAVE_FUTURE_DATA;
+    if (!(runs || loads) || time === undefined) {
       if (!element.paused) element.pause();
     } else if (element.paused && !element.ended) {
       element.play().catch((error: unknown) => {

@@ -1,6 +1,7 @@
 import type { RecordedTrack, RecordingDetails } from '@plenary/client';
 import { beforeEach, expect, it, vi } from 'vitest';
 
+import { ELEMENTS } from './element-pool.svelte';
 import { Playback } from './playback.svelte';
 
 /** An element that plays as fast as the clock. */
@@ -14,14 +15,18 @@ class FakeElement {
   volume = 1;
   muted = false;
   duration = 60;
-  jumps = 0;
+  src = '';
+  /** `play()` was called during a click. */
+  isUnlocked = false;
   play = (): Promise<void> => {
+    this.isUnlocked ||= isClick;
+    if (!this.isUnlocked) return Promise.reject(new DOMException('no click', 'NotAllowedError'));
     this.paused = false;
     return Promise.resolve();
   };
   pause = (): void => void (this.paused = true);
-  load = (): void => undefined;
-  removeAttribute = (): void => undefined;
+  load = (): void => void Object.assign(this, { currentTime: 0, paused: true, readyState: loadsUpTo });
+  removeAttribute = (): void => void (this.src = '');
 }
 
 const span = (start: number, end: number): { start_ms: number; end_ms: number } => ({ start_ms: start * 1000, end_ms: end * 1000 });
@@ -31,47 +36,46 @@ const track = (source: RecordedTrack['source'], start: number): RecordedTrack =>
 const recording = { ...span(0, 60), gaps: [span(20, 30)], speakers: [{ participant_id: 'ada', ...span(0, 60) }], screens: [], files: [], tracks: [track('camera', 2), track('microphone', 0)] } as unknown as RecordingDetails;
 
 let renewals: number;
+let isOffline: boolean;
+let isClick: boolean;
+/** The `readyState` of an element with a new file. */
+let loadsUpTo: number;
 let playback: Playback;
-let elements: Record<string, FakeElement | undefined>;
-let leave: Record<string, (() => void) | undefined>;
+let pool: FakeElement[];
+const page = { hidden: false };
 
-/** The page adds elements for what has to be loaded, and removes the others. */
-function render(): void {
-  for (const name of Object.keys(elements)) {
-    if (playback.loaded.some(({ medium }) => medium.name === name)) continue;
-    leave[name]?.();
-    elements[name] = leave[name] = undefined;
-  }
-  for (const one of playback.loaded) {
-    if (elements[one.medium.name] !== undefined) continue;
-    const element = new FakeElement();
-    elements[one.medium.name] = element;
-    leave[one.medium.name] = playback.follow(one)(element as unknown as HTMLMediaElement);
-  }
+const element = (name: string): FakeElement => pool.find(({ src }) => src.includes(name)) ?? (undefined as never);
+const links = (): string[] => pool.map(({ src }) => src).filter((src) => src !== '');
+const times = (): Record<string, number> => ({ camera: Math.round(element('camera').currentTime), microphone: Math.round(element('microphone').currentTime) });
+const withKey = (key: number): RecordingDetails => ({ ...recording, tracks: recording.tracks.map((one) => ({ ...one, url: one.url.replace('key=1', `key=${String(key)}`) })) });
+
+function clickPlay(): void {
+  isClick = true;
+  playback.play();
+  isClick = false;
 }
 
 function pass(seconds: number): void {
   for (let tick = 0; tick < seconds * 5; tick++) {
-    for (const element of Object.values(elements)) if (element?.paused === false) element.currentTime += 0.2 * element.playbackRate;
+    for (const one of pool) if (!one.paused && one.readyState >= 3) one.currentTime += 0.2 * one.playbackRate;
     vi.advanceTimersByTime(200);
-    render();
   }
 }
 
-const times = (): Record<string, number> => Object.fromEntries(Object.entries(elements).flatMap(([name, element]) => (element === undefined ? [] : [[name, Math.round(element.currentTime)]])));
-
 beforeEach(() => {
   vi.useFakeTimers();
-  [renewals, elements, leave] = [0, {}, {}];
+  vi.stubGlobal('document', page);
+  [renewals, isOffline, isClick, loadsUpTo, page.hidden] = [0, false, false, 4, false];
   playback = new Playback(recording, () => {
     renewals += 1;
-    const tracks = recording.tracks.map((one) => ({ ...one, url: one.url.replace('key=1', `key=${String(renewals + 1)}`) }));
-    return Promise.resolve({ ...recording, tracks });
+    return isOffline ? Promise.reject(new Error('offline')) : Promise.resolve(withKey(renewals + 1));
   });
+  pool = ELEMENTS.map(() => new FakeElement());
+  pool.forEach((one, index) => playback.follow(index)(one as unknown as HTMLMediaElement));
   const stop = playback.start();
-  render();
   return () => {
     stop();
+    vi.unstubAllGlobals();
     vi.useRealTimers();
   };
 });
@@ -79,61 +83,119 @@ beforeEach(() => {
 it('plays all files together, and leaves out pauses', () => {
   pass(1);
   expect([playback.position, playback.isWaiting]).toEqual([0, false]);
-  playback.play();
+  clickPlay();
   pass(10);
   expect([Math.round(playback.position / 1000), times()]).toEqual([10, { camera: 8, microphone: 10 }]);
-  expect([elements['camera']?.muted, elements['microphone']?.muted], 'a camera has no sound').toEqual([true, false]);
+  expect([element('camera').muted, element('microphone').muted], 'a camera has no sound').toEqual([true, false]);
   pass(12);
   expect(Math.round(playback.position / 1000)).toBe(32);
   expect(times()).toEqual({ camera: 30, microphone: 32 });
   pass(40);
-  expect([playback.position, playback.isPlaying, elements['microphone']?.paused]).toEqual([60_000, false, true]);
+  expect([playback.position, playback.isPlaying, element('microphone').paused]).toEqual([60_000, false, true]);
 });
 
 it('waits for what is not loaded, and lets nothing else go on meanwhile', () => {
-  playback.play();
+  clickPlay();
   pass(5);
-  Object.assign(elements['microphone'] ?? {}, { readyState: 2 });
+  Object.assign(element('microphone'), { readyState: 2 });
   pass(3);
-  expect([playback.isWaiting, Math.round(playback.position / 1000), elements['camera']?.paused]).toEqual([true, 5, true]);
-  Object.assign(elements['microphone'] ?? {}, { readyState: 4 });
+  expect([playback.isWaiting, Math.round(playback.position / 1000), element('camera').paused]).toEqual([true, 5, true]);
+  Object.assign(element('microphone'), { readyState: 4 });
   pass(3);
-  expect([playback.isWaiting, Math.round(playback.position / 1000), elements['camera']?.paused]).toEqual([false, 8, false]);
-  Object.assign(elements['camera'] ?? {}, { readyState: 0 });
+  expect([playback.isWaiting, Math.round(playback.position / 1000), element('camera').paused]).toEqual([false, 8, false]);
+  Object.assign(element('camera'), { readyState: 0 });
   pass(20);
   expect([playback.failed, playback.isWaiting], 'not for ever').toEqual([['camera'], false]);
 });
 
 it('brings together what is a little apart', () => {
-  playback.play();
+  clickPlay();
   pass(5);
-  Object.assign(elements['camera'] ?? {}, { currentTime: 3.4 });
+  Object.assign(element('camera'), { currentTime: 3.4 });
   vi.advanceTimersByTime(200);
-  expect(elements['camera']?.playbackRate).toBeLessThan(1);
+  expect(element('camera').playbackRate).toBeLessThan(1);
   pass(20);
   playback.seek(45_000);
   expect(times()).toEqual({ camera: 43, microphone: 45 });
 });
 
+it('plays where nothing loads before `play()`, however long after the page was opened', () => {
+  for (const one of pool) one.readyState = 1;
+  pass(60);
+  expect(playback.failed).toEqual([]);
+  clickPlay();
+  pass(1);
+  expect([playback.position, element('microphone').paused]).toEqual([0, false]);
+  for (const one of pool) one.readyState = 4;
+  pass(5);
+  expect(Math.round(playback.position / 1000)).toBe(5);
+});
+
+it('needs no further click for the next speaker', async () => {
+  const bob = { ...track('microphone', 10), name: 'bob', participant_id: 'bob', url: 'https://node/files/bob?key=1' };
+  playback.replace({ ...recording, tracks: [...recording.tracks, bob] });
+  clickPlay();
+  pass(12);
+  await vi.advanceTimersByTimeAsync(0);
+  expect([playback.isPlaying, element('bob').paused]).toEqual([true, false]);
+});
+
+it('plays the sound in a background tab, and gives up nothing there', () => {
+  clickPlay();
+  pass(3);
+  page.hidden = true;
+  element('camera').readyState = 0;
+  pass(5);
+  expect(Math.round(playback.position / 1000)).toBe(8);
+  element('microphone').readyState = 0;
+  pass(60);
+  expect(playback.failed).toEqual([]);
+  page.hidden = false;
+  for (const one of pool) one.readyState = 4;
+  pass(2);
+  expect(times()).toEqual({ camera: 8, microphone: 10 });
+});
+
 it('gets new links when the old ones have expired', async () => {
-  await playback.fail(playback.loaded[0] as never);
+  await playback.fail(0);
   expect([renewals, playback.failed]).toEqual([1, ['camera']]);
   playback.retry();
   pass(300);
-  await playback.fail(playback.loaded[0] as never);
-  expect(playback.loaded.map(({ url }) => url)).toEqual(['/files/camera?key=3', '/files/microphone?key=1']);
+  await playback.fail(0);
+  expect(links()).toEqual(['/files/camera?key=3', '/files/microphone?key=1']);
   expect([renewals, playback.failed]).toEqual([2, []]);
+  await playback.fail(ELEMENTS.indexOf('audio'));
+  expect([links(), playback.failed], 'each link has its own age').toEqual([['/files/camera?key=3', '/files/microphone?key=4'], []]);
+});
+
+it('replaces an old link when its file has to load more, although the page has got newer ones all the time', () => {
+  for (let minute = 1; minute <= 6; minute++) {
+    pass(60);
+    playback.replace(withKey(minute + 1));
+  }
+  expect(links()).toEqual(['/files/camera?key=1', '/files/microphone?key=1']);
+  playback.seek(45_000);
+  pass(1);
+  expect([links(), times()]).toEqual([['/files/camera?key=7', '/files/microphone?key=7'], { camera: 43, microphone: 45 }]);
+});
+
+it('asks for links only now and then while that fails', async () => {
+  pass(300);
+  isOffline = true;
+  element('microphone').readyState = 1;
+  await vi.advanceTimersByTimeAsync(12_000);
+  expect([renewals, playback.failed]).toEqual([3, []]);
+  isOffline = false;
+  await vi.advanceTimersByTimeAsync(6000);
+  expect(element('microphone').src).toBe('/files/microphone?key=5');
 });
 
 it('goes on in the new files when missing parts have come back', () => {
-  playback.play();
+  clickPlay();
   pass(5);
   const tracks = recording.tracks.map((one) => (one.source === 'camera' ? { ...one, ...span(0, 60), active: [span(0, 20), span(30, 60)], url: one.url.replace('key=1', 'key=2') } : one));
   playback.replace({ ...recording, tracks });
-  expect(playback.loaded.map(({ url }) => url)).toEqual(['/files/camera?key=2', '/files/microphone?key=1']);
-  leave['camera']?.();
-  elements['camera'] = undefined;
-  render();
+  expect(links()).toEqual(['/files/camera?key=2', '/files/microphone?key=1']);
   pass(5);
   expect([Math.round(playback.position / 1000), times()]).toEqual([10, { camera: 10, microphone: 10 }]);
 });

@@ -8,7 +8,7 @@ export const recording = {
   title: 'Recording',
   /** In the header, as long as it is so. */
   indicator: { active: 'Recording', paused: 'Recording paused' },
-  withoutYou: 'not you',
+  withoutYou: 'without you',
   /** What the indicator opens, for screen readers. */
   details: (state: string) => `${state}. Show details`,
 
@@ -32,10 +32,10 @@ export const recording = {
   changeLater: 'You can change this at the top of the page, under “Recording”.',
 
   question: {
-    recording: 'This meeting is being recorded. May your voice and video be in it?',
-    captions: 'What people say is stored as text. May your words be in it?',
-    later: 'This meeting will be recorded. May your voice and video be in it?',
-    again: 'The host asks you again: may your voice and video be recorded?',
+    recording: 'This meeting is being recorded. Do you agree to be recorded?',
+    captions: 'What people say is stored as text. Do you agree to be transcribed?',
+    later: 'This meeting will be recorded. Do you agree to be recorded?',
+    again: 'The host is asking again: do you agree to be recorded?',
     agree: 'Allow',
     decline: "Don't record me",
   },
@@ -57,14 +57,14 @@ export const recording = {
     start: 'Start recording',
     startHint: 'Everyone is asked, and only people who agree are recorded. You agree by starting it.',
     pause: 'Pause',
-    resume: 'Continue',
+    resume: 'Resume',
     stop: 'Stop recording',
     own: 'Your voice and video',
     agree: 'Record me',
     decline: "Don't record me",
     erase: 'Remove me from recordings',
-    eraseQuestion: 'Remove everything of you from the recordings of this meeting, for everyone?',
-    eraseNow: 'Remove it',
+    eraseQuestion: 'Remove yourself from all recordings of this meeting?',
+    eraseNow: 'Remove me',
     erased: 'You will be removed from the recordings.',
     all: 'Recordings of this meeting',
   },
@@ -117,8 +117,8 @@ export const captions = {
 
   write: 'Type what is said',
   send: 'Send',
-  speaker: 'Who speaks',
-  whoSpeaks: 'Whoever speaks',
+  speaker: 'Speaker',
+  whoSpeaks: 'Active speaker',
   nobody: 'Without a name',
   /** In the menu of a participant. */
   permit: 'Let them type captions',
@@ -135,14 +135,16 @@ export const recordings = {
   signInHint: 'Or open it from the meeting: in the tab in which you joined, you need no account.',
   loading: 'Loading…',
   tryAgain: 'Try again',
-  all: 'All recordings',
+  all: 'Recordings of this meeting',
+  /** The heading of what is below the player, for screen readers. */
+  details: 'Details',
   backToMeeting: 'Back to the meeting',
   /** Its name in a list. */
   name: (at: Date, room: string | null) => list([day(at), time(at), ...(room === null ? [] : [room])]),
   audioOnly: 'Audio only',
   megabytes: (megabytes: number) => size(megabytes * 1e6),
   status: {
-    active: 'Is being recorded',
+    active: 'Recording in progress',
     paused: 'Paused',
     processing: 'Ready in a moment',
     ready: 'Ready',
@@ -158,7 +160,7 @@ export const recordings = {
   /** In a list, and on the page of the recording. */
   incomplete: { unavailable: 'Not complete yet', lost: 'Not complete' },
   missing: {
-    unavailable: 'Some parts of this recording are not available yet. They will be added by themselves.',
+    unavailable: 'Some parts of this recording are not available yet. They will be added automatically.',
     lost: 'Some parts of this recording are lost.',
   },
   deletedOn: (at: Date) => `Will be deleted on ${day(at)}`,
@@ -180,9 +182,9 @@ export const recordings = {
     captionsOn: 'Show captions',
     captionsOff: 'Hide captions',
     fullScreen: 'Full screen',
-    picture: 'Picture',
+    picture: 'View',
     automatic: 'Automatic',
-    everything: 'Everything in one video',
+    composite: 'Combined video',
     screen: (name: string) => `${name}'s screen`,
     unknown: 'Someone',
     noVideo: 'No video',
@@ -195,16 +197,16 @@ export const recordings = {
   chapters: { title: 'Chapters', none: 'Nobody spoke or shared a screen.', speaks: (name: string) => `${name} speaks`, gaps: { none: 'Nothing recorded', unavailable: 'Not available yet', lost: 'Lost' } },
   files: {
     title: 'Downloads',
-    everything: 'Everything in one video',
-    waiting: 'The video of everything will be made next.',
-    composing: (percent: number) => `The video of everything is being made: ${number(percent)} %`,
-    composed: 'The video of everything is ready.',
+    composite: 'Combined video',
+    waiting: 'Waiting to create the combined video.',
+    composing: (percent: number) => `Creating the combined video: ${number(percent)}%`,
+    composed: 'The combined video is ready.',
     playComposed: 'Play it',
-    composeFailed: (problem: string) => `The video of everything could not be made. (${problem})`,
-    compose: 'Put everything into one video',
+    composeFailed: (problem: string) => `The combined video could not be created. (${problem})`,
+    compose: 'Create combined video',
     composeAgain: 'Try again',
     download: (name: string) => `Download ${name}`,
-    tracks: 'Each person',
+    tracks: 'Individual tracks',
     sources: { camera: 'camera', microphone: 'microphone', screen: 'screen', screen_audio: 'screen audio' },
     track: (name: string, source: string) => `${name}, ${source}`,
     kinds: {
@@ -213,9 +215,9 @@ export const recordings = {
       chat: 'Chat',
       polls: 'Polls',
       questions: 'Questions',
-      recording: 'Everything in one video',
     } as Partial<Record<string, string>>,
-    whiteboard: (name: string) => `Whiteboard “${name}”`,
+    /** The default names say what they are. */
+    whiteboard: (name: string) => (name.startsWith('Whiteboard') ? name : `Whiteboard “${name}”`),
     /** A file with its format, such as "Chat (TXT)". */
     withFormat: (name: string, extension: string) => `${name} (${extension.toUpperCase()})`,
     size: (bytes: number) => size(bytes),
@@ -225,7 +227,7 @@ export const recordings = {
   manage: {
     title: 'Keep or delete',
     keep: 'Keep this recording',
-    forever: 'As long as the meeting',
+    forever: 'Until the meeting is deleted',
     days: DAYS,
     until: (at: Date) => `Until ${day(at)}`,
     held: "An administrator keeps this recording, so it can't be deleted.",

@@ -7,13 +7,12 @@
 
   interface Props {
     chapters: readonly Chapter[];
-    /** When the recording begins, and where the player is. */
-    start: number;
+    /** Where the player is. */
     position: number;
     onselect: (position: number) => void;
   }
 
-  let { chapters, start, position, onselect }: Props = $props();
+  let { chapters, position, onselect }: Props = $props();
 
   const words = text.recordings.chapters;
 
@@ -28,7 +27,7 @@
   {#each chapters as chapter (chapter.key)}
     <li>
       <button type="button" class:gap={chapter.kind === 'gap'} aria-current={position >= chapter.start_ms && position < chapter.end_ms ? 'true' : undefined} data-testid="chapter" onclick={() => onselect(chapter.start_ms)}>
-        <time>{timecode(chapter.start_ms - start)}</time>
+        <time>{timecode(chapter.start_ms)}</time>
         <span>{labelOf(chapter)}</span>
         {#if chapter.kind === 'screen'}<Icon name="screen" size={18} />{/if}
       </button>

@@ -1,7 +1,7 @@
 <script lang="ts">
   // The controls of a player.
   import type { Chapter } from '../../player/media';
-  import { EVERYTHING } from '../../player/media';
+  import { COMPOSITE } from '../../player/media';
   import type { Playback } from '../../player/playback.svelte';
   import { timecode } from '../../player/timecode';
   import { text } from '../../text';
@@ -28,13 +28,12 @@
   const SPEEDS = [0.75, 1, 1.25, 1.5, 1.75, 2];
   const AUTOMATIC = '';
 
-  const start = $derived(playback.recording.start_ms);
   /** What can be shown large. */
   const pictures = $derived(
     playback.media.flatMap(({ name, kind }) => {
       if (kind === 'sound') return [];
       const person = playback.recording.tracks.find((track) => track.name === name)?.participant_name ?? words.unknown;
-      return [{ name, label: kind === 'everything' ? words.everything : kind === 'screen' ? words.screen(person) : person }];
+      return [{ name, label: kind === 'composite' ? words.composite : kind === 'screen' ? words.screen(person) : person }];
     }),
   );
 </script>
@@ -48,7 +47,7 @@
   {@render button(playback.isPlaying ? 'pause' : 'play', playback.isPlaying ? words.pause : words.play, 'play', playback.toggle)}
   {@render button('rewind', words.back, 'back', () => onjump(-step))}
   {@render button('forward', words.forward, 'forward', () => onjump(step))}
-  <span class="time" data-testid="time">{timecode(playback.position - start)} / {timecode(playback.recording.end_ms - start)}</span>
+  <span class="time" data-testid="time">{timecode(playback.position)} / {timecode(playback.recording.end_ms)}</span>
   {@render button(playback.isMuted ? 'sound-off' : 'sound', playback.isMuted ? words.unmute : words.mute, 'sound', onsound)}
   <input type="range" min="0" max="1" step="0.05" bind:value={playback.volume} aria-label={words.volume} data-testid="volume" />
   <select value={playback.speed} aria-label={words.speed} title={words.speed} data-testid="speed" onchange={({ currentTarget }) => (playback.speed = Number(currentTarget.value))}>
@@ -57,7 +56,7 @@
   {#if pictures.length > 1}
     <select class="pictures" value={playback.chosen ?? AUTOMATIC} aria-label={words.picture} title={words.picture} data-testid="picture" onchange={({ currentTarget }) => playback.choose(currentTarget.value || undefined)}>
       <option value={AUTOMATIC}>{words.automatic}</option>
-      {#each pictures as { name, label } (name)}<option value={name} disabled={name !== EVERYTHING && playback.failed.includes(name)}>{label}</option>{/each}
+      {#each pictures as { name, label } (name)}<option value={name} disabled={name !== COMPOSITE && playback.failed.includes(name)}>{label}</option>{/each}
     </select>
   {/if}
   {@render button('captions', hasCaptions ? words.captionsOff : words.captionsOn, 'player-captions', oncaptions, hasCaptions)}
@@ -114,7 +113,8 @@
   }
 
   .pictures {
-    max-width: 10rem;
+    max-width: min(14rem, 100%);
+    text-overflow: ellipsis;
   }
 
   /* Phones have buttons for the volume. */

@@ -1,8 +1,8 @@
 <script lang="ts">
-  // All files of a recording, and how far the video of everything is.
+  // All files of a recording, and how far the composite video is.
   import type { RecordedFile, RecordedTrack, RecordingDetails } from '@plenary/client';
 
-  import { EVERYTHING } from '../../player/media';
+  import { COMPOSITE } from '../../player/media';
   import { localUrl } from '../../rest/link';
   import { text } from '../../text';
   import Icon from '../Icon.svelte';
@@ -13,7 +13,7 @@
     recording: RecordingDetails;
     /** Gets the recording with new links: they are valid for five minutes. */
     renew: () => Promise<RecordingDetails>;
-    /** Makes the video of everything, for hosts. */
+    /** Makes the composite video, for hosts. */
     oncompose: () => Promise<void>;
   }
 
@@ -38,10 +38,11 @@
   }
 </script>
 
-{#snippet file(name: string, title: string, bytes?: number)}
+{#snippet file(name: string, title: string, size?: string)}
   <li>
-    <button type="button" aria-label={words.download(title)} data-testid="download" data-file={name} onclick={() => void requests.run(save(name))}>
-      <Icon name="download" size={18} /><span>{title}</span>{#if bytes !== undefined}<small>{words.size(bytes)}</small>{/if}
+    <button type="button" aria-label={words.download(size === undefined ? title : `${title} ${size}`)} data-testid="download" data-file={name} onclick={() => void requests.run(save(name))}>
+      <Icon name="download" size={18} /><span>{title}</span>
+      {#if size !== undefined}<small>{size}</small>{/if}
     </button>
   </li>
 {/snippet}
@@ -56,12 +57,12 @@
 {/if}
 <ul data-testid="files">
   {#each recording.files as one (one.name)}
-    {@render file(one.name, one.name === EVERYTHING ? words.withFormat(words.everything, 'mp4') : titleOf(one))}
+    {@render file(one.name, one.name === COMPOSITE ? words.withFormat(words.composite, 'mp4') : titleOf(one))}
   {/each}
 </ul>
 <h4>{words.tracks}</h4>
 <ul data-testid="tracks">
-  {#each recording.tracks as track (track.name)}{@render file(track.name, titleOfTrack(track), track.size)}{/each}
+  {#each recording.tracks as track (track.name)}{@render file(track.name, titleOfTrack(track), words.size(track.size))}{/each}
 </ul>
 {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
 

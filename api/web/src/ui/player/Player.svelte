@@ -4,6 +4,7 @@
 
   import type { CaptionSize } from '../../call/captions.svelte';
   import { loadPrefs, savePrefs } from '../../devices/prefs';
+  import { ELEMENTS } from '../../player/element-pool.svelte';
   import { speakerAt, type Chapter } from '../../player/media';
   import type { Playback } from '../../player/playback.svelte';
   import { text } from '../../text';
@@ -32,15 +33,17 @@
 
   const speaker = $derived(playback.recording.speakers.find(({ participant_id: id }) => id === speakerAt(playback.recording, playback.position)));
   const gap = $derived(playback.recording.gaps.find(({ start_ms: start, end_ms: end }) => playback.position >= start && playback.position < end));
-  /** Over the picture, unless there is one of everything, which has names. */
+  /** Over the picture, unless that is the composite video, which has names. */
   const name = $derived.by(() => {
     const { picture, recording } = playback;
-    if (picture === undefined || picture.kind === 'everything') return undefined;
+    if (picture === undefined || picture.kind === 'composite') return undefined;
     const track = recording.tracks.find((one) => one.name === picture.name);
     const person = track?.participant_name ?? words.unknown;
     return picture.kind === 'screen' ? words.screen(person) : person;
   });
 
+  /** An element that has just got data must not play at the wrong time until the next tick. */
+  const update = (): void => playback.update();
   const jump = (ms: number): void => playback.seek(playback.position + ms);
   const toggleSound = (): void => void (playback.isMuted = !playback.isMuted);
 
@@ -70,13 +73,13 @@
   <!-- The button below does the same. -->
   <!-- svelte-ignore a11y_no_static_element_interactions, a11y_click_events_have_key_events -->
   <div class="picture" onclick={playback.toggle}>
-    {#each playback.loaded as one (one.url)}
-      {#if one.medium.kind === 'sound'}
-        <audio src={one.url} preload="auto" data-medium={one.medium.name} onerror={() => void playback.fail(one)} {@attach playback.follow(one)}></audio>
+    {#each ELEMENTS as tag, index (index)}
+      {@const medium = playback.loaded[index]?.medium.name}
+      {@const events = { onerror: () => void playback.fail(index), onloadedmetadata: update, onplaying: update }}
+      {#if tag === 'audio'}
+        <audio preload="auto" data-medium={medium} {...events} {@attach playback.follow(index)}></audio>
       {:else}
-        <!-- The captions are below: they belong to all files together. -->
-        <!-- svelte-ignore a11y_media_has_caption -->
-        <video src={one.url} preload="auto" playsinline class:shown={one.medium.name === playback.picture?.name} data-medium={one.medium.name} onerror={() => void playback.fail(one)} {@attach playback.follow(one)}></video>
+        <video preload="auto" playsinline class:shown={medium !== undefined && medium === playback.picture?.name} data-medium={medium} {...events} {@attach playback.follow(index)}></video>
       {/if}
     {/each}
     {#if gap}
@@ -88,7 +91,7 @@
     {/if}
     {#if playback.isWaiting && playback.isPlaying}<p class="note" role="status">{words.loading}</p>{/if}
     {#if hasCaptions}<CaptionLines {lines} {size} />{/if}
-    {#if !playback.isPlaying && !playback.isWaiting}<span class="start"><Icon name="play" size={40} /></span>{/if}
+    {#if !playback.isPlaying}<span class="start" data-testid="start"><Icon name="play" size={32} /></span>{/if}
   </div>
   <Controls {playback} {chapters} {hasCaptions} onjump={jump} step={STEP_MS} onsound={toggleSound} oncaptions={toggleCaptions} onfullscreen={document.fullscreenEnabled ? toggleFullScreen : undefined} />
 </section>
@@ -105,7 +108,8 @@
 
   .picture {
     position: relative;
-    flex: 1;
+    /* With a basis of 0, Firefox ignores the aspect ratio. */
+    flex: auto;
     aspect-ratio: 16 / 9;
     min-height: 0;
     cursor: pointer;
@@ -157,8 +161,7 @@
     translate: -50%;
   }
 
-  .person,
-  .start {
+  .person {
     position: absolute;
     inset: 0;
     display: grid;
@@ -167,9 +170,13 @@
     gap: 0.7rem;
   }
 
-  .start :global(svg) {
-    box-sizing: content-box;
-    padding: 18px;
+  /* Names are in the middle and on the left. */
+  .start {
+    position: absolute;
+    right: 0.7rem;
+    bottom: 0.7rem;
+    display: grid;
+    padding: 12px;
     border-radius: 50%;
     background: var(--shade);
   }

@@ -4,7 +4,7 @@
   import { onMount } from 'svelte';
 
   import { DistinctPeople } from '../../player/distinct-people';
-  import { chaptersOf, EVERYTHING } from '../../player/media';
+  import { chaptersOf, COMPOSITE } from '../../player/media';
   import { Playback } from '../../player/playback.svelte';
   import { timecode } from '../../player/timecode';
   import { text } from '../../text';
@@ -28,7 +28,7 @@
 
   let { recordings, id, back, load }: Props = $props();
 
-  /** How often to look whether it can be played, and how far the video of everything is. */
+  /** How often to look whether it can be played, and how far the composite video is. */
   const [SOON_MS, LATER_MS] = [1000, 5000];
   const TABS = ['transcript', 'chapters'] as const;
 
@@ -39,15 +39,14 @@
   let playback = $state.raw<Playback | undefined>();
   let tab = $state<(typeof TABS)[number]>('transcript');
 
-  const start = $derived(recording?.start_ms ?? 0);
   const chapters = $derived(recording === undefined ? [] : chaptersOf(recording));
   const position = $derived(playback?.position ?? 0);
   const spoken = $derived(linesAt(lines, position));
-  const rows = $derived(lines.map((line): TranscriptRow => ({ key: line.id, name: line.participant_name || text.captions.unknownSpeaker, text: line.text, time: timecode(line.start_ms - start) })));
+  const rows = $derived(lines.map((line): TranscriptRow => ({ key: line.id, name: line.participant_name || text.captions.unknownSpeaker, text: line.text, time: timecode(line.start_ms) })));
   /** The line that is said now, or was said last. */
   const current = $derived(lines.findLast(({ start_ms: begin }) => begin <= position)?.id);
-  /** While it was played from its tracks, everything was put into one video. */
-  const hasNewVideo = $derived(playback !== undefined && playback.chosen !== EVERYTHING && !playback.failed.includes(EVERYTHING) && recording?.composition.status === 'ready');
+  /** While it was played from its tracks, the composite video became ready. */
+  const hasNewVideo = $derived(playback !== undefined && playback.chosen !== COMPOSITE && !playback.failed.includes(COMPOSITE) && recording?.composition.status === 'ready');
   const title = $derived(recording === undefined ? words.title : words.name(new Date(recording.started_at), recording.room_name));
 
   async function look(): Promise<RecordingDetails> {
@@ -82,7 +81,7 @@
   }
 
   function selectLine({ key }: TranscriptRow): void {
-    playFrom(lines.find((line) => line.id === key)?.start_ms ?? start);
+    playFrom(lines.find((line) => line.id === key)?.start_ms ?? 0);
   }
 
   async function compose(): Promise<void> {
@@ -111,7 +110,7 @@
         {#if hasNewVideo}
           <div class="banner" role="status" data-testid="composed">
             <p>{words.files.composed}</p>
-            <button type="button" class="primary" data-testid="play-everything" onclick={() => playback?.choose(EVERYTHING)}>{words.files.playComposed}</button>
+            <button type="button" class="primary" data-testid="play-composite" onclick={() => playback?.choose(COMPOSITE)}>{words.files.playComposed}</button>
           </div>
         {/if}
         {#if playback.failed.length > 0}
@@ -122,16 +121,18 @@
         {/if}
       </div>
       <aside aria-label={words.transcript.title}>
+        <h2 class="visually-hidden">{words[tab].title}</h2>
         <div class="tabs">
           {#each TABS as one (one)}<button type="button" aria-pressed={tab === one} data-testid="show-{one}" onclick={() => (tab = one)}>{words[one].title}</button>{/each}
         </div>
         {#if tab === 'transcript'}
           <Transcript {rows} {current} empty={words.transcript.none} onselect={selectLine} />
         {:else}
-          <div class="chapters"><Chapters {chapters} {start} {position} onselect={playFrom} /></div>
+          <div class="chapters"><Chapters {chapters} {position} onselect={playFrom} /></div>
         {/if}
       </aside>
       <div class="more">
+        <h2 class="visually-hidden">{words.details}</h2>
         {#if recording.problem}<p class="problem">{text.recording.problem} {recording.problem}</p>{/if}
         <Section title={words.files.title} testid="downloads"><Downloads {recording} renew={look} oncompose={compose} /></Section>
         {#if recording.can_change}

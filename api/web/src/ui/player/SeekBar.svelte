@@ -10,9 +10,8 @@
   let { playback, chapters }: { playback: Playback; chapters: readonly Chapter[] } = $props();
 
   const words = text.recordings.player;
-  const start = $derived(playback.recording.start_ms);
   const end = $derived(playback.recording.end_ms);
-  const share = (ms: number): string => `${String((100 * ms) / Math.max(1, end - start))}%`;
+  const share = (ms: number): string => `${String((100 * ms) / Math.max(1, end))}%`;
   const colourOf = (participant: string): string | undefined => AVATAR_COLOURS[colourIndex(participant, AVATAR_COLOURS.length)]?.background;
   const gaps = $derived(chapters.filter(({ kind }) => kind === 'gap'));
 </script>
@@ -20,7 +19,7 @@
 {#snippet marks(kind: Chapter['kind'])}
   <div class="marks">
     {#each chapters.filter((chapter) => chapter.kind === kind) as chapter (chapter.key)}
-      <span title={chapter.name ?? undefined} style:left={share(chapter.start_ms - start)} style:width={share(chapter.end_ms - chapter.start_ms)} style:background={colourOf(chapter.participant)}></span>
+      <span title={chapter.name ?? undefined} style:left={share(chapter.start_ms)} style:width={share(chapter.end_ms - chapter.start_ms)} style:background={colourOf(chapter.participant)}></span>
     {/each}
   </div>
 {/snippet}
@@ -29,18 +28,18 @@
   {@render marks('speaker')}
   <input
     type="range"
-    min={start}
+    min="0"
     max={end}
     step="100"
     value={playback.position}
     aria-label={words.position}
-    aria-valuetext={words.positionOf(timecode(playback.position - start), timecode(end - start))}
+    aria-valuetext={words.positionOf(timecode(playback.position), timecode(end))}
     data-testid="position"
     oninput={({ currentTarget }) => playback.seek(Number(currentTarget.value))}
   />
   {@render marks('screen')}
   {#each gaps as gap (gap.key)}
-    <span class="gap" title={words.gaps[gap.missing ?? 'none']} data-testid="gap" style:left={share(gap.start_ms - start)} style:width={share(gap.end_ms - gap.start_ms)}></span>
+    <span class="gap" title={words.gaps[gap.missing ?? 'none']} data-testid="gap" style:left={share(gap.start_ms)} style:width={share(gap.end_ms - gap.start_ms)}></span>
   {/each}
 </div>
 

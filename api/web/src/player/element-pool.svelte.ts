@@ -1,0 +1,78 @@
+// The media elements of a player. They stay the same while their files change, because Safari lets an element play sound only after
+// a click has started that very element.
+import { MAX_PICTURES, MAX_SOUNDS, type Medium } from './media';
+
+/** A file with a link to it. */
+export interface LoadedMedium {
+  medium: Medium;
+  url: string;
+  /** When the link was issued, as a time of `Date.now()`. */
+  linkedAt: number;
+}
+
+/** The elements that the page has to render. iOS plays several sounds simultaneously only in `audio` elements. */
+export const ELEMENTS = [...Array<'video'>(MAX_PICTURES).fill('video'), ...Array<'audio'>(MAX_SOUNDS).fill('audio')];
+
+export class ElementPool {
+  /** The file of each of `ELEMENTS`. */
+  files = $state.raw<readonly (LoadedMedium | undefined)[]>(ELEMENTS.map(() => undefined));
+  readonly #elements: (HTMLMediaElement | undefined)[] = [];
+
+  /** Uses an element as one of `ELEMENTS`, until the returned function is called. */
+  attach(index: number, element: HTMLMediaElement): () => void {
+    this.#elements[index] = element;
+    setSource(element, this.files[index]);
+    return () => {
+      this.#elements[index] = undefined;
+      setSource(element, undefined);
+    };
+  }
+
+  fileOf(medium: Medium): LoadedMedium | undefined {
+    return this.files[this.#indexOf(medium)];
+  }
+
+  elementOf(medium: Medium): HTMLMediaElement | undefined {
+    return this.#elements[this.#indexOf(medium)];
+  }
+
+  /** Loads a file into a free element, or again into its own. */
+  load(file: LoadedMedium): void {
+    const own = this.#indexOf(file.medium);
+    const tag = file.medium.kind === 'sound' ? 'audio' : 'video';
+    this.#set(own >= 0 ? own : ELEMENTS.findIndex((one, index) => one === tag && this.files[index] === undefined), file);
+  }
+
+  /** Frees the elements of all other files. */
+  retain(media: readonly Medium[]): void {
+    this.files.forEach((file, index) => {
+      if (file !== undefined && !media.some(({ name }) => name === file.medium.name)) this.#set(index, undefined);
+    });
+  }
+
+  /** Call this during a click. Afterwards, each element may load and play any file. */
+  unlock(): void {
+    for (const element of this.#elements) {
+      if (element?.paused !== true) continue;
+      element.play().catch(() => undefined);
+      element.pause();
+    }
+  }
+
+  #indexOf({ name }: Medium): number {
+    return this.files.findIndex((file) => file?.medium.name === name);
+  }
+
+  #set(index: number, file: LoadedMedium | undefined): void {
+    this.files = this.files.map((one, at) => (at === index ? file : one));
+    const element = this.#elements[index];
+    if (element !== undefined) setSource(element, file);
+  }
+}
+
+function setSource(element: HTMLMediaElement, file: LoadedMedium | undefined): void {
+  if (file === undefined) element.removeAttribute('src');
+  else element.src = file.url;
+  // Otherwise, browsers keep the connection of the previous file.
+  element.load();
+}
