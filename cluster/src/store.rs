@@ -15,8 +15,8 @@
 //! ```
 //!
 //! **Invariant:** nothing is acknowledged before a sync of the log has covered it ([`sync`]).
-//! **Invariant:** a log that is damaged, or shorter than the mark says, refuses to open. Damaged rows are restored from
-//! a snapshot and the log, or refused if these are not sufficient.
+//! **Invariant:** a log that is damaged before the mark, or shorter than the mark says, refuses to open. Damaged rows
+//! are restored from a snapshot and the log, or refused if these are not sufficient.
 //! **Invariant:** the rows on disk are never ahead of the log on disk.
 //! **Invariant:** no value of the state is larger than 32 KiB. Snapshots are plain files.
 
@@ -63,10 +63,10 @@ use crate::model::versions::STORE_LAYOUT;
 use crate::record::RecordError;
 use crate::state::RowError;
 use layout::{LayoutFile, NEWEST};
-use mark::{MarkError, MarkFile};
+use mark::{Mark, MarkError, MarkFile};
 use rows::SledRows;
 use sync::Syncer;
-use wal::Wal;
+use wal::{TornTail, Wal};
 
 /// Why a store can't be opened.
 #[derive(Debug, thiserror::Error)]
@@ -168,12 +168,7 @@ impl Store {
         };
         // First, since it frees space for the others if there is none.
         let space = Arc::new(DiskSpace::monitor(folder).map_err(unusable)?);
-        let wal = Wal::open(&folder.join("wal")).map_err(refused)?;
-        let (mark, seen) = MarkFile::open(&folder.join("mark")).map_err(|error| match error {
-            MarkError::Io(source) => unusable(source),
-            MarkError::Damaged => damaged(error.to_string()),
-        })?;
-        let found = check::check(&wal, seen).map_err(refused)?;
+        let (wal, mark, found) = open_log(folder).map_err(refused)?;
         let snapshots = Arc::new(Snapshots::open(&folder.join("snapshots")).map_err(unusable)?);
         snapshots.discard_before(wal.purged());
         let mut machine = open_machine(&folder.join("raft.sled"), &wal, &snapshots).map_err(refused)?;
@@ -182,6 +177,30 @@ impl Store {
         wal.attach(snapshots.erasure_index(), layout);
         Ok(Self { log: LogStore::new(wal, sync), machine })
     }
+}
+
+/// Opens the log and its high-water mark, and returns them with how far the log reaches. A torn tail is dropped.
+fn open_log(folder: &Path) -> Result<(Wal, MarkFile, Mark), StorageFault> {
+    let chunks = folder.join("wal");
+    let checked = |wal: Wal| {
+        let (mark, seen) = MarkFile::open(&folder.join("mark")).map_err(|error| match error {
+            MarkError::Io(source) => StorageFault::Io(source),
+            MarkError::Damaged => StorageFault::Inconsistent(error.to_string()),
+        })?;
+        let found = check::check(&wal, seen)?;
+        Ok((wal, mark, found))
+    };
+    let fault = match Wal::open(&chunks) {
+        Err(StorageFault::Io(fault)) if is_damage(fault.kind()) => fault,
+        opened => return opened.and_then(checked),
+    };
+    let Some(tail) = TornTail::cut(&chunks)? else { return Err(fault.into()) };
+    let Ok(opened) = Wal::open(&chunks).and_then(checked) else {
+        tail.restore()?;
+        return Err(fault.into());
+    };
+    tracing::warn!(%fault, "the log ended with an incomplete write that was never acknowledged; it was dropped");
+    Ok(opened)
 }
 
 /// Opens the applied state. Damaged rows are dropped, and openraft restores them from the newest snapshot and the log.

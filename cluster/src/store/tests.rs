@@ -145,6 +145,30 @@ async fn damaged_log_refuses_to_open() {
 }
 
 #[tokio::test]
+async fn torn_tail_is_dropped_and_a_refused_log_stays_as_it_is() {
+    let folder = tempfile::tempdir().expect("a folder");
+    drop(fill(folder.path(), 20).await);
+    wait_closed(folder.path()).await;
+    let path = chunk(folder.path());
+    let whole = fs::read(&path).expect("read");
+    // The first sector of a write is missing, and its second one is there.
+    let torn = [whole.as_slice(), &[0; 512], &whole[..512]].concat();
+
+    let mut damaged = torn.clone();
+    damaged[whole.len() - 1] ^= 1;
+    fs::write(&path, &damaged).expect("written");
+    assert!(matches!(reopen(folder.path()).await, Err(StoreError::Damaged { .. })));
+    assert_eq!(fs::read(&path).expect("read"), damaged);
+
+    fs::write(&path, torn).expect("written");
+    let mut store = reopen(folder.path()).await.expect("opens");
+    store.log.blocking_append([Entry::new_blank(log_id(21))]).await.expect("appended");
+    drop(store);
+    let mut store = reopen(folder.path()).await.expect("opens");
+    assert_eq!(store.log.try_get_log_entries(..).await.expect("read").len(), 22);
+}
+
+#[tokio::test]
 async fn store_without_log_or_mark_refuses_to_open() {
     let log = refusal_after(|folder| fs::remove_dir_all(folder.join("wal")).expect("removed")).await;
     assert_eq!(log, "the log ends at 0 and once reached 21");
@@ -208,8 +232,8 @@ async fn damaged_rows_are_restored_from_the_log_or_refused() {
 async fn unsupported_folders_are_refused_with_a_reason() {
     let cases = [
         ("schema", "9", "written by a newer version of Plenary (layout 9;"),
-        ("schema", "1", "has layout 1, and this program reads layouts 2 to 3"),
-        ("node", "1", "has layout 1, and this program reads layouts 2 to 3"),
+        ("schema", "1", "has layout 1, and this program reads layouts 2 to 4"),
+        ("node", "1", "has layout 1, and this program reads layouts 2 to 4"),
         ("schema", "hello", "is not a data folder of Plenary"),
         ("wal", "", "is not a data folder of Plenary"),
     ];

@@ -230,10 +230,11 @@ async fn simulate_power_failures(mode: SyncMode, failures: u64, seed: u64, resul
             disk.replay(record).into_iter().for_each(|event| history.add(event));
         }
         replayed = moment;
-        let unsynced = match random.random_range(0..8) {
+        let unsynced = match random.random_range(0..10) {
             0 | 1 => Unsynced::Lost,
             2 => Unsynced::Kept,
             3 => Unsynced::NamesKept,
+            4 | 5 => Unsynced::Scattered(random.random()),
             _ => Unsynced::Torn(random.random()),
         };
         let found = scratch.path().join(number.to_string());

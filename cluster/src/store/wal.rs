@@ -6,8 +6,10 @@
 //! ```
 //!
 //! Files are append-only, so nothing is overwritten after a sync, and the checksum alone shows whether a record is
-//! valid. An incomplete record at the very end was never acknowledged and is cut off when the log is opened. Damage
-//! anywhere else is an error.
+//! valid. An incomplete record at the very end was never acknowledged and is cut off when the log is opened. Any other
+//! unreadable record is an error, unless it belongs to a torn [`tail`].
+
+mod tail;
 
 use std::io;
 use std::ops::Range;
@@ -22,6 +24,7 @@ use raft_log::api::raft_log_writer::RaftLogWriter;
 use raft_log::codeq::{Decode, Encode};
 use raft_log::{Config, RaftLog, Types};
 
+pub(super) use self::tail::TornTail;
 use super::StorageFault;
 use super::entry_cache::EntryCache;
 use super::erasure::ErasureIndex;

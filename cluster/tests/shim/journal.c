@@ -56,7 +56,7 @@ __attribute__((constructor)) static void start(void) {
   root_length = strlen(root);
   REAL(int, "open", const char *, int, ...);
   journal = real(file, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (journal < 0) abort();
+  if (journal < 0) _exit(1);
 }
 
 static void put(const void *bytes, size_t length) {
@@ -65,7 +65,7 @@ static void put(const void *bytes, size_t length) {
     ssize_t written = real(journal, bytes, length);
     if (written < 0) {
       if (errno == EINTR) continue;
-      abort();
+      _exit(1);
     }
     bytes = (const char *)bytes + written;
     length -= written;
@@ -81,7 +81,7 @@ static void note(char kind, uint64_t inode, uint64_t offset, const void *one, ui
   if (length > space) {
     space = length * 2;
     buffer = realloc(buffer, space);
-    if (!buffer) abort();
+    if (!buffer) _exit(1);
   }
   char *at = buffer;
   *at++ = kind;
@@ -92,6 +92,15 @@ static void note(char kind, uint64_t inode, uint64_t offset, const void *one, ui
   memcpy(at + 24, one, first);
   memcpy(at + 24 + first, two, second);
   put(buffer, length);
+}
+
+/* The workload ends with abort(). Another thread must not be between an operation and its record then: the next process
+ * would append behind bytes that the journal lacks, and the simulated file would have a hole that no disk produces. */
+void abort(void) {
+  REAL(void, "abort", void);
+  pthread_mutex_lock(&lock);
+  real();
+  _exit(1);
 }
 
 static int below(const char *path) {

@@ -65,6 +65,8 @@ pub(super) enum Unsynced {
     NamesKept,
     /// In each file and folder they survive up to some point, which the seed determines.
     Torn(u64),
+    /// Names and lengths survive, and of the content some sectors, which the seed determines.
+    Scattered(u64),
 }
 
 /// A file or folder with its operations.
@@ -122,6 +124,12 @@ impl<T: Clone, O: Apply<T>> SyncedObject<T, O> {
                 }
                 some
             }
+            Unsynced::Scattered(_) => {
+                let mut some = self.durable.clone();
+                self.pending.iter().for_each(|operation| operation.apply(&mut some));
+                O::scatter(&self.durable, &mut some, random);
+                some
+            }
         }
     }
 }
@@ -130,6 +138,8 @@ trait Apply<T> {
     fn apply(&self, to: &mut T);
     /// Applies a part of the operation.
     fn tear(&self, to: &mut T, random: &mut SmallRng);
+    /// Returns some sectors to what they were `before`.
+    fn scatter(before: &T, to: &mut T, random: &mut SmallRng);
 }
 
 #[derive(Debug)]
@@ -137,6 +147,9 @@ enum Change {
     Write { offset: usize, bytes: Vec<u8> },
     Truncate { length: usize },
 }
+
+/// The unit that a disk writes whole or not at all.
+const SECTOR_BYTES: usize = 512;
 
 fn write(to: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
     if to.len() < offset + bytes.len() {
@@ -157,6 +170,16 @@ impl Apply<Vec<u8>> for Change {
         match self {
             Self::Write { offset, bytes } => write(to, *offset, &bytes[..random.random_range(0..=bytes.len())]),
             Self::Truncate { .. } => {}
+        }
+    }
+
+    fn scatter(before: &Vec<u8>, to: &mut Vec<u8>, random: &mut SmallRng) {
+        let mut before = before.clone();
+        before.resize(to.len(), 0);
+        for (sector, old) in to.chunks_mut(SECTOR_BYTES).zip(before.chunks(SECTOR_BYTES)) {
+            if random.random_bool(0.3) {
+                sector.copy_from_slice(old);
+            }
         }
     }
 }
@@ -190,6 +213,8 @@ impl Apply<Names> for NameChange {
     }
 
     fn tear(&self, _: &mut Names, _: &mut SmallRng) {}
+
+    fn scatter(_: &Names, _: &mut Names, _: &mut SmallRng) {}
 }
 
 /// The folder, after some of the journal's operations.
@@ -252,7 +277,8 @@ impl Disk {
 
     /// Writes the folder as it would be after a power failure now.
     pub(super) fn fail_power(&self, unsynced: Unsynced, to: &Path) {
-        let mut random = SmallRng::seed_from_u64(if let Unsynced::Torn(seed) = unsynced { seed } else { 0 });
+        let seed = if let Unsynced::Torn(seed) | Unsynced::Scattered(seed) = unsynced { seed } else { 0 };
+        let mut random = SmallRng::seed_from_u64(seed);
         self.write_folder(0, unsynced, &mut random, to);
     }
 
