@@ -50,6 +50,40 @@ it('follows a request to move while the first offer is not answered yet, and sta
   expect([joins().length, meeting.phase]).toEqual([2, 'live']);
 });
 
+describe('in a planned move', () => {
+  const types = (node: number): string[] => requestsTo(node).map(({ type }) => type).filter((type) => type === 'offer' || type === 'join');
+
+  beforeEach(async () => {
+    await meeting.publish('microphone', trackOf('audio'));
+    await meeting.join({ name: 'Me' });
+    FakeSocket.slow = { 2: 'offer' };
+    FakeSocket.all[0]?.push({ type: 'move', reason: 'draining', to: { node: 2, url: 'http://two' } });
+    await waitFor(() => expect(types(2)).toContain('offer'));
+  });
+
+  it('joins only when media is connected, and sends over both connections for a while', async () => {
+    const [first, second] = FakePeerConnection.all;
+    expect([types(2), meeting.pc, second?.sent]).toEqual([['offer'], first, []]);
+    for (const socket of FakeSocket.all) socket.answer();
+    await waitFor(() => expect(meeting.pc).toBe(second));
+    expect([types(2), second?.sent, first?.connectionState]).toEqual([['offer', 'join'], first?.sent, 'connected']);
+    await waitFor(() => expect(first?.connectionState).toBe('closed'));
+  });
+
+  it('moves without that when the node does not connect media in advance', async () => {
+    FakeSocket.slow = {};
+    FakePeerConnection.all[1]?.change('failed');
+    await waitFor(() => expect(types(2)).toEqual(['offer', 'join', 'offer']));
+    await waitFor(() => expect(FakePeerConnection.all.map(({ connectionState }) => connectionState)).toEqual(['closed', 'closed', 'connected']));
+  });
+
+  it('leaves no connection open when the call ends meanwhile', async () => {
+    meeting.dispose();
+    await waitFor(() => expect(FakePeerConnection.all.map(({ connectionState }) => connectionState)).toEqual(['closed', 'closed']));
+    expect([FakeSocket.all.every(({ isClosed }) => isClosed), types(2)]).toEqual([true, ['offer']]);
+  });
+});
+
 describe('with a warm standby', () => {
   // It is prepared as soon as possible.
   beforeEach(() => void vi.spyOn(Math, 'random').mockReturnValue(0));

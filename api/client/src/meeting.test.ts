@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 
+import { reconnectTimeoutMs } from './connection/backoff';
 import { Meeting } from './meeting';
 import type { Close } from './protocol/messages';
 import { FakeSocket, fakeFetch, joins, requestsTo, type Frame } from './testing/fake-socket';
@@ -75,6 +76,28 @@ it('does not reconnect after `session_replaced`', async () => {
   FakeSocket.all[0]?.push({ type: 'closed', code: 'session_replaced', message: '', rejoin: true });
   expect(ended).toMatchObject([{ code: 'session_replaced' }]);
   expect(FakeSocket.all.every(({ isClosed }) => isClosed)).toBe(true);
+});
+
+it('joins anew, but only once, when a join that it gave up may have replaced its session', async () => {
+  await standsBy(2);
+  vi.useFakeTimers({ shouldAdvanceTime: true });
+  onTestFinished(() => void vi.useRealTimers());
+  FakeSocket.slow = { 2: 'join' };
+  FakeSocket.all[0]?.reset();
+  await waitFor(() => expect(requests(2)).toContain('join'));
+  await vi.advanceTimersByTimeAsync(reconnectTimeoutMs(0, true));
+  await waitFor(() => expect([joins().length, meeting.phase]).toEqual([3, 'live']));
+  FakeSocket.slow = {};
+  const replace = (): void => {
+    const socket = FakeSocket.all.findLast(({ received, isClosed }) => !isClosed && received.some(({ type }) => type === 'join'));
+    socket?.push({ type: 'closed', code: 'session_replaced', message: '', rejoin: false });
+  };
+  replace();
+  await waitFor(() => expect([joins().length, meeting.phase]).toEqual([4, 'live']));
+  expect(joins().filter((join) => 'resume' in join)).toHaveLength(2);
+  expect(ended).toEqual([]);
+  replace();
+  expect(ended).toMatchObject([{ code: 'session_replaced' }]);
 });
 
 it('can be joined again as soon as the call has ended', async () => {

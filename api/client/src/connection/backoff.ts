@@ -21,13 +21,26 @@ export const TOKEN_ERRORS = ['TOKEN_EXPIRED', 'INVALID_TOKEN', 'TOKEN_MEETING_MI
 export const GONE_ERRORS = ['NOT_JOINED', 'PARTICIPANT_NOT_FOUND'];
 export const TEMPORARY_ERRORS = ['CONNECTION_LOST', 'UNREACHABLE', 'NO_QUORUM', 'shutting_down'];
 /** How often a first join is retried while the cluster has no quorum. Electing a new leader takes a second or two. */
-export const NO_QUORUM_RETRIES = 3;
+const NO_QUORUM_RETRIES = 3;
+
+/**
+ * Whether a first join is repeated after this error. In the waiting room, every temporary failure is retried, and so is a full server:
+ * a host may have let us in. Before that, only a missing quorum.
+ */
+export function retriesJoin(code: string, attempt: number, isWaiting: boolean): boolean {
+  return isWaiting ? [...TEMPORARY_ERRORS, 'NODE_FULL'].includes(code) : code === 'NO_QUORUM' && attempt < NO_QUORUM_RETRIES;
+}
+
 /** Errors that mean that the participant has joined with another tab or device since. */
 export const REPLACED_ERRORS = ['session_replaced', 'SESSION_REPLACED'];
 /** How often a node is looked for that takes over while the present one still works. */
 export const MOVE_ATTEMPTS = 4;
 /** The shortest time between two moves that nodes ask for. */
 export const MOVE_INTERVAL_MS = 1_000;
+/** How long a planned move waits for its media connection before it joins anyway. Nodes ask again after 10 s. */
+export const PREPARE_TIMEOUT_MS = 8_000;
+/** How long after its timeout a busy node may still carry out a join. */
+export const LATE_JOIN_MS = 30_000;
 export const ATTEMPT_TIMEOUT_MS = 10_000;
 /** For a node that continues a session, which it can do without asking others. */
 const RESUME_TIMEOUT_MS = 5_000;

@@ -1,21 +1,23 @@
 // The connection of a call to its meeting. It outlives its sessions: when one fails, or its node asks for it, the call continues
 // with a new one, on another node if possible.
-import { PlenaryError, SignalError } from '../errors';
+import { connectionLost, PlenaryError, SignalError } from '../errors';
 import { frameGates } from '../media/frame-gates';
 import type { ReceivedMedia } from '../media/received';
 import { Reception } from '../media/reception';
-import type { Close, Joined, Push, ResumedSession, StandbyNode, TrackInfo, Waiting } from '../protocol/messages';
+import type { Close, Joined, Push, ResumedSession, TrackInfo, Waiting } from '../protocol/messages';
 import { SignalingClient, type SignalEvents } from '../protocol/signal';
 import { uniqueKey, type Api, type JoinRequest, type MeetingAccess } from '../rest/api';
 import {
-  ATTEMPT_TIMEOUT_MS, backoffMs, GONE_ERRORS, MOVE_ATTEMPTS, MOVE_INTERVAL_MS, NO_QUORUM_RETRIES, PERMANENT_ERRORS, reconnectTimeoutMs, REDIRECT_TIMEOUT_MS, REPLACED_ERRORS, TEMPORARY_ERRORS, TOKEN_ERRORS,
-  WAITING_TIMEOUT_MS,
+  ATTEMPT_TIMEOUT_MS, backoffMs, GONE_ERRORS, MOVE_ATTEMPTS, MOVE_INTERVAL_MS, PERMANENT_ERRORS, PREPARE_TIMEOUT_MS,
+  reconnectTimeoutMs, REDIRECT_TIMEOUT_MS, REPLACED_ERRORS, retriesJoin, TEMPORARY_ERRORS, TOKEN_ERRORS, WAITING_TIMEOUT_MS,
 } from './backoff';
 import { Handover } from './handover';
 import type { ConnectionEvents, ConnectionOptions, Phase } from './interface';
+import { LastSession } from './last-session';
 import { PreparedPeer } from './prepared-peer';
 import { Session, type SessionEvents } from './session';
-import { serversOf, Standby, type Route } from './standby';
+import { serversOf, Standby, type Move, type Route } from './standby';
+import { Pause } from './wait';
 
 export class Connection {
   phase: Phase = 'idle';
@@ -29,11 +31,10 @@ export class Connection {
   #startTimer: ReturnType<typeof setTimeout> | undefined;
   /** Why the server closed the session while it was being started. */
   #rejection: Close | undefined;
-  /** The last session in the meeting, and the ticket to continue it. */
-  #last: { session: string; participant: string; ticket: string | undefined; standbys: StandbyNode[] } | undefined;
+  readonly #last = new LastSession();
   #isContinuing = false;
-  /** Ends the pause before the next attempt. */
-  #skipPause: (() => void) | undefined;
+  /** Before the next attempt. */
+  readonly #pause = new Pause();
   #sessions = 0;
   readonly #home: string;
   /** Where the last session was. */
@@ -52,14 +53,17 @@ export class Connection {
   ) {
     this.#home = this.#server = home;
     this.#handover = new Handover(received);
-    this.#standby = new Standby(home, (server, handlers) => this.#open(server, handlers), ({ to }) => void this.#continue(to), (signaling, lost) => this.#prepare(signaling, lost));
+    this.#standby = new Standby(home, (server, handlers) => this.#open(server, handlers), (move) => void this.#continue(move), (signaling, lost) =>
+      options.warmStandby ? this.#prepare(signaling, lost) : undefined,
+    );
   }
 
   /** Throws a `PlenaryError` when joining fails. */
   async join(request: JoinRequest): Promise<void> {
     this.#request = { ...request, key: uniqueKey() };
     this.waiting = undefined;
-    this.#last = this.access = undefined;
+    this.#last.forget();
+    this.access = undefined;
     this.#setPhase('joining');
     if (this.options.media) await frameGates.settled;
     for (let attempt = 0; this.#isIn('joining'); attempt++) {
@@ -85,16 +89,13 @@ export class Connection {
         const isOutdated = access !== undefined && [...GONE_ERRORS, ...TOKEN_ERRORS].includes(code);
         if (isOutdated) this.access = undefined;
         if (GONE_ERRORS.includes(code)) this.#forgetParticipant();
-        // In the waiting room, every temporary failure is retried, and so is a full server: a host may have let us in. Before that,
-        // only a missing quorum.
-        const canWait = this.waiting === undefined ? code === 'NO_QUORUM' && attempt < NO_QUORUM_RETRIES : [...TEMPORARY_ERRORS, 'NODE_FULL'].includes(code);
-        const retry = isOutdated || canWait;
+        const retry = isOutdated || retriesJoin(code, attempt, this.waiting !== undefined);
         if (!retry && !(code === 'CONNECTION_LOST' && attempt + 1 < servers.length)) {
           this.#setPhase('idle');
           throw error;
         }
         const retryAfterMs = error instanceof SignalError ? error.body.retry_after_ms : undefined;
-        await this.#pause(Math.max(backoffMs(attempt + 1, Math.random()), retryAfterMs ?? 0));
+        await this.#pause.wait(Math.max(backoffMs(attempt + 1, Math.random()), retryAfterMs ?? 0));
       }
     }
   }
@@ -114,7 +115,7 @@ export class Connection {
   }
 
   reconnectNow(): void {
-    this.#skipPause?.();
+    this.#pause.skip();
   }
 
   end(close: Close): void {
@@ -131,7 +132,7 @@ export class Connection {
     this.session?.dispose();
     this.session = undefined;
     this.received.clear();
-    this.#skipPause?.();
+    this.#pause.skip();
   }
 
   #route(server: string): Route {
@@ -151,7 +152,8 @@ export class Connection {
 
   /** Our participant is gone: the next join leads to another one. */
   #forgetParticipant(): void {
-    this.#last = this.access = undefined;
+    this.#last.forget();
+    this.access = undefined;
     if (this.#request !== undefined) this.#request = { ...this.#request, key: uniqueKey() };
   }
 
@@ -171,9 +173,30 @@ export class Connection {
     }
   }
 
-  #prepare(signaling: SignalingClient, lost: () => void): PreparedPeer | undefined {
-    if (!this.options.media || !this.options.warmStandby || this.access === undefined) return undefined;
+  #prepare(signaling: SignalingClient, lost?: () => void): PreparedPeer | undefined {
+    if (!this.options.media || this.access === undefined) return undefined;
     return new PreparedPeer(signaling, new Reception(++this.#sessions), this.access.iceServers, this.#request?.audience !== true, lost);
+  }
+
+  /**
+   * Connects media before a planned move. From the join on, the cluster expects our media at the new node, so ICE and DTLS must not
+   * begin only then. Returns the route to join over.
+   */
+  async #connectAhead(route: Route, ticket: string): Promise<Route> {
+    const { signaling, server } = route;
+    const prepared = route.prepared === undefined ? this.#prepare(signaling) : undefined;
+    if (prepared === undefined) return route;
+    // If this is refused, so is the offer, which takes longer to create.
+    signaling.request({ type: 'stand_by', ticket }).catch(() => undefined);
+    // The pause also ends when the present session is lost.
+    const isUsable = await Promise.race([prepared.settled, this.#pause.wait(PREPARE_TIMEOUT_MS).then(() => true)]);
+    const isInCall = this.#isIn('live', 'reconnecting');
+    if (isUsable && isInCall) return { ...route, prepared };
+    prepared.close();
+    signaling.close();
+    if (!isInCall) throw connectionLost();
+    // A busy node prepares no connections, but still takes calls that move.
+    return this.#route(server);
   }
 
   /** Starts a session. The present one continues until the new one has media. */
@@ -186,11 +209,14 @@ export class Connection {
     if (this.#starting !== this.session) this.#starting?.dispose();
     this.#starting = session;
     clearTimeout(this.#startTimer);
-    this.#startTimer = setTimeout(() => session.dispose(), timeoutMs);
+    this.#startTimer = setTimeout(() => {
+      this.#last.joinTimedOut();
+      session.dispose();
+    }, timeoutMs);
     this.#rejection = undefined;
     const { meeting, client } = this.options;
     try {
-      await session.start({ meeting, access, client, redirect, resume: (now) => this.#lastSession(now) }, () => this.#published());
+      await session.start({ meeting, access, client, redirect, resume: (now) => this.#resumed(now) }, () => this.#published());
     } catch (error) {
       session.dispose();
       throw this.#rejection === undefined ? error : new SignalError(this.#rejection);
@@ -202,9 +228,9 @@ export class Connection {
     }
   }
 
-  /** The session to continue, so that another tab or device that has taken over since is not replaced. */
-  #lastSession({ participant }: MeetingAccess): ResumedSession | undefined {
-    return this.#last?.participant === participant ? { session: this.#last.session, tracks: this.#published() } : undefined;
+  #resumed({ participant }: MeetingAccess): ResumedSession | undefined {
+    const session = this.#last.idFor(participant);
+    return session === undefined ? undefined : { session, tracks: this.#published() };
   }
 
   /** The audience publishes nothing. */
@@ -249,9 +275,8 @@ export class Connection {
     this.#server = server;
     if (server !== this.#home) this.api.alternative = server;
     this.#joinedAt = performance.now();
-    const { participant, resume, node } = joined;
-    this.#last = resume && { session: joined.session, participant, ...resume };
-    if (resume !== undefined) this.#standby.update(resume, node);
+    this.#last.joined(joined);
+    if (joined.resume !== undefined) this.#standby.update(joined.resume, joined.node);
     this.#handover.begin(previous, session);
     this.events.joined(joined);
     this.#setPhase('live');
@@ -260,13 +285,10 @@ export class Connection {
   #pushed(push: Push, session: Session): void {
     switch (push.type) {
       case 'standbys':
-        if (this.#last !== undefined && session === this.session) {
-          this.#last = { ...this.#last, ...push };
-          this.#standby.update(push);
-        }
+        if (session === this.session && this.#last.update(push)) this.#standby.update(push);
         break;
       case 'move':
-        void this.#continue(push.to);
+        void this.#continue(push);
         break;
       case 'waiting':
         // Hosts may take their time: only give up when the server stops repeating this message.
@@ -291,23 +313,23 @@ export class Connection {
     const isReplaced = REPLACED_ERRORS.includes(close?.code ?? '');
     // The new session that continues this one has replaced it.
     if (isReplaced && this.#starting !== undefined) return;
-    if (close !== undefined && (isReplaced || !close.rejoin)) return this.end(close);
+    if (close !== undefined && (isReplaced ? !this.#last.takeBack() : !close.rejoin)) return this.end(close);
     if (GONE_ERRORS.includes(close?.code ?? '')) this.#forgetParticipant();
     void this.#continue();
   }
 
-  /** Continues the call with a new session: at `to` if given, else at the standby, and then wherever it is possible. */
-  async #continue(to?: StandbyNode): Promise<void> {
+  /** Continues the call with a new session: where `move` says, else at the standby, and then wherever it is possible. */
+  async #continue(move?: Move): Promise<void> {
     this.#showLoss();
-    if (this.#isContinuing) return this.#skipPause?.();
+    if (this.#isContinuing) return this.#pause.skip();
     this.#isContinuing = true;
     // A proxy can lead back to a node that asks to move.
     const tooSoon = this.#isLost() ? 0 : this.#joinedAt + MOVE_INTERVAL_MS - performance.now();
     for (let attempt = 0; this.#isIn('live', 'reconnecting') && (this.#isLost() || attempt < MOVE_ATTEMPTS); attempt++) {
-      await this.#pause(Math.max(attempt === 0 ? tooSoon : 0, backoffMs(attempt, Math.random())));
+      await this.#pause.wait(Math.max(attempt === 0 ? tooSoon : 0, backoffMs(attempt, Math.random())));
       if (!this.#isIn('live', 'reconnecting')) break;
       try {
-        await this.#startElsewhere(attempt, to);
+        await this.#startElsewhere(attempt, move);
         break;
       } catch (error) {
         if (!this.#canRetry(error)) break;
@@ -327,19 +349,18 @@ export class Connection {
     if (this.#isLost() && this.#isIn('live')) this.#setPhase('reconnecting');
   }
 
-  async #startElsewhere(attempt: number, to: StandbyNode | undefined): Promise<void> {
+  async #startElsewhere(attempt: number, move: Move | undefined): Promise<void> {
     const { access } = this;
-    const last = this.#last;
-    const isReachable = to !== undefined && serversOf([to], this.#home).length > 1;
-    const servers = serversOf([...(isReachable ? [to] : []), ...(last?.standbys ?? [])], this.#home);
-    // The standbys are forgotten together with the session, and the node of the site may have failed.
-    if (last === undefined && !servers.includes(this.#server)) servers.push(this.#server);
+    const { ticket } = this.#last;
+    const to = move?.to !== undefined && serversOf([move.to], this.#home).length > 1 ? move.to : undefined;
+    const servers = this.#last.servers(to, this.#home, this.#server);
     const server = servers[attempt % servers.length] ?? this.#home;
     // Who has to join anew may become another participant, for whom the standby is not prepared.
     if (access === undefined && this.options.warmStandby) this.#standby.close();
-    const route = (attempt === 0 ? this.#standby.take(isReachable ? to.node : undefined) : undefined) ?? this.#route(server);
+    let route = (attempt === 0 ? this.#standby.take(to?.node) : undefined) ?? this.#route(server);
     if (access === undefined) return this.#start(this.#fetchAccess(), route, reconnectTimeoutMs(attempt, false));
-    const ticket = last?.ticket;
+    const isPlanned = move !== undefined && move.reason !== 'node_down' && !this.#isLost();
+    if (isPlanned && ticket !== undefined) route = await this.#connectAhead(route, ticket);
     await this.#start({ ...access, accessToken: ticket ?? access.accessToken }, route, reconnectTimeoutMs(attempt, ticket !== undefined));
   }
 
@@ -347,6 +368,7 @@ export class Connection {
   #canRetry(error: unknown): boolean {
     const { code = '', message = '' } = error as Partial<PlenaryError>;
     const isReplaced = REPLACED_ERRORS.includes(code);
+    if (isReplaced && this.#last.takeBack()) return true;
     const isFinal = PERMANENT_ERRORS.includes(code) || this.#rejection?.rejoin === false;
     if (isReplaced || (isFinal && this.#isLost())) {
       this.end({ code: isReplaced ? 'session_replaced' : code, message, rejoin: false });
@@ -354,8 +376,8 @@ export class Connection {
     }
     if (GONE_ERRORS.includes(code)) this.#forgetParticipant();
     else if (TOKEN_ERRORS.includes(code)) {
-      if (this.#last?.ticket === undefined) this.access = undefined;
-      else this.#last.ticket = undefined;
+      if (this.#last.ticket === undefined) this.access = undefined;
+      else this.#last.dropTicket();
     }
     return true;
   }
@@ -369,15 +391,5 @@ export class Connection {
   // The phase can change during an `await`, which TypeScript's narrowing doesn't consider.
   #isIn(...phases: Phase[]): boolean {
     return phases.includes(this.phase);
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      this.#skipPause = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }

@@ -4,8 +4,10 @@ import type { ReceivedMedia } from '../media/received';
 import type { Session } from './session';
 
 const INTERVAL_MS = 20;
-/** How long a connected session waits for audio: maybe nobody speaks. */
-const AUDIO_TIMEOUT_MS = 500;
+/** How long a connected session waits for the speakers of the previous one: its node may rank others first. */
+const AUDIO_TIMEOUT_MS = 1_500;
+/** How long both sessions send at least. Nothing tells us when the nodes of the others have pulled our new tracks. */
+const OVERLAP_MS = 1_000;
 /** The server closes a session 5 s after another one has continued it. */
 const TIMEOUT_MS = 4_000;
 /** For a session that has failed already, and only shows its last frames. */
@@ -33,11 +35,12 @@ export class Handover {
     this.#timer = setInterval(() => {
       const time = performance.now();
       if (now.isConnected()) connectedAt ??= time;
-      if (!heard && (last.isClosed || now.hasAudio() || time - (connectedAt ?? time) > AUDIO_TIMEOUT_MS)) {
+      const connectedMs = time - (connectedAt ?? time);
+      if (!heard && (last.isClosed || (connectedAt !== undefined && now.playsSpeakersOf(old)) || connectedMs > AUDIO_TIMEOUT_MS)) {
         heard = true;
         this.received.hear(now);
       }
-      const isReplaced = heard && connectedAt !== undefined && this.received.isReplaced(old);
+      const isReplaced = heard && connectedAt !== undefined && (last.isClosed || connectedMs > OVERLAP_MS) && this.received.isReplaced(old);
       if (isReplaced || time - from > (last.isClosed ? FAILED_TIMEOUT_MS : TIMEOUT_MS)) this.stop();
     }, INTERVAL_MS);
   }

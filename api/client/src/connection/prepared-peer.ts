@@ -8,18 +8,28 @@ export class PreparedPeer {
   readonly peer: Peer;
   /** Settles when the node has answered the offer. */
   readonly answered: Promise<void>;
+  /** Resolves with true when media is connected, and with false when the connection is of no use. */
+  readonly settled: Promise<boolean>;
   /** Whether the network lets media through. */
   wasConnected = false;
 
-  /** `sends` is false for the audience. `lost` is called when the connection is of no use, maybe more than once. */
-  constructor(signaling: SignalingClient, readonly reception: Reception, iceServers: IceServer[], sends: boolean, lost: () => void) {
+  /** `sends` is false for the audience. `onLost` is called when the connection is of no use, maybe more than once. */
+  constructor(signaling: SignalingClient, readonly reception: Reception, iceServers: IceServer[], sends: boolean, onLost?: () => void) {
+    let settle: (isConnected: boolean) => void;
+    this.settled = new Promise((resolve) => (settle = resolve));
+    const lost = (): void => {
+      settle(false);
+      onLost?.();
+    };
     this.peer = new Peer(iceServers, sends ? {} : undefined, {
       candidate: (candidate) => void signaling.request({ type: 'candidate', candidate }).catch(() => undefined),
       slot: (mid, kind, stream) => reception.add({ mid, kind, stream }),
       sourceChange: (_mid, _csrc, _rtpTimestamp, admit) => admit(),
       connection: (state) => {
-        if (state === 'connected') this.wasConnected = true;
-        else if (state === 'failed') lost();
+        if (state === 'failed') lost();
+        if (state !== 'connected') return;
+        this.wasConnected = true;
+        settle(true);
       },
       turnError: () => undefined,
     });

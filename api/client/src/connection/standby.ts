@@ -7,6 +7,9 @@ import type { PreparedPeer } from './prepared-peer';
 /** Opens a signalling connection to a server, whose URL ends with a slash. */
 export type Open = (server: string, events: SignalEvents) => SignalingClient;
 
+/** A node's request to continue elsewhere. */
+export type Move = Extract<Push, { type: 'move' }>;
+
 /** A connection, and where it leads. */
 export interface Route {
   server: string;
@@ -64,7 +67,7 @@ export class Standby {
   constructor(
     private readonly home: string,
     private readonly open: Open,
-    private readonly moved: (move: Extract<Push, { type: 'move' }>) => void,
+    private readonly moved: (move: Move) => void,
     private readonly prepare: Prepare = () => undefined,
   ) {}
 

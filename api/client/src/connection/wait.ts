@@ -8,3 +8,22 @@ export function wait(ms: number): Promise<void> {
 export async function waitInSteps(ms: number): Promise<void> {
   for (let step = 0; step < STEPS; step++) await wait(ms / STEPS);
 }
+
+/** A pause that can be ended early. */
+export class Pause {
+  #end: (() => void) | undefined;
+
+  wait(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, ms);
+      this.#end = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+
+  skip(): void {
+    this.#end?.();
+  }
+}

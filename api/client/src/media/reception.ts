@@ -1,7 +1,7 @@
 // What one session receives: its slots, and which participant is in each.
 import type { Push } from '../protocol/messages';
 import { lastPlayedFrame } from './frames';
-import { SlotTable, type SlotStream } from './slots';
+import { SlotTable, type SlotStream, type SlotView } from './slots';
 
 export class Reception {
   readonly table = new SlotTable();
@@ -27,9 +27,11 @@ export class Reception {
     return lastPlayedFrame(this.pc, mid);
   }
 
-  /** Whether any audio has been played. */
-  hasAudio(): boolean {
-    return this.streams.some(({ mid, kind }) => kind === 'audio' && this.lastPlayed(mid) !== undefined);
+  /** Whether this session has begun to play everyone who is in an audio slot of the other one. */
+  playsSpeakersOf(other: Reception): boolean {
+    const speakers = ({ table }: Reception): SlotView[] => table.view().filter(({ kind, participant }) => kind === 'audio' && participant !== null);
+    const played = speakers(this).filter(({ mid }) => this.lastPlayed(mid) !== undefined);
+    return speakers(other).every(({ participant, source }) => played.some((slot) => slot.participant === participant && slot.source === source));
   }
 
   isConnected(): boolean {
