@@ -1,4 +1,4 @@
-// A node fails in the middle of a call, without a proxy: its pages continue on the other nodes, without a reload.
+// A node fails or is stopped in the middle of a call, without a proxy: its pages continue on the other nodes, without a reload.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
@@ -9,7 +9,8 @@ import { useCluster } from './lib/stage.mjs';
 /** Generous: how long it takes is measured (`scripts/bench browser`), and depends on the machine. */
 const MOST_MS = 30_000;
 
-const shared = useCluster(3);
+// On a busy machine, pages need longer to move than a node waits by default.
+const shared = useCluster(3, ['--set', 'drain_seconds=120']);
 
 test('everyone hears and sees everyone again after their node was killed', { timeout: 300_000 }, async (t) => {
   const [home] = shared.cluster.nodes;
@@ -24,5 +25,19 @@ test('everyone hears and sees everyone again after their node was killed', { tim
   for (const [index, { audio, video }] of gaps.entries()) {
     t.diagnostic(`page ${index + 1}${index === 0 ? ', with a warm standby' : ''}: nothing to hear for ${Math.round(audio)} ms, nothing to see for ${Math.round(video)} ms`);
     assert.ok(audio > 0 && audio < MOST_MS && video < MOST_MS, JSON.stringify({ audio, video }));
+  }
+  await Promise.all(pages.map((page) => page.context().close()));
+  await shared.cluster.start(home.number);
+  await shared.cluster.untilReady(home.number);
+});
+
+test('when their node is stopped, pages offer media to another one before they join there', { timeout: 300_000 }, async (t) => {
+  const [, home] = shared.cluster.nodes;
+  const pages = await startCall(shared.browser, home.url);
+  const gaps = await interrupt(pages, () => shared.cluster.kill(home.number, 'TERM'));
+  t.diagnostic(`nothing to hear for ${gaps.map(({ audio }) => Math.round(audio)).join(', ')} ms`);
+  for (const page of pages) {
+    const requests = await page.evaluate(() => window.watched.requests);
+    assert.deepEqual(requests.slice(0, 4), ['join', 'offer', 'offer', 'join']);
   }
 });

@@ -21,7 +21,7 @@ const prepare = (isWarm) => (page) =>
       }
     };
     const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
-    window.watched = { prompts: 0, gaps: { audio: 0, video: 0 }, fewest: Infinity };
+    window.watched = { prompts: 0, requests: [], gaps: { packets: 0, audio: 0, video: 0 }, fewest: Infinity };
     window.connected = () => connections.filter(({ connectionState }) => connectionState === 'connected').length;
     navigator.mediaDevices.getUserMedia = async (wanted) => {
       window.watched.prompts += 1;
@@ -31,26 +31,54 @@ const prepare = (isWarm) => (page) =>
         stream.removeTrack(track);
         const context = new AudioContext();
         const destination = context.createMediaStreamDestination();
-        const oscillator = context.createOscillator();
-        oscillator.connect(destination);
-        oscillator.start();
+        // The pitch varies, since Opus sends a steady tone as rarely as silence.
+        const [oscillator, vibrato] = [new OscillatorNode(context, { type: 'sawtooth', frequency: 180 }), new OscillatorNode(context, { frequency: 3 })];
+        vibrato.connect(new GainNode(context, { gain: 60 })).connect(oscillator.frequency);
+        oscillator.connect(new GainNode(context, { gain: 0.3 })).connect(destination);
+        for (const source of [oscillator, vibrato]) source.start();
         stream.addTrack(destination.stream.getAudioTracks()[0]);
       }
       return stream;
     };
-    /** The longest time between two frames that were received and played, and the smallest number of tiles. */
+    window.WebSocket = class extends window.WebSocket {
+      constructor(...args) {
+        super(...args);
+        this.addEventListener('message', ({ data }) => data.includes('"joined"') && (window.watched.node = JSON.parse(data).node));
+      }
+
+      send(text) {
+        const { type } = JSON.parse(text);
+        if (type === 'join' || type === 'offer') window.watched.requests.push(type);
+        super.send(text);
+      }
+    };
+    /**
+     * The smallest number of tiles, and the longest gaps: in the audio of any speaker and in all video, as they are played, and in the
+     * audio packets of the present connection. They are ages of the latest packet, so that a busy page does not look like a gap.
+     */
     window.watch = () => {
-      const last = {};
+      const { watched } = window;
+      const latest = new Map();
+      const saw = (what, time) => latest.set(what, Math.max(latest.get(what) ?? 0, time));
+      const age = (kind, now, what = kind) => (watched.gaps[kind] = Math.max(watched.gaps[kind], now - (latest.get(what) ?? now)));
       setInterval(() => {
-        const { watched } = window;
+        const now = performance.timeOrigin + performance.now();
         watched.fewest = Math.min(watched.fewest, window.plenary.debug().tiles.length);
-        for (const kind of ['audio', 'video']) {
-          const receivers = connections.flatMap((pc) => pc.getReceivers()).filter(({ track }) => track.kind === kind);
-          const played = Math.max(0, ...receivers.flatMap((receiver) => receiver.getSynchronizationSources().map(({ timestamp }) => timestamp)));
-          if (last[kind] !== undefined) watched.gaps[kind] = Math.max(watched.gaps[kind], played - last[kind]);
-          last[kind] = Math.max(last[kind] ?? 0, played);
+        const audible = [...document.querySelectorAll('audio')].filter(({ muted }) => !muted).flatMap(({ srcObject }) => srcObject?.getTracks() ?? []);
+        for (const receiver of connections.flatMap((pc) => pc.getReceivers())) {
+          if (receiver.track.kind === 'video') for (const { timestamp } of receiver.getSynchronizationSources()) saw('video', timestamp);
+          else if (audible.includes(receiver.track)) for (const { source, timestamp } of receiver.getContributingSources()) saw(source, timestamp);
         }
+        age('video', now);
+        for (const speaker of latest.keys()) if (typeof speaker === 'number') age('audio', now, speaker);
       }, 20);
+      setInterval(async () => {
+        const now = performance.timeOrigin + performance.now();
+        for (const entry of (await window.plenary.pc.getStats()).values()) {
+          if (entry.type === 'inbound-rtp' && entry.kind === 'audio') saw('packets', entry.lastPacketReceivedTimestamp ?? 0);
+        }
+        age('packets', now);
+      }, 50);
     };
   }, isWarm);
 
@@ -68,9 +96,15 @@ async function all(pages, what, condition) {
 const allReceiveMedia = (pages) => Promise.all(pages.map((page, index) => receivesMedia(page, NAMES[index])));
 
 /** Three people join through this URL. The pages of the first `warm` ones prepare for a failure. */
-export async function startCall(browser, url, warm = 0) {
+export async function startCall(browser, url, warm = 0, devices = undefined) {
   const pages = [];
-  for (const [index, name] of NAMES.entries()) pages.push(await join(await visit(browser, url, { prepare: prepare(index < warm) }), name));
+  for (const [index, name] of NAMES.entries()) {
+    const both = async (page) => {
+      await devices?.(page);
+      await prepare(index < warm)(page);
+    };
+    pages.push(await join(await visit(browser, url, { prepare: both }), name));
+  }
   await all(pages, 'sees the others', showsAll);
   await allReceiveMedia(pages);
   for (const page of pages.slice(0, warm)) await eventually('a second connection is ready', page, () => window.connected() === 2);
@@ -78,19 +112,19 @@ export async function startCall(browser, url, warm = 0) {
 }
 
 /**
- * Lets their node fail, and returns for how long each page had nothing to play, in milliseconds. Nobody may leave, no page may
+ * Lets the node of the first page fail, and returns for how long each page had nothing to play, in milliseconds. Nobody may leave, no page may
  * reload, and nobody may be asked for their devices again.
  */
 export async function interrupt(pages, fail) {
   const before = await Promise.all(pages.map((page) => page.evaluate(() => {
-    window.before = window.plenary.pc;
     window.watch();
     return [window.plenary.debug().participant, window.watched.prompts];
   })));
+  const lost = await pages[0].evaluate(() => window.watched.node);
 
   await fail();
 
-  await all(pages, 'has another connection', () => window.plenary.pc !== window.before);
+  for (const page of pages) await eventually('the page has left the node', page, (node) => window.watched.node !== node, lost);
   await all(pages, 'sees the others again', showsAll);
   await allReceiveMedia(pages);
   const gaps = [];

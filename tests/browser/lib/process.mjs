@@ -114,6 +114,8 @@ export async function startCluster(count, options = []) {
   return {
     nodes,
     log,
+    /** The id that the cluster has given to a node. */
+    id: async (number) => Number(/^ready .* node=(\d+)$/mu.exec(await readFile(join(home, `node-${number}`, 'out'), 'utf8'))[1]),
     /** The data folder of a node. */
     data: (number) => join(home, `node-${number}`, 'data'),
     /** Sends a signal to a node. */

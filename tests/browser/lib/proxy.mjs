@@ -4,9 +4,8 @@ import { connect, createServer } from 'node:net';
 
 const CHECK_INTERVAL_MS = 500;
 
-/** `only` restricts it to one node, by index. */
 export async function startProxy(origins) {
-  const proxy = { only: undefined };
+  const proxy = {};
   const ready = origins.map(() => true);
   let next = 0;
   const check = () => {
@@ -17,7 +16,6 @@ export async function startProxy(origins) {
   };
   const checks = setInterval(check, CHECK_INTERVAL_MS);
   const choose = () => {
-    if (proxy.only !== undefined) return proxy.only;
     const order = origins.map((_, offset) => (next + offset) % origins.length);
     const chosen = order.find((index) => ready[index]) ?? order[0];
     next = chosen + 1;
