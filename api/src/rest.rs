@@ -51,6 +51,7 @@ pub(crate) mod problem;
 pub(crate) mod query;
 mod questions;
 mod recordings;
+mod rejoin;
 mod retention;
 mod revision;
 mod sign_in;
@@ -143,7 +144,12 @@ const JOIN_DESCRIPTION: &str = "Returns a room token (`access_token`) for the me
     `{\"v\":1,\"id\":1,\"type\":\"join\",\"meeting\":\"MEETING_ID\",\"token\":\"ACCESS_TOKEN\"}`. Endpoints that are \
     open to every participant also accept the room token as a bearer token. If `status` is `waiting`, the reply to the \
     WebSocket request arrives when a host admits the participant or the meeting starts. Hosts see a person in the \
-    waiting room only after that request.";
+    waiting room only after that request.\n\n\
+    The response also has a `rejoin_token`. Sent as the bearer token of a later join, it leads to the same participant, with \
+    their role, votes and messages; whoever was admitted to this occurrence passes the password, the lock and the waiting room. \
+    It is also accepted below `…/recordings`, even after the end of the meeting, and nowhere else. It expires after 30 days, \
+    for users with an account after 24 hours, and ends when the participant is removed or erased (401). It is `null` for \
+    viewers, for joins with an API key or the cookie, and until all nodes of the cluster support it.";
 
 const CREATE_DESCRIPTION: &str = "A recurring meeting has a `recurrence`: `rrule` is an RFC 5545 recurrence rule such \
     as `FREQ=WEEKLY;BYDAY=MO`, `timezone` is the IANA time zone of the rule, such as `Europe/Berlin`, and `except` and \
@@ -267,6 +273,8 @@ fn endpoints(app: &App) -> Vec<Endpoint> {
         Endpoint::post("/api/meeting/{meeting_id}/join", "Join a meeting", Anyone, join::join)
             .body(|fields| join::JoinRequest::read(fields, None))
             .description(JOIN_DESCRIPTION),
+        Endpoint::get("/api/meeting/{meeting_id}/preview", "Check a meeting before joining", Anyone, rejoin::preview)
+            .description(rejoin::PREVIEW_DESCRIPTION),
         Endpoint::get(PEOPLE, "List participants", Member(ViewParticipants), participants::list)
             .query(Page::<ParticipantId>::read_or_all)
             .description(PARTICIPANTS_DESCRIPTION),

@@ -242,6 +242,7 @@ async fn recordings(recorder: &mut ExampleRecorder, host: &str, meeting: &str, b
     Recorder::assigned(&recorder.world, meeting, &recording).await.finish(bob).await;
     let ids = [ids[0], ids[1], ("recording_id", &recording)];
     let path = format!("{RECORDINGS}/{{recording_id}}");
+    recorder.ask(bobs, "GET /api/meeting/{meeting_id}/preview", &ids, None).await;
     recorder.ask(bobs, &format!("GET {RECORDINGS}/notice"), &ids, None).await;
     recorder.ask(bobs, &format!("GET {path}"), &ids, None).await;
     recorder.ask(bobs, &format!("GET {path}/transcript"), &ids, None).await;

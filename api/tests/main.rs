@@ -21,6 +21,7 @@ mod people;
 mod prefix;
 mod providers;
 mod recordings;
+mod rejoin;
 mod rest;
 mod resume;
 mod rights;

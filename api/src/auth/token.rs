@@ -29,6 +29,7 @@ const INVITED_AUDIENCE: &str = "plenary-invited";
 pub(super) const TICKET_AUDIENCE: &str = "plenary-resume";
 pub(super) const FILE_AUDIENCE: &str = "plenary-file";
 pub(super) const RECORDING_AUDIENCE: &str = "plenary-recording";
+pub(super) const REJOIN_AUDIENCE: &str = "plenary-rejoin";
 
 /// The lifetime of a room token.
 const ROOM_LIFETIME: Duration = Duration::from_mins(10);
@@ -119,6 +120,7 @@ pub struct Tokens {
     pub(super) ticket: Verifier,
     pub(super) file: Verifier,
     pub(super) recording: Verifier,
+    pub(super) rejoin: Verifier,
     invited: Verifier,
     issuers: Vec<Issuer>,
 }
@@ -183,6 +185,7 @@ impl Tokens {
             ticket: verifier(TICKET_AUDIENCE),
             file: verifier(FILE_AUDIENCE),
             recording: verifier(RECORDING_AUDIENCE),
+            rejoin: verifier(REJOIN_AUDIENCE),
             invited,
             issuers: Vec::new(),
         }
@@ -197,8 +200,8 @@ impl Tokens {
     /// Decides by this clock which tokens have expired, instead of the system's.
     #[must_use]
     pub fn with_clock(mut self, clock: &Clock) -> Self {
-        let Self { user, room, ticket, file, recording, invited, .. } = &mut self;
-        for verifier in [user, room, ticket, file, recording, invited] {
+        let Self { user, room, ticket, file, recording, rejoin, invited, .. } = &mut self;
+        for verifier in [user, room, ticket, file, recording, rejoin, invited] {
             verifier.clock = clock.clone();
         }
         self.issuers = self.issuers.into_iter().map(|issuer| issuer.with_clock(clock.clone())).collect();

@@ -15,8 +15,8 @@ pub(super) fn endpoints() -> [Endpoint; 2] {
     let manage = Access::Member(Action::ManagePeople);
     [
         Endpoint::get("/api/meeting/{meeting_id}/blocked", "List blocked people", manage, list).description(
-            "People without an account are listed only if they were invited by mail: others are new participants whenever \
-             they join, so that only a waiting room or a lock keeps them out.",
+            "People without an account are listed only if they were invited by mail: others can join again as new \
+             participants, so that only a waiting room or a lock keeps them out.",
         ),
         Endpoint::delete(
             "/api/meeting/{meeting_id}/blocked/{participant_id}",
@@ -24,7 +24,9 @@ pub(super) fn endpoints() -> [Endpoint; 2] {
             manage,
             unblock,
         )
-        .description("They get their invitations back. If the meeting has a waiting room, they have to be admitted anew."),
+        .description(
+            "They get their invitations back. If the meeting has a waiting room, they have to be admitted anew.",
+        ),
     ]
 }
 

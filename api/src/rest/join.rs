@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use plenary_cluster::model::{
-    ConsentSource, Device, IdempotencyKey, Meeting, MeetingId, MeetingStatus, MeetingType, ParticipantId,
+    ConsentSource, Device, IdempotencyKey, Meeting, MeetingId, MeetingStatus, MeetingType, Participant, ParticipantId,
     ParticipantStatus, Role, TenantId, Timestamp,
 };
 use plenary_cluster::state::{Applied, Command, Rejection, State as Agreed};
@@ -11,16 +11,17 @@ use uuid::Uuid;
 
 use super::access::{invited_by_email, is_invited, is_removed, record_of, role_in};
 use super::body::JsonObject;
-use super::caller::{GuestKey, MaybeCaller, MeetingPath, token_required};
+use super::caller::{GuestKey, MeetingPath, token_required};
 use super::people;
 use super::problem::{Code, Problem};
 use super::recordings::give_consent;
+use super::rejoin::{self, Joiner, own_record};
 use super::revision::ApiResponse;
 use super::view;
 use super::webrtc::ice_servers;
 use crate::app::App;
 use crate::audit::{Actor, AuditContext};
-use crate::auth::{Grant, Owner, User, invitation_token};
+use crate::auth::{Grant, Owner, Rejoin, User, invitation_token};
 use crate::client_address::ClientAddress;
 use crate::fields::Fields;
 use crate::load::{Place, ReservedPlace};
@@ -55,6 +56,8 @@ pub(crate) struct JoinRequest {
     pub(crate) invitation: Option<String>,
     /// Identifies the join of a guest, who would otherwise become another participant if it is repeated.
     pub(crate) request: Option<IdempotencyKey>,
+    /// The rejoin token of somebody who comes back as the same participant.
+    pub(crate) rejoin: Option<Rejoin>,
     /// Whether a program says that what it publishes may be recorded.
     pub(crate) recording_consent: Option<bool>,
 }
@@ -72,19 +75,32 @@ pub(crate) struct RoomToken {
 pub(super) async fn join(
     State(app): State<App>,
     MeetingPath(id): MeetingPath,
-    MaybeCaller(user): MaybeCaller,
+    joiner: Joiner,
     key: GuestKey,
     address: ClientAddress,
     body: JsonObject,
 ) -> Result<ApiResponse, Problem> {
-    let user = user.map(|user| people::with_known_name(&app.directory().read_local(), user));
-    let request = body.read(|fields| JoinRequest::read(fields, user.as_ref()))?;
-    let request = JoinRequest { address, request: key.request(&app), ..request };
-    let signed_in = user.is_some();
+    let rejoin = joiner.rejoin().cloned();
+    let earlier_name = match &rejoin {
+        Some(rejoin) => {
+            let state = rejoin::check(&app, id, rejoin).await?;
+            state.participant(id, rejoin.participant).map(|record| record.name.clone())
+        }
+        None => None,
+    };
+    let user = joiner.user().map(|user| people::with_known_name(&app.directory().read_local(), user.clone()));
+    let name = earlier_name.or_else(|| user.as_ref().map(name_of));
+    let request = body.read(|fields| JoinRequest::read(fields, name))?;
+    let request = JoinRequest { address, request: key.request(&app), rejoin, ..request };
     let joined = request.join(&app, id, user).await?;
     let state = app.directory().read_local();
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
-    Ok(answer(&app, &state, meeting, &joined, signed_in))
+    Ok(answer(&app, &state, meeting, &joined, &joiner))
+}
+
+/// The name of a user who gives none.
+fn name_of(user: &User) -> String {
+    user.name.as_deref().unwrap_or_else(|| user.id.as_str()).chars().take(MAX_NAME_LENGTH).collect()
 }
 
 impl RoomToken {
@@ -106,6 +122,8 @@ impl JoinRequest {
             self.join_as_viewer(app, id, user.as_ref())?
         } else {
             let guest = match user.as_ref().filter(|user| user.id.address().is_none()) {
+                // A rejoin token has less data about the user than the directory.
+                Some(_) if self.rejoin.is_some() => None,
                 Some(user) => {
                     people::remember(app, user).await;
                     None
@@ -133,8 +151,7 @@ impl JoinRequest {
     fn reserve_place(&self, app: &App, id: MeetingId, user: Option<&User>) -> Result<Option<ReservedPlace>, Problem> {
         let state = app.directory().read_local();
         let Some(meeting) = state.meeting(id) else { return Ok(None) };
-        let record =
-            user.filter(|_| !self.separate && !self.audience).and_then(|user| record_of(&state, meeting, user));
+        let record = self.record(&state, meeting, user).filter(|_| !self.separate && !self.audience);
         if record.is_some_and(|record| record.session.is_some() || record.lost.is_some()) {
             return Ok(None);
         }
@@ -147,6 +164,11 @@ impl JoinRequest {
             Place::Nowhere => return Err(cluster_full(app)),
         };
         Ok(Some(app.reserve_place(id, node)))
+    }
+
+    /// The participant record that the caller has already.
+    fn record<'s>(&self, state: &'s Agreed, meeting: &Meeting, user: Option<&User>) -> Option<&'s Participant> {
+        own_record(state, meeting, user, self.rejoin.as_ref())
     }
 
     async fn join_as_participant(
@@ -167,15 +189,21 @@ impl JoinRequest {
         let owner = self.owner(app, user.as_ref());
         // Users have one participant, however often they join.
         let request = self.request.filter(|_| user.is_none());
-        let command = Command::JoinMeeting {
-            meeting: id,
-            participant: ParticipantId::from_uuid(Uuid::now_v7()),
-            email: user.as_ref().filter(|_| !self.separate).and_then(|user| user.email.clone()),
-            user: user.filter(|_| !self.separate).map(|user| user.id),
-            name: self.name.clone(),
-            role: Role::Attendee,
-            device: self.device,
-            waits,
+        let (name, device) = (self.name.clone(), self.device);
+        let command = match self.rejoin.filter(|_| user.is_none()) {
+            Some(Rejoin { participant, .. }) => {
+                Command::RejoinAsGuest { meeting: id, participant, name, device, waits }
+            }
+            None => Command::JoinMeeting {
+                meeting: id,
+                participant: ParticipantId::from_uuid(Uuid::now_v7()),
+                email: user.as_ref().filter(|_| !self.separate).and_then(|user| user.email.clone()),
+                user: user.filter(|_| !self.separate).map(|user| user.id),
+                name,
+                role: Role::Attendee,
+                device,
+                waits,
+            },
         };
         let written = app.propose(AuditContext { tenant: &tenant, actor: &actor, request }, Some(id), command).await?;
         let Applied::Joined { participant, role } = written.applied else { return Err(Problem::internal()) };
@@ -204,7 +232,7 @@ impl JoinRequest {
 
     /// The user for this join. A user without access to the meeting joins as the guest from the invitation link.
     async fn resolve_user(&self, app: &App, id: MeetingId, user: Option<User>) -> Result<Option<User>, Problem> {
-        let Some(token) = &self.invitation else { return Ok(user) };
+        let Some(token) = self.invitation.as_ref().filter(|_| self.rejoin.is_none()) else { return Ok(user) };
         let address = app.tokens.verify_invited(token, id);
         let known_in = |state: &Agreed| {
             let meeting = state.meeting(id)?;
@@ -256,11 +284,9 @@ impl JoinRequest {
         RoomToken::new(app, state.revision(), grant)
     }
 
-    pub(super) fn read(fields: &mut Fields<'_>, user: Option<&User>) -> Option<Self> {
-        let given = fields.text("participant_name", 1..=MAX_NAME_LENGTH);
-        let of_token = |user: &User| user.name.clone().unwrap_or_else(|| user.id.to_string());
-        let known = || user.map(|user| of_token(user).chars().take(MAX_NAME_LENGTH).collect());
-        let name = given.or_else(known);
+    /// Reads the body. `known_name` is for callers who give no name.
+    pub(super) fn read(fields: &mut Fields<'_>, known_name: Option<String>) -> Option<Self> {
+        let name = fields.text("participant_name", 1..=MAX_NAME_LENGTH).or(known_name);
         // Not `require`: the description of the API has to say that people with a user token can omit it.
         if name.is_none() && !fields.has_error("participant_name") {
             fields.add_error("participant_name", "required", "`participant_name` is required without a user token");
@@ -286,6 +312,7 @@ impl JoinRequest {
             address: ClientAddress::default(),
             invitation,
             request: None,
+            rejoin: None,
             recording_consent,
         })
     }
@@ -332,8 +359,11 @@ async fn check_join_in(
     request: &JoinRequest,
 ) -> Result<JoinDecision, Problem> {
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
-    let membership = Membership::of(state, meeting, user)?;
-    if let (Some(hash), false) = (&meeting.password_hash, membership.invited) {
+    let record = request.record(state, meeting, user);
+    // Who comes back to the same occurrence has passed its checks already.
+    let is_back = request.rejoin.is_some() && record.is_some_and(|record| state.was_admitted(record));
+    let membership = Membership::of(state, meeting, user, meeting.guests_allowed || is_back)?;
+    if let (Some(hash), false) = (&meeting.password_hash, membership.invited || is_back) {
         let given = request.password.as_deref().filter(|given| !given.is_empty());
         // After too many wrong passwords, the address must wait. Until then, passwords are not verified.
         let limits = [(&app.quotas.passwords, format!("{id} {}", request.address))];
@@ -346,7 +376,7 @@ async fn check_join_in(
         }
     }
     let waits = membership.check_rules(meeting, request)?;
-    let fits = waits || request.audience || has_capacity(state, meeting, user);
+    let fits = waits || request.audience || has_capacity(state, meeting, record);
     let starts_meeting = membership.starts_meeting(meeting, request);
     if fits {
         Ok(JoinDecision { waits, starts_meeting, tenant: meeting.tenant.clone() })
@@ -356,8 +386,7 @@ async fn check_join_in(
 }
 
 /// Whether another participant can connect. Participants with a session can always join again.
-fn has_capacity(state: &Agreed, meeting: &Meeting, user: Option<&User>) -> bool {
-    let record = user.and_then(|user| record_of(state, meeting, user));
+fn has_capacity(state: &Agreed, meeting: &Meeting, record: Option<&Participant>) -> bool {
     let here = record.is_some_and(|participant| participant.session.is_some());
     here || state.connected_count(meeting.id) < meeting.max_participants
 }
@@ -398,9 +427,9 @@ struct Membership {
 }
 
 impl Membership {
-    fn of(state: &Agreed, meeting: &Meeting, user: Option<&User>) -> Result<Self, Problem> {
+    fn of(state: &Agreed, meeting: &Meeting, user: Option<&User>, admits_guest: bool) -> Result<Self, Problem> {
         let Some(user) = user else {
-            if !meeting.guests_allowed {
+            if !admits_guest {
                 return Err(token_required());
             }
             return Ok(Self { host: false, invited: false, was_removed: false });
@@ -414,7 +443,7 @@ impl Membership {
         let role = role_in(state, meeting, user);
         let host = role.is_some_and(Role::can_moderate);
         let invited = host || is_invited(meeting, user);
-        if user.is_cluster_guest() && !meeting.guests_allowed && !invited && meeting.creator != user.id {
+        if user.is_cluster_guest() && !admits_guest && !invited && meeting.creator != user.id {
             let message =
                 "this meeting does not admit guests: sign in with an account, or ask a host for an invitation";
             return Err(Problem::new(Code::AuthenticationRequired, message));
@@ -459,7 +488,7 @@ fn answer(
     state: &Agreed,
     meeting: &Meeting,
     RoomToken { grant, token, revision }: &RoomToken,
-    signed_in: bool,
+    joiner: &Joiner,
 ) -> ApiResponse {
     let record = state.participant(meeting.id, grant.participant);
     let waits = meeting.status == MeetingStatus::Scheduled
@@ -468,7 +497,8 @@ fn answer(
     let data = json!({
         "access_token": token,
         // Scripts can't see whether the page has a cookie. Without one, only the room token identifies the participant.
-        "signed_in": signed_in,
+        "signed_in": joiner.is_signed_in(),
+        "rejoin_token": record.and_then(|record| joiner.rejoin_token(app, state, record)),
         "participant_id": grant.participant,
         "role": view::role(grant.role),
         "status": if waits { "waiting" } else { view::status(meeting.status) },

@@ -18,12 +18,13 @@ use super::access::{awaits_new_admission, check_permission, check_viewer, find_s
 use super::caller::{Caller, MaybeCaller, MeetingPath, Requester, SignedInUser, bearer_token, count_request};
 use super::problem::{Code, Problem};
 use super::recordings::give_consent;
+use super::rejoin;
 use super::revision::{Consistency, write};
 use super::view;
 use crate::activities::Viewer;
 use crate::app::App;
 use crate::audit::Actor;
-use crate::auth::{Action, Grant, User, allows, allows_room_token};
+use crate::auth::{Action, Grant, Rejoin, User, allows, allows_room_token};
 use crate::client_address::ClientAddress;
 use crate::recordings::Watcher;
 
@@ -34,6 +35,8 @@ pub(super) struct ParticipantRequest {
     pub(super) id: MeetingId,
     pub(super) requester: Requester,
     token: ParticipantToken,
+    /// The caller has sent a rejoin token in place of `token`.
+    has_rejoin_token: bool,
 }
 
 /// The token of the request.
@@ -86,16 +89,21 @@ impl FromRequestParts<App> for ParticipantRequest {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let MeetingPath(id) = MeetingPath::from_request_parts(parts, app).await?;
+        if let Some(rejoin) = rejoin::token_for_recordings(app, parts)? {
+            return Self::by_rejoin_token(app, id, rejoin, parts).await;
+        }
         let grant = bearer_token(parts)?.and_then(|token| app.tokens.verify_room(token).ok());
         let is_host = |grant: &Grant| host_of(&app.directory().read_local(), id, grant).is_some();
         let Some(grant) = grant.filter(|grant| !is_host(grant)) else {
             let Member(user) = Member::from_request_parts(parts, app).await?;
             let (user, requester) = user.into_parts();
-            return Ok(Self { app: app.clone(), id, requester, token: ParticipantToken::User(user) });
+            let token = ParticipantToken::User(user);
+            return Ok(Self { app: app.clone(), id, requester, token, has_rejoin_token: false });
         };
         let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
         let requester = requester_of_grant(app, id, &grant, address, parts).await?;
-        Ok(Self { app: app.clone(), id, requester, token: ParticipantToken::Room(Box::new(grant)) })
+        let token = ParticipantToken::Room(Box::new(grant));
+        Ok(Self { app: app.clone(), id, requester, token, has_rejoin_token: false })
     }
 }
 
@@ -173,6 +181,33 @@ impl FromRequestParts<App> for JoinCredentials {
 }
 
 impl ParticipantRequest {
+    /// A rejoin token counts like the user token of its owner, or like the room token of a guest.
+    async fn by_rejoin_token(app: &App, id: MeetingId, rejoin: Rejoin, parts: &mut Parts) -> Result<Self, Problem> {
+        let state = rejoin::check(app, id, &rejoin).await?;
+        let (token, requester) = if let Some(user) = rejoin.user {
+            let (user, requester) = SignedInUser::by_room_token(app, user, parts).await?.into_parts();
+            (ParticipantToken::User(user), requester)
+        } else {
+            let room = state.meeting(id).ok_or_else(Problem::meeting_not_found)?.room;
+            let record = state.participant(id, rejoin.participant).ok_or(Rejection::ParticipantNotFound)?;
+            let grant = Grant {
+                meeting: id,
+                room,
+                participant: record.id,
+                role: record.role,
+                name: record.name.clone(),
+                audience: false,
+                inside: false,
+                owner: None,
+                occurrence: None,
+            };
+            let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
+            let requester = requester_of_grant(app, id, &grant, address, parts).await?;
+            (ParticipantToken::Room(Box::new(grant)), requester)
+        };
+        Ok(Self { app: app.clone(), id, requester, token, has_rejoin_token: true })
+    }
+
     /// Like [`Self::check_read`], before a write.
     pub(super) async fn check(&self, action: Action) -> Result<Arc<State>, Problem> {
         self.check_read(Consistency::Local, action).await
@@ -238,6 +273,9 @@ impl ParticipantRequest {
 
     /// The same room token with a later expiry time, for callers who have one: they may need longer than it is valid.
     pub(super) fn renewed_token(&self) -> Option<String> {
+        if self.has_rejoin_token {
+            return None;
+        }
         match &self.token {
             ParticipantToken::Room(grant) => self.app.tokens.issue_room(grant, self.app.services.clock.now()).ok(),
             ParticipantToken::User(_) => None,

@@ -90,6 +90,7 @@ impl Options {
             address,
             invitation: None,
             request: None,
+            rejoin: None,
             recording_consent,
         })
     }

@@ -208,6 +208,8 @@ pub struct Participant {
     pub muted: BTreeSet<Source>,
     /// A host removed them without blocking them: if there is a waiting room, they have to be admitted again.
     pub was_removed: bool,
+    /// How often they were removed from the meeting. Each time ends the rejoin tokens that they had.
+    pub removals: u32,
     /// The invitations that they have lost by being blocked, and get back when they are let in again: user ids or e-mail
     /// addresses.
     pub revoked: Vec<String>,

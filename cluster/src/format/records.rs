@@ -203,6 +203,8 @@ struct_layout!(Participant {
     room,
     assigned_room,
     asked_for_help_at,
+} since 3 {
+    removals,
 });
 
 // Polls and questions

@@ -69,6 +69,9 @@ impl State {
                 let who = (user.as_ref(), email.as_deref());
                 self.join_meeting(*meeting, *participant, who, name, (*role, *waits), device)
             }
+            Command::RejoinAsGuest { meeting, participant, name, device, waits } => {
+                self.rejoin_as_guest(*meeting, *participant, name, device, *waits)
+            }
             Command::OpenSession { meeting, participant, session, node, node_epoch, worker } => {
                 self.open_session(*meeting, *participant, *session, (*node, *node_epoch), *worker)
             }

@@ -264,6 +264,16 @@ pub enum Command {
         /// admitted before.
         waits: bool,
     },
+    /// Lets a guest without a user id join again as the same participant, unless they were ever removed.
+    RejoinAsGuest {
+        meeting: MeetingId,
+        participant: ParticipantId,
+        /// The display name.
+        name: String,
+        device: Device,
+        /// As in [`Command::JoinMeeting`].
+        waits: bool,
+    },
     /// Opens a participant's session on a node and replaces the previous one. Limited by `max_participants`.
     OpenSession {
         meeting: MeetingId,
@@ -779,6 +789,7 @@ enum_layout!(Command {
     58 since 2: Consent(command),
     59 since 2: Caption(command),
     60 since 2: Webhook(command),
+    61 since 3: RejoinAsGuest { meeting, participant, name, device, waits },
 });
 struct_layout!(Invitee { participant, user, email, name, role });
 enum_layout!(Applied {

@@ -26,18 +26,13 @@ impl State {
         device: &Device,
     ) -> Result<Applied, Rejection> {
         let record = self.unless_ended(meeting)?;
-        let texts = [name, &device.platform, &device.browser, email.unwrap_or_default()];
-        if texts.iter().map(|text| text.len()).sum::<usize>() > PARTICIPANT_TEXT_MAX {
-            return Err(Rejection::TooLarge);
-        }
+        check_size(name, device, email)?;
         let host = user == Some(&record.creator);
-        let instant = record.meeting_type == MeetingType::Instant && !is_live(record);
-        let locked = record.locked;
         let own = user.and_then(|user| self.participant_of(meeting, user)).cloned();
         let mut replaced = None;
         // A person who first joined by the link in an e-mail may have an account now.
         let by_mail = user.and_then(|_| self.participant_at(meeting, email?)).filter(|one| one.account().is_none());
-        let mut participant = match (own, by_mail.cloned()) {
+        let participant = match (own, by_mail.cloned()) {
             (Some(own), Some(again))
                 if own.status == ParticipantStatus::Removed && again.status != ParticipantStatus::Removed =>
             {
@@ -71,9 +66,44 @@ impl State {
                 }
             }
         };
+        self.enter(Participant { user: user.cloned(), ..participant }, name, device, waits, replaced)
+    }
+
+    pub(super) fn rejoin_as_guest(
+        &mut self,
+        meeting: MeetingId,
+        id: ParticipantId,
+        name: &str,
+        device: &Device,
+        waits: bool,
+    ) -> Result<Applied, Rejection> {
+        self.unless_ended(meeting)?;
+        check_size(name, device, None)?;
+        let is_guest = |one: &&Participant| one.user.is_none() && one.email.is_none();
+        let guest = self.participant(meeting, id).filter(is_guest).ok_or(Rejection::ParticipantNotFound)?;
+        if guest.was_removed || guest.status == ParticipantStatus::Removed {
+            return Err(Rejection::ParticipantRemoved);
+        }
+        self.enter(guest.clone(), name, device, waits, None)
+    }
+
+    /// Lets a participant connect, or wait for a host. `replaced` is an unused invitation of the same person.
+    fn enter(
+        &mut self,
+        mut participant: Participant,
+        name: &str,
+        device: &Device,
+        waits: bool,
+        replaced: Option<ParticipantId>,
+    ) -> Result<Applied, Rejection> {
+        let meeting = participant.meeting;
+        let record = self.unless_ended(meeting)?;
+        let host = participant.user.as_ref() == Some(&record.creator);
+        let instant = record.meeting_type == MeetingType::Instant && !is_live(record);
+        let locked = record.locked;
+        let waited = participant.status == ParticipantStatus::Waiting;
         let keeps_name = participant.joined_at.is_some() && !record.permits(participant.role, Permission::Rename);
         let waits = waits || participant.was_removed && (record.waiting_room_enabled || record.require_host_approval);
-        participant.user = user.cloned();
         if participant.account().is_none() {
             // Only people with an account can be host, and in version 1 also co-host.
             let highest = if self.cluster_version() >= 2 { Role::CoHost } else { Role::Presenter };
@@ -112,7 +142,7 @@ impl State {
             | ParticipantStatus::Reconnecting
             | ParticipantStatus::Removed) => here,
         };
-        if participant.user.is_none() && participant.status == ParticipantStatus::Waiting {
+        if participant.user.is_none() && participant.status == ParticipantStatus::Waiting && !waited {
             self.reserve_guest_place(meeting)?;
         }
         let joined = Applied::Joined { participant: participant.id, role: participant.role };
@@ -197,6 +227,10 @@ impl State {
             return;
         }
         participant.status = if reason.is_some() { ParticipantStatus::Removed } else { ParticipantStatus::Left };
+        // Version 2 has no such field.
+        if reason.is_some() && self.cluster_version() >= 3 {
+            participant.removals = participant.removals.saturating_add(1);
+        }
         participant.session = None;
         participant.lost = None;
         participant.hand_raised_at = None;
@@ -294,6 +328,12 @@ impl RosterEntry {
     }
 }
 
+fn check_size(name: &str, device: &Device, email: Option<&str>) -> Result<(), Rejection> {
+    let texts = [name, &device.platform, &device.browser, email.unwrap_or_default()];
+    let size: usize = texts.iter().map(|text| text.len()).sum();
+    if size > PARTICIPANT_TEXT_MAX { Err(Rejection::TooLarge) } else { Ok(()) }
+}
+
 pub(super) fn new_participant(
     meeting: MeetingId,
     id: ParticipantId,
@@ -328,6 +368,7 @@ pub(super) fn new_participant(
         may_caption: false,
         muted: BTreeSet::new(),
         was_removed: false,
+        removals: 0,
         revoked: Vec::new(),
         room: None,
         assigned_room: None,

@@ -84,7 +84,9 @@ impl Command {
             Self::PauseMeeting { meeting, paused } => {
                 Properties::audited_in(if *paused { "meeting.pause" } else { "meeting.resume" }, *meeting)
             }
-            Self::JoinMeeting { meeting, .. } => Properties::audited_in("meeting.join", *meeting).by_anyone(),
+            Self::JoinMeeting { meeting, .. } | Self::RejoinAsGuest { meeting, .. } => {
+                Properties::audited_in("meeting.join", *meeting).by_anyone()
+            }
             Self::LeaveMeeting { meeting, participant } => {
                 Properties::audited_of("meeting.leave", *meeting, one(participant)).by_anyone().frees_space()
             }

@@ -18,6 +18,49 @@ fn only_signed_in_users_reuse_their_participant_record() {
     assert_eq!(log.state.participants(meeting(1)).count(), 2);
 }
 
+fn rejoin(n: u128, waits: bool) -> Command {
+    let (name, device) = ("Ada".to_owned(), Device::default());
+    Command::RejoinAsGuest { meeting: meeting(1), participant: person(n), name, device, waits }
+}
+
+fn dismiss(n: u128) -> Command {
+    let (participants, invited, reason) = (vec![person(n)], Vec::new(), String::new());
+    Command::RemoveParticipants { meeting: meeting(1), participants, invited, reason, may_return: true }
+}
+
+#[test]
+fn a_guest_rejoins_as_the_same_participant_until_a_host_removes_them() {
+    let mut log = Log::with_node();
+    log.run(Command::SetClusterVersion { version: 3 });
+    log.live(0);
+    log.run(join(1, 10, None, Role::Attendee));
+    log.open(10, 10);
+    log.run(Command::LeaveMeeting { meeting: meeting(1), participant: person(10) });
+    assert_eq!(log.run(rejoin(10, true)), Applied::Joined { participant: person(10), role: Role::Attendee });
+    let status = log.state.participant(meeting(1), person(10)).expect("known").status;
+    assert_eq!(status, ParticipantStatus::Joining, "they were admitted before");
+    log.run(dismiss(10));
+    assert_eq!(log.run(rejoin(10, false)), refused(Rejection::ParticipantRemoved));
+
+    log.run(join(1, 11, Some("bob"), Role::Attendee));
+    for other in [11, 12] {
+        assert_eq!(log.run(rejoin(other, false)), refused(Rejection::ParticipantNotFound));
+    }
+}
+
+#[test]
+fn removals_are_counted_from_version_3_on() {
+    for (version, removals) in [(2, 0), (3, 1)] {
+        let mut log = Log::with_node();
+        log.run(Command::SetClusterVersion { version });
+        log.live(0);
+        log.run(join(1, 10, None, Role::Attendee));
+        log.open(10, 10);
+        log.run(dismiss(10));
+        assert_eq!(log.state.participant(meeting(1), person(10)).expect("known").removals, removals);
+    }
+}
+
 /// Members of the first release can't read anything newer, and their states would differ.
 #[test]
 fn version_1_stores_nothing_newer_about_people_in_a_meeting() {
