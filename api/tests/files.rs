@@ -261,6 +261,36 @@ async fn forms_can_have_several_files() {
 }
 
 #[tokio::test]
+async fn forms_are_read_as_libraries_write_them() {
+    const FORM: &[u8] =
+        b"----=_Part_0\r\nContent-Disposition: form-data; name=\"file\"; filename=\"Gr%C3%BC%C3%9Fe\"\r\n\
+        Content-Type: Image/*; q=1\r\n\r\n\xff\xd8\xff<script>\r\n----=_Part_0--\r\n";
+    let scene = Scene::new().await;
+    let form = [("content-type", "Multipart/Form-Data; charset=UTF-8; Boundary=--=_Part_0")];
+    let bytes = FORM.chunks(1).map(|byte| Ok::<_, std::io::Error>(Bytes::from_static(byte)));
+    let stored = scene.upload("bob", "", &form, Body::from_stream(stream::iter(bytes))).await;
+    let file = stored.json()["data"]["files"][0].clone();
+    assert_eq!((&file["name"], &file["media_type"]), (&json!("Grüße"), &json!("image/jpeg")), "{}", stored.text);
+}
+
+#[tokio::test]
+async fn errors_name_what_is_wrong_with_a_form() {
+    const TEXT: &str = "--x\r\nContent-Disposition: form-data; name=\"file\"\r\n\r\nplan.pdf\r\n--x--\r\n";
+    const OPEN: &str = "--x\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.txt\"\r\n\r\none\r\n";
+    let scene = Scene::new().await;
+    for (content_type, form, named) in [
+        ("multipart/form-data", TEXT, "has no `boundary`"),
+        ("multipart/form-data; boundary=y", TEXT, "the `boundary` of `Content-Type`"),
+        ("multipart/form-data; boundary=x", TEXT, "`filename`"),
+        ("multipart/form-data; boundary=x", OPEN, "`--BOUNDARY--`"),
+    ] {
+        let refused = scene.upload("bob", "", &[("content-type", content_type)], form).await;
+        assert!(refused.status == StatusCode::BAD_REQUEST && refused.text.contains(named), "{}", refused.text);
+    }
+    assert_eq!(scene.names("bob").await, [""; 0]);
+}
+
+#[tokio::test]
 async fn a_form_whose_headers_never_end_does_not_fill_the_memory() {
     let scene = Scene::new().await;
     let taken = Arc::<AtomicUsize>::default();

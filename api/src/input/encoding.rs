@@ -13,12 +13,17 @@ pub(crate) fn media_type(headers: &HeaderMap) -> Option<String> {
     (!essence.is_empty()).then(|| essence.to_owned())
 }
 
-/// The `charset` parameter of the `Content-Type`.
+/// A parameter of the `Content-Type`, without quotation marks. `None` if it is absent or empty.
+pub(crate) fn parameter(headers: &HeaderMap, name: &str) -> Option<String> {
+    let header = String::from_utf8_lossy(headers.get(CONTENT_TYPE)?.as_bytes());
+    let mut parameters = header.split(';').skip(1).filter_map(|parameter| parameter.split_once('='));
+    let (_, value) = parameters.find(|(written, _)| written.trim().eq_ignore_ascii_case(name))?;
+    Some(value.trim().trim_matches('"').to_owned()).filter(|value| !value.is_empty())
+}
+
 fn charset(headers: &HeaderMap) -> Option<String> {
-    let value = String::from_utf8_lossy(headers.get(CONTENT_TYPE)?.as_bytes()).to_ascii_lowercase();
-    let mut parameters = value.split(';').skip(1).filter_map(|parameter| parameter.split_once('='));
-    let (_, charset) = parameters.find(|(name, _)| name.trim() == "charset")?;
-    Some(charset.trim().trim_matches(['"', '\'']).trim().to_owned()).filter(|charset| !charset.is_empty())
+    let charset = parameter(headers, "charset")?.trim_matches('\'').trim().to_ascii_lowercase();
+    Some(charset).filter(|charset| !charset.is_empty())
 }
 
 /// Decodes a body that begins with an ASCII character, as JSON and SDP do. A byte-order mark decides, then zero bytes

@@ -1,7 +1,8 @@
 //! `/api/meeting/:meeting_id/files`: the files that people share in the chat, and images on whiteboards.
 
 mod download;
-mod names;
+pub(super) mod media_types;
+pub(super) mod names;
 mod upload;
 
 use axum::extract::Request;
@@ -10,7 +11,8 @@ use plenary_cluster::model::{File, FileId};
 use plenary_cluster::state::{Command, FileCommand, Rejection, State};
 use serde_json::{Value, json};
 
-pub(super) use self::names::{disposition, image_type};
+pub(super) use self::media_types::image_type;
+pub(super) use self::names::disposition;
 use super::caller::IdInMeeting;
 use super::endpoint::{Access, Endpoint, LimitedAction};
 use super::page::Page;

@@ -12,8 +12,8 @@ use plenary_cluster::model::{File, FileId, ParticipantStatus, StoredObject};
 use plenary_cluster::state::{Rejection, State};
 use serde_json::json;
 
-use super::may_read;
 use super::names::{self, disposition};
+use super::{image_type, may_read};
 use crate::app::App;
 use crate::auth::{Action, FileLink};
 use crate::client_address::ClientAddress;
@@ -131,7 +131,7 @@ pub(super) async fn read(
     if response.status() == StatusCode::RANGE_NOT_SATISFIABLE {
         return Ok(response);
     }
-    let is_image = names::is_image(&file.info.media_type);
+    let is_image = image_type(&file.info.media_type).is_some();
     // A link is for saving. Without that, an image would take the place of the page.
     let kind = if is_image && !is_link { "inline" } else { "attachment" };
     let media_type = if is_image { file.info.media_type.as_str() } else { "application/octet-stream" };

@@ -1,12 +1,11 @@
-//! Names and types of files, as clients send them and as browsers get them.
+//! Names of files, as clients send them and as browsers get them.
 
 use std::borrow::Cow;
 
 use axum::http::HeaderValue;
-use encoding_rs::{Encoding, WINDOWS_1252};
-use mailparse::parse_content_disposition;
+use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
+use mailparse::{parse_content_disposition, parse_header};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use plenary_cluster::state::MEDIA_TYPE_MAX;
 
 use crate::input::text;
 
@@ -31,24 +30,8 @@ const NOT_PLAIN: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'|')
     .remove(b'~');
 
-/// What programs send when they don't know the type.
-const UNKNOWN_TYPES: [&str; 4] =
-    ["application/octet-stream", "application/x-www-form-urlencoded", "binary/octet-stream", "application/unknown"];
-
-/// The images that browsers may show. Other types, such as SVG, can have scripts.
-const IMAGES: [&str; 5] = ["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"];
-
-pub(super) fn is_image(media_type: &str) -> bool {
-    image_type(media_type).is_some()
-}
-
-/// The media type of an image that browsers may show.
-pub(in crate::rest) fn image_type(media_type: &str) -> Option<&'static str> {
-    IMAGES.into_iter().find(|known| *known == media_type)
-}
-
 /// A name as people see it: in one line, and without what nobody sees.
-pub(super) fn clean(name: &str) -> String {
+pub(in crate::rest) fn clean(name: &str) -> String {
     let visible: String = text::line(name).chars().filter(|letter| !letter.is_control()).collect();
     if text::is_blank(&visible) {
         return "file".to_owned();
@@ -63,35 +46,61 @@ pub(super) fn clean(name: &str) -> String {
     kept.chain(extension.chars()).collect()
 }
 
-/// The media type of a file: as the client has named it, or else by the ending of its name.
-pub(super) fn media_type(declared: Option<String>, name: &str) -> String {
-    let is_type = |text: &String| {
-        text.len() <= MEDIA_TYPE_MAX && text.contains('/') && text.bytes().all(|byte| byte.is_ascii_graphic())
-    };
-    let declared = declared.filter(|text| is_type(text) && !UNKNOWN_TYPES.contains(&text.as_str()));
-    declared.unwrap_or_else(|| mime_guess::from_path(name).first_or_octet_stream().essence_str().to_owned())
-}
-
-/// The file name in a `Content-Disposition` of a request (RFC 6266, RFC 7578 §4.2).
-pub(super) fn name_in(header: &HeaderValue) -> Option<String> {
+/// The file name in a `Content-Disposition` of a request (RFC 6266, RFC 7578 §4.2), without the folders before it.
+pub(in crate::rest) fn name_in(header: &HeaderValue) -> Option<String> {
     let bytes = header.as_bytes();
     // Old programs write their own encoding.
     let text = std::str::from_utf8(bytes).map_or_else(|_| WINDOWS_1252.decode(bytes).0, Cow::Borrowed);
-    let mut parameters = parse_content_disposition(&text).params;
-    // It stands beside the plain name for those who don't understand it.
-    let extended = parameters.remove("filename*").and_then(|value| {
-        let mut parts = value.splitn(3, '\'');
-        let encoding = Encoding::for_label(parts.next()?.as_bytes())?;
-        let encoded: Vec<u8> = percent_decode_str(parts.nth(1)?).collect();
-        Some(encoding.decode(&encoded).0.into_owned())
-    });
+    let mut parameters = parse_content_disposition(&with_escaped_backslashes(&text)).params;
+    // The parser decodes an extended name, unless it stands beside a plain one or its charset is unknown.
+    let extended = parameters.remove("filename*").and_then(|value| extended_name(&value));
+    let is_decoded = text.to_ascii_lowercase().contains("filename*");
+    let plain = parameters.remove("filename").map(|name| if is_decoded { name } else { plain_name(&name) });
+    let path = extended.filter(|name| !name.is_empty()).or(plain).filter(|name| !name.is_empty())?;
+    Some(path.rsplit(['/', '\\']).find(|part| !part.is_empty()).unwrap_or_default().to_owned())
+}
+
+/// Most programs don't escape the backslashes of a Windows path. The parser would drop them.
+fn with_escaped_backslashes(header: &str) -> String {
+    header.replace('\\', r"\\").replace(r#"\\""#, r#"\""#)
+}
+
+/// Decodes `filename*` (RFC 8187 §3.2.1). Some programs leave out the charset.
+fn extended_name(value: &str) -> Option<String> {
+    let (encoding, encoded) = match value.splitn(3, '\'').collect::<Vec<_>>()[..] {
+        ["", _, encoded] => (UTF_8, encoded),
+        [charset, _, encoded] => (Encoding::for_label(charset.as_bytes())?, encoded),
+        _ => (UTF_8, value),
+    };
+    let bytes: Vec<u8> = percent_decode_str(encoded).collect();
+    Some(encoding.decode(&bytes).0.into_owned())
+}
+
+/// Decodes `filename`, for which no standard says how letters beyond ASCII are written.
+fn plain_name(name: &str) -> String {
+    // .NET and mail libraries write the encoded words of RFC 2047.
+    if name.starts_with("=?")
+        && let Ok((header, _)) = parse_header(format!("Name: {name}").as_bytes())
+    {
+        return header.get_value();
+    }
     // Browsers encode these three characters in forms, and nothing else.
-    let plain = parameters.remove("filename").map(|name| {
-        [("%22", "\""), ("%0D", "\r"), ("%0A", "\n")]
-            .iter()
-            .fold(name, |name, (code, letter)| name.replace(code, letter))
-    });
-    extended.or(plain).filter(|name| !name.is_empty())
+    let as_browsers = || name.replace("%22", "\"").replace("%0D", "\r").replace("%0A", "\n");
+    percent_decoded(name).unwrap_or_else(as_browsers)
+}
+
+/// Decodes a name that is percent-encoded as a whole, as aiohttp sends it. `None` if no encoder would have written it, such as
+/// `100% done.pdf` and `top%10.pdf`.
+fn percent_decoded(name: &str) -> Option<String> {
+    let is_escape = |after: &str| {
+        let digits = after.get(..2).filter(|digits| digits.bytes().all(|digit| digit.is_ascii_hexdigit()));
+        let byte = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
+        byte.is_some_and(|byte| byte.is_ascii_whitespace() || byte.is_ascii_punctuation() || !byte.is_ascii())
+    };
+    let decoded = percent_decode_str(name).decode_utf8().ok()?;
+    // Some encode only what is not ASCII, and keep spaces.
+    let is_encoded = name.is_ascii() && (!name.contains(' ') || !decoded.is_ascii());
+    (is_encoded && name.split('%').skip(1).all(is_escape)).then(|| decoded.into_owned())
 }
 
 /// The `Content-Disposition` of a response: for all clients that know RFC 8187, and for others with ASCII characters alone. The
@@ -145,6 +154,32 @@ mod tests {
         ] {
             assert_eq!(read(header).as_deref(), name);
         }
+        for (parameters, name) in [
+            (r#"filename="Gr%C3%BC%C3%9Fe%20aus%20Wien.pdf""#, "Grüße aus Wien.pdf"),
+            (r#"filename="Gr%C3%BC%C3%9Fe aus Wien.pdf""#, "Grüße aus Wien.pdf"),
+            (r#"filename="100%25%20done.pdf""#, "100% done.pdf"),
+            (r#"filename="100% done.pdf""#, "100% done.pdf"),
+            (r#"filename="top%10.pdf""#, "top%10.pdf"),
+            (r#"filename="50%abc.pdf""#, "50%abc.pdf"),
+            (r#"filename="what %20 means.pdf""#, "what %20 means.pdf"),
+            (r#"filename="C++.pdf""#, "C++.pdf"),
+            (r#"filename="=?utf-8?B?R3LDvMOfZS5wZGY=?=""#, "Grüße.pdf"),
+            (r#"filename="=?ISO-8859-1?Q?Gr=FC=DFe_aus?= =?UTF-8?Q?_Wien.pdf?=""#, "Grüße aus Wien.pdf"),
+            ("FILENAME*=utf-8''a%2520b.pdf", "a%20b.pdf"),
+            ("filename*=Gr%C3%BC%C3%9Fe.pdf", "Grüße.pdf"),
+            ("filename*0*=UTF-8''Gr%C3; filename*1*=%BC%C3%9Fe.pdf", "Grüße.pdf"),
+            ("filename=a.pdf; filename*=UTF-8''", "a.pdf"),
+            (r#"filename="say \"hi\".txt""#, "say \"hi\".txt"),
+            (r#"filename="C:\Users\ada\plan.pdf""#, "plan.pdf"),
+            (r#"filename="C:\\Users\\ada\\plan.pdf""#, "plan.pdf"),
+            (r#"filename="/home/ada/plan.pdf""#, "plan.pdf"),
+            (r#"filename="..%2Fplan.pdf""#, "plan.pdf"),
+            ("filename=\"Gru\u{308}n.pdf\"", "Grün.pdf"),
+            (r#"filename="Gru%CC%88n.pdf""#, "Grün.pdf"),
+        ] {
+            let read = read(format!("form-data; name=file; {parameters}").as_bytes());
+            assert_eq!(read.as_deref().map(clean).as_deref(), Some(name), "{parameters}");
+        }
     }
 
     #[test]
@@ -156,15 +191,5 @@ mod tests {
         ] {
             assert_eq!(disposition("attachment", name), header);
         }
-    }
-
-    #[test]
-    fn types_are_guessed_only_if_they_are_not_known() {
-        let of = |declared: &str, name| media_type(Some(declared.to_owned()), name);
-        assert_eq!(of("image/webp", "a.png"), "image/webp");
-        assert_eq!(of("application/octet-stream", "a.PNG"), "image/png");
-        assert_eq!(of("text/html\n<b>", "a"), "application/octet-stream");
-        assert_eq!(media_type(None, "a.svg"), "image/svg+xml");
-        assert!(is_image("image/png") && !is_image("image/svg+xml") && !is_image("text/html"));
     }
 }

@@ -8,19 +8,20 @@ use std::time::Duration;
 use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request};
-use axum::http::header::{CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_TYPE};
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_LENGTH};
 use axum::http::{HeaderMap, StatusCode};
-use futures_util::{Stream, StreamExt};
+use futures_util::{Stream, StreamExt, TryStreamExt};
 use multer::Multipart;
+use parking_lot::Mutex;
 use plenary_cluster::model::{FileId, FileInfo, ParticipantId, StoredObject, WhiteboardId};
 use plenary_cluster::state::{Command, FileCommand};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{names, view};
+use super::{media_types, names, view};
 use crate::auth::Action;
 use crate::fields::Fields;
-use crate::input::encoding::media_type;
+use crate::input::encoding::{media_type, parameter};
 use crate::places::Full;
 use crate::rest::envelope::RequestContext;
 use crate::rest::participation::ParticipantRequest;
@@ -80,13 +81,16 @@ pub(super) async fn upload(
     request.check_size(length.unwrap_or(0).saturating_sub(10_000))?;
     let mut uploads =
         Uploads { request: &request, context: &context, participant, whiteboard, files: Vec::new(), revision: 0 };
-    let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    if let Ok(boundary) = multer::parse_boundary(content_type) {
+    let mut has_text = false;
+    if let Some(boundary) = form_boundary(&headers)? {
         let beside_files = Arc::<AtomicUsize>::default();
         let mut form = Multipart::new(form_body(body, Arc::clone(&beside_files)), boundary);
         while let Some(field) = form.next_field().await.map_err(|error| malformed_form(&error))? {
             // Other fields of the form, such as its button, have no file name.
-            let Some(name) = field.headers().get(CONTENT_DISPOSITION).and_then(names::name_in) else { continue };
+            let Some(name) = field.headers().get(CONTENT_DISPOSITION).and_then(names::name_in) else {
+                has_text = true;
+                continue;
+            };
             if uploads.files.len() == MAX_FILES {
                 let message = format!("a form can have at most {MAX_FILES} files: send the others in another request");
                 return Err(Problem::of_field(Code::ValidationFailed, "file", "too_many", message));
@@ -101,7 +105,11 @@ pub(super) async fn upload(
     }
     let Uploads { files, revision, .. } = uploads;
     if files.is_empty() {
-        let message = "there is no file in the request: send its content as the body, or a form with a field `file`";
+        let message = if has_text {
+            "no field of the form has a `filename`, so none is a file: give the file a name, or with curl, write `-F file=@PATH`"
+        } else {
+            "there is no file in the request: send its content as the body, or a form with a field `file`"
+        };
         return Err(Problem::of_field(Code::ValidationFailed, "file", "required", message));
     }
     let text = if files.len() == 1 { "File uploaded" } else { "Files uploaded" };
@@ -133,14 +141,11 @@ impl Uploads<'_> {
     {
         let (request, name) = (self.request, names::clean(name));
         let app = &request.app;
-        let content = limited(content, app.settings.largest_file);
+        let start = Arc::<Mutex<Vec<u8>>>::default();
+        let content = with_start_in(Arc::clone(&start), limited(content, app.settings.largest_file));
         let object = app.services.storage.write(content, length).await.map_err(|error| request.explain(error))?;
-        let info = FileInfo {
-            id: FileId::from_uuid(Uuid::now_v7()),
-            media_type: names::media_type(declared, &name),
-            name,
-            size: object.size,
-        };
+        let media_type = media_types::of_file(declared.as_deref(), &name, &start.lock());
+        let info = FileInfo { id: FileId::from_uuid(Uuid::now_v7()), media_type, name, size: object.size };
         // A repeated request has the same content, too.
         self.context.hash_content(&object.sha256);
         self.record(info, object).await
@@ -195,8 +200,30 @@ impl ParticipantRequest {
         if matches!(&error, StorageError::Interrupted(cause) if is_too_large(cause)) {
             return self.too_large();
         }
+        let is_cut_off = |error: &io::Error| {
+            let of_form = error.get_ref().and_then(|inner| inner.downcast_ref::<multer::Error>());
+            matches!(of_form, Some(multer::Error::IncompleteFieldData { .. }))
+        };
+        if matches!(&error, StorageError::Interrupted(cause) if is_cut_off(cause)) {
+            let message = "the form ends within a file: end it with CRLF and `--BOUNDARY--`, and send as many bytes as \
+                `Content-Length` says";
+            return Problem::of_field(Code::ValidationFailed, "body", "incomplete", message);
+        }
         error.into()
     }
+}
+
+/// The boundary between the fields, if the body is a form.
+fn form_boundary(headers: &HeaderMap) -> Result<Option<String>, Problem> {
+    if media_type(headers).as_deref() != Some("multipart/form-data") {
+        return Ok(None);
+    }
+    // Some libraries don't quote a boundary that needs it, such as `----=_Part_0`. It can't contain a semicolon (RFC 2046 §5.1.1).
+    parameter(headers, "boundary").map(Some).ok_or_else(|| {
+        let message = "`Content-Type` has no `boundary`: for a form, let your HTTP library set this header; for a file as the \
+            body, send the type of the file";
+        Problem::of_field(Code::ValidationFailed, "Content-Type", "malformed", message)
+    })
 }
 
 /// The body of a form. `beside_files` counts what has arrived since the last part of a file; it ends with an error if that is
@@ -205,7 +232,7 @@ fn form_body(body: Body, beside_files: Arc<AtomicUsize>) -> impl Stream<Item = i
     body.into_data_stream().map(move |part| {
         let part = part.map_err(io::Error::other)?;
         if beside_files.fetch_add(part.len(), Ordering::Relaxed) > MAX_BESIDE_FILES {
-            return Err(io::Error::other("it has too much besides files"));
+            return Err(io::Error::other("it has too much besides files, which are the fields with a `filename`"));
         }
         Ok(part)
     })
@@ -225,6 +252,16 @@ where
     parts.boxed()
 }
 
+/// Content whose first bytes are also copied to `start`, since they can tell its type.
+fn with_start_in(start: Arc<Mutex<Vec<u8>>>, content: Content) -> Content {
+    let copy = move |part: &Bytes| {
+        let mut start = start.lock();
+        let missing = media_types::SIGNATURE_BYTES - start.len();
+        start.extend(part.iter().take(missing));
+    };
+    content.inspect_ok(copy).boxed()
+}
+
 /// The error for a file that did not arrive completely.
 pub(super) fn incomplete() -> Problem {
     let message = "the file did not arrive completely: send it again, with as many bytes as `Content-Length` says";
@@ -232,7 +269,14 @@ pub(super) fn incomplete() -> Problem {
 }
 
 fn malformed_form(error: &multer::Error) -> Problem {
-    let message = format!("the form can't be read ({error}): send `multipart/form-data` as browsers do (RFC 7578)");
+    let message = if matches!(error, multer::Error::IncompleteStream) {
+        "the form is incomplete, or does not have the `boundary` of `Content-Type`: let your HTTP library write both, and \
+         end lines with CRLF"
+            .to_owned()
+    } else {
+        let cause = std::error::Error::source(error).map_or_else(|| error.to_string(), ToString::to_string);
+        format!("the form can't be read ({cause}): send `multipart/form-data` as browsers do (RFC 7578)")
+    };
     Problem::of_field(Code::ValidationFailed, "body", "malformed", message)
 }
 
