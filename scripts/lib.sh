@@ -93,18 +93,19 @@ npm_packages() {
   stamp "$name" "$hash"
 }
 
-# python_packages FILE: installs the packages that a file in tests/speech lists, to a folder with its name in .run/speech.
+# python_packages FOLDER/NAME.txt: installs the packages that this file in tests lists, to .run/FOLDER/NAME.
 python_packages() {
   local name=${1%.txt} hash
-  local to=$ROOT/.run/speech/$name
-  hash=$(python3 --version)-$(cat "$ROOT"/tests/speech/*.txt | sha256sum | cut -d' ' -f1)
-  up_to_date "speech-$name" "$hash" "$to" && return
+  local to=$ROOT/.run/$name
+  # The files of a folder can include each other.
+  hash=$(python3 --version)-$(cat "$ROOT/tests/${1%/*}"/*.txt | sha256sum | cut -d' ' -f1)
+  up_to_date "${name//\//-}" "$hash" "$to" && return
   python3 -m pip --version >/dev/null 2>&1 || packages pip3:python3-pip
-  say "installing the packages of tests/speech/$1"
+  say "installing the packages of tests/$1"
   rm -rf "$to" && mkdir -p "$to"
   python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --target "$to" \
-    -r "$ROOT/tests/speech/$1" </dev/null >&2 || die "could not install tests/speech/$1 (is PyPI reachable?)"
-  stamp "speech-$name" "$hash"
+    -r "$ROOT/tests/$1" </dev/null >&2 || die "could not install tests/$1 (is PyPI reachable?)"
+  stamp "${name//\//-}" "$hash"
 }
 
 # speech_models MODEL…: downloads models for speech recognition to .run/models, with the client of Hugging Face.
@@ -114,7 +115,7 @@ speech_models() {
     [ -f "$ROOT/.run/models/$model/complete" ] || missing+=("$model")
   done
   [ ${#missing[@]} -eq 0 ] && return
-  python_packages requirements.txt
+  python_packages speech/requirements.txt
   for model in "${missing[@]}"; do
     say "downloading the speech model $model"
     HF_HUB_DISABLE_PROGRESS_BARS=1 PYTHONPATH=$ROOT/.run/speech/requirements python3 "$ROOT/tests/speech/fetch.py" "$ROOT/.run/models" "$model" </dev/null >&2 ||

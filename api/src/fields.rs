@@ -90,6 +90,19 @@ impl<'a> Fields<'a> {
         std::mem::take(&mut self.unknown)
     }
 
+    /// Adds an error if `name` is absent and `is_meant` accepts the name and the value of an unknown field. For fields without which a
+    /// request does more than was intended (see [`crate::input::misnamed`]). Fields that were read are known.
+    pub(crate) fn refuse_misnamed(&mut self, name: &str, is_meant: impl Fn(&str, &Value) -> bool) {
+        if self.object.get(name).is_some_and(|value| !value.is_null()) {
+            return;
+        }
+        let found = self.object.iter().find(|(key, value)| !self.known.borrow().contains(*key) && is_meant(key, value));
+        if let Some((written, _)) = found {
+            let message = format!("`{written}` is not a known field: send `{name}` instead, or leave it out");
+            self.add_error(written, "unknown_field", message);
+        }
+    }
+
     /// Returns all errors.
     pub(crate) fn finish(self) -> Vec<FieldError> {
         self.errors

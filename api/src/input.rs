@@ -5,6 +5,7 @@ pub(crate) mod address;
 pub(crate) mod emoji;
 pub(crate) mod encoding;
 pub(crate) mod json;
+pub(crate) mod misnamed;
 pub(crate) mod path;
 mod spelling;
 pub(crate) mod text;
@@ -15,6 +16,7 @@ use std::str::FromStr;
 use axum::http::HeaderMap;
 use serde_json::Value;
 pub use spelling::nearest_name;
+pub(crate) use spelling::snake_case;
 
 /// Reads JSON in any encoding in which editors save it. Also returns its text, in which numbers are as they were written.
 ///

@@ -16,6 +16,8 @@ mod client_stream;
 mod clients;
 mod entity_tag;
 mod fields;
+#[doc(hidden)]
+pub mod fuzzing;
 mod input;
 mod load;
 pub mod mail;

@@ -23,6 +23,7 @@ mod events;
 mod export;
 mod file;
 mod files;
+pub(crate) mod fuzzing;
 mod guest;
 mod hands;
 pub(crate) mod in_process;

@@ -10,6 +10,8 @@
 //! Load balancers need no sticky sessions: the id of a session that the client gets names its node, and every other node
 //! forwards its requests there. If that node is gone, the client connects anew, and joins as the same participant.
 
+mod arguments;
+mod backlog;
 mod client;
 mod engine;
 mod events;
@@ -89,6 +91,14 @@ impl SocketIo {
         let routes = Router::new().route(PATHS[0], any(handle)).route(PATHS[1], any(handle));
         routes.layer(Extension(self.clone())).layer(cors(&self.app))
     }
+}
+
+/// For the fuzzers: the signalling request for the packet of a `send-message`.
+///
+/// # Errors
+/// The acknowledgement, if it is refused.
+pub fn read_event(packet: &str) -> Result<Value, Value> {
+    events::request_of("send-message", arguments::parse(packet)?, &people::People::default())
 }
 
 const PATHS: [&str; 2] = ["/socket.io", "/socket.io/"];

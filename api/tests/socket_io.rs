@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
 use crate::support::World;
@@ -28,7 +29,16 @@ fn url(server: &LiveServer, query: &str) -> String {
 impl Client {
     /// Connects, or returns the reason for the refusal.
     pub(crate) async fn connect(server: &LiveServer, auth: Value) -> Result<Self, String> {
-        let (socket, _) = connect_async(url(server, "")).await.expect("a connection");
+        Self::connect_with(server, None, auth).await
+    }
+
+    /// Like [`Self::connect`], with the header `Authorization`.
+    async fn connect_with(server: &LiveServer, authorization: Option<&str>, auth: Value) -> Result<Self, String> {
+        let mut request = url(server, "").into_client_request().expect("a URL");
+        if let Some(value) = authorization {
+            request.headers_mut().insert("authorization", value.parse().expect("a value"));
+        }
+        let (socket, _) = connect_async(request).await.expect("a connection");
         let mut client = Self { socket, events: VecDeque::new(), id: 0 };
         assert!(client.packet().await.expect("a packet").starts_with("0{"));
         client.send(format!("40{auth}")).await;
@@ -60,9 +70,14 @@ impl Client {
 
     /// Sends an event and returns its acknowledgement.
     async fn emit(&mut self, event: &str, data: Value) -> Value {
+        self.emit_packet(&json!([event, data]).to_string()).await
+    }
+
+    /// Like [`Self::emit`], for the JSON of the name and all arguments.
+    async fn emit_packet(&mut self, event: &str) -> Value {
         self.id += 1;
         let id = self.id;
-        self.send(format!("42{id}{}", json!([event, data]))).await;
+        self.send(format!("42{id}{event}")).await;
         let start = format!("43{id}[");
         loop {
             let packet = self.packet().await.unwrap_or_else(|| panic!("closed before the acknowledgement of {event}"));
@@ -204,6 +219,8 @@ async fn a_token_is_checked_before_the_client_is_connected_and_guests_need_none(
     let admitted = server.world.ask("POST", &format!("{path}/waiting-room/admit-all"), Some(&host), None).await;
     assert!(admitted.status.is_success(), "{}", admitted.text);
     assert_eq!(guest.on("joined").await["status"], "joined");
+    let refused = guest.emit("rest", json!({"path": ""})).await;
+    assert!(refused["message"].as_str().is_some_and(|message| message.starts_with("a room token")), "{refused}");
 }
 
 #[tokio::test]
@@ -236,6 +253,71 @@ async fn a_client_that_connects_anew_is_the_same_participant_and_others_notice_n
     bob.send("41".to_owned()).await;
     status(&server, &meeting, &joined, ParticipantStatus::Left).await;
     assert_eq!(ada.push("roster").await["changes"][0]["change"], "left");
+}
+
+#[tokio::test]
+async fn the_token_can_be_in_the_header_authorization() {
+    let server = LiveServer::new().await;
+    let (meeting, _) = server.world.live().await;
+    let bob = format!("Bearer {}", server.world.token("bob"));
+    let cyd = json!({"token": server.world.token("cyd")});
+    for (header, auth, name) in
+        [(&*bob, json!({}), "bob"), (&*bob, cyd.clone(), "cyd"), ("", cyd.to_string().into(), "cyd")]
+    {
+        let mut client = Client::connect_with(&server, Some(header), auth).await.expect("a connection");
+        client.emit("join-meeting", json!(json!({"meeting": meeting}).to_string())).await;
+        assert_eq!(client.emit("send-message", json!("hello")).await["data"]["participant_name"], name);
+    }
+    let refused = Client::connect_with(&server, Some("bearer nonsense"), json!({})).await.err().expect("a refusal");
+    assert!(refused.starts_with("INVALID_TOKEN: "), "{refused}");
+    // This one is for a proxy.
+    let mut guest = Client::connect_with(&server, Some("Basic YTpi"), json!({})).await.expect("a connection");
+    let refused = guest.emit("join-meeting", json!({"meeting": meeting, "participant_name": "Eve"})).await;
+    assert!(refused["message"].as_str().is_some_and(|message| message.contains("no token")), "{refused}");
+}
+
+#[tokio::test]
+async fn what_is_meant_for_one_person_never_concerns_everybody() {
+    let server = LiveServer::new().await;
+    let (meeting, _) = server.world.live().await;
+    let ((mut bob, joined), (mut cyd, _)) =
+        (server.joined(&meeting, "bob").await, server.joined(&meeting, "cyd").await);
+    let (to, auth) = (&joined["participant"], json!({"token": server.world.token("host"), "meeting": meeting}));
+    let mut host = Client::connect(&server, auth).await.expect("a connection");
+    let me = host.on("joined").await["participant"].clone();
+    let chat = |path: &str, body: Value| json!(["rest", {"method": "POST", "path": path, "body": body}]);
+    let in_query = format!("chat?to={}", to.as_str().expect("an id"));
+    let [recording, room] = ["recording", "room"].map(|kind| meeting.replace("meeting", kind));
+    for (packet, named) in [
+        (json!(["send-message", "psst", to]), "argument 2"),
+        (json!(["send-message", format!("{{message=psst, to={to}}}")]), "not a JSON object"),
+        (json!(["send-message", json!({"text": "psst", "participantId": to}).to_string()]), "`message`"),
+        (json!(["send-message", {"message": "psst", "recipient": "bob"}]), "`recipient`"),
+        (json!(["send-message", {"message": "psst", "participantId": to}]), "`participant_id`"),
+        (chat("chat", json!({"message": "psst", "isPrivate": true})), "`isPrivate`"),
+        (chat(&in_query, json!({"message": "psst"})), "query"),
+        (chat("questions", json!({"text": "Why?", "is_anonymous": true})), "`anonymous`"),
+        (chat("polls", json!({"question": "Why?", "options": ["a", "b"], "isAnonymous": true})), "`anonymous`"),
+        (json!(["typing", {"toUser": to}]), "`to_user`"),
+        (json!(["data", {"topic": "t", "payload": "psst", "target": to}]), "`target`"),
+        (json!(["participant:mute", {"id": to}]), "`participant_ids`"),
+        (json!(["recording:stop", {"id": recording}]), "`recording_id`"),
+        (json!(["recording:start", {"room": room}]), "`room_id`"),
+        (json!(["send-message", {"files": ["plan.pdf"]}]), "`files.0`"),
+        (json!(["sendMessage", "psst"]), "did you mean `send-message`?"),
+    ] {
+        let refused = host.emit_packet(&packet.to_string()).await;
+        assert!(refused["message"].as_str().is_some_and(|message| message.contains(named)), "{packet}: {refused}");
+        assert_eq!(refused["success"], false, "{packet}");
+    }
+    let refused = host.emit_packet(r#"["participant:mute","\ud83d"]"#).await;
+    assert!(refused["message"].as_str().is_some_and(|message| message.contains("surrogate")), "{refused}");
+
+    host.emit("send-message", json!({"message": "psst", "to": to}).to_string().into()).await;
+    let received = bob.push("message").await;
+    assert_eq!((&received["message"], &received["to"]), (&json!("psst"), to));
+    host.emit("send-message", json!({"message": "hello", "participantId": me})).await;
+    assert_eq!(cyd.push("message").await["message"], "hello", "the first one that is for everybody");
 }
 
 /// Sends a request of a long poll.
@@ -276,6 +358,67 @@ async fn every_node_takes_the_requests_of_a_session() {
     first.world.peers.remove(first.world.services.media.node().0);
     let (status, gone) = poll(&second.world, "GET", &session, None).await;
     assert_eq!((status, gone.contains("Session ID unknown")), (400, true), "{gone}");
+}
+
+/// The number of events whose acknowledgements wait for the client in [`burst`].
+const BURST: usize = 40;
+
+/// Opens a session in which more packets wait than a response may have, and returns its part of the query.
+async fn burst(server: &LiveServer) -> String {
+    let (meeting, _) = server.world.live().await;
+    let (mut ada, _) = server.joined(&meeting, "host").await;
+    let (_, opened) = poll(&server.world, "GET", "", None).await;
+    let opened: Value = serde_json::from_str(opened.strip_prefix('0').expect("an open packet")).expect("JSON");
+    let session = format!("&sid={}", opened["sid"].as_str().expect("an id"));
+    let connect = format!("40{}", json!({"token": server.world.token("bob"), "meeting": meeting}));
+    poll(&server.world, "POST", &session, Some(&connect)).await;
+    while !poll(&server.world, "GET", &session, None).await.1.contains("42[\"joined\"") {}
+    // The node itself refuses these, one after the other. The last event shows when it has done so.
+    let events = (0..BURST).map(|id| format!(r#"42{id}["hand:lower",false]"#));
+    let events: Vec<String> = events.chain([r#"42["send-message","done"]"#.to_owned()]).collect();
+    poll(&server.world, "POST", &session, Some(&events.join("\x1e"))).await;
+    ada.push("message").await;
+    session
+}
+
+/// The number of the event that a packet acknowledges.
+fn acknowledged(packet: &str) -> Option<usize> {
+    packet.strip_prefix("43")?.split('[').next()?.parse().ok()
+}
+
+/// Polls once, and returns the numbers of the acknowledged events.
+async fn poll_acknowledgements(world: &World, session: &str) -> Vec<usize> {
+    let (status, packets) = poll(world, "GET", session, None).await;
+    assert!(status == 200 && packets.split('\x1e').count() <= 16, "{status} {packets}");
+    packets.split('\x1e').filter_map(acknowledged).collect()
+}
+
+#[tokio::test]
+async fn a_long_poll_has_at_most_16_packets_on_every_node() {
+    let first = LiveServer::new().await;
+    let second = LiveServer::with(first.world.second_node().await).await;
+    let (session, mut received) = (burst(&first).await, Vec::new());
+    for world in [&second.world, &first.world, &second.world] {
+        received.extend(poll_acknowledgements(world, &session).await);
+    }
+    assert_eq!(received, (0..BURST).collect::<Vec<_>>());
+}
+
+#[tokio::test]
+async fn packets_that_wait_for_the_next_poll_come_before_those_of_a_websocket() {
+    let server = LiveServer::new().await;
+    let session = burst(&server).await;
+    let mut received = poll_acknowledgements(&server.world, &session).await;
+    let (socket, _) = connect_async(url(&server, &session)).await.expect("a connection");
+    let mut bob = Client { socket, events: VecDeque::new(), id: 100 };
+    bob.send("2probe".to_owned()).await;
+    while received.len() < BURST {
+        received.extend(poll_acknowledgements(&server.world, &session).await);
+    }
+    assert_eq!(received, (0..BURST).collect::<Vec<_>>());
+    assert_eq!(bob.packet().await.as_deref(), Some("3probe"));
+    bob.send("5".to_owned()).await;
+    assert_eq!(bob.emit("hand:raise", Value::Null).await["success"], true);
 }
 
 #[tokio::test]

@@ -1,11 +1,12 @@
-// Socket.IO with its stock client, behind a load balancer that passes each connection on to the next of three nodes.
+// Socket.IO with its stock clients for JavaScript and Python, behind a load balancer that passes each connection on to the next of three nodes.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 
 import { io } from 'socket.io-client';
 import { WebSocket } from 'ws';
@@ -192,6 +193,23 @@ test('the bot from the documentation answers', async (t) => {
     await rm(file);
   }
 });
+
+for (const transports of ['polling', 'websocket', 'polling,websocket']) {
+  test(`python-socketio gets a burst of events over ${transports}, with its token in Authorization`, async () => {
+    const count = 20;
+    const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
+    // scripts/test installs the packages.
+    const env = { ...process.env, TOKEN: await userToken('Monty'), PYTHONPATH: path('../../.run/browser/requirements') };
+    const command = [path('./lib/socket_io.py'), proxy.origin, await startMeeting(), transports, String(count)];
+    const { transport, me, messages } = JSON.parse((await promisify(execFile)('python3', command, { env })).stdout);
+    assert.equal(transport, transports.split(',').at(-1));
+    const sent = [...Array.from({ length: count }, (_, number) => [String(number), undefined]), ['psst', me]];
+    // The client handles each event on a thread of its own.
+    messages.sort((one, other) => one.sequence - other.sequence);
+    assert.deepEqual(messages.map(({ message, to }) => [message, to ?? undefined]), sent);
+    assert.ok(messages.every(({ participant_name }) => participant_name === 'Monty'));
+  });
+}
 
 // Last, since a node is missing from then on.
 test('after a crash, clients are the same participants on another node', async (t) => {

@@ -94,6 +94,9 @@ fn rename_fields(object: &mut Map<String, Value>, schema: &Value) {
 fn convert_variant(value: &mut Value, variants: &[Value], path: &str) -> Result<(), FieldError> {
     if value.is_string() {
         let names: Vec<Value> = variants.iter().filter_map(|variant| variant.get("const")).cloned().collect();
+        if names.is_empty() {
+            return Err(invalid(path, "must be an object"));
+        }
         return convert_name(value, &names, path);
     }
     for variant in variants {
@@ -235,5 +238,7 @@ mod tests {
         for (mut sent, path) in table {
             assert_eq!(accept(&mut sent).map_err(|error| error.path), Err(path.to_owned()), "{sent}");
         }
+        let fault = accept(&mut json!({"type": "interest", "video": "high"})).expect_err("a string");
+        assert!(fault.message.starts_with("`video` must be an object"), "{fault:?}");
     }
 }

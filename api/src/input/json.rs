@@ -43,6 +43,11 @@ fn parse_plain(text: &str) -> Result<Value, String> {
         if fault.starts_with("recursion limit") {
             return format!("is nested too deeply {place}: at most {MAX_DEPTH} levels are possible");
         }
+        if fault.contains("hex escape") {
+            return format!(
+                "has half of a character {place} (an unpaired UTF-16 surrogate): do not cut a text in the middle of an emoji"
+            );
+        }
         match error.classify() {
             Category::Data => {
                 fault.strip_suffix(&format!(" at line {line} column {column}")).unwrap_or(&fault).to_owned()

@@ -28,6 +28,20 @@ pub fn nearest_name<'n>(written: &str, names: impl IntoIterator<Item = &'n str>)
     best.1
 }
 
+/// A name as this API writes it: `participantId`, `ParticipantID` and `participant-id` are `participant_id`.
+pub(crate) fn snake_case(name: &str) -> String {
+    let mut snake = String::with_capacity(name.len() + 2);
+    let mut is_in_word = false;
+    for letter in name.chars() {
+        if letter.is_ascii_uppercase() && is_in_word {
+            snake.push('_');
+        }
+        is_in_word = letter.is_ascii_lowercase() || letter.is_ascii_digit();
+        snake.push(if letter == '-' { '_' } else { letter.to_ascii_lowercase() });
+    }
+    snake
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -29,6 +29,11 @@ impl JsonObject {
         self.document.value.as_object().is_none_or(Map::is_empty)
     }
 
+    /// The fields as they were sent.
+    pub(super) fn as_sent(&self) -> Option<&Map<String, Value>> {
+        self.document.value.as_object()
+    }
+
     /// Reads the fields. If some are invalid, one error reports all of them.
     pub(super) fn read<T>(&self, read: impl FnOnce(&mut Fields<'_>) -> Option<T>) -> Result<T, Problem> {
         self.read_from(Fields::of(&self.document), read)
@@ -71,7 +76,7 @@ impl<S: Send + Sync> FromRequest<S> for JsonObject {
 
 /// Reads a body as JSON. Many clients send JSON as a form or as text if nobody tells them the content type. Browsers let
 /// other sites do so, too, but accept cookies only from this one (`origin.rs`).
-fn read_document(media_type: Option<&str>, text: &str) -> Result<Document, Problem> {
+pub(super) fn read_document(media_type: Option<&str>, text: &str) -> Result<Document, Problem> {
     if text.trim().is_empty() {
         return Ok(Document { value: Value::Object(Map::new()), written: None });
     }

@@ -189,11 +189,21 @@ pub(super) struct ParticipantPath(pub(super) MeetingId, pub(super) ParticipantId
 #[derive(Debug, Clone, Copy)]
 pub(super) struct IdInMeeting<T>(pub(super) Option<T>);
 
+/// Why a token is not that of a user. People easily take the room token for one.
+fn token_fault(app: &App, token: &str, error: TokenError) -> Problem {
+    if app.tokens.verify_room(token).is_err() {
+        return error.into();
+    }
+    let message = "a room token, as signalling and Socket.IO use it, does not allow this request: send it over HTTP, with a user \
+        token or an API key";
+    Problem::of_field(Code::InvalidToken, "Authorization", "invalid", message)
+}
+
 /// Returns the user of a token or API key. If this node does not know the key, it may have been created on another
 /// node.
 async fn identify(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
     let Some((id, secret)) = parse_key(text) else {
-        return match app.tokens.authenticate(text).await? {
+        return match app.tokens.authenticate(text).await.map_err(|error| token_fault(app, text, error))? {
             VerifiedToken::User(user) => {
                 let email = user.email.as_deref().map(address::canonical).filter(|email| !email.is_empty());
                 Ok(without_padding(&app.directory().read_local(), User { email, ..user }))

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 pub(super) use self::export::Chat;
-use self::fields::{NewMessage, RoomChoice, check_call, check_mentions, read_message, read_page};
+use self::fields::{NewMessage, RoomChoice, check_call, check_mentions, check_recipient, read_message, read_page};
 use super::body::JsonObject;
 use super::caller::IdInMeeting;
 use super::endpoint::{Access, Endpoint, LimitedAction};
@@ -103,13 +103,18 @@ async fn read(
 }
 
 /// `POST`: sends a message to everyone or to one participant.
-async fn send(request: ParticipantRequest, body: JsonObject) -> Result<(StatusCode, ApiResponse), Problem> {
+async fn send(
+    request: ParticipantRequest,
+    query: Parameters,
+    body: JsonObject,
+) -> Result<(StatusCode, ApiResponse), Problem> {
     let new = body.read(read_message)?;
     let state = request.check(Action::UseChat).await?;
     // Before that, a cluster knows no rooms.
     let scope = new.scope().filter(|_| state.cluster_version() >= ROOMS_SINCE_CLUSTER_VERSION);
     let NewMessage { text, to, reply_to, mentions, files, to_all_rooms, room: _ } = new;
     let me = request.writer(&state)?;
+    check_recipient(me, &body, &query)?;
     check_mentions(me, &mentions)?;
     check_call(me, to_all_rooms)?;
     let (from, message) = (me.id, MessageId::from_uuid(Uuid::now_v7()));

@@ -13,6 +13,7 @@ use super::revision::{ApiResponse, Consistency};
 use super::waiting_room;
 use crate::auth::Action;
 use crate::fields::Fields;
+use crate::input::misnamed;
 
 const SOURCES: [(&str, Source); 3] =
     [("microphone", Source::Microphone), ("camera", Source::Camera), ("screen", Source::Screen)];
@@ -114,7 +115,9 @@ pub(super) fn read_participant_ids(fields: &mut Fields<'_>) -> Option<Vec<Partic
 
 /// Reads the participants (`None` for everyone except the caller) and the source to mute.
 pub(super) fn read_mute_target(fields: &mut Fields<'_>) -> Option<(Option<Vec<ParticipantId>>, Source)> {
-    Some((optional_participant_ids(fields), fields.choice("source", &SOURCES).unwrap_or(Source::Microphone)))
+    let target = (optional_participant_ids(fields), fields.choice("source", &SOURCES).unwrap_or(Source::Microphone));
+    fields.refuse_misnamed("participant_ids", misnamed::chooses_people);
+    Some(target)
 }
 
 /// Reads the new name.

@@ -19,6 +19,7 @@ use super::revision::{ApiResponse, Consistency};
 use crate::activities::{Viewer, poll_info};
 use crate::auth::Action;
 use crate::fields::Fields;
+use crate::input::misnamed;
 
 const KINDS: [(&str, PollKind); 3] =
     [("single", PollKind::Single), ("multiple", PollKind::Multiple), ("ranking", PollKind::Ranking)];
@@ -199,6 +200,7 @@ fn read_content(fields: &mut Fields<'_>) -> PollPatch {
     if options.as_ref().is_some_and(|options| options.len() < 2) {
         fields.add_error("options", "out_of_range", "`options` must have at least 2 items");
     }
+    fields.refuse_misnamed("anonymous", misnamed::asks_for_anonymity);
     PollPatch {
         question: fields.text("question", 1..=500),
         kind: fields.choice("kind", &KINDS),

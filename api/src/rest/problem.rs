@@ -405,7 +405,8 @@ impl From<Rejection> for Problem {
                 "this poll belongs to an earlier occurrence of the meeting: create another poll instead",
             ),
             Rejection::PollInvalid => {
-                let message = "`options` must be at least two different ones, and a ranking has no right answer";
+                let message =
+                    "`options` must be at least two, none of them twice, and in a ranking none can be `correct`";
                 return Self::of_field(Code::ValidationFailed, "options", "invalid", message);
             }
             Rejection::VoteInvalid => {
@@ -434,9 +435,11 @@ impl From<Rejection> for Problem {
                     format!("a meeting can have at most {BREAKOUT_ROOMS_MAX} breakout rooms: delete some of them");
                 return Self::new(Code::Conflict, message);
             }
-            Rejection::BreakoutRoomNotAllowed => {
-                (Code::AccessDenied, "the hosts do not let participants go there: ask a host to take you to that room")
-            }
+            Rejection::BreakoutRoomNotAllowed => (
+                Code::AccessDenied,
+                "the hosts do not let participants go there: ask a host to take you there, or to set \
+                 `participants_choose` or `participants_may_return`",
+            ),
             Rejection::NotInBreakoutRoom => {
                 (Code::Conflict, "only participants in a breakout room can ask a host to come there")
             }
@@ -446,14 +449,15 @@ impl From<Rejection> for Problem {
             }
             Rejection::QuestionNotFound => (
                 Code::QuestionNotFound,
-                "there is no question with this id: take the `id` from GET /api/meeting/:id/questions",
+                "there is no question with this id, or it was dismissed: take the `id` from GET /api/meeting/:id/questions",
             ),
             Rejection::QuestionsDisabled => {
                 (Code::AccessDenied, "the `features` of this meeting do not allow questions")
             }
             Rejection::FileNotFound => (
                 Code::FileNotFound,
-                "there is no file with this id here, or it was sent before: take the `id` from POST or GET …/files",
+                "there is no file with this id that you can use: take the `id` from POST or GET …/files. Others see a file only \
+                 after it was sent with a message, and it can be sent only once",
             ),
             Rejection::NotFileOwner => {
                 (Code::AccessDenied, "this file is from somebody else: only they and hosts can delete it")
@@ -494,7 +498,8 @@ impl From<Rejection> for Problem {
             ),
             Rejection::RecordingNotFound => (
                 Code::RecordingNotFound,
-                "there is no recording with this id: take the `id` from GET /api/meeting/:id/recordings",
+                "there is no recording with this id that you can see: take the `id` from GET /api/meeting/:id/recordings. \
+                 Participants see a recording only when it is `ready`",
             ),
             Rejection::RecordingDisabled => (
                 Code::RecordingDisabled,

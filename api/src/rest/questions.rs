@@ -24,7 +24,7 @@ use super::revision::{ApiResponse, Consistency};
 use crate::activities::{Viewer, are_questions_enabled, question_info};
 use crate::auth::Action;
 use crate::fields::Fields;
-use crate::input::text;
+use crate::input::{misnamed, text};
 use crate::spreadsheet::csv;
 
 const STATUSES: [(&str, QuestionStatus); 3] =
@@ -217,6 +217,7 @@ fn write(state: &State, viewer: Viewer, format: FileFormat) -> Response {
 fn read_question(fields: &mut Fields<'_>) -> Option<(String, bool)> {
     let text = fields.paragraphs("text", 1..=2000);
     let anonymous = fields.boolean("anonymous").unwrap_or(false);
+    fields.refuse_misnamed("anonymous", misnamed::asks_for_anonymity);
     fields.require("text", text).map(|text| (text, anonymous))
 }
 

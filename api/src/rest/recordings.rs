@@ -31,6 +31,7 @@ use super::revision::{ApiResponse, Consistency};
 use crate::auth::Action;
 use crate::captions::Words;
 use crate::fields::Fields;
+use crate::input::misnamed::ids_in;
 use crate::recordings::Watcher;
 
 /// The longest time for which a recording can be kept, in days.
@@ -334,10 +335,12 @@ fn later(time: Timestamp, days: u64) -> Timestamp {
 
 /// Reads the breakout room to record; `None` for the main room.
 fn read_room(fields: &mut Fields<'_>) -> Option<RoomId> {
+    fields.refuse_misnamed("room_id", |_, value| ids_in::<RoomId>(value).next().is_some());
     fields.id("room_id", "breakout room")
 }
 
 fn read_choice(fields: &mut Fields<'_>) -> Option<RecordingId> {
+    fields.refuse_misnamed("recording_id", |_, value| ids_in::<RecordingId>(value).next().is_some());
     fields.id("recording_id", "recording")
 }
 

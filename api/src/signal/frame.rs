@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::wire::{error, field_error};
 use crate::fields::as_integer;
 use crate::input::json::{Document, exact_text, parse as parse_json};
-use crate::input::nearest_name;
+use crate::input::{misnamed, nearest_name};
 
 /// The maximum number of video tracks in an `interest` request.
 const MAX_TRACKS: usize = 64;
@@ -31,8 +31,8 @@ pub(super) fn check_interest(interest: &Interest) -> Result<(), ProtocolError> {
     Ok(())
 }
 
-/// Parses a frame. The error includes the id of the request, or 0 if it can't be read.
-pub(super) fn parse(text: &str) -> Result<RequestFrame, (u64, ProtocolError)> {
+/// Parses a frame of `sender`, who is known after the join. The error includes the id of the request, or 0 if it can't be read.
+pub(super) fn parse(text: &str, sender: Option<ParticipantId>) -> Result<RequestFrame, (u64, ProtocolError)> {
     let document = parse_json(text.trim_start_matches('\u{feff}')).map_err(|fault| {
         let message = format!("the message {fault}: send one JSON object in each text frame");
         (0, error(ErrorCode::MalformedMessage, message))
@@ -72,6 +72,7 @@ pub(super) fn parse(text: &str) -> Result<RequestFrame, (u64, ProtocolError)> {
             ),
         )
     })?;
+    check_recipient(&value, sender).map_err(|fault| (id, fault))?;
     if let (Some(body), "rest") = (body, value["type"].as_str().unwrap_or_default()) {
         value["body"] = body.into();
     }
@@ -88,6 +89,15 @@ pub(super) fn parse(text: &str) -> Result<RequestFrame, (u64, ProtocolError)> {
         }
         (id, error(ErrorCode::MalformedMessage, format!("the `{kind}` request is invalid: {fault}")))
     })
+}
+
+/// Refuses a request that seems to be for one participant, but has no `to`.
+fn check_recipient(request: &Value, sender: Option<ParticipantId>) -> Result<(), ProtocolError> {
+    let fields = request.as_object().filter(|_| request["type"] == "typing" || request["type"] == "data");
+    match fields.and_then(|fields| misnamed::recipient(fields, &["topic", "payload"], sender)) {
+        Some(name) => Err(field_error(ErrorCode::InvalidField, name, "unknown_field", misnamed::recipient_fault(name))),
+        None => Ok(()),
+    }
 }
 
 /// Numbers in drawings and in messages between applications are numbers, however they are written.

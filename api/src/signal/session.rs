@@ -253,7 +253,7 @@ impl Session {
         if text.len() > MAX_FRAME_BYTES {
             return self.handle_oversized();
         }
-        match parse(text) {
+        match parse(text, self.identity().map(|(_, participant, _)| participant)) {
             Ok(frame) => self.handle_request(frame, text.len()),
             Err((id, fault)) => self.reply_now(id, Reply::Error(fault)),
         }

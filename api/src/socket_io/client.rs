@@ -10,15 +10,16 @@ use parking_lot::Mutex;
 use plenary_cluster::model::MeetingId;
 use plenary_protocol::MAX_FRAME_BYTES;
 use serde_json::{Value, json};
-use socketioxide::extract::{self, SocketRef, TryData};
+use socketioxide::extract::{SocketRef, TryData};
 use socketioxide::socket::DisconnectReason;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::mpsc::{self, OwnedPermit};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
+use super::arguments::{Arguments, fields_of};
 use super::engine::Transport;
-use super::events::{acknowledgement_of, events_of, fields, refusal};
+use super::events::{acknowledgement_of, events_of, refusal, unknown_event};
 use super::gate::{Auth, Gate};
 use super::intake::{Excess, now};
 use super::people::People;
@@ -37,8 +38,7 @@ const TO_REPEAT: [&str; 4] = ["shutting_down", "media_failed", "too_slow", "sess
 
 /// An event of a client.
 struct Event {
-    name: String,
-    data: Value,
+    arguments: Arguments,
     acknowledgement: Acknowledgement,
 }
 
@@ -122,16 +122,14 @@ pub(super) async fn admit(gate: Gate, socket: SocketRef, TryData(auth): TryData<
     let transport = transport.ok_or_else(|| "the connection has no transport".to_owned())?;
     let auth = gate.check(auth.unwrap_or_default(), &transport).await?;
     let (queue, events) = mpsc::channel(MAX_WAITING_EVENTS);
-    socket.on_fallback(
-        move |extract::Event(name): extract::Event, TryData(data): TryData<Value>, acknowledgement: Acknowledgement| {
-            let event = Event { name, data: data.unwrap_or_default(), acknowledgement };
-            if let Err(TrySendError::Full(event)) = queue.try_send(event) {
-                let message = "too many events: wait for the acknowledgements of earlier ones";
-                event.acknowledgement.try_send(&refusal("RATE_LIMIT_EXCEEDED", message));
-            }
-            ready(())
-        },
-    );
+    socket.on_fallback(move |arguments: Arguments, acknowledgement: Acknowledgement| {
+        let event = Event { arguments, acknowledgement };
+        if let Err(TrySendError::Full(event)) = queue.try_send(event) {
+            let message = "too many events: wait for the acknowledgements of earlier ones";
+            event.acknowledgement.try_send(&refusal("RATE_LIMIT_EXCEEDED", message));
+        }
+        ready(())
+    });
     let (leave, left) = watch::channel(None);
     let leave = Arc::new(leave);
     socket.on_disconnect(move |reason: DisconnectReason| {
@@ -228,16 +226,24 @@ impl Client {
     async fn handle_event(
         &mut self,
         socket: &SocketRef,
-        Event { name, data, acknowledgement }: Event,
+        Event { arguments, acknowledgement }: Event,
         permit: Option<OwnedPermit<Incoming>>,
     ) -> Result<(), Gone> {
+        let name = acknowledgement.event.clone();
+        let arguments = match arguments.0 {
+            Ok(arguments) => arguments,
+            Err(refused) => return acknowledgement.send(&refused).await,
+        };
         if name == "join-meeting" {
             if self.joins.resumes_at(now()).is_some() {
                 let message = "you join too often: wait a few seconds";
                 return acknowledgement.send(&refusal("RATE_LIMIT_EXCEEDED", message)).await;
             }
             self.joins.charge(COST_OF_JOIN, now());
-            self.join(self.auth.with(fields(data, "meeting")), Some(acknowledgement));
+            match fields_of(&name, arguments, "meeting") {
+                Ok(fields) => self.join(self.auth.with(fields), Some(acknowledgement)),
+                Err(refused) => acknowledgement.send(&refused).await?,
+            }
             return Ok(());
         }
         if name == "leave-meeting"
@@ -249,7 +255,7 @@ impl Client {
             let message = "you are in no meeting: send `join-meeting` first";
             return acknowledgement.send(&refusal("NOT_JOINED", message)).await;
         };
-        session.send(permit, (&name, data), acknowledgement).await
+        session.send(permit, (&name, arguments), acknowledgement).await
     }
 
     /// Opens a signalling session, which joins a meeting.
@@ -294,11 +300,15 @@ impl Client {
         }
     }
 
-    async fn handle_reply(&mut self, socket: &SocketRef, stage: Stage, to: u64, reply: Value) -> Result<(), Gone> {
+    async fn handle_reply(&mut self, socket: &SocketRef, stage: Stage, to: u64, mut reply: Value) -> Result<(), Gone> {
         let Some(session) = self.at(stage) else { return Ok(()) };
         let acknowledgement = session.replies.remove(&to);
         if to != JOIN {
             let Some(acknowledgement) = acknowledgement else { return Ok(()) };
+            if reply["code"] == "UNKNOWN_TYPE" {
+                let message = unknown_event(&acknowledgement.event, reply["message"].as_str().unwrap_or_default());
+                reply["message"] = message.into();
+            }
             return acknowledgement.send(&acknowledgement_of(reply)).await;
         }
         let Some(mut session) = self.entering.take() else { return Ok(()) };

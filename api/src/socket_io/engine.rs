@@ -18,8 +18,10 @@ use std::sync::{Arc, OnceLock};
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;
-use axum::http::header::{CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, UPGRADE};
-use axum::http::{HeaderValue, Method, StatusCode, Uri};
+use axum::http::header::{
+    AUTHORIZATION, CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, UPGRADE,
+};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -29,15 +31,16 @@ use plenary_cluster::model::{NodeId, SessionId};
 use plenary_protocol::MAX_FRAME_BYTES;
 use serde_json::Value;
 use tokio::sync::{Notify, watch};
-use tokio::time::sleep_until;
+use tokio::time::{sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 use tower::{Service, ServiceExt};
 use uuid::Uuid;
 
-use super::SocketIo;
+use super::backlog::{Backlog, SEPARATOR};
 use super::forward::forward;
 use super::intake::{Excess, Intake, PATIENCE, now};
 use super::stream::GuardedStream;
+use super::{CONNECT_TIMEOUT, SocketIo};
 use crate::client_address::ClientAddress;
 use crate::load::LoadReport;
 use crate::places::Full;
@@ -46,9 +49,6 @@ use crate::signal::{ConnectionPlaces, Pace, refusal};
 
 /// The maximum length of the response that opens a session.
 const MAX_OPEN_BYTES: usize = 4096;
-
-/// What is between two packets in a request.
-const SEPARATOR: u8 = 0x1e;
 
 /// The packet with which a client closes its session.
 const CLOSE: &str = "1";
@@ -66,12 +66,16 @@ const UNKNOWN_SESSION: &str = r#"{"code":1,"message":"Session ID unknown"}"#;
 #[derive(Debug)]
 pub(super) struct Transport {
     pub(super) address: ClientAddress,
+    /// From the `Authorization` of the first request. Clients don't repeat it in the others.
+    pub(super) token: Option<String>,
     /// Taken by the signalling session while there is one.
     pub(super) places: Mutex<Option<ConnectionPlaces>>,
     /// Cancelled to end it in such a way that the client connects anew.
     ended: CancellationToken,
     /// Notified to end a long poll, after which the client polls again.
     polls_again: Notify,
+    /// What the next long polls return.
+    backlog: Backlog,
     /// What the client has sent too much of.
     excess: watch::Sender<Option<Excess>>,
     /// Limits what it sends without a WebSocket. Locked by the request that does so.
@@ -226,7 +230,11 @@ impl SocketIo {
         }
         let is_read = request.method() == Method::GET;
         let Some(session) = &query.session else {
-            return if is_read { self.open(&query, address).await } else { Ok(bad_request()) };
+            return if is_read {
+                self.open(&query, self.transport(request.headers(), address)?).await
+            } else {
+                Ok(bad_request())
+            };
         };
         let Some(transport) = self.sessions.find(session) else { return Ok(unknown_session()) };
         if request.method() == Method::DELETE {
@@ -238,17 +246,32 @@ impl SocketIo {
         if !is_read {
             return Ok(self.post(&transport, passed, request).await);
         }
-        let mut polled = pin!(self.pass(passed));
-        tokio::select! {
-            response = &mut polled => Ok(response),
-            // Packets remain in their queue until the poll is ready.
-            () = transport.polls_again.notified() => Ok(NOTHING.into_response()),
-            () = transport.ended.cancelled() => {
-                self.close(&query, CLOSE).await;
-                // The client gets what was sent to it before.
-                Ok(polled.await)
-            }
+        Ok(self.poll(&transport, passed, &query).await)
+    }
+
+    /// Waits for packets for a client.
+    async fn poll(&self, transport: &Transport, passed: Request, query: &Query) -> Response {
+        if let Some(packets) = transport.backlog.next() {
+            return polled(packets);
         }
+        let mut waiting = pin!(self.pass(passed));
+        let response = tokio::select! {
+            // The client gets what was sent to it before its session ends.
+            biased;
+            response = &mut waiting => response,
+            // Packets remain in their queue until the poll is ready.
+            () = transport.polls_again.notified() => return NOTHING.into_response(),
+            () = transport.ended.cancelled() => {
+                self.close(query, CLOSE).await;
+                waiting.await
+            }
+        };
+        if !response.status().is_success() {
+            return response;
+        }
+        // The body is in memory.
+        let packets = to_bytes(response.into_body(), usize::MAX).await.unwrap_or_default();
+        polled(transport.backlog.limit(&packets))
     }
 
     /// Passes on what a client sends in a request, as far as it may send that much.
@@ -277,8 +300,7 @@ impl SocketIo {
     }
 
     /// Opens a session for a client that begins with long polls.
-    async fn open(&self, query: &Query, address: ClientAddress) -> Result<Response, Problem> {
-        let transport = self.transport(address)?;
+    async fn open(&self, query: &Query, transport: Arc<Transport>) -> Result<Response, Problem> {
         let mut request = new_request(Method::GET, query);
         request.extensions_mut().insert(Arc::clone(&transport));
         let (parts, body) = self.pass(request).await.into_parts();
@@ -304,7 +326,7 @@ impl SocketIo {
                 Some(transport) => transport,
                 None => return Ok(unknown_session()),
             },
-            None => self.transport(address)?,
+            None => self.transport(request.headers(), address)?,
         };
         let upgraded = hyper::upgrade::on(&mut request);
         let (mut opened, _) = new_request(Method::GET, query).into_parts();
@@ -313,6 +335,10 @@ impl SocketIo {
         let (server, close) = (self.clone(), query.session.is_some().then(|| query.for_polling()));
         self.app.sessions.spawn(async move {
             let Ok(upgraded) = upgraded.await else { return };
+            if timeout(CONNECT_TIMEOUT, transport.backlog.drain()).await.is_err() {
+                // The client continues with long polls.
+                return;
+            }
             // A session that has had a WebSocket ends with it.
             let intake = Intake::new(TokioIo::new(upgraded), Arc::clone(&transport));
             let stream = GuardedStream::ending(intake, &transport.ended);
@@ -335,16 +361,18 @@ impl SocketIo {
     }
 
     /// Takes a place for a new client.
-    fn transport(&self, address: ClientAddress) -> Result<Arc<Transport>, Problem> {
+    fn transport(&self, headers: &HeaderMap, address: ClientAddress) -> Result<Arc<Transport>, Problem> {
         let places = self.app.connections.take(address).map_err(|full: Full| {
             metrics::counter!("plenary_signal_refused_total").increment(1);
             refusal(full)
         })?;
         Ok(Arc::new(Transport {
             address,
+            token: bearer_token(headers),
             places: Mutex::new(Some(places)),
             ended: CancellationToken::new(),
             polls_again: Notify::new(),
+            backlog: Backlog::default(),
             excess: watch::Sender::new(None),
             posts: tokio::sync::Mutex::new(Pace::new(now())),
             entry: OnceLock::new(),
@@ -374,10 +402,22 @@ fn new_request(method: Method, Query { text, .. }: &Query) -> Request {
     request
 }
 
+/// The token in `Authorization`. Other schemes than `Bearer` are for a proxy in front of the node.
+fn bearer_token(headers: &HeaderMap) -> Option<String> {
+    let words = headers.get(AUTHORIZATION)?.to_str().ok()?.split_whitespace();
+    let mut words = words.skip_while(|word| word.eq_ignore_ascii_case("bearer"));
+    words.next().filter(|_| words.next().is_none()).map(str::to_owned)
+}
+
 /// The proof that this is a WebSocket server (RFC 6455 §4.2.2).
 fn accept(key: &HeaderValue) -> Option<HeaderValue> {
     let proved = [key.as_bytes(), b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"].concat();
     HeaderValue::from_str(&BASE64_STANDARD.encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, &proved))).ok()
+}
+
+/// The response to a long poll.
+fn polled(packets: Vec<u8>) -> Response {
+    ([(CONTENT_TYPE, "text/plain; charset=UTF-8")], packets).into_response()
 }
 
 fn unknown_session() -> Response {

@@ -1,10 +1,11 @@
 //! What the events of Socket.IO mean in signalling and in the REST API. All others pass under the name that they have there.
 
-use serde_json::{Map, Value, json};
+use plenary_cluster::model::ParticipantId;
+use serde_json::{Value, json};
 
+use super::arguments::{Fields, fields_of};
 use super::people::People;
-
-type Fields = Map<String, Value>;
+use crate::input::{misnamed, nearest_name};
 
 /// What an event of a client asks for.
 #[derive(Clone, Copy)]
@@ -29,7 +30,7 @@ const COMMANDS: [(&str, &str, Command); 20] = [
     ("screen:stop", "", Command::Made(|_, people| Ok(publish(people, false)))),
     ("quality:change", "video", Command::Signal("interest")),
     ("layout:change", "video", Command::Signal("interest")),
-    ("participant:pin", "participant_id", Command::Made(|fields, _| pin(fields))),
+    ("participant:pin", "participant_id", Command::Made(pin)),
     ("participant:spotlight", "participant_id", Command::Made(spotlight)),
     ("participant:mute", "participant_ids", Command::Made(mute)),
     ("breakout:join", "room_id", Command::Rest("POST", "breakout-rooms/enter")),
@@ -49,45 +50,13 @@ const NOTIFICATIONS: [(&str, &str); 3] =
 /// How large the video of a pinned participant is wanted.
 const PINNED_SIZE: (u16, u16) = (1280, 720);
 
-/// The fields of an event. A plain value stands for the field `name`. Names can be written as in JavaScript:
-/// `participantId` is `participant_id`.
-pub(super) fn fields(data: Value, name: &str) -> Fields {
-    match data {
-        Value::Object(written) => {
-            let mut fields = Fields::new();
-            for (name, value) in written {
-                let snake = snake_case(&name);
-                if snake == name || !fields.contains_key(&snake) {
-                    fields.insert(snake, value);
-                }
-            }
-            fields
-        }
-        Value::Null => Fields::new(),
-        plain @ (Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Array(_)) => {
-            [(name.to_owned(), plain)].into_iter().collect()
-        }
-    }
-}
-
-fn snake_case(name: &str) -> String {
-    let mut snake = String::with_capacity(name.len() + 2);
-    for letter in name.chars() {
-        if letter.is_ascii_uppercase() && !snake.is_empty() {
-            snake.push('_');
-        }
-        snake.push(letter.to_ascii_lowercase());
-    }
-    snake
-}
-
 /// The signalling request that an event asks for, without its number.
 ///
 /// # Errors
 /// The acknowledgement for a value that is not understood.
-pub(super) fn request_of(event: &str, data: Value, people: &People) -> Result<Value, Value> {
+pub(super) fn request_of(event: &str, arguments: Vec<Value>, people: &People) -> Result<Value, Value> {
     let known = COMMANDS.iter().find(|(name, ..)| *name == event);
-    let mut fields = fields(data, known.map_or("value", |(_, field, _)| *field));
+    let mut fields = fields_of(event, arguments, known.map_or("value", |(_, field, _)| *field))?;
     Ok(match known.map(|(.., command)| *command) {
         None => {
             fields.insert("type".to_owned(), event.into());
@@ -105,6 +74,7 @@ pub(super) fn request_of(event: &str, data: Value, people: &People) -> Result<Va
 fn rest(method: &str, path: &str, mut fields: Fields, people: &People) -> Result<Value, Value> {
     let mut path = path.to_owned();
     if path.contains("{participant_id}") {
+        check_participant(&fields, people)?;
         let who = match fields.remove("participant_id") {
             None | Some(Value::Null) => people.me.clone(),
             Some(Value::String(who)) if !who.trim().is_empty() => who.trim().to_owned(),
@@ -115,6 +85,27 @@ fn rest(method: &str, path: &str, mut fields: Fields, people: &People) -> Result
     let key = fields.remove("idempotency_key");
     let body = if fields.is_empty() { Value::Null } else { fields.into() };
     Ok(json!({"type": "rest", "method": method, "path": path, "body": body, "idempotency_key": key}))
+}
+
+/// Refuses an event without `participant_id` that names somebody else in another field. It would concern the wrong person.
+fn check_participant(fields: &Fields, people: &People) -> Result<(), Value> {
+    let is_other = |value: &Value| misnamed::ids_in::<ParticipantId>(value).any(|id| id.to_string() != people.me);
+    match fields.iter().find(|(_, value)| is_other(value)) {
+        Some((name, _)) if fields.get("participant_id").is_none_or(Value::is_null) => {
+            Err(invalid(name, "is not a known field: send `participant_id` instead"))
+        }
+        Some(_) | None => Ok(()),
+    }
+}
+
+/// The message for an event that signalling does not know either. Its own `message` may suggest a request.
+pub(super) fn unknown_event(event: &str, message: &str) -> String {
+    let events = COMMANDS.iter().map(|(name, ..)| *name).chain(["join-meeting"]);
+    let hint = match nearest_name(event, events) {
+        Some(meant) => format!("did you mean `{meant}`?"),
+        None => message.rsplit(": ").next().unwrap_or_default().to_owned(),
+    };
+    format!("{event:?} is not a known event: {hint}")
 }
 
 fn invalid(field: &str, fault: &str) -> Value {
@@ -159,9 +150,15 @@ fn mute(mut fields: Fields, people: &People) -> Result<Value, Value> {
 }
 
 /// The client shows one participant, whoever speaks.
-fn pin(mut fields: Fields) -> Result<Value, Value> {
+fn pin(mut fields: Fields, people: &People) -> Result<Value, Value> {
     let is_on = is_on(&mut fields, "active")?;
+    if is_on {
+        check_participant(&fields, people)?;
+    }
     let video = match fields.remove("participant_id").filter(|who| is_on && !who.is_null()) {
+        Some(who) if misnamed::ids_in::<ParticipantId>(&who).next().is_none() => {
+            return Err(refusal("INVALID_FIELD", "`participant_id` is not a participant id: take it from the roster"));
+        }
         Some(who) => {
             let (width, height) = PINNED_SIZE;
             let track = json!({"participant": who, "source": "camera", "width": width, "height": height});
@@ -275,6 +272,11 @@ mod tests {
             ),
             (
                 "participant:mute",
+                json!({"participantID": "participant_2"}),
+                rest("POST", "participants/mute", json!({"participant_ids": ["participant_2"]})),
+            ),
+            (
+                "participant:mute",
                 json!({"participantId": "participant_2"}),
                 rest("POST", "participants/mute", json!({"participant_ids": ["participant_2"]})),
             ),
@@ -295,14 +297,20 @@ mod tests {
             ),
         ];
         for (event, data, request) in table {
-            assert_eq!(request_of(event, data, &people()), Ok(request), "{event}");
+            if data.is_object() {
+                let as_text = vec![data.to_string().into()];
+                assert_eq!(request_of(event, as_text, &people()), Ok(request.clone()), "{event} as a string");
+            }
+            assert_eq!(request_of(event, vec![data], &people()), Ok(request), "{event}");
         }
         for (event, data, field) in [
             ("hand:lower", json!({"participant_id": ["participant_2"]}), "participant_id"),
             ("hand:lower", json!(""), "participant_id"),
             ("participant:spotlight", json!({"active": "perhaps"}), "active"),
+            ("participant:pin", json!("Bob"), "participant_id"),
+            ("participant:spotlight", json!({"id": ParticipantId::from_uuid(uuid::Uuid::nil())}), "participant_id"),
         ] {
-            let refused = request_of(event, data, &people()).expect_err(event);
+            let refused = request_of(event, vec![data], &people()).expect_err(event);
             assert!(refused["message"].as_str().is_some_and(|message| message.contains(field)), "{refused}");
         }
     }

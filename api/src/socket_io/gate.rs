@@ -4,8 +4,9 @@ use plenary_cluster::model::MeetingId;
 use plenary_protocol::Reply;
 use serde_json::{Map, Value, json};
 
+use super::arguments::{decoded, fields};
 use super::engine::Transport;
-use super::events::{acknowledgement_of, fields, refusal};
+use super::events::{acknowledgement_of, refusal};
 use crate::app::App;
 use crate::auth::TokenError;
 use crate::client_address::ClientAddress;
@@ -13,6 +14,12 @@ use crate::input;
 use crate::rest::in_process::{Answer, Call, InProcess};
 use crate::rest::problem::Problem;
 use crate::signal::{self, ConnectionPlaces};
+
+const NO_MEETING: &str = "there is no meeting with this id that you can access: check `meeting`";
+
+/// Tokens get lost easily: client libraries have several places for them, such as the query of the URL.
+const NO_TOKEN: &str = "there is no meeting with this id that guests can join, and this client has sent no token: check \
+    `meeting`, or send a token in `auth.token` or in the header `Authorization`";
 
 /// What all clients use.
 #[derive(Clone)]
@@ -73,14 +80,13 @@ impl Auth {
 impl Gate {
     /// Reads what a client has sent with its connection. The error says why its token is not valid.
     pub(super) async fn check(&self, sent: Value, transport: &Transport) -> Result<Auth, String> {
-        if !sent.is_object() {
-            return Ok(Auth::default());
-        }
-        let fields = fields(sent, "");
+        let sent = Some(decoded(sent)).filter(Value::is_object);
+        let fields = fields(sent.unwrap_or_default(), "");
         if fields.get("token").is_some_and(|token| !token.is_null() && !token.is_string()) {
             return Err("INVALID_TOKEN: `auth.token` must be a string".to_owned());
         }
         let mut auth = Auth::read(fields);
+        auth.token = auth.token.or_else(|| transport.token.clone());
         let Some(token) = auth.token.clone() else { return Ok(auth) };
         auth.is_known = match self.app.tokens.verify_room(&token) {
             Ok(_) => true,
@@ -88,7 +94,7 @@ impl Gate {
             Err(TokenError::Expired) if auth.ticket.is_some() => false,
             Err(TokenError::Expired) => {
                 return Err(
-                    "TOKEN_EXPIRED: `auth.token` has expired: get a new one with POST /api/meeting/:id/join".into()
+                    "TOKEN_EXPIRED: the room token has expired: get a new one with POST /api/meeting/:id/join".into()
                 );
             }
             Err(_) => {
@@ -137,9 +143,21 @@ impl Gate {
         let Some(meeting) = meeting else {
             return Err(refusal("VALIDATION_FAILED", "`meeting` is missing: send the id of the meeting"));
         };
+        if meeting.contains('/') {
+            let message =
+                "`meeting` is a link or a path: send only the id of the meeting, which begins with `meeting_`";
+            return Err(refusal("MEETING_NOT_FOUND", message));
+        }
         let (method, path) = ("POST".to_owned(), format!("/api/meeting/{meeting}/join"));
-        let body = Value::Object(details);
-        let answer = self.rest.call(Call { method, path, body, token, address, ..Call::default() }).await;
+        let (body, is_guest) = (Value::Object(details), token.is_none());
+        let mut answer = self.rest.call(Call { method, path, body, token, address, ..Call::default() }).await;
+        match answer.body["code"].as_str() {
+            Some("AUTHENTICATION_REQUIRED" | "MEETING_NOT_FOUND") if is_guest => {
+                answer.body["message"] = NO_TOKEN.into()
+            }
+            Some("MEETING_NOT_FOUND") => answer.body["message"] = NO_MEETING.into(),
+            _ => {}
+        }
         match answer.body["data"]["access_token"].as_str() {
             Some(token) => Ok((join(&meeting, token), None)),
             None => Err(acknowledgement_of(json!(Reply::from(answer)))),

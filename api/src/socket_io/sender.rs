@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::body::Bytes;
 use serde_json::Value;
 use socketioxide::adapter::LocalAdapter;
-use socketioxide::extract::{AckSender, SocketRef};
+use socketioxide::extract::{AckSender, Event, SocketRef};
 use socketioxide::handler::{self, FromMessageParts};
 use socketioxide::socket::Socket;
 use socketioxide::{SendError, SocketError};
@@ -28,13 +28,21 @@ pub(super) struct Acknowledgement {
     socket: Arc<Socket>,
     /// Absent if the client expects none.
     id: Option<i64>,
+    /// The name of the event.
+    pub(super) event: String,
 }
 
 impl FromMessageParts<LocalAdapter> for Acknowledgement {
     type Error = Infallible;
 
-    fn from_message_parts(socket: &Arc<Socket>, _: &mut handler::Value, id: &Option<i64>) -> Result<Self, Infallible> {
-        Ok(Self { socket: Arc::clone(socket), id: *id })
+    fn from_message_parts(
+        socket: &Arc<Socket>,
+        packet: &mut handler::Value,
+        id: &Option<i64>,
+    ) -> Result<Self, Infallible> {
+        // No handler is called for a packet without a name.
+        let event = Event::from_message_parts(socket, packet, id).map(|Event(name)| name).unwrap_or_default();
+        Ok(Self { socket: Arc::clone(socket), id: *id, event })
     }
 }
 

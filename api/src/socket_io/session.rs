@@ -69,10 +69,10 @@ impl Session {
     pub(super) async fn send(
         &mut self,
         permit: OwnedPermit<Incoming>,
-        (event, data): (&str, Value),
+        (event, arguments): (&str, Vec<Value>),
         acknowledgement: Acknowledgement,
     ) -> Result<(), Gone> {
-        let request = match request_of(event, data, &self.people) {
+        let request = match request_of(event, arguments, &self.people) {
             Ok(request) => request,
             Err(refused) => return acknowledgement.send(&refused).await,
         };

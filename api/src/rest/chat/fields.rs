@@ -2,10 +2,13 @@
 
 use plenary_cluster::model::{ChatScope, FileId, Mentions, MessageId, Participant, ParticipantId, RoomId};
 use plenary_cluster::state::{MENTIONS_MAX, MESSAGE_FILES_MAX};
+use serde_json::Value;
 
 use crate::fields::Fields;
-use crate::input::{self, text};
+use crate::input::{self, misnamed, text};
+use crate::rest::body::JsonObject;
 use crate::rest::problem::{Code, Problem};
+use crate::rest::query::Parameters;
 use crate::signal::EVERYONE;
 
 /// The default number of messages.
@@ -98,7 +101,7 @@ pub(super) fn read_message(fields: &mut Fields<'_>) -> Option<NewMessage> {
     } else {
         Some(fields.paragraphs("message", 0..=MAX_TEXT).unwrap_or_default())
     };
-    if text.is_none() && !fields.has_error("message") {
+    if text.is_none() && !fields.has_error("message") && !fields.has_error("files") {
         fields.add_error("message", "required", "`message` is required, unless there are `files`");
     }
     let (to, reply_to) = (fields.id("to", "participant"), fields.id("reply_to", "message"));
@@ -152,6 +155,21 @@ fn read_mentions(fields: &mut Fields<'_>) -> Mentions {
         }
     }
     mentions
+}
+
+/// Refuses a message that seems to be private, but has no `to`.
+pub(super) fn check_recipient(writer: &Participant, body: &JsonObject, query: &Parameters) -> Result<(), Problem> {
+    let sent = body.as_sent();
+    if sent.and_then(|sent| sent.get("to")).is_none_or(Value::is_null) && !query.all("to")?.is_empty() {
+        let message = "`to` is in the query, where it has no effect: send it in the body, beside `message`";
+        return Err(Problem::of_field(Code::ValidationFailed, "to", "invalid", message));
+    }
+    match sent.and_then(|sent| misnamed::recipient(sent, &["message", "mentions"], Some(writer.id))) {
+        Some(name) => {
+            Err(Problem::of_field(Code::ValidationFailed, name, "unknown_field", misnamed::recipient_fault(name)))
+        }
+        None => Ok(()),
+    }
 }
 
 /// Only hosts and co-hosts can write to all breakout rooms.

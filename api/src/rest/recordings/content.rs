@@ -110,10 +110,10 @@ pub(super) async fn read(
     }
     let records = Records { state: &state, recording: &recording, index: &index, composed: None, watcher };
     let file = records.files().into_iter().find(|file| file.to_string() == request.file);
-    let file = file.ok_or(Rejection::FileNotFound)?;
+    let file = file.ok_or_else(no_such_file)?;
     let name = saved_name(&state, &recording, &index, &SavedFile::Other(file));
     if let Some(composed) = composed_file(&recording).filter(|_| file.subject == Subject::Composed) {
-        let object = state.object(recording.meeting, composed).cloned().ok_or(Rejection::FileNotFound)?;
+        let object = state.object(recording.meeting, composed).cloned().ok_or_else(no_such_file)?;
         let (tag, size) = (composed.to_string(), object.size);
         let response = wanted.respond(&tag, size, |range| storage.read(object, range)).await?;
         return Ok(finish(response, &name, file.media_type()));
@@ -129,8 +129,14 @@ pub(super) async fn read(
         Records { state: &state, recording: &recording, index: &index, composed: composed.as_deref(), watcher }
             .write(file)
     };
-    let text = app.background.run(write).await?.ok_or(Rejection::FileNotFound)?;
+    let text = app.background.run(write).await?.ok_or_else(no_such_file)?;
     Ok(finish(text.into_response(), &name, file.media_type()))
+}
+
+fn no_such_file() -> Problem {
+    let message = "this recording has no file with this name, or not yet: GET …/recordings/:recording_id lists its `files` and \
+        `tracks`. The video of the whole recording is made after it has stopped";
+    Problem::new(Code::FileNotFound, message)
 }
 
 /// Adds what browsers have to know about a file.

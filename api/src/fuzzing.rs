@@ -1,0 +1,62 @@
+//! Gives the fuzzers (`tests/fuzz`) access to the parsers of this crate.
+
+use plenary_cluster::model::{ParticipantId, Recurrence, Timestamp, WhiteboardElement};
+use plenary_cluster::state::DrawnElement;
+use serde_json::{Map, Value};
+use uuid::Uuid;
+
+use crate::input::{json, time};
+use crate::occurrences::Occurrences;
+pub use crate::rest::fuzzing::{Upload, read_body, read_upload};
+use crate::rule::Rule;
+pub use crate::socket_io::read_event;
+use crate::whiteboards::Element;
+use crate::whiteboards::picture::{Part, Resources, draw};
+
+/// Parses JSON. Also returns it as a text with its numbers as they were written, in which signalling passes on a body.
+#[must_use]
+pub fn read_json(text: &str) -> Option<(Value, String)> {
+    let json::Document { value, written } = json::parse(text).ok()?;
+    let exact = json::exact_text(&value, written.as_ref().unwrap_or(&value));
+    Some((value, exact))
+}
+
+/// Reads a time in any notation.
+#[must_use]
+pub fn read_time(text: &str) -> Option<Timestamp> {
+    time::read(&text.into()).ok()
+}
+
+/// Reads a recurrence rule, and returns the form in which it is stored.
+#[must_use]
+pub fn read_rule(text: &str) -> Option<String> {
+    Rule::parse(text).ok().map(|rule| rule.to_string())
+}
+
+/// Up to `limit` occurrences at or after `from`. `None` if the recurrence is not valid.
+#[must_use]
+pub fn occurrences(recurrence: &Recurrence, start: Timestamp, from: Timestamp, limit: usize) -> Option<Vec<Timestamp>> {
+    Some(Occurrences::new(recurrence, start).ok()?.between(from, None, limit))
+}
+
+/// Reads an element of a whiteboard, stores it, and returns the JSON that clients get afterwards.
+///
+/// # Panics
+/// If an element that was accepted can't be read from its stored form.
+#[must_use]
+pub fn store_element(element: Map<String, Value>) -> Option<String> {
+    let element = Element::read(element, ParticipantId::from_uuid(Uuid::nil()), "element").ok()?;
+    let DrawnElement { id, version, author, content } = element.to_stored();
+    let stored = WhiteboardElement { version, author, content, revision: 1 };
+    let mut text = String::new();
+    Element::from_stored(&id, &stored).expect("a stored element can be read").write(&mut text);
+    Some(text)
+}
+
+/// The SVG of a whiteboard, without the content of its images and fonts.
+#[must_use]
+pub fn draw_picture(elements: &[Value]) -> Vec<u8> {
+    let resources = Resources { image_type: &|_| Some("image/png"), font_files: &|_| Vec::new() };
+    let text = |part| if let Part::Text(text) = part { text } else { Vec::new() };
+    draw("Whiteboard", elements, &resources).into_iter().flat_map(text).collect()
+}
