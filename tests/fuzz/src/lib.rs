@@ -6,6 +6,7 @@
 //!
 //! Not included: parsers of streams (the framing of the links between nodes, RFC 4571 over TCP).
 
+mod body;
 mod clock;
 mod datagrams;
 mod member;
@@ -15,32 +16,46 @@ mod offer;
 mod payload;
 mod pieces;
 mod recording;
+mod recurrence;
 mod relay;
 mod rtcp;
 mod signalling;
+mod time;
+mod upload;
+mod whiteboard;
 
+pub use body::body;
 pub use datagrams::datagrams;
 pub use member::member;
 pub use neighbour::neighbour;
 pub use offer::offer;
 pub use payload::payload;
 pub use recording::recording;
+pub use recurrence::recurrence;
 pub use relay::relay;
 pub use rtcp::rtcp;
 pub use signalling::signalling;
+pub use time::time;
+pub use upload::upload;
+pub use whiteboard::whiteboard;
 
 /// Accepts any bytes.
 pub type Target = fn(&[u8]);
 
 /// All functions by name.
-pub const TARGETS: [(&str, Target); 9] = [
+pub const TARGETS: [(&str, Target); 14] = [
+    ("body", body),
     ("datagrams", datagrams),
     ("member", member),
     ("neighbour", neighbour),
     ("offer", offer),
     ("payload", payload),
     ("recording", recording),
+    ("recurrence", recurrence),
     ("relay", relay),
     ("rtcp", rtcp),
     ("signalling", signalling),
+    ("time", time),
+    ("upload", upload),
+    ("whiteboard", whiteboard),
 ];

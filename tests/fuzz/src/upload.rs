@@ -1,0 +1,21 @@
+//! Names and types of uploaded files. An input has a line with the `Content-Disposition`, one with the `Content-Type`, and
+//! then the content.
+
+use plenary_api::fuzzing::{Upload, read_upload};
+use plenary_cluster::state::{FILE_NAME_MAX, MEDIA_TYPE_MAX};
+
+/// Name and type can be stored, and the name is one line. A download has no path in its name, and no other parameters.
+pub fn upload(data: &[u8]) {
+    let mut parts = data.splitn(3, |byte| *byte == b'\n');
+    let [disposition, content_type, content] = [(); 3].map(|()| parts.next().unwrap_or_default());
+    let Some(Upload { name, media_type, disposition }) = read_upload(disposition, content_type, content) else {
+        return;
+    };
+    assert!((1..=FILE_NAME_MAX).contains(&name.len()) && !name.contains(char::is_control), "{name:?}");
+    assert!(
+        media_type.len() <= MEDIA_TYPE_MAX && media_type.bytes().all(|byte| byte.is_ascii_graphic()),
+        "{media_type:?}"
+    );
+    let disposition = String::from_utf8(disposition).expect("a header is not ASCII");
+    assert!(!disposition.contains(['/', '\\']) && disposition.matches('"').count() == 2, "{disposition}");
+}
