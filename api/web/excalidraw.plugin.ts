@@ -2,6 +2,8 @@
 // from another host, and has 13 MB of Chinese glyphs, 2 MB to make exported pictures smaller, and texts in 50 languages.
 import type { Plugin } from 'vite';
 
+import { whiteboards } from './src/text/en-whiteboards.ts';
+
 interface Change {
   find: RegExp;
   replace: string;
@@ -31,6 +33,8 @@ const CHANGES: Change[] = [
   { find: /import\("\.\/subset-worker\.chunk\.js"\)/gu, replace: 'Promise.reject()', count: 1 },
   { find: /import\("\.\/locales\/(?!en-)[^"]*"\)/gu, replace: 'Promise.resolve({default:{}})', count: 54 },
   { find: /import\("@excalidraw\/mermaid-to-excalidraw"\)/gu, replace: 'Promise.reject()', count: 2 },
+  // The button of its menu has no name for screen readers.
+  { find: /"data-testid":"main-menu-trigger"/gu, replace: `$&,"aria-label":${JSON.stringify(whiteboards.editorMenu)}`, count: 1 },
 ];
 
 export function excalidraw(): Plugin {

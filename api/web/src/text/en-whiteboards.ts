@@ -14,12 +14,14 @@ export const whiteboards = {
   options: (name: string) => `Options for ${name}`,
   shown: 'Everyone sees it now',
   onlyYou: 'Only you see this now',
+  editorMenu: 'Editor menu',
   viewOnly: 'View only',
   close: 'Close whiteboard',
   loading: 'Opening the whiteboard…',
   failed: "Can't load the whiteboard. Check your internet connection and try again. If that doesn't help, reload the page.",
   tryAgain: 'Try again',
   refused: "Your drawing wasn't saved",
+  imageRefused: "The image wasn't added",
   tooLarge: "It's too large. Divide it into smaller parts.",
 
   /** Announced by screen readers. */

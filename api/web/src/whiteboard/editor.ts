@@ -12,8 +12,9 @@ import type { Rect } from '../call/layout';
 import type { Pen } from '../call/pen';
 import type { DrawnElement, WhiteboardView } from '../call/whiteboards.svelte';
 import { Cursors } from './cursors';
-import { reduced, type LoadImage } from './images';
 import { Scene } from './scene';
+import { SceneImages, type ImageStore } from './scene-images';
+import { Viewport } from './viewport';
 
 export interface EditorSettings {
   canDraw: boolean;
@@ -28,12 +29,9 @@ export interface EditorSettings {
 }
 
 /** What the editor needs besides the whiteboard. */
-export interface EditorContext {
+export interface EditorContext extends ImageStore {
   /** Undefined for people who have left. */
   nameOf: (participant: string) => string | undefined;
-  loadImage: LoadImage;
-  /** Returns the id of the image. */
-  uploadImage: (image: Blob) => Promise<string>;
   /** Somebody has chosen a tool with its key. */
   toolChosen: (tool: string) => void;
 }
@@ -67,6 +65,8 @@ export class Editor implements WhiteboardView {
   #api: ExcalidrawImperativeAPI | undefined;
   #scene: Scene | undefined;
   #cursors: Cursors | undefined;
+  #images: SceneImages | undefined;
+  readonly #closing = new AbortController();
   /** Excalidraw has the tool of `settings`. */
   #hasPen = false;
 
@@ -100,6 +100,7 @@ export class Editor implements WhiteboardView {
   }
 
   close(): void {
+    this.#closing.abort();
     this.#scene?.close();
     this.#cursors?.close();
     this.#root.unmount();
@@ -127,7 +128,7 @@ export class Editor implements WhiteboardView {
       const selected = Object.keys(this.#api?.getAppState().selectedElementIds ?? {}).slice(0, MAX_SELECTED);
       this.whiteboard.point({ x: Math.round(pointer.x), y: Math.round(pointer.y), tool: pointer.tool, button, selected });
     },
-    generateIdForFile: async (image) => this.context.uploadImage(await reduced(image)),
+    generateIdForFile: (image) => this.#images?.upload(image) ?? '',
     onScrollChange: (x, y, zoom) => {
       const { over } = this.settings;
       if (over !== undefined && (x !== 0 || y !== 0 || zoom.value !== over / PICTURE_WIDTH)) this.#fit();
@@ -137,7 +138,10 @@ export class Editor implements WhiteboardView {
   /** Excalidraw is ready. */
   #start(): void {
     if (this.#scene !== undefined || this.#api === undefined) return;
-    this.#scene = new Scene(this.#api, this.whiteboard, this.context.loadImage, this.settings.over === undefined);
+    const viewport = this.settings.over === undefined ? new Viewport(this.#api) : undefined;
+    for (const type of ['pointerdown', 'wheel', 'keydown']) this.element.addEventListener(type, () => viewport?.keep(), { capture: true, passive: true, signal: this.#closing.signal });
+    this.#images = new SceneImages(this.#api, this.context);
+    this.#scene = new Scene(this.#api, this.whiteboard, this.#images, viewport);
     this.#cursors = new Cursors(this.#api, this.whiteboard, this.context.nameOf);
     this.#takePen();
   }

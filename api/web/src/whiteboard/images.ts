@@ -8,6 +8,7 @@ export type LoadImage = (id: string) => Promise<Blob>;
 /** Cameras make larger pictures, of which nobody sees more on a whiteboard. */
 const MAX_SIDE = 1920;
 const SMALL_BYTES = 500_000;
+const QUALITY = 0.85;
 const REDUCED = ['image/jpeg', 'image/png', 'image/webp'];
 
 /** An image as it is uploaded. */
@@ -17,9 +18,25 @@ export async function reduced(image: Blob): Promise<Blob> {
   const scale = Math.min(1, MAX_SIDE / Math.max(bitmap.width, bitmap.height));
   const canvas = document.createElement('canvas');
   [canvas.width, canvas.height] = [Math.round(bitmap.width * scale), Math.round(bitmap.height * scale)];
-  canvas.getContext('2d')?.drawImage(bitmap, 0, 0, canvas.width, canvas.height);
-  const smaller = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, 'image/webp', 0.85));
+  const context = canvas.getContext('2d');
+  if (context === null) return image;
+  context.drawImage(bitmap, 0, 0, canvas.width, canvas.height);
+  const encode = (type: string): Promise<Blob | null> => new Promise((resolve) => canvas.toBlob(resolve, type, QUALITY));
+  let smaller = await encode('image/webp');
+  // Safari writes PNG instead, in which a photo has megabytes. JPEG has no transparency.
+  if (smaller?.type !== 'image/webp' && isOpaque(context.getImageData(0, 0, canvas.width, canvas.height))) smaller = await encode('image/jpeg');
   return smaller !== null && smaller.size < image.size ? smaller : image;
+}
+
+function isOpaque({ data }: ImageData): boolean {
+  for (let alpha = 3; alpha < data.length; alpha += 4) if (data[alpha] !== 255) return false;
+  return true;
+}
+
+/** The content of an image that Excalidraw has. The content security policy lets `fetch` read no data URL. */
+export function contentOf({ dataURL, mimeType }: BinaryFileData): Blob {
+  const bytes = Uint8Array.from(atob(dataURL.slice(dataURL.indexOf(',') + 1)), (byte) => byte.charCodeAt(0));
+  return new Blob([bytes], { type: mimeType });
 }
 
 /** The ids of the images that these elements show. */

@@ -3,6 +3,7 @@ import type { OpenWhiteboard, WhiteboardElement } from '@plenary/client';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { Scene } from './scene';
+import { SceneImages } from './scene-images';
 
 type Place = WhiteboardElement & { index: string };
 
@@ -43,11 +44,12 @@ class Page {
       getAppState: () => this.state,
       getSceneElements: () => this.elements,
       getSceneElementsIncludingDeleted: () => this.elements,
-      scrollToContent: () => undefined,
       getFiles: () => ({}),
       updateScene: ({ elements }: { elements: readonly WhiteboardElement[] }) => this.change(elements),
     };
-    this.scene = new Scene(api as unknown as ExcalidrawImperativeAPI, whiteboard as unknown as OpenWhiteboard, () => Promise.reject(new Error('no images')), true);
+    const none = (): Promise<never> => Promise.reject(new Error('no images'));
+    const images = new SceneImages(api as unknown as ExcalidrawImperativeAPI, { loadImage: none, uploadImage: none, imageRefused: () => undefined });
+    this.scene = new Scene(api as unknown as ExcalidrawImperativeAPI, whiteboard as unknown as OpenWhiteboard, images, undefined);
   }
 
   /** Something has changed on the page. */

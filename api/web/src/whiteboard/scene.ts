@@ -6,7 +6,9 @@ import type { AppState, ExcalidrawImperativeAPI } from '@excalidraw/excalidraw/t
 import { isNewer, type OpenWhiteboard, type WhiteboardElement } from '@plenary/client';
 
 import { isDrawable, toSend } from './drawn';
-import { imagesIn, loadImages, type LoadImage } from './images';
+import type { SceneImages } from './scene-images';
+import { measureWithFonts } from './text-size';
+import type { Viewport } from './viewport';
 
 /** What others draw is shown this often. */
 const INTERVAL_MS = 33;
@@ -17,19 +19,15 @@ export class Scene {
   /** What others have drawn, and the page does not show yet. */
   readonly #received = new Map<string, WhiteboardElement>();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #isCentred = false;
-  /** The ids of images that were asked for. */
-  readonly #images = new Set<string>();
   readonly #unsubscribe: (() => void)[];
 
-  /** `centre`: shows all that is there already. */
+  /** A drawing on a picture has no `viewport`, since it can't be moved. */
   constructor(
     private readonly api: ExcalidrawImperativeAPI,
     private readonly whiteboard: OpenWhiteboard,
-    private readonly loadImage: LoadImage,
-    centre: boolean,
+    private readonly images: SceneImages,
+    private readonly viewport: Viewport | undefined,
   ) {
-    this.#isCentred = !centre;
     this.#unsubscribe = [
       whiteboard.on('elements', (elements) => this.#receive(elements)),
       whiteboard.on('loaded', () => this.#schedule()),
@@ -47,10 +45,15 @@ export class Scene {
   handleChange(elements: readonly OrderedExcalidrawElement[], state: AppState): void {
     const changed = elements.filter((element) => {
       const known = this.#versions.get(element.id);
-      return known === undefined ? !element.isDeleted && !isInvisiblySmallElement(element) : known !== versionOf(element);
+      const isChanged = known === undefined ? !element.isDeleted && !isInvisiblySmallElement(element) : known !== versionOf(element);
+      return isChanged && this.images.share(element);
     });
     for (const element of changed) this.#versions.set(element.id, versionOf(element));
-    if (changed.length > 0) this.whiteboard.draw(changed.map((element) => toSend(asDrawn(element))));
+    if (changed.length > 0) {
+      this.whiteboard.draw(changed.map((element) => toSend(asDrawn(element))));
+      this.viewport?.keep();
+      void measureWithFonts(this.api, changed);
+    }
     if (elements.length < this.#versions.size) this.#bringBack(elements);
     if (this.#received.size > 0 && ![...this.#received.keys()].every((id) => isEdited(id, state))) this.#schedule();
   }
@@ -91,16 +94,8 @@ export class Scene {
       remote.push(shown);
     }
     if (remote.length > 0) this.#update(merge(local, remote, state));
-    void this.#addImages(remote.map(asDrawn));
-    if (this.#isCentred || !this.whiteboard.isLoaded) return;
-    this.#isCentred = true;
-    if (this.api.getSceneElements().length > 0) this.api.scrollToContent(undefined, { fitToContent: true });
-  }
-
-  async #addImages(elements: readonly WhiteboardElement[]): Promise<void> {
-    const missing = imagesIn(elements).filter((id) => !this.#images.has(id) && this.api.getFiles()[id] === undefined);
-    for (const id of missing) this.#images.add(id);
-    if (missing.length > 0) this.api.addFiles(await loadImages(missing, this.loadImage));
+    void this.images.load(remote.map(asDrawn));
+    if (this.whiteboard.isLoaded) this.viewport?.follow();
   }
 
   /** Shows the versions of the server instead of ours, which it has refused. */

@@ -57,7 +57,8 @@
         const opened = client.open(opening);
         opened.on('refused', ({ error }) => call.notices.show({ key: 'whiteboard', title: words.refused, text: reasonOf(error) }));
         const toolChosen = (tool: string): void => call.whiteboards.take({ tool });
-        const created = new Editor(target, opened, { nameOf, loadImage: (image) => client.image(image), uploadImage: (image) => client.addImage(opening, image), toolChosen }, settings);
+        const imageRefused = (error: unknown): void => call.notices.show({ key: 'whiteboard', title: words.imageRefused, text: callErrorMessage(error) });
+        const created = new Editor(target, opened, { nameOf, loadImage: (image) => client.image(image), uploadImage: (image) => client.addImage(opening, image), imageRefused, toolChosen }, settings);
         editor = created;
         editors.set(opening, created);
         close = () => {
