@@ -64,6 +64,11 @@ test('votes count once and the poll stays open when a node is killed', async () 
   await openPanel(ada, 'activities');
   assert.equal(await ada.getByTestId('poll-question').inputValue(), 'Which day?');
   await ada.getByTestId('poll-option').last().fill('Friday');
+  // The keys with which an input method confirms or discards a word, as Chromium and as Safari send them, do nothing else.
+  for (const key of ['Enter', 'Escape']) {
+    for (const sign of [{ isComposing: true }, { keyCode: 229 }]) await ada.getByTestId('poll-option').last().dispatchEvent('keydown', { key, ...sign });
+  }
+  assert.equal(await ada.getByTestId('poll-option').count(), 2);
   await ada.keyboard.press('Enter');
   await ada.keyboard.type('Sunday');
   await ada.getByRole('button', { name: 'Move Sunday up' }).press('Enter');

@@ -5,6 +5,7 @@
   import { text } from '../text';
   import ActionQuestion from './ActionQuestion.svelte';
   import { besideParent } from './beside-parent';
+  import { isComposing } from './composing';
   import Icon from './Icon.svelte';
   import type { MenuItem } from './menu-item';
 
@@ -50,6 +51,7 @@
 
   function onkeydown(event: KeyboardEvent): void {
     if (!shortcuts) event.stopPropagation();
+    if (isComposing(event)) return;
     const all = entries();
     const at = all.findIndex((entry) => entry === document.activeElement);
     const to = { ArrowDown: at + 1, ArrowRight: at + 1, ArrowUp: at - 1, ArrowLeft: at - 1, Home: 0, End: -1 }[event.key];

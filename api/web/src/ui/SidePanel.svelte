@@ -2,6 +2,7 @@
   // The open panel: a column beside the call, or on phones in portrait orientation a sheet below it. Both can be dragged away.
   import type { Call } from '../call/call.svelte';
   import { text } from '../text';
+  import { isComposing } from './composing';
   import Icon from './Icon.svelte';
   import type { Panel } from './panels/panels';
   import { FULL, HALF, settle, SHEET } from './sheet';
@@ -39,7 +40,7 @@
 
   function onkeydown(event: KeyboardEvent): void {
     // A dialog over the page closes first.
-    if (event.key !== 'Escape' || event.defaultPrevented || document.querySelector('dialog[open]') !== null) return;
+    if (event.key !== 'Escape' || event.defaultPrevented || isComposing(event) || document.querySelector('dialog[open]') !== null) return;
     event.preventDefault();
     onclose();
   }

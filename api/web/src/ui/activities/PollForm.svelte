@@ -4,6 +4,7 @@
 
   import { MAX_OPTIONS, type WrittenOption, type WrittenPoll } from '../../call/written-poll.svelte';
   import { text } from '../../text';
+  import { isComposing } from '../composing';
   import Icon from '../Icon.svelte';
   import { Requests } from '../requests.svelte';
   import MoveButtons from './MoveButtons.svelte';
@@ -51,8 +52,7 @@
   }
 
   function onkeydown(event: KeyboardEvent, index: number): void {
-    // Enter also ends the input of Chinese or Japanese words.
-    if (event.key !== 'Enter' || event.isComposing) return;
+    if (event.key !== 'Enter' || isComposing(event)) return;
     event.preventDefault();
     void add(index);
   }

@@ -8,6 +8,7 @@
   import { pastedFiles } from '../../call/dropped-files';
   import { EVERYONE, matchingPeople, typedMention, type Mention } from '../../call/mentions';
   import { text } from '../../text';
+  import { isComposing } from '../composing';
   import Icon from '../Icon.svelte';
   import Option from '../Option.svelte';
   import PersonName from '../people/PersonName.svelte';
@@ -126,8 +127,7 @@
   }
 
   function onkeydown(event: KeyboardEvent): void {
-    // Enter also ends the input of a word in Chinese, Japanese and others. Safari sends that as key 229 afterwards.
-    if (event.isComposing || event.keyCode === 229) return;
+    if (isComposing(event)) return;
     const person = people[current];
     if (person !== undefined && handleList(event.key, person)) event.preventDefault();
     else if (event.key === 'Enter' && !event.shiftKey) {

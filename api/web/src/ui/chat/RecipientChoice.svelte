@@ -6,6 +6,7 @@
   import type { Call } from '../../call/call.svelte';
   import { findPeople } from '../../call/people';
   import { text } from '../../text';
+  import { isComposing } from '../composing';
   import Icon from '../Icon.svelte';
   import Option from '../Option.svelte';
   import PersonName from '../people/PersonName.svelte';
@@ -43,8 +44,7 @@
   });
 
   function onkeydown(event: KeyboardEvent): void {
-    // See the field for messages.
-    if (event.isComposing || event.keyCode === 229) return;
+    if (isComposing(event)) return;
     const last = options.length - 1;
     if (event.key === 'ArrowDown') current = current === last ? 0 : current + 1;
     else if (event.key === 'ArrowUp') current = current === 0 ? last : current - 1;
