@@ -88,11 +88,14 @@ it('adds time to what is left', async () => {
 });
 
 it('allows breakout rooms in the meeting if that has none yet', async () => {
-  refusals = ['ACCESS_DENIED'];
   await breakouts.create(['Ideas']);
+  refusals = ['ACCESS_DENIED'];
+  await breakouts.create(['Without the right']);
+  tell({});
   await breakouts.create(['More']);
   const created = (name: string): string => `POST /breakout-rooms {"rooms":["${name}"]}`;
-  expect(requests).toEqual([created('Ideas'), 'PATCH  {"features":{"breakout_rooms_enabled":true}}', created('Ideas'), created('More')]);
+  const allowed = 'PATCH  {"features":{"breakout_rooms_enabled":true}}';
+  expect(requests).toEqual([allowed, created('Ideas'), allowed, created('Without the right'), created('More')]);
 });
 
 it('forgets the rooms that another node does not have any more', async () => {

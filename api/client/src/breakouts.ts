@@ -115,14 +115,13 @@ export class Breakouts extends Emitter<BreakoutEvents> {
 
   /** Creates rooms with these names, and allows them in the meeting if it does not yet. Only hosts can do this, and what follows. */
   async create(names: readonly string[]): Promise<void> {
-    const create = (): Promise<unknown> => this.meeting.rest('POST', 'breakout-rooms', { rooms: names });
-    try {
-      await create();
-    } catch (error) {
-      if ((error as Partial<PlenaryError>).code !== 'ACCESS_DENIED') throw error;
-      await this.meeting.rest('PATCH', '', { features: { breakout_rooms_enabled: true } });
-      await create();
+    // Not everybody can read whether they are allowed. Without the right to allow them, the next request tells.
+    if (this.rooms.length === 0) {
+      await this.meeting.rest('PATCH', '', { features: { breakout_rooms_enabled: true } }).catch((error: unknown) => {
+        if ((error as Partial<PlenaryError>).code !== 'ACCESS_DENIED') throw error;
+      });
     }
+    await this.meeting.rest('POST', 'breakout-rooms', { rooms: names });
   }
 
   async rename(room: string, name: string): Promise<void> {
