@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { eventually, hasShown, join, moves, receivesMedia, signedIn, visit } from './lib/browser.mjs';
 import { camera } from './lib/devices.mjs';
 import { median, quantile, setting, sizeSetting } from './lib/numbers.mjs';
-import { openPanel, pressShortcut, say, showsMessages } from './lib/panels.mjs';
+import { hasFocus, openPanel, pressShortcut, say, showsMessages } from './lib/panels.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { CHECK_LIMITS, reportDuration } from './lib/times.mjs';
@@ -75,13 +75,17 @@ test('groups are apart, people change rooms at once, and a killed node takes no 
   assert.equal(before.dtls, 'connected');
 
   // Ada moves Cleo with the keyboard, and Bob with the mouse.
+  const refused = [];
+  ada.on('response', (response) => response.status() === 403 && refused.push(response.url()));
   await pressShortcut(ada, 'r');
+  await hasFocus(ada, '[data-testid=create-rooms]');
   await ada.getByTestId('room-count').fill('2');
   await ada.getByTestId('how-to-assign').selectOption('manual');
   await ada.getByTestId('create-rooms').press('Enter');
   const room = (name) => ada.getByTestId('room-board').getByRole('region', { name, exact: true });
   const person = (name) => ada.getByTestId('room-board').getByRole('button', { name, exact: true });
   await person('Cleo').press('Enter');
+  assert.deepEqual(refused, []);
   await ada.getByRole('menuitemradio', { name: 'Room 1' }).press('Enter');
   await room('Room 1').getByText('Cleo').waitFor();
   await person('Bob').dragTo(room('Room 1'));

@@ -6,7 +6,7 @@ import { join as joinPath } from 'node:path';
 import { test } from 'node:test';
 
 import { eventually, hasShown, join, moves, newPage, receivesMedia, signedIn, until, visit } from './lib/browser.mjs';
-import { openPanel, pressShortcut } from './lib/panels.mjs';
+import { hasFocus, openPanel, pressShortcut } from './lib/panels.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { reportDuration } from './lib/times.mjs';
@@ -55,7 +55,10 @@ test('who agrees is recorded, whatever happens to the nodes, and can play it at 
   const ada = await join(await visitNode(0, signedIn(token)), 'Ada');
   const bob = await join(await visitNode(1), 'Bob');
 
-  await control(ada, 'start-recording');
+  await pressShortcut(ada, 'o');
+  await hasFocus(ada, '[data-testid=start-recording]');
+  await ada.keyboard.press('Enter');
+  await hasFocus(ada, 'main');
   await Promise.all([isRecorded(ada, 'active'), isRecorded(bob, 'active')]);
   assert.equal(await ada.getByTestId('consent-question').count(), 0, 'who starts it has agreed');
   await bob.getByTestId('consent-agree').click();
@@ -85,6 +88,14 @@ test('who agrees is recorded, whatever happens to the nodes, and can play it at 
   await pressShortcut(cleo, 'l');
   await openPanel(cleo, 'captions');
   await cleo.getByTestId('line').getByText('The budget is approved.').waitFor();
+  const space = await cleo.getByTestId('line').evaluate((line) => {
+    // The widest time of day.
+    const time = Object.assign(line.querySelector('time').firstChild, { data: '10:00\u202fAM' });
+    const range = document.createRange();
+    range.selectNode(time);
+    return line.querySelector('p').getBoundingClientRect().left - range.getBoundingClientRect().right;
+  });
+  assert.ok(space >= 8, `${space} px between the time and the text`);
   await ada.getByTestId('caption-field').fill('Next week we plan.');
   await ada.keyboard.press('Enter');
   await cleo.getByTestId('caption-lines').getByText('Next week we plan.').waitFor();

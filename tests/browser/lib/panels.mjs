@@ -9,6 +9,9 @@ export async function pressShortcut(page, key) {
   await page.keyboard.press(key);
 }
 
+/** Waits until an element that matches a selector has the focus. */
+export const hasFocus = (page, selector) => eventually(`${selector} has the focus`, page, (expected) => document.activeElement.matches(expected), selector);
+
 /** Opens a panel, unless it is open. */
 export async function openPanel(page, name) {
   const panel = page.getByTestId(`panel-${name}`);

@@ -95,7 +95,7 @@ export const questions = {
   sent: 'The hosts have your question.',
   somebody: 'Anonymous',
   self: (name: string) => `${name} (you)`,
-  vote: (votes: number) => `Vote for this question (${number(votes)})`,
+  vote: (votes: number) => `Vote for this question, ${plural(votes, { one: `${number(votes)} vote`, other: `${number(votes)} votes` })}`,
   answer: 'Answer',
   editAnswer: 'Edit answer',
   answerOf: (text: string) => `Answer to: ${text}`,

@@ -70,7 +70,7 @@ export const breakouts = {
     move: (name: string) => `Room for ${name}`,
     distribute: 'Assign at random',
     shuffle: 'Shuffle everyone',
-    download: 'Download who was where',
+    download: 'Download attendance',
   },
   control: {
     time: 'Time',

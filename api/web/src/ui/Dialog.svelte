@@ -1,9 +1,11 @@
 <script lang="ts">
-  // Something over the page that has to be closed first. The focus returns to where it was.
-  import { onMount, type Snippet } from 'svelte';
+  // Something over the page that has to be closed first. The focus begins on what has `autofocus`, or else on the
+  // heading, and returns to where it was.
+  import { untrack, type Snippet } from 'svelte';
 
   import { text } from '../text';
   import Icon from './Icon.svelte';
+  import { returnFocus } from './keep-focus';
 
   interface Props {
     title: string;
@@ -15,14 +17,24 @@
   let { title, name, onclose, children }: Props = $props();
 
   let dialog: HTMLDialogElement | undefined = $state();
-  onMount(() => dialog?.showModal());
+
+  function show(element: HTMLDialogElement): () => void {
+    // Browsers do that only for a dialog that is closed, and not for one that is removed.
+    const stop = returnFocus(element, document.activeElement);
+    // What listens for the focus must not make this run again.
+    untrack(() => {
+      element.showModal();
+      (element.querySelector<HTMLElement>('[autofocus]') ?? element.querySelector('h2'))?.focus();
+    });
+    return stop;
+  }
 </script>
 
 <!-- A click beside the content is one on the dialog itself. -->
-<dialog aria-labelledby="{name}-title" data-testid="{name}-dialog" bind:this={dialog} {onclose} onclick={(event) => event.target === dialog && dialog.close()}>
+<dialog aria-labelledby="{name}-title" data-testid="{name}-dialog" bind:this={dialog} {onclose} onclick={(event) => event.target === dialog && dialog.close()} {@attach show}>
   <div class="content">
     <header>
-      <h2 id="{name}-title">{title}</h2>
+      <h2 id="{name}-title" tabindex="-1">{title}</h2>
       <button type="button" aria-label={text.controls.closeDialog} title={text.controls.closeDialog} data-testid="close-{name}" onclick={() => dialog?.close()}><Icon name="close" size={20} /></button>
     </header>
     {@render children()}
@@ -60,6 +72,7 @@
 
   h2 {
     font-size: 1.15rem;
+    outline: none;
   }
 
   header button {

@@ -25,3 +25,26 @@ export function keepFocus(container: HTMLElement): () => void {
     container.removeEventListener('focusin', focused);
   };
 }
+
+/** For something that is removed as a whole. If it has the focus then, that goes to `previous`, or else to the main part of the page. */
+export function returnFocus(element: HTMLElement, previous?: Element | null): () => void {
+  let hasFocus = false;
+  const focused = ({ target }: FocusEvent): void => void (hasFocus = target instanceof Node && element.contains(target));
+  document.addEventListener('focusin', focused);
+  return () => {
+    document.removeEventListener('focusin', focused);
+    // When the page has changed.
+    queueMicrotask(() => {
+      if (!hasFocus || document.activeElement !== document.body) return;
+      if (previous instanceof HTMLElement) previous.focus({ preventScroll: true });
+      if (document.activeElement === document.body) focusMain();
+    });
+  };
+}
+
+function focusMain(): void {
+  const main = document.querySelector('main');
+  if (main === null) return;
+  main.tabIndex = -1;
+  main.focus({ preventScroll: true });
+}

@@ -49,7 +49,8 @@
     </select>
   </label>
   {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
-  <button class="button" data-testid="create-rooms">{words.create}</button>
+  <!-- svelte-ignore a11y_autofocus -->
+  <button class="button" autofocus data-testid="create-rooms">{words.create}</button>
 </form>
 
 <style>

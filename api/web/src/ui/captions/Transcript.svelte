@@ -124,7 +124,8 @@
   /* A long transcript has thousands of lines. */
   li {
     display: grid;
-    grid-template-columns: 3.6rem minmax(0, 1fr);
+    grid-template-columns: minmax(3rem, max-content) minmax(0, 1fr);
+    column-gap: 0.6rem;
     padding: 0.1rem 1rem;
     content-visibility: auto;
     contain-intrinsic-size: auto 2rem;

@@ -8,6 +8,7 @@
   import { text } from '../../text';
   import ActionMenu from '../ActionMenu.svelte';
   import Icon from '../Icon.svelte';
+  import { returnFocus } from '../keep-focus';
   import WhiteboardEditor from './WhiteboardEditor.svelte';
 
   let { call, whiteboard, rect }: { call: Call; whiteboard: WhiteboardInfo; rect: Rect } = $props();
@@ -25,6 +26,7 @@
   style:top="{rect.top}px"
   style:width="{rect.width}px"
   style:height="{rect.height}px"
+  {@attach returnFocus}
 >
   <header>
     <Icon name="whiteboard" size={18} />

@@ -30,11 +30,12 @@
   <div {@attach keepFocus}>
     {#if whiteboards.list.length === 0}<p>{mayDraw ? words.none : words.viewersOnly}</p>{/if}
     <ul>
-      {#each whiteboards.list as whiteboard (whiteboard.id)}
+      {#each whiteboards.list as whiteboard, index (whiteboard.id)}
         <!-- Each breakout room calls its first one "Whiteboard". -->
         {@const room = call.breakouts.nameOf(whiteboard.room)}
         <li>
-          <button type="button" aria-label={words.open(room === undefined ? whiteboard.name : `${whiteboard.name}, ${room}`)} data-testid="open-whiteboard" onclick={() => open(whiteboard.id)}>
+          <!-- svelte-ignore a11y_autofocus -->
+          <button type="button" autofocus={index === 0} aria-label={words.open(room === undefined ? whiteboard.name : `${whiteboard.name}, ${room}`)} data-testid="open-whiteboard" onclick={() => open(whiteboard.id)}>
             <Icon name="whiteboard" size={20} />
             <span>{whiteboard.name}</span>
             {#if whiteboards.shown?.id === whiteboard.id}<em>{words.shown}</em>{:else if room !== undefined}<em>{room}</em>{/if}
@@ -44,7 +45,8 @@
       {/each}
     </ul>
     {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
-    {#if mayDraw}<button type="button" class="button" data-testid="new-whiteboard" onclick={() => void create()}>{words.create}</button>{/if}
+    <!-- svelte-ignore a11y_autofocus -->
+    {#if mayDraw}<button type="button" class="button" autofocus={whiteboards.list.length === 0} data-testid="new-whiteboard" onclick={() => void create()}>{words.create}</button>{/if}
   </div>
 </Dialog>
 
