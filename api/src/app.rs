@@ -8,7 +8,7 @@ use axum::http::HeaderValue;
 use ipnet::IpNet;
 use plenary_cluster::clock::Clock;
 use plenary_cluster::directory::Directory;
-use plenary_cluster::model::{MailQuota, StorageQuota};
+use plenary_cluster::model::{MailQuota, StorageQuota, folded};
 use plenary_cluster::search::Search;
 use plenary_protocol::IceServer;
 use tokio::time::MissedTickBehavior;
@@ -19,7 +19,6 @@ use crate::auth::{Issuer, Keyring, Passwords, Tokens};
 use crate::background::Background;
 use crate::client_address::UnknownProxies;
 use crate::clients::Clients;
-use crate::input::text::folded;
 use crate::load::Loads;
 use crate::peers::Peers;
 use crate::places::Places;
@@ -174,7 +173,10 @@ pub(crate) struct Inner {
     pub(crate) services: Services,
     pub(crate) tokens: Tokens,
     pub(crate) passwords: Passwords,
+    /// The queue for lists and indexed searches.
     pub(crate) background: Background,
+    /// The queue for work that reads everything of a kind, such as exports.
+    pub(crate) exports: Background,
     pub(crate) search: Arc<Search>,
     pub(crate) quotas: Quotas,
     pub(crate) connections: ConnectionLimits,
@@ -224,6 +226,7 @@ impl App {
             prepared: Places::new(PREPARED_PER_PARTICIPANT, 0),
             uploads: Places::new(UPLOADS_PER_PARTICIPANT, UPLOADS_MAX),
             background: Background::default(),
+            exports: Background::default(),
             search: Arc::new(Search::new(folded)),
             hub,
             audience: Arc::new(Audience::new(limits.viewers)),

@@ -1,15 +1,21 @@
 //! Captions as people read them. REST and signalling send the same.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
-use plenary_cluster::model::{Caption, CaptionSource, MeetingId, ParticipantId, Recording, RoomId, Timestamp};
+use plenary_cluster::model::{Caption, CaptionSource, MeetingId, ParticipantId, Recording, RoomId, Timestamp, folded};
 use plenary_cluster::state::State;
 use plenary_protocol::{CaptionInfo, CaptionSourceName, Push};
-use plenary_recording::RecordingIndex;
+use plenary_recording::{RecordingIndex, Span};
 
-use crate::input::text::folded;
 use crate::room_bus::{NoticeContent, RoomNotice};
+
+/// How long a subtitle is shown for each character, in milliseconds: 17 a second, as is usual for subtitles.
+const READING_MS_PER_CHARACTER: u64 = 60;
+
+/// How long even a single word is shown, in milliseconds. People first have to notice it.
+const READING_MS_MIN: u64 = 2_000;
 
 /// What a line of captions has to contain.
 #[derive(Debug, Clone, Default)]
@@ -21,8 +27,15 @@ impl Words {
         Self(folded(text).split_whitespace().map(str::to_owned).collect())
     }
 
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Whether the text, or the name beside it, contains all words or their beginnings.
     pub(crate) fn are_in(&self, caption: &Caption) -> bool {
+        if self.is_empty() {
+            return true;
+        }
         let text = folded(&format!("{} {}", caption.name, caption.text));
         self.0.iter().all(|word| text.contains(word.as_str()))
     }
@@ -35,6 +48,14 @@ pub(crate) struct CaptionId {
     pub(crate) entry: u64,
     /// [`Caption::number`].
     pub(crate) number: u32,
+}
+
+impl CaptionId {
+    /// The caption with this id.
+    pub(crate) fn find(self, state: &State, meeting: MeetingId) -> Option<&Caption> {
+        let later = with_ids(state.captions_after(meeting, self.entry.saturating_sub(1)));
+        later.take_while(|(id, _)| id.entry <= self.entry).find(|(id, _)| *id == self).map(|(_, caption)| caption)
+    }
 }
 
 impl fmt::Display for CaptionId {
@@ -59,39 +80,72 @@ pub(crate) fn with_ids<'s>(
     captions.map(|(entry, caption)| (CaptionId { entry, number: caption.number }, caption))
 }
 
-/// A line of the transcript of a recording.
-pub(crate) struct Line<'s> {
-    pub(crate) id: CaptionId,
-    pub(crate) caption: &'s Caption,
-    /// In milliseconds since the start of the recording.
-    pub(crate) start_ms: u64,
-    pub(crate) end_ms: u64,
+/// Captions in the order in which they were said. They are stored in another one: a long sentence is recognised after a short
+/// reply, and applications send what they have when they can.
+pub(crate) fn in_spoken_order<'s>(
+    captions: impl Iterator<Item = (CaptionId, &'s Caption)>,
+) -> Vec<(CaptionId, &'s Caption)> {
+    let mut captions: Vec<(CaptionId, &Caption)> = captions.collect();
+    captions.sort_by_key(|(id, caption)| (caption.start, *id));
+    captions
 }
 
-/// The transcript of a recording: what was said in its room by people who were recorded then.
-pub(crate) fn transcript<'s>(
+/// A line of the transcript of a recording.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Line {
+    pub(crate) id: CaptionId,
+    /// When it was said, since the start of the recording.
+    pub(crate) said: Span,
+    /// For how many milliseconds it is shown if it was written without times, and so has no length. Otherwise 0.
+    pub(crate) reading_ms: u64,
+}
+
+/// What was said in the room of a recording by people who were recorded then, in the order in which it is stored.
+pub(crate) fn recorded_captions<'s>(
     state: &'s State,
     recording: &'s Recording,
-    index: &'s RecordingIndex,
-) -> impl Iterator<Item = Line<'s>> {
-    let since = move |time: Timestamp| time.millis_since(recording.started_at);
+    index: &RecordingIndex,
+) -> impl Iterator<Item = (CaptionId, &'s Caption)> + use<'s> {
+    let mut tracks: BTreeMap<ParticipantId, Vec<Span>> = BTreeMap::new();
+    for track in index.tracks() {
+        tracks.entry(track.info.participant).or_default().push(track.span);
+    }
     let is_within = move |caption: &Caption| {
         caption.room == recording.room
             && caption.end >= recording.started_at
             && recording.ended_at.is_none_or(|end| caption.start <= end)
     };
-    let captions = with_ids(state.captions(recording.meeting)).filter(move |(_, caption)| is_within(caption));
-    let lines = captions.map(move |(id, caption)| {
-        let (start_ms, end_ms) = (since(caption.start), since(caption.end));
-        Line { id, caption, start_ms, end_ms }
-    });
-    lines.filter(move |line| {
-        let is_theirs = |speaker: ParticipantId| {
-            let mut tracks = index.tracks().iter().filter(|track| track.info.participant == speaker);
-            tracks.any(|track| track.span.start_ms <= line.end_ms && line.start_ms <= track.span.end_ms)
-        };
-        line.caption.participant.is_none_or(is_theirs)
-    })
+    let is_recorded = move |caption: &Caption| {
+        let said = span_in(recording, caption);
+        let overlaps = |track: &Span| track.start_ms <= said.end_ms && said.start_ms <= track.end_ms;
+        caption.participant.is_none_or(|speaker| tracks.get(&speaker).is_some_and(|own| own.iter().any(overlaps)))
+    };
+    with_ids(state.captions(recording.meeting)).filter(move |(_, caption)| is_within(caption) && is_recorded(caption))
+}
+
+/// The lines of the transcript of a recording that contain some words.
+pub(crate) fn transcript(state: &State, recording: &Recording, index: &RecordingIndex, words: &Words) -> Vec<Line> {
+    let (mut lines, mut before) = (Vec::new(), None);
+    for (id, caption) in in_spoken_order(recorded_captions(state, recording, index)) {
+        // Lines that were written together appear together, and are read one after the other.
+        let waiting_ms = before.filter(|(start, _)| *start == caption.start).map_or(0, |(_, reading_ms)| reading_ms);
+        let reading_ms = if caption.start == caption.end { reading_ms(&caption.text, waiting_ms) } else { 0 };
+        before = Some((caption.start, reading_ms));
+        if words.are_in(caption) {
+            lines.push(Line { id, said: span_in(recording, caption), reading_ms });
+        }
+    }
+    lines
+}
+
+/// When somebody has read a text with which they begin after `waiting_ms`.
+fn reading_ms(text: &str, waiting_ms: u64) -> u64 {
+    waiting_ms + (text.chars().count() as u64 * READING_MS_PER_CHARACTER).max(READING_MS_MIN)
+}
+
+fn span_in(recording: &Recording, caption: &Caption) -> Span {
+    let since = |time: Timestamp| time.millis_since(recording.started_at);
+    Span { start_ms: since(caption.start), end_ms: since(caption.end) }
 }
 
 /// The notice with a line that can still change, for the people in a breakout room, or in the main room. `from` does not receive it:
@@ -170,5 +224,13 @@ mod tests {
         let is_found = |words: &str| Words::new(words).are_in(&line);
         assert!(["", "dusseldorf BUDGET", "zoe budg"].into_iter().all(is_found));
         assert!(!is_found("budget Köln"));
+    }
+
+    #[test]
+    fn texts_are_folded_as_in_the_web_client() {
+        let table: Vec<[String; 2]> = serde_json::from_str(include_str!("../web/src/call/folding.json")).unwrap();
+        for [text, plain] in table {
+            assert_eq!([folded(&text), folded(&plain)], [plain.as_str(); 2], "{text}");
+        }
     }
 }

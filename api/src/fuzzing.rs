@@ -56,7 +56,8 @@ pub fn store_element(element: Map<String, Value>) -> Option<String> {
 /// The SVG of a whiteboard, without the content of its images and fonts.
 #[must_use]
 pub fn draw_picture(elements: &[Value]) -> Vec<u8> {
-    let resources = Resources { image_type: &|_| Some("image/png"), font_files: &|_| Vec::new() };
+    let resources = Resources { image_type: Box::new(|_| Some("image/png")), font_files: |_| Vec::new() };
     let text = |part| if let Part::Text(text) = part { text } else { Vec::new() };
-    draw("Whiteboard", elements, &resources).into_iter().flat_map(text).collect()
+    let json_at = |position: usize| Some(elements[position].to_string().into());
+    draw("Whiteboard", elements.len(), json_at, resources).flat_map(text).collect()
 }

@@ -1,32 +1,41 @@
-//! Tells people in a recording apart who have the same name, as its page does: by numbers in the order in which they came.
+//! Tells people in a recording or a chat apart who have the same name, as the web client does: by numbers in the order in which they came.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use icu_properties::CodePointMapData;
 use icu_properties::props::GeneralCategory;
-use plenary_cluster::model::{ParticipantId, Recording};
+use plenary_cluster::model::{MeetingId, ParticipantId, Recording};
 use plenary_cluster::state::State;
 use plenary_recording::{RecordingIndex, Track};
 
 use crate::input::text::compatible;
 
-/// People whose names can be mistaken for that of somebody else in the recording.
+/// People whose names can be mistaken for that of somebody else.
 #[derive(Debug)]
-pub struct Namesakes<'a>(BTreeMap<ParticipantId, (&'a str, usize)>);
+pub struct Namesakes(BTreeMap<ParticipantId, (String, usize)>);
 
-impl<'a> Namesakes<'a> {
+/// Those who have tracks in a recording, in the order of their tracks.
+pub(crate) fn recorded_people(index: &RecordingIndex) -> Vec<ParticipantId> {
+    let mut tracks: Vec<&Track> = index.tracks().iter().collect();
+    tracks.sort_by_key(|track| track.span.start_ms);
+    tracks.into_iter().map(|track| track.info.participant).collect()
+}
+
+impl Namesakes {
     /// Those who have tracks in the index of a recording.
     #[must_use]
-    pub fn new(state: &'a State, recording: &Recording, index: &RecordingIndex) -> Self {
-        let mut tracks: Vec<&Track> = index.tracks().iter().collect();
-        tracks.sort_by_key(|track| track.span.start_ms);
+    pub fn new(state: &State, recording: &Recording, index: &RecordingIndex) -> Self {
+        Self::of(state, recording.meeting, recorded_people(index))
+    }
+
+    /// These participants of a meeting, numbered in the order in which they first appear.
+    pub(crate) fn of(state: &State, meeting: MeetingId, people: impl IntoIterator<Item = ParticipantId>) -> Self {
         let mut seen = BTreeSet::new();
-        let people = tracks.into_iter().map(|track| track.info.participant).filter(|id| seen.insert(*id));
-        let people = people.filter_map(|id| state.participant(recording.meeting, id));
+        let people = people.into_iter().filter(|id| seen.insert(*id)).filter_map(|id| state.participant(meeting, id));
         Self::among(people.map(|one| (one.id, one.name.as_str())))
     }
 
-    fn among(people: impl Iterator<Item = (ParticipantId, &'a str)>) -> Self {
+    fn among<'a>(people: impl Iterator<Item = (ParticipantId, &'a str)>) -> Self {
         let mut groups: BTreeMap<String, Vec<(ParticipantId, &str)>> = BTreeMap::new();
         for (id, name) in people {
             groups.entry(normalized_name(name)).or_default().push((id, name));
@@ -35,7 +44,7 @@ impl<'a> Namesakes<'a> {
         Self(
             groups
                 .flat_map(|group| group.into_iter().zip(1..))
-                .map(|((id, name), number)| (id, (name, number)))
+                .map(|((id, name), number)| (id, (name.to_owned(), number)))
                 .collect(),
         )
     }
@@ -49,7 +58,7 @@ impl<'a> Namesakes<'a> {
     #[must_use]
     pub fn display_name(&self, id: Option<ParticipantId>, name: &str) -> String {
         match id.and_then(|id| self.0.get(&id)) {
-            Some((now, number)) if *now == name => format!("{name} ({number})"),
+            Some((now, number)) if now == name => format!("{name} ({number})"),
             Some(_) | None => name.to_owned(),
         }
     }

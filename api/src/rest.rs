@@ -58,6 +58,7 @@ mod revision;
 mod sign_in;
 mod spotlight;
 mod statistics;
+mod streamed;
 mod system;
 pub(crate) mod view;
 mod waiting_room;

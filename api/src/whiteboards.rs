@@ -115,8 +115,11 @@ impl Whiteboards {
         }
         let is_small = state.whiteboard_size(id).bytes <= SMALL_BYTES;
         let load = move || LiveWhiteboard::load(&state, meeting, id, now());
-        let live =
-            if is_small { load() } else { app.background.run(load).await.map_err(|_| OpenError::Interrupted)? };
+        let live = if is_small {
+            load()
+        } else {
+            app.exports.run_for(meeting.to_string(), load).await.map_err(|_| OpenError::Interrupted)?
+        };
         let new = Open { live, clients: BTreeMap::new(), held: Arc::default(), is_storing: false };
         let mut open = self.0.open.lock();
         let open = open.entry(id).or_insert(new);

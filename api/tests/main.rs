@@ -10,6 +10,7 @@ mod chat;
 mod cost;
 mod drain;
 mod examples;
+mod exports;
 mod files;
 mod flood;
 mod hosts;

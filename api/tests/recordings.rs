@@ -412,6 +412,46 @@ async fn programs_state_consent_in_their_request() {
 }
 
 #[tokio::test]
+async fn a_transcript_is_in_the_order_of_time_and_can_be_read() {
+    let scene = Scene::new().await;
+    let recording = scene.start().await;
+    let path = format!("recordings/{recording}");
+    let started = scene.get("host", "GET", &path, Value::Null).await["started_at"].clone();
+    scene.pass_a_moment().await;
+    let long = "word ".repeat(19) + "words";
+    scene.get("host", "POST", "captions", json!({"captions": ["Hello.", long]})).await;
+    scene.get("host", "POST", "captions", json!({"captions": [{"text": "Late", "start": started}]})).await;
+    scene.finish(&recording, &scene.hosts).await;
+
+    let lines = scene.get("host", "GET", &format!("{path}/transcript"), Value::Null).await["lines"].clone();
+    let length = |line: usize| lines[line]["end_ms"].as_u64().unwrap() - lines[line]["start_ms"].as_u64().unwrap();
+    assert_eq!([&lines[0]["text"], &lines[1]["text"]], ["Late", "Hello."]);
+    assert_eq!([length(1), length(2)], [2_000, 2_000 + 6_000], "one is read after the other");
+    let text = async |name: &str| scene.ask("host", "GET", &format!("{path}/files/{name}"), Value::Null).await.text;
+    assert!(text("transcript.txt").await.starts_with("[00:00:00] Someone: Late\n"));
+    let subtitles = text("transcript.vtt").await;
+    let seconds = |time: &str| time["00:00:".len()..].parse::<f64>().unwrap();
+    let cues = subtitles.lines().filter_map(|line| line.split_once(" --> "));
+    let cues: Vec<[f64; 2]> = cues.map(|(start, end)| [seconds(start), seconds(end)]).collect();
+    assert!(cues.is_sorted_by_key(|[start, _]| start) && cues[1][1] - cues[1][0] > 1.99, "{subtitles}");
+}
+
+#[tokio::test]
+async fn a_chat_without_messages_is_not_offered() {
+    let scene = Scene::with(json!({"recording_config": {"record_chat": true}})).await;
+    let path = format!("recordings/{}", scene.record().await);
+    let details = scene.get("host", "GET", &path, Value::Null).await;
+    let names: Vec<&Value> = details["files"].as_array().unwrap().iter().map(|file| &file["name"]).collect();
+    assert_eq!(names, ["recording.mp4", "chapters.vtt"]);
+    let chat = scene.ask("host", "GET", &format!("{path}/files/chat.json"), Value::Null).await;
+    assert_eq!(chat.json()["messages"], json!([]), "programs can still read it");
+
+    let other = id_in(&file(&details, "chapters.vtt")["url"]).replace("chapters.vtt", "chat.json");
+    let refused: Value = serde_json::from_slice(&scene.follow(&json!(other), None).await.2).unwrap();
+    assert_eq!(refused["code"], "INVALID_TOKEN", "the link has not expired");
+}
+
+#[tokio::test]
 async fn captions_are_written_by_those_whom_hosts_let() {
     let scene = Scene::new().await;
     let ((mut bob, bobs), (mut cyd, cyds)) = (scene.join("bob").await, scene.join("cyd").await);

@@ -293,13 +293,38 @@ async fn a_whiteboard_can_be_saved_as_a_picture() {
     assert!(header("content-security-policy").starts_with("default-src 'none'"));
     let svg = &picture.text;
     assert!(svg.starts_with("<svg ") && svg.ends_with("</svg>"), "{svg}");
-    let image = format!("href=\"data:image/png;base64,{}\"", BASE64_STANDARD.encode(image));
-    assert!(svg.contains(&image) && !svg.contains("data:image/svg"), "{svg}");
+    let saved = open.world.ask("GET", &export, Some(&token), None).await.json();
+    for (file, kind) in files.iter().zip(["image/png", "image/svg+xml"]) {
+        let url = format!("data:{kind};base64,{}", BASE64_STANDARD.encode(&image));
+        assert!(svg.contains(&format!("href=\"{url}\"")), "{svg}");
+        let embedded = &saved["files"][file.as_str().expect("an id")];
+        assert_eq!([&embedded["id"], &embedded["mimeType"], &embedded["dataURL"]], [file, &json!(kind), &json!(url)]);
+    }
     let places = ["href=\"#image-1\"", "&lt;script&gt;alert(1)&lt;/script&gt;"].map(|text| svg.find(text));
     assert!(places.is_sorted() && places[0].is_some(), "{svg}");
 
     let wrong = open.world.ask("GET", &format!("{export}?format=png"), Some(&token), None).await;
     assert_eq!((wrong.status, wrong.paths()), (StatusCode::BAD_REQUEST, vec!["format".to_owned()]), "{}", wrong.text);
+}
+
+#[tokio::test]
+async fn exports_have_the_order_of_the_editor() {
+    let open = LiveServer::new().await;
+    let meeting = meeting(&open).await;
+    let (mut host, _) = open.joined(&meeting, "host").await;
+    let board = create(&open.world, &meeting, "host").await;
+    // `Zz` is what the editor gives an element that is sent to the back.
+    let drawn = [("a", Some("a1")), ("c", None), ("b", Some("a0")), ("d", Some("Zz"))].map(|(id, index)| {
+        let mut element = rectangle(id, 1);
+        element["index"] = json!(index);
+        element
+    });
+    assert_eq!(draw(&mut host, &board, json!(drawn)).await["type"], "ok");
+    is_stored(&open, &board, "d", 1).await;
+    let export = format!("/api/meeting/{meeting}/whiteboards/{board}/export");
+    let saved = open.world.ask("GET", &export, Some(&open.world.token("host")), None).await.json();
+    let ids: Vec<&Value> = saved["elements"].as_array().expect("a list").iter().map(|one| &one["id"]).collect();
+    assert_eq!(ids, ["d", "b", "c", "a"]);
 }
 
 #[tokio::test]

@@ -9,7 +9,7 @@ use super::address::{Mailbox, canonical, read};
 use super::encoding::decode;
 use super::json::{exact_text, is_rounded, parse};
 use super::path::{page_for, tidy_uri};
-use super::text::{folded, line};
+use super::text::line;
 use super::time::{Moment, read as read_time, read_moment};
 
 fn content_type(value: &str) -> HeaderMap {
@@ -103,7 +103,6 @@ fn pasted_white_space_and_unicode_forms_make_no_difference() {
         assert_eq!(line(sent), "Zoë Łoś", "{sent:?}");
     }
     assert_eq!(line("👩\u{200d}💻"), "👩\u{200d}💻");
-    assert_eq!(folded("GRÜSSE, Zoe\u{308}"), folded("grüsse, Zoë"));
 }
 
 #[test]

@@ -41,15 +41,6 @@ pub(crate) fn compatible(text: &str) -> String {
     ComposingNormalizerBorrowed::new_nfkc().normalize(text).into_owned()
 }
 
-/// A text for searching: letter case and accents do not matter.
-pub(crate) fn folded(text: &str) -> String {
-    if text.is_ascii() {
-        return text.to_ascii_lowercase();
-    }
-    let plain = DecomposingNormalizerBorrowed::new_nfkd().normalize(text).to_lowercase();
-    plain.chars().filter(|letter| !is_invisible(*letter) && !matches!(letter, '\u{300}'..='\u{36f}')).collect()
-}
-
 /// All forms in which systems may have stored or sent the same text, without repetitions. The first one is preferred.
 pub(crate) fn forms(text: &str) -> Vec<String> {
     let mut forms = vec![compatible(text)];

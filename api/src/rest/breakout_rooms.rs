@@ -1,9 +1,10 @@
 //! `/api/meeting/:meeting_id/breakout-rooms`: smaller groups within a meeting.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use plenary_cluster::model::{BreakoutRoom, MeetingId, ParticipantId, ParticipantStatus, RoomId, RoomVisit};
 use plenary_cluster::state::{Applied, BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch, Command, Rejection, State};
 use serde_json::{Value, json};
@@ -12,15 +13,16 @@ use uuid::Uuid;
 use super::body::JsonObject;
 use super::caller::{IdInMeeting, ParticipantPath};
 use super::endpoint::{Access, Endpoint};
-use super::file::{FORMATS, FileFormat, csv_file};
+use super::file::{FileFormat, read_format};
 use super::moderation::read_participant_ids;
 use super::participation::ParticipantRequest;
 use super::problem::{Code, Problem};
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};
+use super::streamed::{self, Parts, json_object, parts, success};
 use crate::auth::Action;
 use crate::fields::Fields;
-use crate::spreadsheet::csv;
+use crate::spreadsheet::{Dialect, optional};
 
 /// The longest name of a room in characters.
 const MAX_NAME: usize = 60;
@@ -209,33 +211,34 @@ async fn set_help(
 }
 
 async fn export(request: ParticipantRequest, consistency: Consistency, query: Parameters) -> Result<Response, Problem> {
-    let format = parameters(query, read_format)?;
+    let (format, dialect) = parameters(query, read_format)?;
     let state = request.check_read(consistency, Action::ManageBreakoutRooms).await?;
-    let meeting = request.id;
-    Ok(request.app.background.run(move || write_visits(&state, meeting, format)).await?)
+    let (revision, meeting) = (state.revision(), request.id);
+    let write = move || write_visits(state, meeting, format, dialect);
+    Ok(format.respond("breakout-rooms", revision, streamed::export(&request.app, meeting, write).await?))
 }
 
 /// Who was in which room, by participant and time.
-fn write_visits(state: &State, meeting: MeetingId, format: FileFormat) -> Response {
-    let name_of = |id| state.participant(meeting, id).map(|one| one.name.clone()).unwrap_or_default();
-    let visits = state.room_visits(meeting);
+fn write_visits(state: Arc<State>, meeting: MeetingId, format: FileFormat, dialect: Dialect) -> Parts {
+    let visitors: BTreeSet<ParticipantId> = state.room_visits(meeting).map(|(id, _)| id).collect();
+    let visits = visitors.into_iter().flat_map(move |id| {
+        let name = optional(state.participant(meeting, id).map(|one| &one.name));
+        state.room_visits_of(meeting, id).map(|visit| (id, name.clone(), visit.clone())).collect::<Vec<_>>()
+    });
     if format == FileFormat::Json {
-        let visit = |(id, visit): (ParticipantId, &RoomVisit)| {
-            let RoomVisit { room, name, entered_at, left_at } = visit;
+        let visits = visits.map(|(id, person, RoomVisit { room, name, entered_at, left_at })| {
             json!({
-                "participant_id": id, "participant_name": name_of(id), "room_id": room, "room_name": name,
+                "participant_id": id, "participant_name": person, "room_id": room, "room_name": name,
                 "entered_at": entered_at, "left_at": left_at,
             })
-        };
-        let visits: Vec<Value> = visits.map(visit).collect();
-        return ApiResponse::new(state.revision(), json!({"visits": visits})).into_response();
+        });
+        return success(json_object(&json!({}), "visits", visits));
     }
-    let row = |(id, visit): (ParticipantId, &RoomVisit)| {
-        let left_at = visit.left_at.map(|at| at.to_string()).unwrap_or_default();
-        [name_of(id), visit.name.clone(), visit.entered_at.to_string(), left_at]
-    };
-    let header = ["participant", "room", "entered_at", "left_at"];
-    csv_file("breakout-rooms", state.revision(), csv(header, visits.map(row)))
+    let rows = visits.map(move |(id, person, RoomVisit { room, name, entered_at, left_at })| {
+        let left_at = optional(left_at.map(|at| dialect.time(at)));
+        [person, name, dialect.time(entered_at), left_at, id.to_string(), room.to_string()]
+    });
+    parts(dialect.table(["participant", "room", "entered_at", "left_at", "participant_id", "room_id"], rows))
 }
 
 /// Proposes a command, and returns the rooms as they are now.
@@ -335,10 +338,6 @@ fn read_assignment(fields: &mut Fields<'_>) -> Option<(Vec<ParticipantId>, Optio
 fn read_room(fields: &mut Fields<'_>) -> Option<Option<RoomId>> {
     let room = fields.removable("room_id", |fields| fields.id("room_id", "breakout room"));
     fields.require("room_id", room)
-}
-
-fn read_format(fields: &mut Fields<'_>) -> Option<FileFormat> {
-    Some(fields.choice("format", &FORMATS).unwrap_or(FileFormat::Csv))
 }
 
 fn read_distribution(fields: &mut Fields<'_>) -> Option<(Option<u64>, bool)> {

@@ -1,6 +1,7 @@
 //! `/api/meeting/:meeting_id/captions`: what people say, as text.
 
 use axum::http::StatusCode;
+use axum::response::Response;
 use plenary_cluster::model::{Caption, CaptionSource, ParticipantId, Permission, RoomId, Timestamp};
 use plenary_cluster::state::{CAPTIONS_AT_ONCE, CaptionCommand, CaptionWriter, Command, State, Stay};
 use plenary_protocol::CaptionInfo;
@@ -16,8 +17,9 @@ use super::participation::ParticipantRequest;
 use super::problem::{Code, Problem};
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};
+use super::streamed::{self, json_object, json_response};
 use crate::auth::Action;
-use crate::captions::{CaptionId, Words, caption_info, interim_notice, with_ids};
+use crate::captions::{CaptionId, Words, caption_info, in_spoken_order, interim_notice, with_ids};
 use crate::fields::Fields;
 
 /// The longest text of a caption in characters.
@@ -33,8 +35,8 @@ pub(super) fn endpoints() -> [Endpoint; 6] {
             .query(read_search)
             .returns::<CaptionInfo>()
             .description(
-                "Oldest first. Hosts and co-hosts see all captions, other participants what was said in a room while they were \
-                 there.",
+                "In the order of their `start`. Hosts and co-hosts see all captions, other participants what was said in a room \
+                 while they were there.",
             ),
         Endpoint::post(CAPTIONS, "Write captions", take_part, write)
             .body(read_lines)
@@ -53,24 +55,31 @@ pub(super) fn endpoints() -> [Endpoint; 6] {
     ]
 }
 
-async fn list(
-    request: ParticipantRequest,
-    consistency: Consistency,
-    query: Parameters,
-) -> Result<ApiResponse, Problem> {
+async fn list(request: ParticipantRequest, consistency: Consistency, query: Parameters) -> Result<Response, Problem> {
     let (words, page) = parameters(query, |fields| Some(read_search(fields)))?;
     let state = request.check_read(consistency, Action::TakePart).await?;
     let (is_host, me) = (request.viewer(&state).is_host, request.participant(&state));
     let stays = me.map(|me| state.stays_of(me)).unwrap_or_default();
-    let is_readable = |one: &Caption| is_host || has_heard(&stays, one);
-    let after = page.after().copied();
-    // The entry of the last line may have more.
-    let captions = with_ids(state.captions_after(request.id, after.map_or(0, |after| after.entry.saturating_sub(1))));
-    let later =
-        captions.filter(|(id, one)| after.is_none_or(|after| *id > after) && is_readable(one) && words.are_in(one));
-    let (captions, next) = page.take_from(later, |(id, _)| *id);
-    let captions: Vec<CaptionInfo> = captions.into_iter().map(|(id, one)| caption_info(id, one)).collect();
-    Ok(ApiResponse::new(state.revision(), json!({"captions": captions})).with_next_cursor(next))
+    let (revision, meeting, is_search) = (state.revision(), request.id, !words.is_empty());
+    let write = move || {
+        let readable = with_ids(state.captions(meeting)).filter(|(_, one)| is_host || has_heard(&stays, one));
+        let readable = in_spoken_order(readable);
+        let first = page.after().map_or(0, |after| place_after(&readable, *after));
+        let found = readable.into_iter().skip(first).filter(|(_, one)| words.are_in(one));
+        let (ids, next) = page.take_from(found.map(|(id, _)| id), |id| *id);
+        let captions = ids.into_iter().filter_map(move |id| Some(caption_info(id, id.find(&state, meeting)?)));
+        streamed::page(json_object(&json!({}), "captions", captions), next)
+    };
+    let app = &request.app;
+    let body =
+        if is_search { streamed::export(app, meeting, write).await } else { streamed::list(app, meeting, write).await };
+    Ok(json_response(revision, body?))
+}
+
+/// Where the page after a caption begins. If that has been deleted, it begins with the first one that was stored later.
+fn place_after(captions: &[(CaptionId, &Caption)], after: CaptionId) -> usize {
+    let next = captions.iter().position(|(id, _)| *id == after).map(|place| place + 1);
+    next.or_else(|| captions.iter().position(|(id, _)| *id > after)).unwrap_or(captions.len())
 }
 
 /// Whether somebody who was in these rooms was there when something was said.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use aws_lc_rs::digest::{Context, SHA256};
 use axum::Json;
-use axum::body::{Body, to_bytes};
+use axum::body::{Body, Bytes, HttpBody, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::header::{
     ALLOW, CACHE_CONTROL, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, RETRY_AFTER, VARY, WWW_AUTHENTICATE,
@@ -14,6 +14,7 @@ use axum::http::uri::PathAndQuery;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use futures_util::TryStreamExt;
 use parking_lot::Mutex;
 use plenary_cluster::model::Timestamp;
 use plenary_protocol::FieldError;
@@ -118,6 +119,9 @@ fn set_rate_limit_headers(headers: &mut HeaderMap, QuotaStatus { name, limit, re
 /// Adds warnings to a response body that is a JSON object.
 async fn add_warnings(response: Response, warnings: Vec<FieldError>) -> Response {
     let (mut parts, body) = response.into_parts();
+    if body.size_hint().exact().is_none() {
+        return Response::from_parts(parts, with_first_field(body, format!("\"warnings\":{}", json!(warnings))));
+    }
     // The body was created by a handler and is in memory.
     let Ok(bytes) = to_bytes(body, usize::MAX).await else { return Problem::internal().into_response() };
     let body = match serde_json::from_slice::<Map<String, Value>>(&bytes) {
@@ -129,6 +133,15 @@ async fn add_warnings(response: Response, warnings: Vec<FieldError>) -> Response
         Err(_) => bytes.into(),
     };
     Response::from_parts(parts, body)
+}
+
+/// Adds a field to a JSON object that is streamed, and can be too large for the memory.
+fn with_first_field(body: Body, field: String) -> Body {
+    let mut field = Some(field);
+    Body::from_stream(body.into_data_stream().map_ok(move |chunk| match field.take() {
+        Some(field) if chunk.starts_with(b"{\"") => Bytes::from([b"{", field.as_bytes(), b",", &chunk[1..]].concat()),
+        Some(_) | None => chunk,
+    }))
 }
 
 /// Middleware that adds the request id and the security headers to each response, and creates the body of errors.

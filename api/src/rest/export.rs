@@ -70,12 +70,12 @@ struct Export {
 
 /// The response with all data of a person.
 pub(super) async fn export(app: &App, state: Arc<State>, tenant: TenantId, user: UserId) -> Result<Response, Problem> {
-    let (revision, shared) = (state.revision(), app.clone());
-    let export = app.background.run(move || Export::new(shared, state, &tenant, &user)).await?;
-    let parts = try_unfold(export, |mut export| async move {
-        let app = export.app.clone();
-        let next = move || export.next_part().map(|part| (part, export));
-        app.background.run(next).await
+    let (revision, shared, owner) = (state.revision(), app.clone(), tenant.to_string());
+    let export = app.exports.run_for(owner.clone(), move || Export::new(shared, state, &tenant, &user)).await?;
+    let parts = try_unfold((export, owner), |(mut export, owner)| async move {
+        let (app, turn) = (export.app.clone(), owner.clone());
+        let next = move || export.next_part().map(|part| (part, (export, owner)));
+        app.exports.run_for(turn, next).await
     });
     let headers = [(CONTENT_TYPE, HeaderValue::from_static("application/json")), (REVISION, revision.into())];
     Ok((headers, Body::from_stream(parts)).into_response())

@@ -6,7 +6,9 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_T
 use axum::response::{IntoResponse, Response};
 
 use super::revision::REVISION;
-use crate::spreadsheet::MEDIA_TYPE;
+use super::streamed::json_response;
+use crate::fields::Fields;
+use crate::spreadsheet::{Dialect, MEDIA_TYPE};
 
 /// If a browser shows the file, it is alone: without scripts, other resources, and the rights of this site.
 pub(super) const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
@@ -19,7 +21,7 @@ pub(super) enum FileFormat {
     Json,
 }
 
-pub(super) const FORMATS: [(&str, FileFormat); 2] = [("csv", FileFormat::Csv), ("json", FileFormat::Json)];
+const FORMATS: [(&str, FileFormat); 2] = [("csv", FileFormat::Csv), ("json", FileFormat::Json)];
 
 /// The media types of [`FORMATS`].
 pub(super) const MEDIA_TYPES: &[&str] = &[MEDIA_TYPE, "application/json"];
@@ -36,7 +38,17 @@ pub(super) fn file(name: &str, media_type: &'static str, revision: u64, content:
     (headers, content.into()).into_response()
 }
 
-/// A table for spreadsheet programs.
-pub(super) fn csv_file(name: &str, revision: u64, table: Vec<u8>) -> Response {
-    file(&format!("{name}.csv"), MEDIA_TYPE, revision, table)
+/// Reads the format of an export, and how a table is written.
+pub(super) fn read_format(fields: &mut Fields<'_>) -> Option<(FileFormat, Dialect)> {
+    Some((fields.choice("format", &FORMATS).unwrap_or(FileFormat::Csv), Dialect::read(fields)))
+}
+
+impl FileFormat {
+    /// The response with an export. A table is saved under `name`.
+    pub(super) fn respond(self, name: &str, revision: u64, body: Body) -> Response {
+        match self {
+            Self::Csv => file(&format!("{name}.csv"), MEDIA_TYPE, revision, body),
+            Self::Json => json_response(revision, body),
+        }
+    }
 }

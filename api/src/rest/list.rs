@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use plenary_cluster::model::{Meeting, MeetingId, MeetingStatus, Timestamp};
+use plenary_cluster::model::{Meeting, MeetingId, MeetingStatus, Timestamp, folded};
 use plenary_cluster::search::{MeetingFilter, Search};
 use plenary_cluster::state::State as Agreed;
 use serde_json::Value;
@@ -19,7 +19,6 @@ use crate::app::App;
 use crate::auth::User;
 use crate::fields::Fields;
 use crate::input::address;
-use crate::input::text::folded;
 
 const STATUSES: [(&str, MeetingStatus); 4] = [
     ("scheduled", MeetingStatus::Scheduled),

@@ -1,6 +1,7 @@
 //! `/api/meeting/:meeting_id/polls`: polls and the votes for them.
 
 use axum::http::StatusCode;
+use axum::response::Response;
 use plenary_cluster::model::{ParticipantId, Poll, PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor};
 use plenary_cluster::state::{Command, POLL_OPTIONS_MAX, PollCommand, PollPatch, Rejection, State};
 use plenary_protocol::PollInfo;
@@ -16,6 +17,7 @@ use super::poll_export::{export, read_export};
 use super::problem::Problem;
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};
+use super::streamed::{self, json_object, json_response};
 use crate::activities::{Viewer, poll_info};
 use crate::auth::Action;
 use crate::fields::Fields;
@@ -63,21 +65,18 @@ pub(super) fn endpoints() -> [Endpoint; 8] {
     .map(Endpoint::returns::<PollInfo>)
 }
 
-async fn list(
-    request: ParticipantRequest,
-    consistency: Consistency,
-    query: Parameters,
-) -> Result<ApiResponse, Problem> {
+async fn list(request: ParticipantRequest, consistency: Consistency, query: Parameters) -> Result<Response, Problem> {
     let page = parameters(query, |fields| Some(Page::read_or_all(fields)))?;
     let state = request.check_read(consistency, Action::TakePart).await?;
-    let viewer = request.viewer(&state);
-    let visible = state.polls_after(request.id, page.after().copied()).filter_map(|poll| {
-        let info = poll_info(&state, poll, viewer)?;
-        Some((poll.id, info))
-    });
-    let (polls, next) = page.take_from(visible, |(id, _)| *id);
-    let polls: Vec<PollInfo> = polls.into_iter().map(|(_, poll)| poll).collect();
-    Ok(ApiResponse::new(state.revision(), json!({"polls": polls})).with_next_cursor(next))
+    let (revision, viewer) = (state.revision(), request.viewer(&state));
+    let write = move || {
+        let later = state.polls_after(viewer.meeting, page.after().copied());
+        let visible = later.filter(|poll| poll_info(&state, poll, viewer).is_some());
+        let (ids, next) = page.take_from(visible.map(|poll| poll.id), |id| *id);
+        let polls = ids.into_iter().filter_map(move |id| poll_info(&state, state.poll(viewer.meeting, id)?, viewer));
+        streamed::page(json_object(&json!({}), "polls", polls), next)
+    };
+    Ok(json_response(revision, streamed::list(&request.app, request.id, write).await?))
 }
 
 async fn read(

@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 use std::fmt;
 use std::str::FromStr;
+use std::sync::Arc;
 
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use plenary_cluster::model::{Question, QuestionId, QuestionStatus};
 use plenary_cluster::state::{Command, QuestionCommand, Rejection, State};
 use plenary_protocol::QuestionInfo;
@@ -15,17 +16,18 @@ use uuid::Uuid;
 use super::body::JsonObject;
 use super::caller::IdInMeeting;
 use super::endpoint::{Access, Endpoint, LimitedAction};
-use super::file::{FORMATS, FileFormat, csv_file};
+use super::file::{FileFormat, read_format};
 use super::page::Page;
 use super::participation::ParticipantRequest;
 use super::problem::Problem;
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};
+use super::streamed::{self, Parts, json_object, json_response, parts, success};
 use crate::activities::{Viewer, are_questions_enabled, question_info};
 use crate::auth::Action;
 use crate::fields::Fields;
 use crate::input::{misnamed, text};
-use crate::spreadsheet::csv;
+use crate::spreadsheet::{Dialect, optional};
 
 const STATUSES: [(&str, QuestionStatus); 3] =
     [("open", QuestionStatus::Open), ("answered", QuestionStatus::Answered), ("dismissed", QuestionStatus::Dismissed)];
@@ -82,31 +84,29 @@ impl FromStr for Place {
     }
 }
 
-async fn list(
-    request: ParticipantRequest,
-    consistency: Consistency,
-    query: Parameters,
-) -> Result<ApiResponse, Problem> {
+async fn list(request: ParticipantRequest, consistency: Consistency, query: Parameters) -> Result<Response, Problem> {
     let page = parameters(query, |fields| Some(Page::read_or_all(fields)))?;
     let state = request.check_read(consistency, Action::TakePart).await?;
-    let viewer = request.viewer(&state);
+    let (revision, viewer) = (state.revision(), request.viewer(&state));
     let write = move || {
-        let (questions, next) = page.take_from(sorted(&state, viewer, page.after().copied()), |(place, _)| *place);
-        let questions: Vec<QuestionInfo> = questions.into_iter().map(|(_, question)| question).collect();
-        let enabled = are_questions_enabled(&state, viewer.meeting);
-        ApiResponse::new(state.revision(), json!({"enabled": enabled, "questions": questions})).with_next_cursor(next)
+        let (places, next) = page.take_from(sorted(&state, viewer, page.after().copied()), |place| *place);
+        let others = json!({"enabled": are_questions_enabled(&state, viewer.meeting)});
+        let questions = places.into_iter().filter_map(move |place| info_at(&state, viewer, place));
+        streamed::page(json_object(&others, "questions", questions), next)
     };
-    Ok(request.app.background.run(write).await?)
+    Ok(json_response(revision, streamed::list(&request.app, request.id, write).await?))
 }
 
-/// The questions that somebody can see after a place, in order.
-fn sorted(state: &State, viewer: Viewer, after: Option<Place>) -> impl Iterator<Item = (Place, QuestionInfo)> {
-    let place = |question: &Question| Place(Reverse(state.question_votes(question.id)), question.id);
-    let all = state.questions(viewer.meeting).map(|question| (place(question), question));
-    let mut later: Vec<(Place, &Question)> =
-        all.filter(|(place, _)| after.is_none_or(|after| *place > after)).collect();
-    later.sort_unstable_by_key(|(place, _)| *place);
-    later.into_iter().filter_map(move |(place, question)| Some((place, question_info(state, question, viewer)?)))
+/// The places of the questions that somebody can see after a place, in order.
+fn sorted(state: &State, viewer: Viewer, after: Option<Place>) -> impl Iterator<Item = Place> {
+    let all = state.questions(viewer.meeting).map(|one| Place(Reverse(state.question_votes(one.id)), one.id));
+    let mut later: Vec<Place> = all.filter(|place| after.is_none_or(|after| *place > after)).collect();
+    later.sort_unstable();
+    later.into_iter().filter(move |place| info_at(state, viewer, *place).is_some())
+}
+
+fn info_at(state: &State, viewer: Viewer, Place(_, id): Place) -> Option<QuestionInfo> {
+    question_info(state, state.question(viewer.meeting, id)?, viewer)
 }
 
 async fn ask(request: ParticipantRequest, body: JsonObject) -> Result<(StatusCode, ApiResponse), Problem> {
@@ -191,26 +191,47 @@ fn respond(request: &ParticipantRequest, revision: u64, id: QuestionId) -> ApiRe
 }
 
 async fn export(request: ParticipantRequest, consistency: Consistency, query: Parameters) -> Result<Response, Problem> {
-    let format = parameters(query, read_format)?;
+    let (format, dialect) = parameters(query, read_format)?;
     let state = request.check_read(consistency, Action::ManageActivities).await?;
-    let viewer = request.viewer(&state);
-    Ok(request.app.background.run(move || write(&state, viewer, format)).await?)
+    let (revision, viewer) = (state.revision(), request.viewer(&state));
+    let write = move || write(state, viewer, format, dialect);
+    Ok(format.respond("questions", revision, streamed::export(&request.app, request.id, write).await?))
 }
 
 /// All questions as a file.
-fn write(state: &State, viewer: Viewer, format: FileFormat) -> Response {
-    let questions = sorted(state, viewer, None).map(|(_, question)| question);
+fn write(state: Arc<State>, viewer: Viewer, format: FileFormat, dialect: Dialect) -> Parts {
+    let places: Vec<Place> = sorted(&state, viewer, None).collect();
     if format == FileFormat::Json {
-        let questions: Vec<QuestionInfo> = questions.collect();
-        return ApiResponse::new(state.revision(), json!({"questions": questions})).into_response();
+        let questions = places.into_iter().filter_map(move |place| info_at(&state, viewer, place));
+        return success(json_object(&json!({}), "questions", questions));
     }
-    let header = ["asked_at", "name", "question", "votes", "status", "answer", "answered_by"];
-    let row = |one: QuestionInfo| {
-        let status = json!(one.status).as_str().unwrap_or_default().to_owned();
-        let [name, answer, answered_by] = [one.name, one.answer, one.answered_by].map(Option::unwrap_or_default);
-        [one.asked_at, name, one.text, one.votes.to_string(), status, answer, answered_by]
+    let header = [
+        "asked_at",
+        "name",
+        "question",
+        "votes",
+        "status",
+        "answer",
+        "answered_by",
+        "participant_id",
+        "answered_by_id",
+    ];
+    let row = move |Place(_, id)| {
+        let question: &Question = state.question(viewer.meeting, id)?;
+        let info = question_info(&state, question, viewer)?;
+        Some([
+            dialect.time(question.asked_at),
+            optional(info.name),
+            info.text,
+            info.votes.to_string(),
+            optional(json!(info.status).as_str()),
+            optional(info.answer),
+            optional(info.answered_by),
+            optional(question.participant),
+            optional(question.answered_by),
+        ])
     };
-    csv_file("questions", state.revision(), csv(header, questions.map(row)))
+    parts(dialect.table(header, places.into_iter().filter_map(row)))
 }
 
 /// Reads a question, and whether it is anonymous.
@@ -228,8 +249,4 @@ fn read_update(fields: &mut Fields<'_>) -> Option<(Option<QuestionStatus>, Optio
     let is_answer = answer.as_ref().is_some_and(|answer| !answer.is_empty());
     let status = fields.choice("status", &STATUSES).or_else(|| is_answer.then_some(QuestionStatus::Answered));
     Some((status, answer))
-}
-
-fn read_format(fields: &mut Fields<'_>) -> Option<FileFormat> {
-    Some(fields.choice("format", &FORMATS).unwrap_or(FileFormat::Csv))
 }

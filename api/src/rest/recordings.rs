@@ -10,6 +10,7 @@ mod view;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::response::Response;
 use plenary_cluster::model::{Recording, RecordingId, RoomId, Timestamp};
 use plenary_cluster::state::{Command, RecordingCommand, RecordingPatch, Rejection, State};
 use serde_json::json;
@@ -28,6 +29,7 @@ use super::participation::ParticipantRequest;
 use super::problem::{Code, Problem};
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};
+use super::streamed::{self, json_response, success};
 use crate::auth::Action;
 use crate::captions::Words;
 use crate::fields::Fields;
@@ -178,13 +180,17 @@ async fn transcript(
     request: ParticipantRequest,
     consistency: Consistency,
     query: Parameters,
-) -> Result<ApiResponse, Problem> {
+) -> Result<Response, Problem> {
     let words = parameters(query, |fields| Some(read_search(fields)))?;
     let (state, watcher) = request.watcher(consistency).await?;
     let recording = find(&state, &request, watcher, id)?;
     let index = request.app.index_of(&state, recording).await?;
-    let records = Records { state: &state, recording, index: &index, composed: None, watcher };
-    Ok(ApiResponse::new(state.revision(), json!({"lines": records.lines(&words)})))
+    let (revision, recording) = (state.revision(), recording.clone());
+    let write = move || {
+        let records = Records { state: &state, recording: &recording, index: &index, composed: None, watcher };
+        success(records.transcript_json(&words))
+    };
+    Ok(json_response(revision, streamed::export(&request.app, request.id, write).await?))
 }
 
 /// A recording that the caller may see. Others are as unknown to them as those that do not exist.

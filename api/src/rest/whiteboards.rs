@@ -1,6 +1,6 @@
 //! `/api/meeting/:meeting_id/whiteboards`: whiteboards. People draw on them over signalling.
 
-mod picture;
+mod export;
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use plenary_protocol::WhiteboardInfo;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-pub(super) use self::picture::{MEDIA_TYPE as PICTURE_TYPE, draw_picture};
+pub(super) use self::export::{Export, MEDIA_TYPE, PICTURE_TYPE};
 use super::body::JsonObject;
 use super::caller::IdInMeeting;
 use super::endpoint::{Access, Endpoint};
@@ -21,13 +21,10 @@ use super::participation::ParticipantRequest;
 use super::problem::{Code, Problem};
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};
+use super::streamed;
 use crate::auth::Action;
 use crate::fields::Fields;
 use crate::signal::whiteboard_info;
-use crate::whiteboards::Element;
-
-/// The media type of Excalidraw files.
-pub(super) const MEDIA_TYPE: &str = "application/vnd.excalidraw+json";
 
 /// The longest title of a whiteboard in characters.
 const MAX_NAME: usize = 100;
@@ -66,7 +63,8 @@ pub(super) fn endpoints() -> [Endpoint; 6] {
             .query(read_format)
             .media_types(&[MEDIA_TYPE, PICTURE_TYPE])
             .description(
-                "For Excalidraw, or as a picture (`image/svg+xml`). What people have drawn in the last second can be missing.",
+                "For Excalidraw, or as a picture (`image/svg+xml`). Both contain the images. What people have drawn in the last \
+                 second can be missing.",
             ),
     ]
     .map(Endpoint::returns::<WhiteboardInfo>)
@@ -220,43 +218,17 @@ async fn export(
     let state = request.check_read(consistency, Action::TakePart).await?;
     let id = find(&request, &state, id)?.id;
     let (revision, viewer) = (state.revision(), request.viewer(&state));
-    Ok(match format {
-        Format::Excalidraw => {
-            let content = request.app.background.run(move || write(&state, id)).await?;
-            file("whiteboard.excalidraw", MEDIA_TYPE, revision, content)
-        }
-        Format::Svg => {
-            file("whiteboard.svg", PICTURE_TYPE, revision, draw_picture(&request.app, state, viewer, id).await?)
-        }
-    })
+    let (name, media_type, write): (_, _, fn(Export) -> _) = match format {
+        Format::Excalidraw => ("whiteboard.excalidraw", MEDIA_TYPE, Export::into_file),
+        Format::Svg => ("whiteboard.svg", PICTURE_TYPE, Export::into_picture),
+    };
+    let body = streamed::export(&request.app, request.id, move || write(Export::new(state, viewer, id))).await?;
+    Ok(file(name, media_type, revision, body))
 }
 
 fn read_format(fields: &mut Fields<'_>) -> Option<Format> {
     let formats = [("excalidraw", Format::Excalidraw), ("svg", Format::Svg)];
     Some(fields.choice("format", &formats).unwrap_or(Format::Excalidraw))
-}
-
-/// What is on a whiteboard, in the order in which it is drawn: the lowest element first.
-fn elements(state: &State, id: WhiteboardId) -> Vec<Value> {
-    let stored = state.elements(id).filter_map(|(id, stored)| Element::from_stored(id, stored)?.json);
-    let mut elements: Vec<Value> = stored.filter_map(|json| serde_json::from_str(&json).ok()).collect();
-    let place =
-        |element: &Value| [&element["index"], &element["id"]].map(|text| text.as_str().unwrap_or_default().to_owned());
-    elements.sort_by_cached_key(place);
-    elements
-}
-
-/// The file of a whiteboard for Excalidraw.
-pub(super) fn write(state: &State, id: WhiteboardId) -> Vec<u8> {
-    let file = json!({
-        "type": "excalidraw",
-        "version": 2,
-        "source": "Plenary",
-        "elements": elements(state, id),
-        "appState": {},
-        "files": {},
-    });
-    file.to_string().into_bytes()
 }
 
 /// Reads the title of a new whiteboard, whether it is shown at once, and the participant on whose screen it lies.

@@ -3,10 +3,13 @@
 //! The shapes are those of the editor, Excalidraw, but with clean lines in place of sketchy ones. Everything on a whiteboard comes from
 //! people and their applications: texts are escaped, and of all other fields, only numbers and known words are written. A picture
 //! has no scripts, and loads nothing.
+//!
+//! The elements are read twice, to find the size of the page and to draw them, so that only one is in memory at a time.
 
 mod arrowhead;
 mod element;
 mod geometry;
+mod layout;
 mod line;
 mod markup;
 mod paint;
@@ -17,12 +20,10 @@ mod tests;
 mod text;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::iter::{from_fn, once};
+use std::sync::Arc;
 
-use serde_json::Value;
-
-use self::element::{Element, Shape};
-use self::markup::{Markup, Tag};
+use self::element::Element;
 use self::painter::Painter;
 pub(crate) use self::text::Font;
 
@@ -34,47 +35,33 @@ pub(crate) enum Part {
     Image(String),
 }
 
+/// Returns the media type of the image with an id. `None` if it can't be shown.
+type ImageType = Box<dyn Fn(&str) -> Option<&'static str> + Send>;
+
 /// What a picture needs besides the elements.
-pub(crate) struct Resources<'a> {
-    /// The media type of an image. `None` if it can't be shown.
-    pub(crate) image_type: &'a dyn Fn(&str) -> Option<&'static str>,
+pub(crate) struct Resources {
+    pub(crate) image_type: ImageType,
     /// The files of a font (WOFF 2), each with some of its letters.
-    pub(crate) font_files: &'a dyn Fn(&Font) -> Vec<Cow<'static, [u8]>>,
+    pub(crate) font_files: fn(&Font) -> Vec<Cow<'static, [u8]>>,
 }
 
-/// Draws elements, the lowest one first.
-pub(crate) fn draw(title: &str, elements: &[Value], resources: &Resources<'_>) -> Vec<Part> {
-    let elements: Vec<Element> = elements.iter().filter_map(Element::read).collect();
-    let by_id: BTreeMap<&str, &Element> = elements.iter().map(|element| (element.id.as_str(), element)).collect();
-    let container_of = |element: &Element| {
-        let container = element.container.as_deref().filter(|_| matches!(element.shape, Shape::Text(_)))?;
-        by_id.get(container).copied().filter(|container| container.can_have_text())
-    };
-    // Texts are drawn with the shape that they are in.
-    let mut labels: BTreeMap<&str, Vec<&Element>> = BTreeMap::new();
-    for element in &elements {
-        if let Some(container) = container_of(element) {
-            labels.entry(&container.id).or_default().push(element);
-        }
-    }
-    let (mut painter, mut body) = (Painter::new(resources), Markup::new());
-    let mut free = elements.iter().filter(|element| container_of(element).is_none()).peekable();
-    while let Some(first) = free.next() {
-        let mut group = vec![first];
-        while let Some(next) = free.next_if(|next| first.group.is_some() && next.group == first.group) {
-            group.push(next);
-        }
-        let mut drawn = Markup::new();
-        for element in group {
-            let frame = element.frame.as_deref().and_then(|id| by_id.get(id)).copied();
-            let labels = labels.get(element.id.as_str()).map(Vec::as_slice).unwrap_or_default();
-            painter.draw(element, labels, frame.filter(|frame| frame.is_frame()), &mut drawn);
-        }
-        if first.group.is_some() {
-            body.element(Tag::new("g"), |body| body.append(drawn));
-        } else {
-            body.append(drawn);
-        }
-    }
-    painter.finish(title, body)
+/// Draws `count` elements, the lowest one first, each when its part is taken. `json_at` returns the element at a position.
+pub(crate) fn draw<F>(
+    title: &str,
+    count: usize,
+    json_at: F,
+    resources: Resources,
+) -> impl Iterator<Item = Part> + use<F>
+where
+    F: Fn(usize) -> Option<Arc<str>>,
+{
+    let read = move |position: usize| Element::read(&json_at(position)?);
+    let (figures, bounds) = layout::arrange((0..count).filter_map(|position| Some((position, read(position)?))));
+    let (mut figures, mut painter) = (figures.into_iter(), Some(Painter::new(resources)));
+    let rest = from_fn(move || {
+        let Some(figure) = figures.next() else { return painter.take().map(Painter::finish) };
+        let label = figure.label.and_then(|(position, place)| Some((read(position)?, place)));
+        Some(vec![painter.as_mut()?.draw(&figure, &read(figure.position)?, label.as_ref())])
+    });
+    once(painter::begin(title, bounds)).chain(rest.flatten())
 }

@@ -5,6 +5,7 @@ mod audit;
 mod breakout;
 mod caption;
 mod file;
+mod folding;
 mod id;
 mod key;
 mod mail;
@@ -28,6 +29,7 @@ pub use audit::{AuditCategory, AuditEntry, Author, ChainHash, IdempotencyKey, Su
 pub use breakout::{BreakoutRoom, Breakouts, RoomVisit};
 pub use caption::{Caption, CaptionSource, LiveCaptions};
 pub use file::{File, FileInfo};
+pub use folding::{folded, words};
 pub use id::{
     DeliveryId, ElementId, FileId, IdError, InvitationId, KeyId, MailId, MeetingId, MessageId, NodeId, ObjectId,
     ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId, WhiteboardId,
@@ -43,7 +45,7 @@ pub use object::{ObjectPlace, StorageQuota, StoredObject};
 pub use participant::{
     Absence, Activity, Device, LostSession, Participant, ParticipantStatus, Role, Session, Succession, WaitingClient,
 };
-pub use person::{ADMIN, Person, words};
+pub use person::{ADMIN, Person};
 pub use poll::{Poll, PollContent, PollKind, PollOption, PollStatus, ResultsFor, Tally};
 pub use question::{Question, QuestionStatus};
 pub use recording::{

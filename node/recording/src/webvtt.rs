@@ -1,6 +1,6 @@
 //! Writes WebVTT, the format of subtitles in browsers.
 
-use std::fmt::Write;
+use std::iter::once;
 
 /// A text that is shown for a while.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,20 +15,18 @@ pub struct Cue {
     pub text: String,
 }
 
-/// Writes a file with these cues, which should be in the order of their start.
-#[must_use]
-pub fn write(cues: &[Cue]) -> String {
-    let mut file = String::from("WEBVTT\n");
-    for cue in cues {
+/// Writes a file with these cues, one part for each. They have to be in the order of their start (WebVTT §4.1).
+pub fn write(cues: impl IntoIterator<Item = Cue>) -> impl Iterator<Item = String> {
+    let blocks = cues.into_iter().map(|cue| {
         let (start, end) = (timestamp(cue.start_ms), timestamp(cue.end_ms.max(cue.start_ms + 1)));
         let text = escape(&cue.text);
-        let _ = match cue.speaker.as_deref().map(escape).filter(|speaker| !speaker.is_empty()) {
+        match cue.speaker.as_deref().map(escape).filter(|speaker| !speaker.is_empty()) {
             // The name is an annotation, which ends with the line.
-            Some(speaker) => write!(file, "\n{start} --> {end}\n<v {}>{text}\n", speaker.replace('\n', " ")),
-            None => write!(file, "\n{start} --> {end}\n{text}\n"),
-        };
-    }
-    file
+            Some(speaker) => format!("\n{start} --> {end}\n<v {}>{text}\n", speaker.replace('\n', " ")),
+            None => format!("\n{start} --> {end}\n{text}\n"),
+        }
+    });
+    once("WEBVTT\n".to_owned()).chain(blocks)
 }
 
 /// `hours:minutes:seconds.milliseconds`
@@ -55,7 +53,7 @@ mod tests {
 
     #[test]
     fn cues_name_their_speaker() {
-        let file = write(&[cue(Some("Ada"), "Good morning."), cue(None, "Hello")]);
+        let file: String = write([cue(Some("Ada"), "Good morning."), cue(None, "Hello")]).collect();
         let expected =
             "WEBVTT\n\n01:02:03.004 --> 01:02:05.000\n<v Ada>Good morning.\n\n01:02:03.004 --> 01:02:05.000\nHello\n";
         assert_eq!(file, expected);
@@ -63,7 +61,8 @@ mod tests {
 
     #[test]
     fn texts_and_names_stay_texts() {
-        let file = write(&[cue(Some("A > B\n\n& co"), "if a < b && c\r\n\r\n00:00.000 --> 00:01.000\n <b>no</b> ")]);
+        let file: String =
+            write([cue(Some("A > B\n\n& co"), "if a < b && c\r\n\r\n00:00.000 --> 00:01.000\n <b>no</b> ")]).collect();
         let (_, content) = file.split_once("05.000\n").unwrap();
         let expected =
             "<v A &gt; B &amp; co>if a &lt; b &amp;&amp; c\n00:00.000 --&gt; 00:01.000\n&lt;b&gt;no&lt;/b&gt;\n";
@@ -72,7 +71,7 @@ mod tests {
 
     #[test]
     fn a_cue_is_visible_for_a_moment_at_least() {
-        let file = write(&[Cue { start_ms: 5, end_ms: 5, ..cue(None, "x") }]);
+        let file: String = write([Cue { start_ms: 5, end_ms: 5, ..cue(None, "x") }]).collect();
         assert!(file.contains("00:00:00.005 --> 00:00:00.006"), "{file}");
     }
 }

@@ -1,27 +1,29 @@
 //! `GET …/export`: the chat as a file.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
+use std::iter::once;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use axum::response::Response;
-use chrono::{DateTime, Utc};
 use chrono_tz::Tz;
-use plenary_cluster::model::{ChatReader, MeetingId, Message, Recording, Timestamp};
+use plenary_cluster::model::{ChatReader, MeetingId, Message, ParticipantId, Recording, Timestamp};
 use plenary_cluster::state::State;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::fields::{RoomChoice, read_room};
 use super::view;
 use crate::auth::Action;
 use crate::fields::Fields;
-use crate::occurrences::zone;
+use crate::namesakes::Namesakes;
 use crate::rest::file;
 use crate::rest::participation::ParticipantRequest;
 use crate::rest::problem::Problem;
 use crate::rest::query::{Parameters, parameters};
 use crate::rest::revision::Consistency;
-use crate::spreadsheet;
+use crate::rest::streamed::{self, Parts, json_object, parts};
+use crate::spreadsheet::{self, Dialect, local_time, mark, optional};
 
 const FORMATS: [(&str, Format); 3] = [("text", Format::Text), ("csv", Format::Csv), ("json", Format::Json)];
 
@@ -43,7 +45,7 @@ enum Format {
 #[derive(Debug)]
 pub(super) struct Options {
     format: Format,
-    timezone: Tz,
+    dialect: Dialect,
     room: RoomChoice,
 }
 
@@ -62,14 +64,7 @@ const EVER: RangeInclusive<Timestamp> = Timestamp::from_millis(i64::MIN)..=Times
 /// Reads the query parameters.
 pub(super) fn read_options(fields: &mut Fields<'_>) -> Option<Options> {
     let format = fields.choice("format", &FORMATS).unwrap_or(Format::Text);
-    let room = read_room(fields);
-    let Some(name) = fields.text("timezone", 1..=64) else { return Some(Options { format, timezone: Tz::UTC, room }) };
-    let timezone = zone(&name);
-    if timezone.is_none() {
-        let message = "`timezone` must be an IANA time zone such as Europe/Berlin";
-        fields.add_error("timezone", "unknown_value", message);
-    }
-    Some(Options { format, timezone: timezone?, room })
+    Some(Options { format, room: read_room(fields), dialect: Dialect::read(fields) })
 }
 
 /// Returns all messages that the caller can read.
@@ -78,16 +73,17 @@ pub(super) async fn export(
     consistency: Consistency,
     query: Parameters,
 ) -> Result<Response, Problem> {
-    let Options { format, timezone, room } = parameters(query, read_options)?;
+    let Options { format, dialect, room } = parameters(query, read_options)?;
+    let timezone = dialect.timezone.unwrap_or(Tz::UTC);
     let state = request.check_read(consistency, Action::UseChat).await?;
     let reader = request.chat_reader(&state, room)?;
     let (revision, chat) = (state.revision(), Chat { state, meeting: request.id, reader, time: EVER });
     let write = move || match format {
-        Format::Text => chat.text(timezone).into_bytes(),
-        Format::Csv => chat.csv(timezone),
-        Format::Json => chat.json().to_string().into_bytes(),
+        Format::Text => chat.text(timezone, Vec::new()),
+        Format::Csv => chat.csv(Dialect { timezone: Some(timezone), ..dialect }),
+        Format::Json => chat.json(),
     };
-    let content = request.app.background.run(write).await?;
+    let content = streamed::export(&request.app, request.id, write).await?;
     let (media_type, name) = match format {
         Format::Text => ("text/plain; charset=utf-8", "chat.txt"),
         Format::Csv => (spreadsheet::MEDIA_TYPE, "chat.csv"),
@@ -109,6 +105,19 @@ impl Chat {
         self.state.messages(self.meeting).filter(move |(_, message)| is_wanted(message))
     }
 
+    pub(in crate::rest) fn is_empty(&self) -> bool {
+        self.messages().next().is_none()
+    }
+
+    /// Writes one message after the other.
+    fn each<T>(self, mut write: impl FnMut(&Self, (u64, &Message)) -> T) -> impl Iterator<Item = T> {
+        let sequences: Vec<u64> = self.messages().map(|(sequence, _)| sequence).collect();
+        sequences.into_iter().filter_map(move |sequence| {
+            let message = self.state.message_at(self.meeting, sequence)?;
+            Some(write(&self, (sequence, message)))
+        })
+    }
+
     fn meeting_name(&self) -> &str {
         self.state.meeting(self.meeting).map_or("", |meeting| meeting.name.as_str())
     }
@@ -119,64 +128,79 @@ impl Chat {
         self.state.participant(self.meeting, to).map_or_else(|| to.to_string(), |one| one.name.clone())
     }
 
-    pub(in crate::rest) fn text(&self, timezone: Tz) -> String {
-        let mut file = format!("{}\n", self.meeting_name());
-        let mut last_day = String::new();
-        for (_, message) in self.messages() {
+    /// People with the same name have numbers: `numbered_first` in this order, and then the others as they came.
+    pub(in crate::rest) fn text(self, timezone: Tz, numbered_first: Vec<ParticipantId>) -> Parts {
+        let people: BTreeSet<ParticipantId> =
+            self.messages().flat_map(|(_, message)| once(message.participant).chain(message.to)).collect();
+        let namesakes = Namesakes::of(&self.state, self.meeting, numbered_first.into_iter().chain(people));
+        let (title, mut last_day) = (format!("{}\n", self.meeting_name()), String::new());
+        let messages = self.each(move |chat, (_, message)| {
             let day = local_time(message.sent_at, timezone, "%Y-%m-%d %Z");
-            if day != last_day {
-                // Writing to a text never fails.
-                let _ = write!(file, "\n{day}\n");
-                last_day = day;
-            }
-            let time = local_time(message.sent_at, timezone, "%H:%M:%S");
-            let recipient = self.recipient(message);
-            let to = if recipient.is_empty() { recipient } else { format!(" to {recipient}, privately") };
-            let trace = match (message.deleted_by, message.edited_at) {
-                (Some(_), _) => "(deleted)",
-                (None, Some(_)) => " (edited)",
-                (None, None) => "",
-            };
-            let said = message.text.replace("\r\n", "\n").replace(LINE_BREAKS, &format!("\n{INDENT}"));
-            let _ = writeln!(file, "[{time}] {}{to}: {said}{trace}", message.name);
-            for shared in &message.files {
-                let _ = writeln!(file, "{INDENT}(file: {})", shared.name);
-            }
-        }
-        file
+            let heading = if day == last_day { String::new() } else { format!("\n{day}\n") };
+            last_day = day;
+            heading + &chat.message_text(message, timezone, &namesakes)
+        });
+        parts(once(title).chain(messages))
     }
 
-    fn csv(&self, timezone: Tz) -> Vec<u8> {
-        let header = ["time", "from", "to", "message", "edited", "deleted", "reactions", "id", "reply_to", "files"];
-        let mark = |is_set: bool| if is_set { "yes" } else { "" }.to_owned();
-        let rows = self.messages().map(|(sequence, message)| {
-            let counts = self.state.reactions_to(self.meeting, sequence).into_iter().flat_map(|all| &all.counts);
+    fn message_text(&self, message: &Message, timezone: Tz, namesakes: &Namesakes) -> String {
+        let time = local_time(message.sent_at, timezone, "%H:%M:%S");
+        let from = namesakes.display_name(Some(message.participant), &message.name);
+        let recipient = namesakes.display_name(message.to, &self.recipient(message));
+        let to = if recipient.is_empty() { recipient } else { format!(" to {recipient}, privately") };
+        let trace = match (message.deleted_by, message.edited_at) {
+            (Some(_), _) => "(deleted)",
+            (None, Some(_)) => " (edited)",
+            (None, None) => "",
+        };
+        let said = message.text.replace("\r\n", "\n").replace(LINE_BREAKS, &format!("\n{INDENT}"));
+        let mut text = format!("[{time}] {from}{to}: {said}{trace}\n");
+        for shared in &message.files {
+            // Writing to a text never fails.
+            let _ = writeln!(text, "{INDENT}(file: {})", shared.name);
+        }
+        text
+    }
+
+    fn csv(self, dialect: Dialect) -> Parts {
+        let header = [
+            "time",
+            "from",
+            "to",
+            "message",
+            "edited",
+            "deleted",
+            "reactions",
+            "id",
+            "reply_to",
+            "files",
+            "from_id",
+            "to_id",
+        ];
+        let rows = self.each(move |chat, (sequence, message)| {
+            let counts = chat.state.reactions_to(chat.meeting, sequence).into_iter().flat_map(|all| &all.counts);
             let reactions: Vec<String> = counts.map(|(emoji, count)| format!("{emoji} {count}")).collect();
             [
-                local_time(message.sent_at, timezone, "%Y-%m-%d %H:%M:%S"),
+                dialect.time(message.sent_at),
                 message.name.clone(),
-                self.recipient(message),
+                chat.recipient(message),
                 message.text.clone(),
                 mark(message.edited_at.is_some()),
                 mark(message.deleted_by.is_some()),
                 reactions.join(", "),
                 message.id.to_string(),
-                message.reply_to.map(|id| id.to_string()).unwrap_or_default(),
+                optional(message.reply_to),
                 message.files.iter().map(|shared| shared.name.as_str()).collect::<Vec<_>>().join(", "),
+                message.participant.to_string(),
+                optional(message.to),
             ]
         });
-        spreadsheet::csv(header, rows)
+        parts(dialect.table(header, rows))
     }
 
-    pub(in crate::rest) fn json(&self) -> Value {
-        let messages: Vec<Value> =
-            self.messages().map(|found| view(&self.state, self.meeting, found, self.reader.participant)).collect();
-        json!({"meeting_id": self.meeting, "meeting_name": self.meeting_name(), "messages": messages})
+    pub(in crate::rest) fn json(self) -> Parts {
+        let others = json!({"meeting_id": self.meeting, "meeting_name": self.meeting_name()});
+        let messages = self.each(|chat, found| view(&chat.state, chat.meeting, found, chat.reader.participant));
+        json_object(&others, "messages", messages)
     }
-}
-
-/// A time as people in a time zone write it.
-fn local_time(time: Timestamp, timezone: Tz, pattern: &str) -> String {
-    let time = DateTime::<Utc>::from_timestamp_millis(time.millis()).unwrap_or_default();
-    time.with_timezone(&timezone).format(pattern).to_string()
 }

@@ -7,7 +7,7 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use plenary_cluster::model::{MeetingId, Recording, RecordingId};
 use plenary_cluster::state::{Rejection, State};
 
@@ -26,7 +26,7 @@ use crate::rest::files::disposition;
 use crate::rest::participation::ParticipantRequest;
 use crate::rest::problem::{Code, Problem};
 use crate::rest::revision::Consistency;
-use crate::rest::whiteboards::draw_picture;
+use crate::rest::streamed;
 
 /// If a browser shows the file, it is alone: without scripts, other resources, and the rights of this site.
 const POLICY: &str = "default-src 'none'; media-src 'self'; style-src 'unsafe-inline'; sandbox";
@@ -62,10 +62,16 @@ impl FromRequestParts<App> for FileRequest {
                 count_anonymous(app, address)?;
                 let is_it =
                     |link: &RecordingLink| link.meeting == meeting && link.recording == recording && link.file == file;
-                let link = app.tokens.verify_recording_link(&key).ok().filter(is_it).ok_or_else(|| {
-                    let message = "this link has expired: get a new one with GET …/recordings/:recording_id";
+                let link = app.tokens.verify_recording_link(&key).map_err(|_| {
+                    let message =
+                        "this link has expired, or is incomplete: get a new one with GET …/recordings/:recording_id";
                     Problem::of_field(Code::TokenExpired, "key", "expired", message)
                 })?;
+                if !is_it(&link) {
+                    let message = "this `key` is for another file: use the `url` that GET …/recordings/:recording_id has for \
+                        each file";
+                    return Err(Problem::of_field(Code::InvalidToken, "key", "invalid", message));
+                }
                 Reader::Link(link.watcher)
             }
         };
@@ -109,18 +115,13 @@ pub(super) async fn read(
         return Ok(finish(response, &name, track.media_type()));
     }
     let records = Records { state: &state, recording: &recording, index: &index, composed: None, watcher };
-    let file = records.files().into_iter().find(|file| file.to_string() == request.file);
-    let file = file.ok_or_else(no_such_file)?;
+    let file = records.file(&request.file).ok_or_else(no_such_file)?;
     let name = saved_name(&state, &recording, &index, &SavedFile::Other(file));
     if let Some(composed) = composed_file(&recording).filter(|_| file.subject == Subject::Composed) {
         let object = state.object(recording.meeting, composed).cloned().ok_or_else(no_such_file)?;
         let (tag, size) = (composed.to_string(), object.size);
         let response = wanted.respond(&tag, size, |range| storage.read(object, range)).await?;
         return Ok(finish(response, &name, file.media_type()));
-    }
-    if let Some(whiteboard) = file.drawn_whiteboard() {
-        let picture = draw_picture(app, Arc::clone(&state), records.viewer(), whiteboard).await?;
-        return Ok(finish(Response::new(picture), &name, file.media_type()));
     }
     let composed =
         if file.has_times_of_video() { Some(app.composed_index_of(&state, &recording).await?) } else { None };
@@ -129,8 +130,8 @@ pub(super) async fn read(
         Records { state: &state, recording: &recording, index: &index, composed: composed.as_deref(), watcher }
             .write(file)
     };
-    let text = app.background.run(write).await?.ok_or_else(no_such_file)?;
-    Ok(finish(text.into_response(), &name, file.media_type()))
+    let body = streamed::export(app, request.meeting, write).await?;
+    Ok(finish(Response::new(body), &name, file.media_type()))
 }
 
 fn no_such_file() -> Problem {

@@ -4,23 +4,29 @@
 use std::fmt::{self, Write};
 use std::sync::Arc;
 
-use plenary_cluster::model::{Poll, PollStatus, Question, Recording, Timestamp, Whiteboard, WhiteboardId};
+use plenary_cluster::model::{
+    Caption, Poll, PollId, PollStatus, Question, QuestionId, Recording, Timestamp, Whiteboard, WhiteboardId,
+};
 use plenary_cluster::state::State;
 use plenary_protocol::{PollInfo, PollKindName, QuestionInfo};
 use plenary_recording::webvtt::{self, Cue};
 use plenary_recording::{RecordingIndex, Span};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::gaps::timeline;
 use crate::activities::{Viewer, past_poll_info, past_question_info};
-use crate::captions::{Line, Words, transcript};
-use crate::namesakes::Namesakes;
+use crate::captions::{Line, Words, recorded_captions, transcript};
+use crate::namesakes::{Namesakes, recorded_people};
 use crate::recordings::{Watcher, composed_file};
 use crate::rest::chat::Chat;
-use crate::rest::whiteboards;
+use crate::rest::streamed::{Parts, json_object, parts};
+use crate::rest::whiteboards::{self, Export};
 
 /// The name of the video of the whole recording.
 pub(super) const COMPOSED: &str = "recording.mp4";
+
+/// Who speaks in a line without a name, as on the page of the recording.
+const UNKNOWN_SPEAKER: &str = "Someone";
 
 /// What a file is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -105,11 +111,6 @@ impl RecordingFile {
             | Subject::Questions => None,
         }
     }
-
-    /// The whiteboard whose picture it is.
-    pub(super) fn drawn_whiteboard(self) -> Option<WhiteboardId> {
-        self.whiteboard().filter(|_| self.format == Format::Svg)
-    }
 }
 
 /// A recording, and who reads what belongs to it.
@@ -124,11 +125,22 @@ pub(super) struct Records<'a> {
 }
 
 impl Records<'_> {
-    /// The files that this person can read.
+    /// The files that this person is offered. A chat without messages is not, but programs that ask for it get it.
     pub(super) fn files(&self) -> Vec<RecordingFile> {
+        let (mut files, has_messages) = (self.readable_files(), self.recording.chat && !self.chat().is_empty());
+        files.retain(|file| file.subject != Subject::Chat || has_messages);
+        files
+    }
+
+    /// The file with this name, if this person can read it.
+    pub(super) fn file(&self, name: &str) -> Option<RecordingFile> {
+        self.readable_files().into_iter().find(|file| file.to_string() == name)
+    }
+
+    fn readable_files(&self) -> Vec<RecordingFile> {
         const TEXTS: &[Format] = &[Format::Text, Format::Json];
         let is_composed = composed_file(self.recording).is_some();
-        let has_words = transcript(self.state, self.recording, self.index).next().is_some();
+        let has_words = recorded_captions(self.state, self.recording, self.index).next().is_some();
         let kinds: [(bool, Subject, &[Format]); 6] = [
             (is_composed, Subject::Composed, &[Format::Mp4]),
             (has_words, Subject::Transcript, &[Format::WebVtt, Format::Text, Format::Json]),
@@ -145,46 +157,56 @@ impl Records<'_> {
         files.chain(whiteboards).map(|(subject, format)| RecordingFile { subject, format }).collect()
     }
 
-    /// Writes a file. `None` for the composed video, which is stored, and for pictures, which are not written at once.
-    pub(super) fn write(&self, file: RecordingFile) -> Option<Vec<u8>> {
+    /// Writes a file. Nothing for the composed video, which is stored.
+    pub(super) fn write(&self, file: RecordingFile) -> Parts {
         let is_json = file.format == Format::Json;
-        let text = match file.subject {
-            Subject::Composed => return None,
-            Subject::Whiteboard(_) if file.format == Format::Svg => return None,
-            Subject::Whiteboard(id) => return Some(whiteboards::write(self.state, id)),
-            Subject::Transcript => match file.format {
-                Format::WebVtt => self.subtitles(),
-                Format::Json => json!({"lines": self.lines(&Words::default())}).to_string(),
-                Format::Text | Format::Mp4 | Format::Excalidraw | Format::Svg => self.transcript_text(),
-            },
-            Subject::Chapters => self.chapters(),
-            Subject::Chat => {
-                let chat = Chat::during(Arc::clone(self.state), self.recording);
-                if is_json { chat.json().to_string() } else { chat.text(chrono_tz::Tz::UTC) }
+        match file.subject {
+            Subject::Composed => Box::new(std::iter::empty()),
+            Subject::Whiteboard(id) => {
+                let export = Export::new(Arc::clone(self.state), self.viewer(), id);
+                if file.format == Format::Svg { export.into_picture() } else { export.into_file() }
             }
-            Subject::Polls if is_json => json!({"polls": self.polls().collect::<Vec<_>>()}).to_string(),
-            Subject::Polls => self.polls().map(|poll| poll_text(&poll)).collect(),
-            Subject::Questions if is_json => json!({"questions": self.questions().collect::<Vec<_>>()}).to_string(),
-            Subject::Questions => self.questions().map(|question| question_text(&question)).collect(),
-        };
-        Some(text.into_bytes())
+            Subject::Transcript if is_json => self.transcript_json(&Words::default()),
+            Subject::Transcript if file.format == Format::WebVtt => self.subtitles(),
+            Subject::Transcript => self.transcript_text(),
+            Subject::Chapters => self.chapters(),
+            Subject::Chat if is_json => self.chat().json(),
+            Subject::Chat => self.chat().text(chrono_tz::Tz::UTC, recorded_people(self.index)),
+            Subject::Polls if is_json => json_object(&json!({}), "polls", self.polls()),
+            Subject::Polls => parts(self.polls().map(|poll| poll_text(&poll))),
+            Subject::Questions if is_json => json_object(&json!({}), "questions", self.questions()),
+            Subject::Questions => parts(self.questions().map(|question| question_text(&question))),
+        }
+    }
+
+    fn chat(&self) -> Chat {
+        Chat::during(Arc::clone(self.state), self.recording)
+    }
+
+    /// Writes the lines of the transcript that contain some words, one after the other.
+    fn lines<T, F>(&self, words: &Words, write: F) -> impl Iterator<Item = T> + use<T, F>
+    where
+        F: Fn(Line, &Caption) -> Option<T>,
+    {
+        let (state, meeting) = (Arc::clone(self.state), self.recording.meeting);
+        let lines = transcript(self.state, self.recording, self.index, words);
+        lines.into_iter().filter_map(move |line| write(line, line.id.find(&state, meeting)?))
     }
 
     /// The lines of the transcript that contain some words.
-    pub(super) fn lines(&self, words: &Words) -> Vec<Value> {
-        let lines = transcript(self.state, self.recording, self.index).filter(|line| words.are_in(line.caption));
-        let view = |line: Line<'_>| {
-            json!({
+    pub(super) fn transcript_json(&self, words: &Words) -> Parts {
+        let lines = self.lines(words, |line, caption| {
+            Some(json!({
                 "id": line.id.to_string(),
-                "participant_id": line.caption.participant,
-                "participant_name": line.caption.name,
-                "text": line.caption.text,
-                "language": line.caption.language,
-                "start_ms": line.start_ms,
-                "end_ms": line.end_ms,
-            })
-        };
-        lines.map(view).collect()
+                "participant_id": caption.participant,
+                "participant_name": caption.name,
+                "text": caption.text,
+                "language": caption.language,
+                "start_ms": line.said.start_ms,
+                "end_ms": line.said.end_ms + line.reading_ms,
+            }))
+        });
+        json_object(&json!({}), "lines", lines)
     }
 
     /// The times that the video of the whole recording shows.
@@ -192,40 +214,35 @@ impl Records<'_> {
         self.composed.unwrap_or(self.index).recorded()
     }
 
-    fn namesakes(&self) -> Namesakes<'_> {
+    fn namesakes(&self) -> Namesakes {
         Namesakes::new(self.state, self.recording, self.index)
     }
 
     /// For the video of the whole recording.
-    fn subtitles(&self) -> String {
+    fn subtitles(&self) -> Parts {
         let (shown, namesakes) = (self.shown(), self.namesakes());
-        let cue = |line: Line<'_>| {
-            let Line { caption, start_ms, end_ms, .. } = line;
-            let Span { start_ms, end_ms } = time_in_video(&shown, Span { start_ms, end_ms })?;
-            let speaker =
-                Some(namesakes.display_name(caption.participant, &caption.name)).filter(|name| !name.is_empty());
-            Some(Cue { start_ms, end_ms, speaker, text: caption.text.clone() })
-        };
-        webvtt::write(&transcript(self.state, self.recording, self.index).filter_map(cue).collect::<Vec<_>>())
+        let cues = self.lines(&Words::default(), move |line, caption| {
+            let Span { start_ms, end_ms } = time_in_video(&shown, line.said)?;
+            let speaker = Some(namesakes.display_name(caption.participant, &caption.name));
+            Some(Cue { start_ms, end_ms: end_ms + line.reading_ms, speaker, text: caption.text.clone() })
+        });
+        parts(webvtt::write(cues))
     }
 
     /// With the times that the player on the page of the recording shows.
-    fn transcript_text(&self) -> String {
+    fn transcript_text(&self) -> Parts {
         let (whole, _) = timeline(self.state, self.recording, self.index);
         let namesakes = self.namesakes();
-        transcript(self.state, self.recording, self.index).fold(String::new(), |mut text, line| {
-            let name = Some(namesakes.display_name(line.caption.participant, &line.caption.name))
-                .filter(|name| !name.is_empty());
-            let name = name.as_deref().unwrap_or("?");
-            // Writing to a text never fails.
-            let at = time(line.start_ms.saturating_sub(whole.start_ms));
-            let _ = writeln!(text, "[{at}] {name}: {}", indented(&line.caption.text));
-            text
-        })
+        parts(self.lines(&Words::default(), move |line, caption| {
+            let name = namesakes.display_name(caption.participant, &caption.name);
+            let name = if name.is_empty() { UNKNOWN_SPEAKER } else { &name };
+            let at = time(line.said.start_ms.saturating_sub(whole.start_ms));
+            Some(format!("[{at}] {name}: {}\n", indented(&caption.text)))
+        }))
     }
 
     /// Who spoke when, and who shared a screen. Players show them as chapters of the video of the whole recording.
-    fn chapters(&self) -> String {
+    fn chapters(&self) -> Parts {
         let (shown, namesakes) = (self.shown(), self.namesakes());
         let name = |id| {
             let name = self.state.participant(self.recording.meeting, id).map_or("", |one| one.name.as_str());
@@ -240,10 +257,10 @@ impl Records<'_> {
         let screens = screens.into_iter().filter_map(|one| cue(one.span, format!("Screen: {}", name(one.participant))));
         let mut cues: Vec<Cue> = speakers.chain(screens).collect();
         cues.sort_by_key(|cue| cue.start_ms);
-        webvtt::write(&cues)
+        parts(webvtt::write(cues))
     }
 
-    pub(super) fn viewer(&self) -> Viewer {
+    fn viewer(&self) -> Viewer {
         let (meeting, participant) = (self.recording.meeting, self.watcher.participant());
         Viewer { meeting, participant, is_host: self.watcher.sees_all(self.state, meeting) }
     }
@@ -253,19 +270,21 @@ impl Records<'_> {
     }
 
     /// The polls that were open during the recording.
-    fn polls(&self) -> impl Iterator<Item = PollInfo> {
+    fn polls(&self) -> impl Iterator<Item = PollInfo> + use<> {
         let is_during = move |poll: &&Poll| {
             poll.status != PollStatus::Draft && poll.opened_at.is_some_and(|from| self.is_during(from, poll.closed_at))
         };
-        let polls = self.state.polls(self.recording.meeting).filter(is_during);
-        polls.filter_map(move |poll| past_poll_info(self.state, poll, self.viewer()))
+        let (state, viewer) = (Arc::clone(self.state), self.viewer());
+        let ids: Vec<PollId> = state.polls(viewer.meeting).filter(is_during).map(|poll| poll.id).collect();
+        ids.into_iter().filter_map(move |id| past_poll_info(&state, state.poll(viewer.meeting, id)?, viewer))
     }
 
     /// The questions that were asked during the recording.
-    fn questions(&self) -> impl Iterator<Item = QuestionInfo> {
+    fn questions(&self) -> impl Iterator<Item = QuestionInfo> + use<> {
         let is_during = move |one: &&Question| self.is_during(one.asked_at, Some(one.asked_at));
-        let questions = self.state.questions(self.recording.meeting).filter(is_during);
-        questions.filter_map(move |question| past_question_info(self.state, question, self.viewer()))
+        let (state, viewer) = (Arc::clone(self.state), self.viewer());
+        let ids: Vec<QuestionId> = state.questions(viewer.meeting).filter(is_during).map(|one| one.id).collect();
+        ids.into_iter().filter_map(move |id| past_question_info(&state, state.question(viewer.meeting, id)?, viewer))
     }
 
     /// The whiteboards that existed during the recording in its room.
@@ -306,6 +325,7 @@ fn poll_text(poll: &PollInfo) -> String {
             PollKindName::Single | PollKindName::Multiple => format!(": {votes}"),
         });
         let mark = if option.correct { " (right)" } else { "" };
+        // Writing to a text never fails.
         let _ = writeln!(text, "  - {}{mark}{}", indented(&option.text), votes.unwrap_or_default());
     }
     if let Some(results) = &poll.results {

@@ -2,7 +2,6 @@
 //! as the web client does it (`api/web/src/whiteboard/drawn.ts`).
 
 use serde::Deserialize;
-use serde_json::Value;
 use url::Url;
 
 use super::arrowhead::Arrowhead;
@@ -140,12 +139,14 @@ pub(super) struct Element {
     pub(super) frame: Option<String>,
     /// The element whose text it is.
     pub(super) container: Option<String>,
+    /// Its size in JSON.
+    pub(super) json_bytes: usize,
 }
 
 impl Element {
     /// `None` if it was deleted, or can't be drawn.
-    pub(super) fn read(element: &Value) -> Option<Self> {
-        let mut fields = Fields::deserialize(element).ok().filter(|fields| fields.is_deleted != Some(true))?;
+    pub(super) fn read(json: &str) -> Option<Self> {
+        let mut fields = serde_json::from_str::<Fields>(json).ok().filter(|fields| fields.is_deleted != Some(true))?;
         let shape = fields.shape()?;
         let number = |length: Option<Length>| length.map_or(0.0, |length| length.0);
         let size = Point::new(number(fields.width), number(fields.height));
@@ -177,6 +178,7 @@ impl Element {
             frame: fields.frame_id,
             container: fields.container_id,
             id: fields.id,
+            json_bytes: json.len(),
             shape,
             size,
         })

@@ -51,6 +51,16 @@ impl Markup {
         self.write(Event::End(end));
     }
 
+    /// The beginning of an element whose content is written elsewhere.
+    pub(super) fn open(&mut self, Tag(tag): Tag) {
+        self.write(Event::Start(tag));
+    }
+
+    /// The end of such an element.
+    pub(super) fn close(&mut self, name: &'static str) {
+        self.write(Event::End(BytesEnd::new(name)));
+    }
+
     /// Text as people have written it. Characters that XML does not have are left out (XML 1.0 §2.2).
     pub(super) fn text(&mut self, text: &str) {
         let is_character = |one: char| !one.is_control() && !matches!(one, '\u{fffe}' | '\u{ffff}');
@@ -63,9 +73,8 @@ impl Markup {
         self.0.get_mut().extend(other.into_bytes());
     }
 
-    /// The size in bytes.
-    pub(super) fn len(&self) -> usize {
-        self.0.get_ref().len()
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.get_ref().is_empty()
     }
 
     pub(super) fn into_bytes(self) -> Vec<u8> {

@@ -7,6 +7,7 @@ use base64::prelude::BASE64_STANDARD;
 
 use super::element::{Crop, Element, FRAME_NAME, Shape};
 use super::geometry::{Bounds, Place, Point, Rounded};
+use super::layout::{Figure, Frame};
 use super::line::Line;
 use super::markup::{Markup, Tag};
 use super::paint::{Colour, Dashes, Hatchings, Stroke};
@@ -23,24 +24,53 @@ const MISSING: &str = "#e9ecef";
 /// The space around everything, in pixels.
 const MARGIN: f64 = 20.0;
 
-pub(super) struct Painter<'a> {
-    resources: &'a Resources<'a>,
+/// The budget for a line of a pen: so many times its size in JSON, and [`PEN_BYTES`]. Handwriting needs up to six times.
+const PEN_FACTOR: usize = 8;
+
+/// What the round ends of a line and a few corners take, in bytes.
+const PEN_BYTES: usize = 2_048;
+
+pub(super) struct Painter {
+    resources: Resources,
     /// What elements refer to.
     defs: Markup,
     hatchings: Hatchings,
     /// The numbers of images and their types, by their ids.
     images: BTreeMap<String, (usize, &'static str)>,
-    /// The numbers of the frames in which something is drawn, by their ids.
-    frames: BTreeMap<String, usize>,
+    /// The numbers of the frames in which something is drawn, by their positions.
+    frames: BTreeMap<usize, usize>,
     /// By their names.
     fonts: BTreeMap<&'static str, &'static Font>,
     /// How many other areas there are in which something is visible.
     clips: usize,
-    bounds: Option<Bounds>,
 }
 
-impl<'a> Painter<'a> {
-    pub(super) const fn new(resources: &'a Resources<'a>) -> Self {
+/// The beginning of the file: a white page with room for these bounds.
+pub(super) fn begin(title: &str, bounds: Option<Bounds>) -> Part {
+    let nothing = Bounds { min: Point::default(), max: Point::default() };
+    let bounds = bounds.unwrap_or(nothing).grown(MARGIN);
+    let (min, size) = (bounds.min, bounds.size());
+    let (width, height) = (Rounded(size.x), Rounded(size.y));
+    let tag = Tag::new("svg")
+        .with("xmlns", "http://www.w3.org/2000/svg")
+        .with("width", &width)
+        .with("height", &height)
+        .with("viewBox", format_args!("{min} {size}"))
+        .with("fill", "none")
+        .with("stroke-linecap", "round")
+        .with("stroke-linejoin", "round");
+    let mut file = Markup::new();
+    file.open(tag);
+    if !title.is_empty() {
+        file.element(Tag::new("title"), |file| file.text(title));
+    }
+    let page = Tag::new("rect").with("x", Rounded(min.x)).with("y", Rounded(min.y));
+    file.empty(page.with("width", &width).with("height", &height).filled(&Colour::known(BACKGROUND)));
+    Part::Text(file.into_bytes())
+}
+
+impl Painter {
+    pub(super) const fn new(resources: Resources) -> Self {
         Self {
             resources,
             defs: Markup::new(),
@@ -49,39 +79,39 @@ impl<'a> Painter<'a> {
             frames: BTreeMap::new(),
             fonts: BTreeMap::new(),
             clips: 0,
-            bounds: None,
         }
     }
 
-    /// Draws an element with its texts. What is outside of its frame is not visible.
-    pub(super) fn draw(&mut self, element: &Element, labels: &[&Element], frame: Option<&Element>, to: &mut Markup) {
-        let mut drawn = Markup::new();
-        let opacity = element.opacity * frame.map_or(1.0, |frame| frame.opacity);
-        self.draw_linked(element, element.place, opacity, labels, &mut drawn);
-        let mut bounds = Some(element.bounds());
-        for label in labels {
-            let place = label_place(element, label);
-            self.draw_linked(label, place, label.opacity * frame.map_or(1.0, |frame| frame.opacity), &[], &mut drawn);
-            let label = place.bounds_on_whiteboard(Bounds { min: Point::default(), max: label.size });
-            bounds = bounds.map(|bounds| bounds.with(label));
+    /// Draws an element with its text. What is outside of its frame is not visible.
+    pub(super) fn draw(&mut self, figure: &Figure, element: &Element, label: Option<&(Element, Place)>) -> Part {
+        let (mut to, mut drawn) = (Markup::new(), Markup::new());
+        let opacity = figure.frame.map_or(1.0, |frame| frame.opacity);
+        self.draw_linked(element, element.place, element.opacity * opacity, label.map(|(label, _)| label), &mut drawn);
+        if let Some((label, place)) = label {
+            self.draw_linked(label, *place, label.opacity * opacity, None, &mut drawn);
         }
-        if let Some(frame) = frame {
-            bounds = bounds.and_then(|bounds| bounds.within(frame.bounds()));
+        if figure.begins_group {
+            to.open(Tag::new("g"));
+        }
+        if let Some(frame) = figure.frame {
             let clip = format!("url(#frame-{})", self.frame(frame));
             to.element(Tag::new("g").with("clip-path", clip), |to| to.append(drawn));
         } else {
             to.append(drawn);
         }
-        self.bounds = self.bounds.into_iter().chain(bounds).reduce(Bounds::with);
+        if figure.ends_group {
+            to.close("g");
+        }
+        Part::Text(to.into_bytes())
     }
 
-    fn draw_linked(&mut self, element: &Element, place: Place, opacity: f64, labels: &[&Element], to: &mut Markup) {
-        let Some(link) = &element.link else { return self.draw_shape(element, place, opacity, labels, to) };
+    fn draw_linked(&mut self, element: &Element, place: Place, opacity: f64, label: Option<&Element>, to: &mut Markup) {
+        let Some(link) = &element.link else { return self.draw_shape(element, place, opacity, label, to) };
         let tag = Tag::new("a").with("href", link).with("target", "_blank").with("rel", "noopener noreferrer");
-        to.element(tag, |to| self.draw_shape(element, place, opacity, labels, to));
+        to.element(tag, |to| self.draw_shape(element, place, opacity, label, to));
     }
 
-    fn draw_shape(&mut self, element: &Element, place: Place, opacity: f64, labels: &[&Element], to: &mut Markup) {
+    fn draw_shape(&mut self, element: &Element, place: Place, opacity: f64, label: Option<&Element>, to: &mut Markup) {
         let Element { stroke, size, radius, .. } = element;
         let (width, height) = (Rounded(size.x), Rounded(size.y));
         let tag = |name| {
@@ -104,7 +134,7 @@ impl<'a> Painter<'a> {
                 to.empty(fill(self, tag).stroked(stroke));
             }
             Shape::Line { line, start, end } => {
-                let clip = (!labels.is_empty()).then(|| format!("url(#clip-{})", self.gaps(line, labels)));
+                let clip = label.map(|label| format!("url(#clip-{})", self.gap(line, label)));
                 let path =
                     Tag::new("path").with("d", line).with_some("fill-rule", element.fill.as_ref().map(|_| "evenodd"));
                 let path = fill(self, path).stroked(stroke);
@@ -118,12 +148,18 @@ impl<'a> Painter<'a> {
                 });
             }
             Shape::Pen { points, pressures } => {
-                if element.fill.is_some() {
-                    let line = Line::curved(points).map(|line| line.to_string()).unwrap_or_default();
-                    to.empty(fill(self, tag("path").with("d", line)));
+                let area = element.fill.as_ref().and_then(|_| Line::curved(points)).map(|line| line.to_string());
+                let budget = PEN_BYTES + PEN_FACTOR * element.json_bytes;
+                let budget = budget.saturating_sub(area.as_ref().map_or(0, String::len));
+                let Some(outline) = pen::outline(points, pressures.as_deref(), stroke.width, budget) else {
+                    let (line, width) = pen::centre_line(points, pressures.as_deref(), stroke.width);
+                    let even = Stroke { colour: stroke.colour.clone(), width, dashes: Dashes::Solid };
+                    return to.empty(fill(self, tag("path").with("d", line)).stroked(&even));
+                };
+                if let Some(area) = area {
+                    to.empty(fill(self, tag("path").with("d", area)));
                 }
                 if let Some(colour) = &stroke.colour {
-                    let outline = pen::outline(points, pressures.as_deref(), stroke.width);
                     to.empty(tag("path").with("d", outline).filled(colour));
                 }
             }
@@ -189,23 +225,21 @@ impl<'a> Painter<'a> {
         self.clips
     }
 
-    /// Everything around the texts on a line.
-    fn gaps(&mut self, line: &Line, labels: &[&Element]) -> usize {
+    /// Everything around the text on a line.
+    fn gap(&mut self, line: &Line, label: &Element) -> usize {
         let rectangle =
             |Bounds { min, max }: Bounds| format!("M{min}H{}V{}H{}Z", Rounded(max.x), Rounded(max.y), Rounded(min.x));
         let middle = line.middle();
         // All around, also behind arrowheads and wide lines.
-        let mut area = rectangle(line.bounds().grown(10_000.0));
-        for label in labels {
-            area += &rectangle(Bounds { min: middle - label.size * 0.5, max: middle + label.size * 0.5 });
-        }
+        let area = rectangle(line.bounds().grown(10_000.0))
+            + &rectangle(Bounds { min: middle - label.size * 0.5, max: middle + label.size * 0.5 });
         self.clip(Tag::new("path").with("d", area).with("clip-rule", "evenodd"))
     }
 
     /// The area of a frame.
-    fn frame(&mut self, frame: &Element) -> usize {
+    fn frame(&mut self, frame: Frame) -> usize {
         let next = self.frames.len() + 1;
-        *self.frames.entry(frame.id.clone()).or_insert_with(|| {
+        *self.frames.entry(frame.position).or_insert_with(|| {
             let area = Tag::new("rect")
                 .with("transform", frame.place)
                 .with("width", Rounded(frame.size.x))
@@ -217,54 +251,34 @@ impl<'a> Painter<'a> {
         })
     }
 
-    /// Puts the file together.
-    pub(super) fn finish(self, title: &str, body: Markup) -> Vec<Part> {
-        const END_OF_IMAGE: &str = "\"/>";
-        let nothing = Bounds { min: Point::default(), max: Point::default() };
-        let bounds = self.bounds.unwrap_or(nothing).grown(MARGIN);
-        let (min, size) = (bounds.min, bounds.size());
-        let (width, height) = (Rounded(size.x), Rounded(size.y));
-        let tag = Tag::new("svg")
-            .with("xmlns", "http://www.w3.org/2000/svg")
-            .with("width", &width)
-            .with("height", &height)
-            .with("viewBox", format_args!("{min} {size}"))
-            .with("fill", "none")
-            .with("stroke-linecap", "round")
-            .with("stroke-linejoin", "round");
-        let (mut file, mut images) = (Markup::new(), Vec::new());
-        file.element(tag, |file| {
-            if !title.is_empty() {
-                file.element(Tag::new("title"), |file| file.text(title));
-            }
-            let fonts: String = self.fonts.values().flat_map(|font| self.font_faces(font)).collect();
-            if !fonts.is_empty() {
-                file.element(Tag::new("style"), |file| file.text(&fonts));
-            }
-            file.element(Tag::new("defs"), |defs| {
-                for (id, (number, media_type)) in self.images {
-                    let image = Tag::new("image")
-                        .with("id", format_args!("image-{number}"))
-                        .with("width", 1)
-                        .with("height", 1)
-                        .with("preserveAspectRatio", "none")
-                        .with("href", format_args!("data:{media_type};base64,"));
-                    defs.empty(image);
-                    images.push((defs.len() - END_OF_IMAGE.len(), id));
-                }
-                defs.append(self.defs);
-            });
-            let page = Tag::new("rect").with("x", Rounded(min.x)).with("y", Rounded(min.y));
-            file.empty(page.with("width", &width).with("height", &height).filled(&Colour::known(BACKGROUND)));
-            file.append(body);
-        });
-        let mut rest = file.into_bytes();
-        let mut parts = Vec::new();
-        for (at, id) in images.into_iter().rev() {
-            parts.extend([Part::Text(rest.split_off(at)), Part::Image(id)]);
+    /// The end of the file, with everything that its elements refer to.
+    pub(super) fn finish(self) -> Vec<Part> {
+        const END_OF_IMAGE: &str = "\"/></defs>";
+        let (mut file, mut parts) = (Markup::new(), Vec::new());
+        let fonts: String = self.fonts.values().flat_map(|font| self.font_faces(font)).collect();
+        if !fonts.is_empty() {
+            file.element(Tag::new("style"), |file| file.text(&fonts));
         }
-        parts.push(Part::Text(rest));
-        parts.reverse();
+        if !self.defs.is_empty() {
+            file.element(Tag::new("defs"), |file| file.append(self.defs));
+        }
+        parts.push(Part::Text(file.into_bytes()));
+        for (id, (number, media_type)) in self.images {
+            let image = Tag::new("image")
+                .with("id", format_args!("image-{number}"))
+                .with("width", 1)
+                .with("height", 1)
+                .with("preserveAspectRatio", "none")
+                .with("href", format_args!("data:{media_type};base64,"));
+            let mut defs = Markup::new();
+            defs.element(Tag::new("defs"), |defs| defs.empty(image));
+            let mut start = defs.into_bytes();
+            let end = start.split_off(start.len() - END_OF_IMAGE.len());
+            parts.extend([Part::Text(start), Part::Image(id), Part::Text(end)]);
+        }
+        let mut end = Markup::new();
+        end.close("svg");
+        parts.push(Part::Text(end.into_bytes()));
         parts
     }
 
@@ -276,12 +290,6 @@ impl<'a> Painter<'a> {
         };
         files.map(face).collect()
     }
-}
-
-/// Texts have their own place, except on lines: there, they are in the middle.
-fn label_place(element: &Element, label: &Element) -> Place {
-    let Shape::Line { line, .. } = &element.shape else { return label.place };
-    Place { at: element.place.on_whiteboard(line.middle()) - label.size * 0.5, ..label.place }
 }
 
 /// The path of a diamond. `radius` is that of a rectangle of this size.

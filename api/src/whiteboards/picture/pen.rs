@@ -23,6 +23,9 @@ const FIRST_PRESSURE: f64 = 0.25;
 /// The points of a round end, or of a sharp corner.
 const ROUND: u8 = 8;
 
+/// The fewest bytes that a point takes in an outline: `Q0 0 0 0`.
+const POINT_BYTES_MIN: usize = 8;
+
 /// A point on the line, with half of the width there.
 struct Dot {
     at: Point,
@@ -30,11 +33,18 @@ struct Dot {
 }
 
 /// The outline of a line, as the attribute `d` of a path. Without pressures, they follow from the speed.
-pub(super) fn outline(points: &[Point], pressures: Option<&[f64]>, stroke_width: f64) -> String {
+///
+/// `None` if it takes more than `max_bytes`: each sharp corner needs many points.
+pub(super) fn outline(
+    points: &[Point],
+    pressures: Option<&[f64]>,
+    stroke_width: f64,
+    max_bytes: usize,
+) -> Option<String> {
     let dots = dots(points, pressures, stroke_width * WIDTH);
-    let (Some(first), Some(last)) = (dots.first(), dots.last()) else { return String::new() };
+    let (first, last) = (dots.first()?, dots.last()?);
     let Some(direction) = dots.get(1).and_then(|next| (next.at - first.at).direction()) else {
-        return smooth(arc(first, Point::new(first.radius, 0.0), 2.0 * PI));
+        return smooth(arc(first, Point::new(first.radius, 0.0), 2.0 * PI), max_bytes);
     };
     let (mut left, mut right) = (Vec::new(), Vec::new());
     let mut before = direction;
@@ -56,11 +66,22 @@ pub(super) fn outline(points: &[Point], pressures: Option<&[f64]>, stroke_width:
             right.extend(Some(other).filter(|other| is_far(&right, *other)));
         }
         before = after;
+        if (left.len() + right.len()) * POINT_BYTES_MIN > max_bytes {
+            return None;
+        }
     }
     left.extend(arc(last, before.turned(-FRAC_PI_2) * last.radius, PI));
     left.extend(right.into_iter().rev());
     left.extend(arc(first, direction.turned(FRAC_PI_2) * first.radius, PI));
-    smooth(left)
+    smooth(left, max_bytes)
+}
+
+/// The middle of a line as the attribute `d` of a path, and its average width. It is about as large as the points in JSON.
+pub(super) fn centre_line(points: &[Point], pressures: Option<&[f64]>, stroke_width: f64) -> (String, f64) {
+    let dots = dots(points, pressures, stroke_width * WIDTH);
+    let places: Vec<String> = dots.iter().map(|dot| dot.at.to_string()).collect();
+    let radius = dots.iter().map(|dot| dot.radius).sum::<f64>() / dots.len().max(1) as f64;
+    (format!("M{}", places.join("L")), 2.0 * radius)
 }
 
 /// The points without the trembling of the hand, and without those that are the same.
@@ -96,16 +117,19 @@ fn arc(dot: &Dot, beside: Point, angle: f64) -> impl Iterator<Item = Point> + us
     (0..=ROUND).map(move |step| at + beside.turned(angle * f64::from(step) / f64::from(ROUND)))
 }
 
-/// A closed curve that passes between the points.
-fn smooth(points: impl IntoIterator<Item = Point>) -> String {
+/// A closed curve that passes between the points. `None` if it takes more than `max_bytes`.
+fn smooth(points: impl IntoIterator<Item = Point>, max_bytes: usize) -> Option<String> {
     let points: Vec<Point> = points.into_iter().collect();
-    let Some(first) = points.first() else { return String::new() };
+    let first = points.first()?;
     let next = |index: usize| points.get(index + 1).unwrap_or(first);
     let mut path = format!("M{}", first.towards(*next(0), 0.5));
     for index in 1..=points.len() {
         let point = points.get(index).unwrap_or(first);
         // Writing to a text never fails.
         let _ = write!(path, "Q{point} {}", point.towards(*next(index % points.len()), 0.5));
+        if path.len() > max_bytes {
+            return None;
+        }
     }
-    path + "Z"
+    Some(path + "Z")
 }

@@ -1,7 +1,7 @@
 use proptest::test_runner::{Config as ProptestConfig, RngSeed};
 use quick_xml::Reader;
 use quick_xml::events::Event;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::*;
 
@@ -34,7 +34,8 @@ fn text(id: &str, text: &str, fields: Value) -> Value {
 fn parts(elements: &[Value]) -> Vec<Part> {
     let image_type = |id: &str| (id == "file_1").then_some("image/png");
     let font_files = |font: &Font| font.file.map(|_| Cow::Borrowed(&b"font"[..])).into_iter().collect();
-    draw("Ideas & <plans>", elements, &Resources { image_type: &image_type, font_files: &font_files })
+    let resources = Resources { image_type: Box::new(image_type), font_files };
+    draw("Ideas & <plans>", elements.len(), |position| Some(elements[position].to_string().into()), resources).collect()
 }
 
 /// The picture as text, with the ids of images in place of their content.
@@ -218,7 +219,8 @@ fn each_image_is_in_the_file_once() {
         |id, file| element("image", id, json!({"fileId": file, "scale": [-1, 1], "status": "saved", "crop": null}));
     let elements = [image("a", "file_1"), image("b", "file_1"), image("c", "file_2")];
     let parts = parts(&elements);
-    let [Part::Text(start), Part::Image(id), Part::Text(end)] = &parts[..] else { panic!("{parts:?}") };
+    assert_eq!(parts.iter().filter(|part| matches!(part, Part::Image(_))).count(), 1);
+    let [.., Part::Text(start), Part::Image(id), Part::Text(end), _] = &parts[..] else { panic!("{parts:?}") };
     assert_eq!(id, "file_1");
     assert!(start.ends_with(b"href=\"data:image/png;base64,") && end.starts_with(b"\"/>"));
     let svg = svg(&elements);
@@ -306,6 +308,34 @@ fn the_file_grows_with_the_whiteboard_and_no_faster() {
     };
     let (small, large) = (size(1_000), size(4_000));
     assert!(large < small * 9 / 2, "{small} and {large} bytes");
+}
+
+#[test]
+fn no_line_is_ten_times_as_large_in_the_picture() {
+    let zigzag = [[0, 0], [9, 9], [0, 9], [9, 0]].repeat(5_400);
+    for fields in [
+        json!({"type": "freedraw"}),
+        json!({"type": "freedraw", "strokeWidth": 1000, "backgroundColor": "red"}),
+        json!({"type": "line", "roundness": {"type": 2}}),
+        json!({"type": "arrow", "elbowed": true}),
+    ] {
+        let mut line = element("line", "a", fields.clone());
+        line["points"] = json!(zigzag);
+        let (drawn, svg) = (line.to_string().len(), svg(&[line]));
+        assert!(drawn < svg.len() * 2 && svg.len() < drawn * 10, "{fields}: {drawn} bytes become {}", svg.len());
+        check(&svg);
+    }
+}
+
+#[test]
+fn handwriting_keeps_its_varying_width() {
+    let point = |step: u32| {
+        let time = f64::from(step) / 3.0;
+        [(time * 4.0 + 20.0 * time.cos()).round(), (30.0 * time.sin()).round()]
+    };
+    let loops: Vec<[f64; 2]> = (0..2_500).map(point).collect();
+    let drawn = drawn(&[element("freedraw", "a", json!({"points": loops, "simulatePressure": true}))]);
+    assert!(drawn.contains('Q') && !drawn.contains("stroke-width"), "an outline, not a line of one width");
 }
 
 proptest::proptest! {

@@ -1,0 +1,95 @@
+//! What has to be known of all elements before the first one is drawn: how large the page is, and what belongs together.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::element::{Element, Shape};
+use super::geometry::{Bounds, Place, Point};
+
+/// An element with its text. Elements are known by their position in the order, so that none has to stay in memory.
+pub(super) struct Figure {
+    pub(super) position: usize,
+    /// The position of its text, and where that is drawn.
+    pub(super) label: Option<(usize, Place)>,
+    pub(super) frame: Option<Frame>,
+    pub(super) begins_group: bool,
+    pub(super) ends_group: bool,
+}
+
+/// A frame. What belongs to it is not visible outside of it.
+#[derive(Clone, Copy)]
+pub(super) struct Frame {
+    pub(super) position: usize,
+    pub(super) place: Place,
+    pub(super) size: Point,
+    pub(super) opacity: f64,
+}
+
+/// An element without its points and its text.
+struct Summary {
+    position: usize,
+    id: String,
+    place: Place,
+    size: Point,
+    bounds: Bounds,
+    can_have_text: bool,
+    /// The middle of a line, where its text is.
+    middle: Option<Point>,
+    /// The element whose text it is.
+    container: Option<String>,
+    group: Option<String>,
+    frame: Option<String>,
+    as_frame: Option<Frame>,
+}
+
+impl Summary {
+    fn of((position, element): (usize, Element)) -> Self {
+        let (bounds, can_have_text, is_frame) = (element.bounds(), element.can_have_text(), element.is_frame());
+        let Element { id, shape, place, size, opacity, container, group, frame, .. } = element;
+        let middle =
+            if let Shape::Line { line, .. } = &shape { Some(place.on_whiteboard(line.middle())) } else { None };
+        let container = container.filter(|_| matches!(shape, Shape::Text(_)));
+        let as_frame = is_frame.then_some(Frame { position, place, size, opacity });
+        Self { position, id, place, size, bounds, can_have_text, middle, container, group, frame, as_frame }
+    }
+
+    /// Texts have their own place, except on lines: there, they are in the middle.
+    fn place_of(&self, label: &Self) -> Place {
+        self.middle.map_or(label.place, |middle| Place { at: middle - label.size * 0.5, ..label.place })
+    }
+}
+
+/// Returns the figures, the lowest one first, and the space that they take.
+pub(super) fn arrange(elements: impl Iterator<Item = (usize, Element)>) -> (Vec<Figure>, Option<Bounds>) {
+    let elements: Vec<Summary> = elements.map(Summary::of).collect();
+    let by_id: BTreeMap<&str, &Summary> = elements.iter().map(|element| (element.id.as_str(), element)).collect();
+    let find = |id: &Option<String>| by_id.get(id.as_deref()?).copied();
+    // A shape has one text, as in the editor. Further ones are drawn on their own.
+    let mut labels: BTreeMap<usize, &Summary> = BTreeMap::new();
+    for element in &elements {
+        if let Some(container) = find(&element.container).filter(|container| container.can_have_text) {
+            labels.entry(container.position).or_insert(element);
+        }
+    }
+    let bound: BTreeSet<usize> = labels.values().map(|label| label.position).collect();
+    let free: Vec<&Summary> = elements.iter().filter(|element| !bound.contains(&element.position)).collect();
+    let (mut figures, mut page) = (Vec::new(), None);
+    for group in free.chunk_by(|one, next| one.group.is_some() && one.group == next.group) {
+        for (member, element) in group.iter().enumerate() {
+            let label = labels.get(&element.position).map(|label| (*label, element.place_of(label)));
+            let bounds = label.map_or(element.bounds, |(label, place)| {
+                element.bounds.with(place.bounds_on_whiteboard(Bounds { min: Point::default(), max: label.size }))
+            });
+            let frame = find(&element.frame).filter(|frame| frame.as_frame.is_some());
+            let visible = frame.map_or(Some(bounds), |frame| bounds.within(frame.bounds));
+            page = visible.into_iter().chain(page).reduce(Bounds::with);
+            figures.push(Figure {
+                position: element.position,
+                label: label.map(|(label, place)| (label.position, place)),
+                frame: frame.and_then(|frame| frame.as_frame),
+                begins_group: element.group.is_some() && member == 0,
+                ends_group: element.group.is_some() && member + 1 == group.len(),
+            });
+        }
+    }
+    (figures, page)
+}
