@@ -4,6 +4,7 @@ import { Emitter } from './events';
 import { canModerate } from './hosts';
 import type { Meeting } from './meeting';
 import type { BreakoutRoomInfo, BreakoutRooms, Member } from './protocol/messages';
+import type { TableOptions } from './tables';
 
 export interface BreakoutEvents {
   /** The rooms, or who is where, have changed. */
@@ -170,8 +171,8 @@ export class Breakouts extends Emitter<BreakoutEvents> {
   }
 
   /** Who was in which room, and when, as a file for spreadsheet programs. */
-  async export(): Promise<Blob> {
-    return this.meeting.download('breakout-rooms/export');
+  async export({ timezone = '', delimiter = 'comma' }: TableOptions = {}): Promise<Blob> {
+    return this.meeting.download(`breakout-rooms/export?timezone=${encodeURIComponent(timezone)}&delimiter=${delimiter}`);
   }
 
   /** Writes to everyone, whichever room they are in. */

@@ -42,7 +42,7 @@ export class Captions extends Emitter<CaptionEvents> {
     });
   }
 
-  /** The lines that were written since we came, oldest first. Those with `interim` can still change. */
+  /** The lines that were written since we came, in the order in which they were said. Those with `interim` can still change. */
   get lines(): readonly CaptionInfo[] {
     return this.#lines;
   }
@@ -57,7 +57,7 @@ export class Captions extends Emitter<CaptionEvents> {
       if (removals !== this.#removals) return;
       const stored = new Map([...(captions as CaptionInfo[]), ...this.#lines].flatMap((line) => (line.id === undefined ? [] : [[line.id, line]])));
       const interim = this.#lines.filter(({ id }) => id === undefined);
-      this.#lines = [...[...stored.values()].sort(byPlace), ...interim].slice(-MAX_LINES);
+      this.#lines = [...[...stored.values()].sort((one, other) => byStart(one, other) || byPlace(one, other)), ...interim].slice(-MAX_LINES);
       this.emit('changed', this);
     } catch (error) {
       this.#lacksLines = true;
@@ -106,8 +106,16 @@ export class Captions extends Emitter<CaptionEvents> {
   /** Adds a line. It replaces the interim one of the same participant; without text, it only removes that. */
   #add(line: CaptionInfo): void {
     const others = this.#lines.filter((one) => one.interim !== true || one.participant !== line.participant);
-    this.#lines = line.text === '' ? others : [...others, line].slice(-MAX_LINES);
+    // A long sentence is recognised after a short reply to it.
+    let place = others.length;
+    while (line.interim !== true && place > 0 && byStart(line, others[place - 1] ?? line) < 0) place--;
+    if (line.text !== '') others.splice(place, 0, line);
+    this.#lines = others.slice(-MAX_LINES);
   }
+}
+
+function byStart(one: CaptionInfo, other: CaptionInfo): number {
+  return Date.parse(one.start) - Date.parse(other.start);
 }
 
 /** An id is the place of the entry in the log, and that of the line in the entry. */

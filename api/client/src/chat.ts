@@ -7,6 +7,7 @@ import { backoffMs } from './connection/backoff';
 import { Emitter } from './events';
 import type { Meeting } from './meeting';
 import type { ChatMessage, Joined } from './protocol/messages';
+import type { TableOptions } from './tables';
 
 export interface ChatEvents {
   /** Anything has changed. */
@@ -176,8 +177,8 @@ export class Chat extends Emitter<ChatEvents> {
   }
 
   /** Returns all messages that we can read as a file. The times in it are those of `timezone`. Throws a `PlenaryError`. */
-  async export(format: 'text' | 'csv' | 'json' = 'text', timezone = Intl.DateTimeFormat().resolvedOptions().timeZone): Promise<Blob> {
-    return this.meeting.download(`chat/export?format=${format}&timezone=${encodeURIComponent(timezone)}`);
+  async export(format: 'text' | 'csv' | 'json' = 'text', timezone = Intl.DateTimeFormat().resolvedOptions().timeZone, delimiter: TableOptions['delimiter'] = 'comma'): Promise<Blob> {
+    return this.meeting.download(`chat/export?format=${format}&timezone=${encodeURIComponent(timezone)}&delimiter=${delimiter}`);
   }
 
   /** Stops following the meeting. */

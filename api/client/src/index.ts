@@ -26,6 +26,7 @@ export type { UploadOptions } from './rest/upload';
 export { hasTrack, isMuted, participantsOf, type Participants } from './roster';
 export { StoredRecordings, type MissingReason, type RecordedChapter, type RecordedFile, type RecordedGap, type RecordedSpan, type RecordedTrack, type RecordingDetails, type StoredRecording, type TranscriptLine } from './stored-recordings';
 export type { Statistics, TrackStatistics } from './statistics';
+export type { TableOptions } from './tables';
 export { Whiteboards, type WhiteboardsEvents } from './whiteboards';
 export { isNewer, type WhiteboardElement } from './whiteboards/elements';
 export { OpenWhiteboard, type OpenWhiteboardEvents, type WhiteboardPointer } from './whiteboards/open-whiteboard';

@@ -103,6 +103,17 @@ it('adds what was said before we came, in its order', async () => {
   expect(requests, 'some may have been missed').toHaveLength(2);
 });
 
+it('keeps captions in the order in which they were said', async () => {
+  const captions = new Captions(meeting);
+  const at = (second: number, id: string): CaptionInfo => line(String(second), { id, start: `2026-01-01T10:00:0${String(second)}Z` });
+  const texts = (): string => captions.lines.map(({ text }) => text).join('');
+  tell('captions', { captions: [at(4, '10-0'), at(2, '11-0'), at(5, '12-0')] });
+  expect(texts()).toBe('245');
+  answer = { captions: [at(1, '9-0'), at(3, '8-0')] };
+  await captions.loadEarlier();
+  expect(texts()).toBe('12345');
+});
+
 it('keeps no captions that were deleted', async () => {
   const captions = new Captions(meeting);
   const texts = (): string[] => captions.lines.map(({ text }) => text);

@@ -66,7 +66,7 @@ export class Whiteboards extends Emitter<WhiteboardsEvents> {
     await this.meeting.rest('DELETE', pathOf(whiteboard));
   }
 
-  /** A whiteboard as an Excalidraw file. */
+  /** A whiteboard as an Excalidraw file, with its images. */
   async export(whiteboard: string): Promise<Blob> {
     return this.meeting.download(`${pathOf(whiteboard)}/export`);
   }

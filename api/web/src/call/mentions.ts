@@ -2,7 +2,7 @@
 import type { Member } from '@plenary/client';
 
 import { segmentsOf } from './chat-text';
-import { plain } from './people';
+import { folded } from './folding';
 
 /** Stands for the ids of all people, and for their names. */
 export const EVERYONE = 'everyone';
@@ -30,8 +30,8 @@ export function typedMention(text: string, cursor: number): { at: number; typed:
 
 /** The people whose name, or a part of it, begins with what was typed. `nameOf` tells those with the same name apart. */
 export function matchingPeople(typed: string, members: readonly Member[], others: readonly Mention[], nameOf: (member: Member) => string): Mention[] {
-  const wanted = plain(typed);
-  const people = [...others, ...members.map((member) => ({ id: member.id, name: nameOf(member) }))].map((person) => ({ person, own: plain(person.name) }));
+  const wanted = folded(typed);
+  const people = [...others, ...members.map((member) => ({ id: member.id, name: nameOf(member) }))].map((person) => ({ person, own: folded(person.name) }));
   const first = people.filter(({ own }) => own.startsWith(wanted));
   const later = people.filter(({ own }) => !own.startsWith(wanted) && own.includes(` ${wanted}`));
   return [...first, ...later].slice(0, MAX_SHOWN).map(({ person }) => person);

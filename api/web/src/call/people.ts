@@ -2,6 +2,7 @@
 import { raisedHands, type Member, type Participants } from '@plenary/client';
 
 import { language } from '../text';
+import { hasWords, wordsOf } from './words';
 
 const byName = new Intl.Collator(language, { sensitivity: 'base', numeric: true });
 /** The roles that come before all others. */
@@ -30,11 +31,6 @@ export function findPeople(people: readonly Member[], nameOf: NameOf, search: st
 }
 
 function finder(nameOf: NameOf, search: string): (member: Member) => boolean {
-  const words = plain(search).split(/\s+/u).filter((word) => word !== '');
-  return (member) => words.length === 0 || words.every((word) => plain(nameOf(member)).includes(word));
-}
-
-/** Without accents and letter case. */
-export function plain(text: string): string {
-  return text.normalize('NFKD').replace(/\p{M}/gu, '').toLocaleLowerCase(language);
+  const words = wordsOf(search);
+  return (member) => hasWords(nameOf(member), words);
 }

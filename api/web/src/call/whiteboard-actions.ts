@@ -1,10 +1,10 @@
 // What can be done with a whiteboard: the entries of its menu.
+import type { BinaryFiles } from '@excalidraw/excalidraw/types';
 import { canModerate, type WhiteboardElement, type WhiteboardInfo } from '@plenary/client';
 
 import { callErrorMessage } from '../rest/errors';
 import { text } from '../text';
 import { saveFile } from '../ui/save-file';
-import { byId, imagesIn, loadImages } from '../whiteboard/images';
 import type { Call } from './call.svelte';
 import type { ParticipantAction } from './participant-actions';
 
@@ -29,13 +29,11 @@ export function whiteboardActions(call: Call, { id, name, created_by: creator }:
     run: () => client.delete(id),
   };
   const save = async (extension: 'png' | 'svg' | 'excalidraw'): Promise<void> => {
-    const exported = await client.export(id);
-    const content = JSON.parse(await exported.text()) as { elements: WhiteboardElement[] };
-    const files = byId(await loadImages(imagesIn(content.elements), (image) => client.image(image)));
-    const file =
-      extension === 'excalidraw'
-        ? new Blob([JSON.stringify({ ...content, files })], { type: exported.type })
-        : await (await import('../whiteboard/picture')).pictureOf(content.elements, files, extension);
+    let file = await client.export(id);
+    if (extension !== 'excalidraw') {
+      const { elements, files } = JSON.parse(await file.text()) as { elements: WhiteboardElement[]; files: BinaryFiles };
+      file = await (await import('../whiteboard/picture')).pictureOf(elements, files, extension);
+    }
     saveFile(file, `${name}.${extension}`);
   };
   const isOurs = canModerate(call.self) || (creator !== undefined && creator === call.participant);

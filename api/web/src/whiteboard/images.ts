@@ -1,5 +1,5 @@
 // Images on whiteboards. Their elements have only the id of the file.
-import type { BinaryFileData, BinaryFiles } from '@excalidraw/excalidraw/types';
+import type { BinaryFileData } from '@excalidraw/excalidraw/types';
 import type { WhiteboardElement } from '@plenary/client';
 
 /** Returns the content of an image. */
@@ -49,10 +49,6 @@ export function imagesIn(elements: Iterable<WhiteboardElement>): string[] {
 export async function loadImages(ids: readonly string[], load: LoadImage): Promise<BinaryFileData[]> {
   const loaded = await Promise.allSettled(ids.map(async (id) => toFile(id, await load(id))));
   return loaded.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
-}
-
-export function byId(images: readonly BinaryFileData[]): BinaryFiles {
-  return Object.fromEntries(images.map((image) => [image.id, image]));
 }
 
 async function toFile(id: string, content: Blob): Promise<BinaryFileData> {

@@ -9,6 +9,7 @@
   import { text } from '../../text';
   import { Requests } from '../requests.svelte';
   import { saveFile } from '../save-file';
+  import { tableOptions } from '../table-options';
   import PollCard from './PollCard.svelte';
   import PollForm from './PollForm.svelte';
 
@@ -50,7 +51,7 @@
   }
 
   async function download(rows: 'options' | 'votes'): Promise<void> {
-    saveFile(await call.meeting.download(`polls/export?rows=${rows}`), `polls-${rows}.csv`);
+    saveFile(await call.meeting.download(`polls/export?${new URLSearchParams({ rows, ...tableOptions() }).toString()}`), `polls-${rows}.csv`);
   }
 </script>
 

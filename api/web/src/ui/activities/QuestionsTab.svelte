@@ -6,6 +6,7 @@
   import { text } from '../../text';
   import { Requests } from '../requests.svelte';
   import { saveFile } from '../save-file';
+  import { tableOptions } from '../table-options';
   import QuestionCard from './QuestionCard.svelte';
 
   let { call }: { call: Call } = $props();
@@ -40,7 +41,7 @@
   }
 
   async function download(): Promise<void> {
-    saveFile(await call.meeting.download('questions/export'), 'questions.csv');
+    saveFile(await call.meeting.download(`questions/export?${new URLSearchParams(tableOptions()).toString()}`), 'questions.csv');
   }
 </script>
 

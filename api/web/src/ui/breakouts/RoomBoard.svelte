@@ -8,6 +8,7 @@
   import Icon from '../Icon.svelte';
   import { Requests } from '../requests.svelte';
   import { saveFile } from '../save-file';
+  import { tableOptions } from '../table-options';
   import Section from '../Section.svelte';
   import Switch from '../Switch.svelte';
   import PersonChip from './PersonChip.svelte';
@@ -48,7 +49,7 @@
   }
 
   async function download(): Promise<void> {
-    saveFile(await client.export(), 'breakout-rooms.csv');
+    saveFile(await client.export(tableOptions()), 'breakout-rooms.csv');
   }
 </script>
 

@@ -6,6 +6,7 @@
   import Menu from '../Menu.svelte';
   import type { MenuItem } from '../menu-item';
   import { saveFile } from '../save-file';
+  import { tableOptions } from '../table-options';
 
   let { call, attempt }: { call: Call; attempt: (request: Promise<void>) => void } = $props();
 
@@ -29,7 +30,8 @@
   async function save(format: (typeof FORMATS)[number]['format'], extension: string): Promise<void> {
     isSaving = true;
     try {
-      saveFile(await call.chat.client.export(format), text.chat.fileName(extension));
+      const { timezone, delimiter } = tableOptions();
+      saveFile(await call.chat.client.export(format, timezone, delimiter), text.chat.fileName(extension));
     } finally {
       isSaving = false;
     }
