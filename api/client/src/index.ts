@@ -21,7 +21,7 @@ export { Polls, type NamedVote, type PollDraft, type PollEvents } from './polls'
 export type * from './protocol/messages';
 export { Questions, type QuestionEvents } from './questions';
 export { Recordings, type RecordingEvents } from './recordings';
-export { Api, browserName, type ApiOptions, type Fetch, type JoinRequest, type MeetingAccess, type Method, type RecordingNotice, type RequestOptions } from './rest/api';
+export { Api, browserName, type ApiOptions, type Fetch, type JoinRequest, type MeetingAccess, type MeetingPreview, type Method, type RecordingNotice, type RequestOptions } from './rest/api';
 export type { UploadOptions } from './rest/upload';
 export { hasTrack, isMuted, participantsOf, type Participants } from './roster';
 export { StoredRecordings, type MissingReason, type RecordedChapter, type RecordedFile, type RecordedGap, type RecordedSpan, type RecordedTrack, type RecordingDetails, type StoredRecording, type TranscriptLine } from './stored-recordings';

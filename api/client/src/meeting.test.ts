@@ -54,6 +54,21 @@ it('joins anew at the node that stands by when it has been gone for too long', a
   expect(joins()[1]).toMatchObject({ token: 'token' });
 });
 
+it('joins with the rejoin token that it was given, and after a long interruption with the one that it has got', async () => {
+  meeting.dispose();
+  FakeSocket.reset();
+  const tokens: (string | null)[] = [];
+  const fetch = (_: string, init?: RequestInit): Promise<Response> => {
+    tokens.push(new Headers(init?.headers).get('authorization'));
+    return Promise.resolve(Response.json({ data: { access_token: 'token', participant_id: 'me', rejoin_token: 'latest' } }));
+  };
+  meeting = new Meeting('http://proxy/m/meeting_1', { media: false, WebSocket: FakeSocket, fetch });
+  await meeting.join({ name: 'Me', rejoinToken: 'given' });
+  expect(meeting.rejoinToken).toBe('latest');
+  FakeSocket.all[0]?.push({ type: 'closed', code: 'PARTICIPANT_NOT_FOUND', message: '', rejoin: true });
+  await waitFor(() => expect(tokens).toEqual(['Bearer given', 'Bearer latest']));
+});
+
 it('ends when another tab has taken over, even if the server says so in place of an answer', async () => {
   await standsBy(2);
   FakeSocket.refusal = 'SESSION_REPLACED';

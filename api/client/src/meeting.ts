@@ -45,6 +45,8 @@ export interface JoinOptions {
   password?: string | undefined;
   /** Only watch: nobody sees or hears the audience. */
   audience?: boolean;
+  /** The `rejoinToken` of an earlier join, with which we are the same participant. Once it has ended, we join as a new one. */
+  rejoinToken?: string | undefined;
 }
 
 interface Published {
@@ -144,6 +146,11 @@ export class Meeting extends Emitter<MeetingEvents> {
     return this.#connection.access?.isHost === true;
   }
 
+  /** Once we have joined: lets us join again as the same participant, and see the recordings. Keep it secret. */
+  get rejoinToken(): string | undefined {
+    return this.#connection.access?.rejoinToken;
+  }
+
   /** Whether hosts can turn on speech recognition: see `Captions`. */
   get recognizesSpeech(): boolean {
     return this.#connection.access?.recognizesSpeech === true;
@@ -175,9 +182,9 @@ export class Meeting extends Emitter<MeetingEvents> {
   }
 
   /** Joins. If a host has to admit us, or the meeting has not started, this waits. Throws a `PlenaryError`. */
-  async join({ name, password, audience = false }: JoinOptions): Promise<void> {
+  async join({ name, password, audience = false, rejoinToken }: JoinOptions): Promise<void> {
     const [video, audio] = [this.#tracks.has('camera'), this.#tracks.has('microphone')];
-    await this.#connection.join({ name, password, audience, video, audio, screen: canOpenScreen(), browser: browserName(globalThis.navigator?.userAgent ?? '') });
+    await this.#connection.join({ name, password, audience, rejoinToken, video, audio, screen: canOpenScreen(), browser: browserName(globalThis.navigator?.userAgent ?? '') });
   }
 
   async leave(): Promise<void> {

@@ -146,11 +146,13 @@ export class Connection {
   async #fetchAccess(): Promise<MeetingAccess> {
     if (this.#request === undefined) throw new PlenaryError('NOT_JOINED', 'join the meeting first');
     this.access = await this.api.join(this.options.meeting, this.#request);
+    // After a long interruption, we have to join again.
+    this.#request = { ...this.#request, rejoinToken: this.access.rejoinToken };
     this.events.accessRenewed(this.access);
     return this.access;
   }
 
-  /** Our participant is gone: the next join leads to another one. */
+  /** Our participant is gone: the next join leads to another one, unless the rejoin token is still valid. */
   #forgetParticipant(): void {
     this.#last.forget();
     this.access = undefined;

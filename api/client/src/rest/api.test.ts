@@ -71,6 +71,31 @@ describe('Api.join', () => {
   });
 });
 
+describe('a rejoin token', () => {
+  /** Joins at a server that answers with `code` to the token `old`. Returns the tokens that were sent, and the new rejoin token. */
+  async function joinWith(options: ApiOptions, code?: string): Promise<unknown[]> {
+    const tokens: (string | null)[] = [];
+    const fetch = (_: string, init?: RequestInit): Promise<Response> => {
+      const token = new Headers(init?.headers).get('authorization');
+      tokens.push(token);
+      const isRefused = token === 'Bearer old' && code !== undefined;
+      return Promise.resolve(isRefused ? Response.json({ code }, { status: 401 }) : Response.json({ data: { access_token: 'jwt', rejoin_token: 'new' } }));
+    };
+    const { rejoinToken } = await new Api('/', { ...options, fetch }).join('meeting_1', { ...REQUEST, rejoinToken: 'old' });
+    return [...tokens, rejoinToken];
+  }
+
+  it('is sent unless there is a user token', async () => {
+    expect(await joinWith({ usesCookie: true })).toEqual(['Bearer old', 'new']);
+    expect(await joinWith({ userToken: 'user-token' })).toEqual(['Bearer user-token', 'new']);
+  });
+
+  it('is given up only when it has ended', async () => {
+    for (const code of ['INVALID_TOKEN', 'TOKEN_EXPIRED']) expect(await joinWith({}, code)).toEqual(['Bearer old', null, 'new']);
+    await expect(joinWith({}, 'INVALID_MEETING_PASSWORD')).rejects.toMatchObject({ code: 'INVALID_MEETING_PASSWORD' });
+  });
+});
+
 it('asks the other server when one fails, and later the first one again', async () => {
   let failed = 'http://one/';
   const asked: string[] = [];

@@ -1,6 +1,6 @@
 // The part of the REST interface that clients use.
 import { ApiError, type Organisation } from '../errors';
-import type { FileInfo, IceServer } from '../protocol/messages';
+import type { ConsentName, FileInfo, IceServer } from '../protocol/messages';
 import { fetchWithProgress, type UploadOptions } from './upload';
 
 /** The server's answer to joining a meeting: credentials and permissions. */
@@ -15,6 +15,19 @@ export interface MeetingAccess {
   recognizesSpeech: boolean;
   /** Host or co-host. */
   isHost: boolean;
+  /** Leads to the same participant in a later join. Viewers get none, nor do callers with an API key or a cookie. */
+  rejoinToken?: string | undefined;
+}
+
+/** What a page can know of a meeting before it joins. */
+export interface MeetingPreview {
+  hasEnded: boolean;
+  /** We have a user token or a cookie. */
+  signedIn: boolean;
+  /** We have one of these, or a rejoin token that is still valid. */
+  isKnown: boolean;
+  /** Who we are in the meeting, and whether we have agreed to be recorded. */
+  participant: { id: string; name: string; consent: ConsentName | undefined } | undefined;
 }
 
 /** What people have to know before they join. */
@@ -39,6 +52,8 @@ export interface JoinRequest {
   browser: string;
   /** Identifies the join: guests who send it again with the same key stay the same participant. */
   key?: string;
+  /** From an earlier join. A user token takes precedence; if the token has ended, we join without it. */
+  rejoinToken?: string | undefined;
 }
 
 /** For a response and its content. */
@@ -47,6 +62,8 @@ const TIMEOUT_MS = 10_000;
 const FILE_TIMEOUT_MS = 60_000;
 /** The statuses of requests that need other credentials. */
 const REFUSED = [401, 403];
+/** The codes for a token that has ended. */
+const TOKEN_ENDED = ['INVALID_TOKEN', 'TOKEN_EXPIRED'];
 /** The status of a node that has lost the others, lags behind them or is about to stop. */
 const UNAVAILABLE = 503;
 
@@ -62,6 +79,8 @@ export interface RequestOptions {
 }
 
 interface SendOptions extends RequestOptions {
+  /** The token to send, if any, in place of the user token and the room token. */
+  credentials?: { token: string | undefined };
   /** The response is a file of any size. */
   isFile?: boolean;
   /** How to send a file of any size. */
@@ -149,7 +168,11 @@ export class Api {
   }
 
   /** Sends a request to any path, such as `api/me`. Returns the `data` of the response, which can also be a list. */
-  async request(method: Method, path: string, body: object = {}, options: RequestOptions = {}): Promise<Record<string, unknown>> {
+  request(method: Method, path: string, body: object = {}, options: RequestOptions = {}): Promise<Record<string, unknown>> {
+    return this.#request(method, path, body, options);
+  }
+
+  async #request(method: Method, path: string, body: object, options: SendOptions): Promise<Record<string, unknown>> {
     const response = await this.#ask(method, path, method === 'GET' ? undefined : JSON.stringify(body), options);
     const reply = asObject(await response.json().catch(() => undefined));
     const next = text(reply, 'next_cursor');
@@ -184,6 +207,15 @@ export class Api {
     return stored as FileInfo;
   }
 
+  /** Finds out whether a meeting has ended, and who we are in it. Needs no token. */
+  async preview(meeting: string, rejoinToken?: string): Promise<MeetingPreview> {
+    const data = await this.#beforeJoining('GET', pathInMeeting(meeting, 'preview'), {}, { rejoinToken });
+    const own = object(data, 'participant');
+    const [id, consent] = [text(own, 'id'), text(own, 'consent') as ConsentName | undefined];
+    const participant = id === undefined ? undefined : { id, name: text(own, 'name') ?? '', consent };
+    return { hasEnded: data['has_ended'] === true, signedIn: data['signed_in'] === true, isKnown: data['is_known'] !== false, participant };
+  }
+
   async join(meeting: string, request: JoinRequest): Promise<MeetingAccess> {
     // The token of an earlier session is no proof here.
     this.roomToken = undefined;
@@ -198,12 +230,9 @@ export class Api {
         capabilities: { video: request.video, audio: request.audio, screen_share: request.screen },
       },
     };
-    const data = await this.request('POST', `api/meeting/${encodeURIComponent(meeting)}/join`, body, { idempotencyKey: request.key });
+    const data = await this.#beforeJoining('POST', pathInMeeting(meeting, 'join'), body, request);
     const accessToken = text(data, 'access_token');
     if (accessToken === undefined) throw new ApiError(200, 'UNREADABLE_REPLY', 'the server gave no access token');
-    // Only its own server gets the cookie. A node of Plenary 0.1 does not say whether there was one.
-    const signedIn = data['signed_in'];
-    if (this.#mayUseCookie && !this.#prefersAlternative && typeof signedIn === 'boolean') this.#usesCookie = signedIn;
     const features = object(object(data, 'meeting_info'), 'features_enabled');
     return {
       accessToken,
@@ -213,7 +242,23 @@ export class Api {
       isHost: ['host', 'co_host'].includes(text(data, 'role') ?? ''),
       canShareScreen: features['screen_share'] === true,
       recognizesSpeech: features['speech_recognition'] === true,
+      rejoinToken: text(data, 'rejoin_token'),
     };
+  }
+
+  /** Sends a request that takes no room token, and whose response says whether the page has a cookie. */
+  async #beforeJoining(method: Method, path: string, body: object, { key, rejoinToken }: Pick<JoinRequest, 'key' | 'rejoinToken'>): Promise<Record<string, unknown>> {
+    const send = (token: string | undefined): Promise<Record<string, unknown>> => this.#request(method, path, body, { idempotencyKey: key, credentials: { token } });
+    const { userToken } = this;
+    const data = await send(userToken ?? rejoinToken).catch((error: unknown) => {
+      const hasEnded = userToken === undefined && rejoinToken !== undefined && error instanceof ApiError && TOKEN_ENDED.includes(error.code);
+      if (!hasEnded) throw error;
+      return send(undefined);
+    });
+    // Only its own server gets the cookie. A node of Plenary 0.1 does not say whether there was one.
+    const signedIn = data['signed_in'];
+    if (this.#mayUseCookie && !this.#prefersAlternative && typeof signedIn === 'boolean') this.#usesCookie = signedIn;
+    return data;
   }
 
   #post(path: string, body: object): Promise<Record<string, unknown>> {
@@ -229,7 +274,7 @@ export class Api {
   }
 
   /** Sends a request to the server that answered last, and then to the other one if that can help. */
-  async #send(method: Method, path: string, body: string | Blob | undefined, { idempotencyKey, atLeast, isFile = false, upload }: SendOptions): Promise<Response> {
+  async #send(method: Method, path: string, body: string | Blob | undefined, { idempotencyKey, atLeast, isFile = false, upload, credentials }: SendOptions): Promise<Response> {
     const [first, second] = this.#servers();
     // With the same key, the cluster carries out a request only once, whichever credentials of the same person it has.
     const headers = {
@@ -238,7 +283,7 @@ export class Api {
       ...(atLeast !== undefined && { 'plenary-at-least': String(atLeast) }),
     };
     const ask = async (server: string): Promise<Response | undefined> => {
-      const token = this.#tokenFor(server);
+      const token = credentials === undefined ? this.#tokenFor(server) : credentials.token;
       const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
       const limit = new AbortController();
       const init = { method, headers: { ...headers, ...authorization }, ...(body !== undefined && { body }), signal: upload?.signal ?? limit.signal };
