@@ -78,6 +78,10 @@ class Page {
     return this.page.goto(url);
   }
 
+  reload() {
+    return this.page.reload();
+  }
+
   evaluate(run, argument) {
     return this.page.evaluate(run, argument);
   }

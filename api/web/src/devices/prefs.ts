@@ -105,6 +105,15 @@ export function saveConsent(meeting: string, agrees: boolean): void {
   }
 }
 
+/** Forgets the secrets and the answer that this tab has for a meeting. */
+export function forgetMeeting(meeting: string): void {
+  try {
+    for (const prefix of [...Object.values(SECRETS), CONSENT]) sessionStorage.removeItem(prefix + meeting);
+  } catch {
+    // Storage is disabled: there is nothing to forget.
+  }
+}
+
 const RETURN = 'plenary.return';
 
 /** Remembers where to go on after signing in: a path of this site. */

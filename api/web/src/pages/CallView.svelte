@@ -56,6 +56,7 @@
   let area = $state.raw(NONE);
   let menu = $state<'more' | 'layout' | undefined>();
   let dialog = $state<'shortcuts' | 'devices' | 'breakouts' | 'whiteboards' | 'recording' | undefined>();
+  let stage: HTMLElement | undefined = $state();
   let unseen = $state(false);
   let indicatorWidth = $state(0);
   const keyboard = new KeyboardSpace();
@@ -98,6 +99,8 @@
   const shortcuts = callShortcuts(call, { toggleMic, toggleCamera, toggleScreen, toggleFullScreen, showShortcuts, showBreakouts, showWhiteboards, showRecording, chooseLayout });
   onMount(() => useShortcuts(shortcuts.flatMap((group) => group.shortcuts)));
   onMount(() => keyboard.follow());
+  // The button with which we joined is gone.
+  onMount(() => stage?.focus({ preventScroll: true }));
   onMount(() => followUnseen((now) => (unseen = now)));
   // Who joins again is back. This page stays while the call reconnects.
   onMount(() => void endAway(call));
@@ -111,7 +114,7 @@
   {/if}
   <Notices {call} start={call.recordings.current === undefined ? 0 : indicatorWidth} />
   <div class="middle" class:sheet={SHEET.current}>
-    <main aria-label={text.call.participants}>
+    <main bind:this={stage} tabindex="-1" aria-label={text.call.participants}>
       <div class="banners">
         {#if call.phase === 'reconnecting' || call.mediaError !== undefined}
           <ReconnectBanner mediaError={call.mediaError} waitingForHost={call.waitingFor === 'host'} onreconnect={() => call.reconnectNow()} />
@@ -209,6 +212,7 @@
     min-width: 0;
     min-height: 0;
     margin: 0 clamp(0.6rem, 1.4vw, 1.2rem);
+    outline: none;
   }
 
   .banners {

@@ -1,7 +1,8 @@
 <script lang="ts">
-  import { Api, ApiError } from '@plenary/client';
+  import { Api, ApiError, browserName } from '@plenary/client';
   import { onMount } from 'svelte';
 
+  import { PageApi } from '../call/access';
   import { loadPrefs, loadUserToken, savePrefs, saveUserToken } from '../devices/prefs';
   import { errorMessage } from '../rest/errors';
   import { meetingIdIn, ROOT, secretIn } from '../rest/link';
@@ -47,7 +48,8 @@
   }
 
   async function newMeeting(host: string): Promise<string> {
-    const api = new Api(ROOT, { userToken: loadUserToken() });
+    const api = new PageApi(ROOT, { userToken: loadUserToken() });
+    const name = host === '' ? text.profile.guest : host;
     const title = text.landing.meetingName(host);
     let id: string | undefined;
     if (api.userToken !== undefined || account !== '') {
@@ -59,10 +61,15 @@
     if (id === undefined) {
       api.userToken = undefined;
       forgetAccount();
-      saveUserToken(await api.signInAsGuest(host === '' ? text.profile.guest : host));
+      saveUserToken(await api.signInAsGuest(name));
       id = await api.createMeeting(title);
     }
     await api.startMeeting(id);
+    if (api.userToken !== undefined) {
+      // For the rejoin token: a host without an account may close this tab before they connect. The next page joins in any case.
+      const request = { name, password: undefined, video: false, audio: false, screen: false, browser: browserName(navigator.userAgent) };
+      await api.join(id, request).catch(() => undefined);
+    }
     return id;
   }
 

@@ -6,6 +6,7 @@
   import { loadPrefs, savePrefs, saveUserToken, takeReturnPath } from '../devices/prefs';
   import { errorMessage } from '../rest/errors';
   import { ROOT } from '../rest/link';
+  import { forgetChoices } from '../rest/remembered';
   import { text } from '../text';
   import Logo from '../ui/Logo.svelte';
 
@@ -41,8 +42,9 @@
     organisations = [];
     try {
       const account = invitation === undefined ? await api.signIn(email, password, tenant) : await api.acceptInvitation(invitation, name.trim(), email, password);
-      // The token of an earlier guest would take precedence over the account.
+      // The tokens of an earlier guest would take precedence over the account.
       saveUserToken(undefined);
+      forgetChoices();
       savePrefs({ account, name: account });
       location.assign(takeReturnPath() ?? ROOT);
     } catch (cause) {

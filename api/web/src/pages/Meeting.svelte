@@ -1,15 +1,17 @@
 <script lang="ts">
-  // The page of a meeting: first the device check (`PreJoin`), then the call, then a message that it has ended.
+  // The page of a meeting: first whether it can be joined, and as whom; then the device check (`PreJoin`), the call, and a message that it
+  // has ended.
   import { onMount } from 'svelte';
 
-  import { openApi } from '../call/access';
   import { Call } from '../call/call.svelte';
   import { installDebug } from '../call/debug';
   import { LocalMedia } from '../devices/media.svelte';
+  import { Entry } from '../rest/entry.svelte';
   import { errorMessage } from '../rest/errors';
-  import { invitationIn, linkTo, userTokenIn } from '../rest/link';
+  import { invitationIn, linkTo, ROOT, userTokenIn } from '../rest/link';
   import { text } from '../text';
   import CallView from './CallView.svelte';
+  import ChoosePerson from './ChoosePerson.svelte';
   import Message from './Message.svelte';
   import PreJoin from './PreJoin.svelte';
 
@@ -18,12 +20,31 @@
   const media = new LocalMedia();
   // `meeting` never changes during the life of a page.
   // svelte-ignore state_referenced_locally
-  const api = openApi(meeting);
+  const entry = new Entry(meeting);
+  const { api } = entry;
   // The node writes its setting into the page.
   const warmStandby = document.getElementById('app')?.dataset['warmStandby'] !== undefined;
   // svelte-ignore state_referenced_locally
   const call = new Call(linkTo(location.origin, meeting), media, api, { warmStandby });
   const left = $derived(call.close === undefined || call.close.code === 'left');
+
+  void entry.check();
+  $effect(() => {
+    // The recording may have been made before a reload.
+    const isOver = call.phase === 'ended' ? call.close?.code !== 'removed' : entry.hasEnded;
+    if (isOver) void entry.findRecordings();
+  });
+
+  function rejoin(): void {
+    // The meeting may have ended since.
+    void entry.check();
+    call.phase = 'idle';
+  }
+
+  async function forgetMe(): Promise<void> {
+    if (api.person) await entry.forget(api.person);
+    location.assign(ROOT);
+  }
 
   onMount(() => {
     const uninstall = installDebug(call);
@@ -49,16 +70,27 @@
   });
 </script>
 
+{#snippet waysOn()}
+  {#if call.recordings.wasRecorded || entry.hasRecordings}<a class="button plain" href={call.recordings.pageOf()} data-testid="recordings" onclick={() => call.recordings.keepAccess()}>{text.recordings.title}</a>{/if}
+  <a class="button plain" href={ROOT}>{text.call.home}</a>
+  {#if api.person}<button class="button plain" data-testid="forget-me" onclick={() => void forgetMe()}>{text.returning.forgetMe}</button>{/if}
+{/snippet}
+
 {#if call.phase === 'live' || call.phase === 'reconnecting'}
   <CallView {call} />
 {:else if call.phase === 'ended'}
   <Message title={left ? text.call.left : text.call.over} details={left ? '' : errorMessage(call.close)}>
     {#if call.close?.code !== 'meeting_ended'}
-      <button class="button" data-testid="rejoin" onclick={() => (call.phase = 'idle')}>{text.call.rejoin}</button>
+      <button class="button" data-testid="rejoin" onclick={rejoin}>{text.call.rejoin}</button>
     {/if}
-    {#if call.recordings.wasRecorded}<a class="button plain" href={call.recordings.pageOf()} data-testid="recordings" onclick={() => call.recordings.keepAccess()}>{text.recordings.title}</a>{/if}
-    <a class="button plain" href="/">{text.call.home}</a>
+    {@render waysOn()}
   </Message>
-{:else}
-  <PreJoin {call} {api} />
+{:else if entry.step === 'missing'}
+  <Message title={text.errors.MEETING_NOT_FOUND}><a class="button" href={ROOT}>{text.app.home}</a></Message>
+{:else if entry.hasEnded}
+  <Message title={text.errors.MEETING_ENDED}>{@render waysOn()}</Message>
+{:else if entry.step === 'choosing'}
+  <ChoosePerson {entry} otherLabel={text.returning.joinAsOther} />
+{:else if entry.step === 'ready'}
+  <PreJoin {call} {api} suggestedName={entry.name} />
 {/if}

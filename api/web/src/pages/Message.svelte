@@ -1,16 +1,20 @@
 <script lang="ts">
   // A page with a short message, and links or buttons to continue.
-  import type { Snippet } from 'svelte';
+  import { onMount, type Snippet } from 'svelte';
 
   import Logo from '../ui/Logo.svelte';
 
   let { title, details = '', children }: { title: string; details?: string; children?: Snippet } = $props();
+
+  let heading: HTMLElement | undefined = $state();
+  // What had the focus is gone, and screen readers would say nothing.
+  onMount(() => heading?.focus());
 </script>
 
 <div class="page">
   <header><Logo /></header>
   <main>
-    <h1>{title}</h1>
+    <h1 bind:this={heading} tabindex="-1">{title}</h1>
     {#if details !== ''}<p>{details}</p>{/if}
     <div class="actions">{@render children?.()}</div>
   </main>
@@ -31,6 +35,10 @@
     gap: 0.9rem;
     padding: 2rem 0 12vh;
     text-align: center;
+  }
+
+  h1 {
+    outline: none;
   }
 
   p {

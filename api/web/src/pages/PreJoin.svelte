@@ -1,10 +1,10 @@
 <script lang="ts">
   // The page before a call: the user checks camera and microphone, and enters a name.
   import type { Api, PlenaryError } from '@plenary/client';
-  import { onMount } from 'svelte';
+  import { onMount, tick } from 'svelte';
 
   import type { Call } from '../call/call.svelte';
-  import { loadPrefs, savePrefs } from '../devices/prefs';
+  import { savePrefs } from '../devices/prefs';
   import { errorMessage } from '../rest/errors';
   import { text } from '../text';
   import DeviceSelect from '../ui/DeviceSelect.svelte';
@@ -15,10 +15,11 @@
   import JoinNotice from '../ui/recording/JoinNotice.svelte';
   import { useShortcuts } from '../ui/shortcuts';
 
-  let { call, api }: { call: Call; api: Api } = $props();
+  let { call, api, suggestedName }: { call: Call; api: Api; suggestedName: string } = $props();
 
   const media = $derived(call.media);
-  let name = $state(loadPrefs().name);
+  // svelte-ignore state_referenced_locally
+  let name = $state(suggestedName);
   let password = $state('');
   let needsPassword = $state(false);
   let error = $state('');
@@ -29,7 +30,12 @@
   const listenOnly = $derived(media.camera === undefined && media.microphone === undefined && !media.opening);
 
   let nameField: HTMLInputElement | undefined = $state();
+  let passwordField: HTMLInputElement | undefined = $state();
   let joinButton: HTMLButtonElement | undefined = $state();
+  let waitingHeading: HTMLElement | undefined = $state();
+
+  // The field and the button are hidden meanwhile.
+  $effect(() => waitingHeading?.focus());
 
   onMount(() => {
     // A returning user only has to press Enter, and can use the shortcuts until then.
@@ -52,7 +58,12 @@
       if (wrongPassword && !needsPassword) error = text.prejoin.passwordNeeded;
       else error = code === 'ACCESS_DENIED' && call.waitingFor === 'host' ? text.prejoin.denied : errorMessage(cause);
       needsPassword ||= wrongPassword;
+      await tick();
+      if (wrongPassword) passwordField?.focus();
     }
+    // The button has lost the focus when it was disabled. After a successful join, it is gone.
+    await tick();
+    if (document.activeElement === document.body) joinButton?.focus();
   }
 
   async function startMeeting(): Promise<void> {
@@ -111,12 +122,12 @@
       {#if needsPassword && !isWaiting}
         <label class="field">
           <span>{text.prejoin.password}</span>
-          <input bind:value={password} type="password" autocomplete="off" data-testid="password" />
+          <input bind:this={passwordField} bind:value={password} type="password" autocomplete="off" data-testid="password" />
         </label>
       {/if}
       <JoinNotice {call} {api} />
       {#if isWaiting}
-        <div role="status" data-testid="waiting"><h1>{call.waitingFor === 'host' ? text.prejoin.waitingForHost(call.waiting?.hosts ?? []) : text.prejoin.waitingForStart}</h1></div>
+        <div role="status" data-testid="waiting"><h1 bind:this={waitingHeading} tabindex="-1">{call.waitingFor === 'host' ? text.prejoin.waitingForHost(call.waiting?.hosts ?? []) : text.prejoin.waitingForStart}</h1></div>
         {#if call.waiting?.message}
           <figure role="status" data-testid="waiting-message">
             <blockquote>{call.waiting.message.text}</blockquote>
@@ -183,6 +194,10 @@
     display: grid;
     gap: 0.6rem;
     min-width: 0;
+  }
+
+  h1 {
+    outline: none;
   }
 
   .hint {

@@ -132,7 +132,7 @@ export const recordings = {
   title: 'Recordings',
   none: 'There are no recordings, or you were not in the meeting while it was recorded.',
   signIn: 'Sign in to see this recording',
-  signInHint: 'Or open it from the meeting: in the tab in which you joined, you need no account.',
+  signInHint: 'Or open it in the browser in which you joined the meeting. There, you need no account.',
   loading: 'Loading…',
   tryAgain: 'Try again',
   all: 'Recordings of this meeting',

@@ -79,6 +79,18 @@ export const en = {
     guest: 'Guest',
   },
 
+  /** For a browser in which people have joined the meeting before. */
+  returning: {
+    title: 'Have you been here before?',
+    hint: 'This meeting was joined in this browser. Continue to keep your role, votes, messages and recordings.',
+    continueAs: (name: string) => `Continue as ${name}`,
+    joinAsOther: 'Join as someone else',
+    other: "I'm someone else",
+    withAccount: 'Use your account',
+    forget: (name: string) => `Forget ${name} in this browser`,
+    forgetMe: 'Forget me in this browser',
+  },
+
   prejoin: {
     title: 'Ready to join?',
     private: 'No one can see or hear you yet.',

@@ -4,6 +4,7 @@
   import { onMount } from 'svelte';
 
   import { timecode } from '../../player/timecode';
+  import { ROOT } from '../../rest/link';
   import { text } from '../../text';
   import Icon from '../Icon.svelte';
   import Logo from '../Logo.svelte';
@@ -12,10 +13,12 @@
     recordings: StoredRecordings;
     /** The addresses of the meeting and of this page. */
     back: { meeting: string; list: string };
+    /** There is no meeting to go back to. */
+    hasEnded: boolean;
     load: <T>(request: () => Promise<T>, isNeeded: boolean) => Promise<T>;
   }
 
-  let { recordings, back, load }: Props = $props();
+  let { recordings, back, hasEnded, load }: Props = $props();
 
   /** How often to look whether a recording that has just ended can be played. */
   const EVERY_MS = 2000;
@@ -41,7 +44,7 @@
 </script>
 
 <div class="page">
-  <header><Logo /><a href={back.meeting}>{words.backToMeeting}</a></header>
+  <header><Logo />{#if hasEnded}<a href={ROOT}>{text.app.home}</a>{:else}<a href={back.meeting}>{words.backToMeeting}</a>{/if}</header>
   <main>
     <h1>{words.title}</h1>
     {#if list === undefined}

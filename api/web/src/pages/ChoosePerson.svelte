@@ -1,0 +1,45 @@
+<script lang="ts">
+  // Asks in a new tab whether the user is somebody who has joined in this browser before: computers are shared.
+  import { loadPrefs } from '../devices/prefs';
+  import type { Entry } from '../rest/entry.svelte';
+  import { text } from '../text';
+  import Message from './Message.svelte';
+
+  /** `otherLabel` is for the button with which they continue as none of them. */
+  let { entry, otherLabel }: { entry: Entry; otherLabel: string } = $props();
+
+  const words = text.returning;
+</script>
+
+<!-- The focus returns to the heading when a button with it disappears. -->
+{#key entry.people}
+  <Message title={words.title} details={words.hint}>
+    <div class="choices">
+      {#each entry.people as person (person.participant)}
+        <button class="button" data-testid="continue-as" onclick={() => void entry.choose(person)}>{words.continueAs(person.name)}</button>
+      {/each}
+      <button class="button plain" data-testid="someone-else" onclick={() => void entry.choose(null)}>{loadPrefs().account === '' ? otherLabel : words.withAccount}</button>
+      {#each entry.people as person (person.participant)}
+        <button class="forget" data-testid="forget" onclick={() => void entry.forget(person)}>{words.forget(person.name)}</button>
+      {/each}
+    </div>
+  </Message>
+{/key}
+
+<style>
+  .choices {
+    display: grid;
+    gap: 0.75rem;
+    min-width: min(18rem, 100%);
+    overflow-wrap: anywhere;
+  }
+
+  .forget {
+    min-height: 40px;
+    border: 0;
+    background: none;
+    color: var(--quiet);
+    text-decoration: underline;
+    cursor: pointer;
+  }
+</style>

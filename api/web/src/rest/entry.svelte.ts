@@ -1,0 +1,110 @@
+// What the pages of a meeting find out first: whether it exists, whether it has ended, and who this tab is in it.
+import { Api, ApiError, StoredRecordings, type MeetingPreview } from '@plenary/client';
+
+import { openApi, PageApi } from '../call/access';
+import { forgetMeeting, loadPrefs, saveConsent, savePrefs, saveUserToken } from '../devices/prefs';
+import { ROOT } from './link';
+import { forgetPeople, rememberedPeople, type Person } from './remembered';
+
+export class Entry {
+  /** `choosing`: people have joined in this browser before, and the user has to say whether they are one of them. */
+  step = $state<'checking' | 'missing' | 'choosing' | 'ready'>('checking');
+  /** The people to choose from. */
+  people = $state.raw<readonly Person[]>([]);
+  hasEnded = $state(false);
+  /** There are recordings for this tab, or for one of `people`. See `findRecordings`. */
+  hasRecordings = $state(false);
+  /** False if the server would refuse our requests because it does not know who we are. */
+  isKnown = true;
+  /** The name to suggest for joining. */
+  name = '';
+  readonly api: PageApi;
+
+  constructor(private readonly meeting: string) {
+    this.api = openApi(meeting);
+  }
+
+  /** If the server gives no answer, the page continues, and joining says what is wrong. */
+  async check(): Promise<void> {
+    const { api, meeting } = this;
+    this.step = 'checking';
+    const candidates = api.person === undefined ? rememberedPeople(meeting) : [];
+    const [own, people] = await Promise.all([
+      previewOf(api.withValidToken(() => api.preview(meeting, api.person?.token))),
+      Promise.all(candidates.map((person) => this.#confirm(person))),
+    ]);
+    this.people = people.filter((person) => person !== undefined);
+    if (own !== 'missing') this.#adopt(own);
+    this.step = this.people.length > 0 ? 'choosing' : own === 'missing' ? 'missing' : 'ready';
+  }
+
+  /** Continues as one of `people`, or with `null` as somebody else. */
+  async choose(person: Person | null): Promise<void> {
+    // The token of this tab is from another meeting, and would take precedence.
+    this.api.userToken = undefined;
+    this.api.become(this.meeting, person);
+    await this.check();
+  }
+
+  /** Removes somebody from this browser. */
+  async forget(person: Person): Promise<void> {
+    forgetPeople(({ participant }) => participant === person.participant);
+    if (loadPrefs().name === person.name) savePrefs({ name: '' });
+    this.people = this.people.filter((one) => one !== person);
+    if (person === this.api.person) {
+      saveUserToken(undefined);
+      forgetMeeting(this.meeting);
+      this.api.become(this.meeting, null);
+    } else if (this.people.length === 0) await this.choose(null);
+  }
+
+  /** The interface for recordings, which takes a rejoin token in place of a user token. */
+  recordingsApi(): PageApi {
+    const { api } = this;
+    return api.person && api.userToken === undefined ? new PageApi(ROOT, { userToken: api.person.token }) : api;
+  }
+
+  async findRecordings(): Promise<void> {
+    const own = this.isKnown || this.api.roomToken !== undefined ? [this.recordingsApi()] : [];
+    const apis = [...own, ...this.people.map(({ token }) => new Api(ROOT, { userToken: token }))];
+    const lists = await Promise.all(apis.map((api) => new StoredRecordings(api, this.meeting).list().catch(() => [])));
+    this.hasRecordings = lists.flat().length > 0;
+  }
+
+  /** Returns a remembered person, or forgets them if their token has ended. */
+  async #confirm(person: Person): Promise<Person | undefined> {
+    const preview = await previewOf(new Api(ROOT).preview(this.meeting, person.token));
+    if (preview === undefined || (preview !== 'missing' && acceptsRejoinToken(preview))) return person;
+    forgetPeople(({ token }) => token === person.token);
+    return undefined;
+  }
+
+  #adopt(preview: MeetingPreview | undefined): void {
+    const { api, meeting } = this;
+    const { person } = api;
+    const { name } = loadPrefs();
+    // The last name in this browser can be that of the person who this tab is not.
+    const isOthers = preview?.signedIn !== true && rememberedPeople(meeting).some((one) => one.name === name);
+    this.name = person ? (preview?.participant?.name ?? person.name) : isOthers ? '' : name;
+    if (preview === undefined) return;
+    if (person && api.userToken === undefined && !acceptsRejoinToken(preview)) {
+      forgetPeople(({ token }) => token === person.token);
+      api.become(meeting, null);
+    }
+    this.hasEnded = preview.hasEnded;
+    this.isKnown = preview.isKnown;
+    // The page before the call sends its answer again, which must not undo a later one.
+    const consent = preview.participant?.consent;
+    if (consent !== undefined && this.people.length === 0) saveConsent(meeting, consent === 'agreed');
+  }
+}
+
+/** Without the token, the browser's cookie may have identified the request. */
+function acceptsRejoinToken({ isKnown, signedIn }: MeetingPreview): boolean {
+  return isKnown && !signedIn;
+}
+
+/** Undefined if the server can't say. */
+function previewOf(request: Promise<MeetingPreview>): Promise<MeetingPreview | 'missing' | undefined> {
+  return request.catch((error: unknown) => (error instanceof ApiError && error.code === 'MEETING_NOT_FOUND' ? 'missing' : undefined));
+}

@@ -1,0 +1,86 @@
+// Who has joined which meeting in this browser, and who of them a tab is. Without storage, nobody is remembered.
+
+export interface Person {
+  participant: string;
+  name: string;
+  /** The rejoin token. */
+  token: string;
+}
+
+interface Remembered extends Person {
+  meeting: string;
+  /** In milliseconds since 1970. */
+  savedAt: number;
+}
+
+/** Who a tab is in a meeting: `null` for none of the remembered people, `undefined` while that is not decided. */
+export type Choice = Person | null | undefined;
+
+const PEOPLE = 'plenary.people';
+const CHOICE = 'plenary.person.';
+/** No rejoin token is valid for longer. */
+const KEPT_MS = 30 * 24 * 3600 * 1000;
+/** The limits for one meeting, and for all. Beyond them, the oldest entries are dropped. */
+const [MAX_IN_MEETING, MAX_IN_ALL] = [8, 500];
+
+function load(): Remembered[] {
+  try {
+    const all = JSON.parse(localStorage.getItem(PEOPLE) ?? '[]') as Remembered[];
+    return all.filter(({ savedAt }) => Date.now() - savedAt < KEPT_MS);
+  } catch {
+    return [];
+  }
+}
+
+function save(all: Remembered[]): void {
+  try {
+    localStorage.setItem(PEOPLE, JSON.stringify(all.slice(0, MAX_IN_ALL)));
+  } catch {
+    // Storage is disabled or full: a new tab is a new participant.
+  }
+}
+
+/** The latest one first. */
+export function rememberedPeople(meeting: string): Person[] {
+  return load().filter((one) => one.meeting === meeting).map(({ participant, name, token }) => ({ participant, name, token }));
+}
+
+/** Remembers somebody in place of who they were `before`. Whoever was forgotten in another tab stays forgotten. */
+export function rememberPerson(meeting: string, person: Person, before: Choice): void {
+  const all = load();
+  if (person.token === before?.token && !all.some(({ token }) => token === person.token)) return;
+  const others = all.filter(({ participant, token }) => participant !== person.participant && token !== before?.token);
+  const surplus = others.filter((one) => one.meeting === meeting).slice(MAX_IN_MEETING - 1);
+  save([{ ...person, meeting, savedAt: Date.now() }, ...others.filter((one) => !surplus.includes(one))]);
+}
+
+/** Forgets the entries that `matches` selects. */
+export function forgetPeople(matches: (person: Person) => boolean): void {
+  save(load().filter((one) => !matches(one)));
+}
+
+export function loadChoice(meeting: string): Choice {
+  try {
+    const stored = sessionStorage.getItem(CHOICE + meeting);
+    return stored === null ? undefined : (JSON.parse(stored) as Person | null);
+  } catch {
+    return undefined;
+  }
+}
+
+export function saveChoice(meeting: string, choice: Person | null): void {
+  try {
+    sessionStorage.setItem(CHOICE + meeting, JSON.stringify(choice));
+  } catch {
+    // Storage is disabled: the choice holds until the page is loaded again.
+  }
+}
+
+/** Makes this tab ask again in every meeting. */
+export function forgetChoices(): void {
+  try {
+    for (const key of Object.keys(sessionStorage).filter((key) => key.startsWith(CHOICE))) sessionStorage.removeItem(key);
+  } catch {
+    // Storage is disabled: there is nothing to forget.
+  }
+}
