@@ -12,42 +12,17 @@ import { Elements } from './media/elements';
 import { frameGates } from './media/frame-gates';
 import { ReceivedMedia } from './media/received';
 import type { MeetingEvents } from './meeting-events';
+import type { JoinOptions, MeetingOptions } from './meeting-options';
 import type {
-  ClientInfo, Close, FileInfo, Interest, Joined, MeetingSettings, Member, PermissionName, Push, Request, SourceName, TrackInfo, VideoSource, Waiting, WaitingFor,
+  Close, FileInfo, Interest, Joined, MeetingSettings, Member, PermissionName, Push, Request, SourceName, TrackInfo, VideoSource, Waiting, WaitingFor,
 } from './protocol/messages';
 import type { ReplyTo } from './protocol/signal';
-import { openSocket, type SocketClass } from './protocol/socket';
-import { Api, browserName, uniqueKey, type Fetch, type Method, type RequestOptions } from './rest/api';
+import { openSocket } from './protocol/socket';
+import { Api, browserName, uniqueKey, type Method, type RequestOptions } from './rest/api';
 import { withRetries } from './rest/retry';
 import type { UploadOptions } from './rest/upload';
 import { applyRoster, EMPTY_ROSTER, participantsOf, roommatesOf, type Participants, type Roster } from './roster';
 import { StatisticsReader, type Statistics } from './statistics';
-
-export interface MeetingOptions {
-  /** A user token or an API key. Without one, people join as guests. */
-  token?: string;
-  /** Without audio and video: for bots. This is the default where there is no WebRTC. */
-  media?: boolean;
-  /** Keep an idle media connection to another node, so that audio and video are back sooner when the present one fails. */
-  warmStandby?: boolean;
-  /** The name and version of the application, for troubleshooting. */
-  client?: ClientInfo;
-  /** The class of the package `ws`, for Node.js 20. */
-  WebSocket?: SocketClass;
-  fetch?: Fetch;
-  /** Sends the requests to the REST interface in place of `token` and `fetch`. */
-  api?: Api;
-}
-
-export interface JoinOptions {
-  name: string;
-  /** The password of the meeting. */
-  password?: string | undefined;
-  /** Only watch: nobody sees or hears the audience. */
-  audience?: boolean;
-  /** The `rejoinToken` of an earlier join, with which we are the same participant. Once it has ended, we join as a new one. */
-  rejoinToken?: string | undefined;
-}
 
 interface Published {
   track: MediaStreamTrack;
