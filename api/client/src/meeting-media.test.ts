@@ -15,6 +15,10 @@ class FakeTrack extends EventTarget {
     super();
   }
 
+  getSettings(): MediaTrackSettings {
+    return {};
+  }
+
   stop(): void {
     this.isStopped = true;
   }

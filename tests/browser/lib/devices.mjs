@@ -11,8 +11,8 @@ export const camera = (video) => (page) =>
 /** A camera of the usual size with few frames. */
 export const slowCamera = camera({ frameRate: 15 });
 
-/** A small camera with few frames, whose smallest layer is 160 pixels wide. */
-export const smallCamera = camera({ width: 640, height: 360, frameRate: 15 });
+/** The smallest camera that has two layers, with few frames. */
+export const smallCamera = camera({ width: 480, height: 270, frameRate: 15 });
 
 /** A canvas in place of a shared screen. */
 export const drawnScreen = (page) =>

@@ -4,24 +4,68 @@ import type { SourceName } from '../protocol/messages';
 /** Without a `scalabilityMode` per encoding, Chromium sends VP9 and AV1 as one SVC stream instead of simulcast (webrtc-svc §4.1). */
 type Encoding = RTCRtpEncodingParameters & { scalabilityMode?: string };
 
-export const ENCODINGS: Record<SourceName, Encoding[]> = {
+/** The size and the highest bitrate of a layer. */
+type Layer = Pick<Encoding, 'scaleResolutionDownBy'> & { maxBitrate: number };
+
+/** The highest bitrates of the sources without simulcast, in bit/s. */
+const MAX_BITRATES: Record<Exclude<SourceName, 'camera'>, number> = {
   /** More doesn't make speech clearer, and this leaves bandwidth for the redundant copies that the server sends after losses (RFC 2198). */
-  microphone: [{ maxBitrate: 24_000 }],
-  /**
-   * Three simulcast layers, the smallest first (RFC 8853). The server forwards the one that suits each subscriber. The largest is
-   * the most expensive and starts when a subscriber needs it. Each has three temporal layers, so that subscribers with little
-   * bandwidth can get half the frame rate.
-   */
-  camera: [
-    { rid: 'l', scaleResolutionDownBy: 4, maxBitrate: 150_000, scalabilityMode: 'L1T3' },
-    { rid: 'm', scaleResolutionDownBy: 2, maxBitrate: 700_000, scalabilityMode: 'L1T3' },
-    { rid: 'h', scaleResolutionDownBy: 1, maxBitrate: 2_500_000, scalabilityMode: 'L1T3', active: false },
-  ],
+  microphone: 24_000,
   /** Enough for sharp text at 1080p. */
-  screen: [{ maxBitrate: 2_500_000 }],
+  screen: 2_500_000,
   /** Opus needs 64 to 128 kbit/s for music in stereo (RFC 7587 §3.1.1). */
-  screen_audio: [{ maxBitrate: 128_000 }],
+  screen_audio: 128_000,
 };
+
+/**
+ * The simulcast layers of a camera, the smallest first (RFC 8853). The server forwards the one that suits each subscriber. All are
+ * negotiated, so that another camera needs no offer; a small one uses only the first of them.
+ */
+const RIDS = ['l', 'm', 'h'];
+/** What is sent until the server asks for something else. The third layer is the most expensive and starts when a subscriber needs it. */
+const INITIAL_LAYERS = 2;
+/**
+ * The pixels that a camera needs for its first, second and third layer, in any orientation. Below that, Chromium drops the last
+ * layers, whatever their sizes are (`LimitSimulcastLayerCount` in libwebrtc's `video/config/simulcast.cc`).
+ */
+const MIN_PIXELS = [0, 480 * 270, 960 * 540];
+/** The size that is assumed of a camera until it is known. */
+export const DEFAULT_PIXELS = 1280 * 720;
+/** The highest bitrate of a camera's layer in bit/s, by its pixels. Sizes in between are interpolated. */
+const CAMERA_BITRATES = [
+  { pixels: 320 * 180, bitrate: 150_000 },
+  { pixels: 640 * 360, bitrate: 700_000 },
+  { pixels: 1280 * 720, bitrate: 2_500_000 },
+] as const;
+/**
+ * At least this for a camera's full size, which large tiles show too. Chromium also probes only for twice the sum of the highest
+ * bitrates: with less, its estimate would be too low for a second layer when the camera is changed.
+ */
+const FULL_SIZE_BITRATE = 300_000;
+
+/** The layers of a source, at most `maxLayers`, the smallest first. The last one has the full size, which for a camera is `pixels`. */
+export function layersOf(source: SourceName, pixels: number, maxLayers: number): Layer[] {
+  if (source !== 'camera') return [{ maxBitrate: MAX_BITRATES[source] }];
+  const count = Math.min(maxLayers, MIN_PIXELS.filter((min) => pixels >= min).length);
+  return Array.from({ length: count }, (_, index) => {
+    const scale = 2 ** (count - 1 - index);
+    return { scaleResolutionDownBy: scale, maxBitrate: Math.max(cameraBitrate(pixels / scale ** 2), scale === 1 ? FULL_SIZE_BITRATE : 0) };
+  });
+}
+
+function cameraBitrate(pixels: number): number {
+  const [small, medium, large] = CAMERA_BITRATES;
+  const [from, to] = pixels < medium.pixels ? [small, medium] : [medium, large];
+  const share = Math.min(1, Math.max(0, (pixels - from.pixels) / (to.pixels - from.pixels)));
+  return Math.round(from.bitrate + share * (to.bitrate - from.bitrate));
+}
+
+/** The encodings to negotiate. A camera's have three temporal layers, so that subscribers with little bandwidth can get half the frame rate. */
+export function initialEncodings(source: SourceName, pixels: number): Encoding[] {
+  const encodings: Encoding[] = source === 'camera' ? RIDS.map((rid) => ({ rid, scalabilityMode: 'L1T3' })) : [{}];
+  applyLayerRequest(encodings, layersOf(source, pixels, encodings.length), undefined);
+  return encodings;
+}
 
 /** Adds a transceiver that sends. Browsers without `scalabilityMode` ignore it or throw: then it is left out. */
 export function addSender(pc: RTCPeerConnection, track: MediaStreamTrack | string, stream: MediaStream, encodings: Encoding[]): RTCRtpTransceiver {
@@ -41,15 +85,23 @@ export interface LayerRequest {
   bitrates: readonly number[];
 }
 
-/** Enables the requested layers and limits their bitrates, to at most those in `defaults`. */
-export function applyLayerRequest(encodings: RTCRtpEncodingParameters[], defaults: readonly RTCRtpEncodingParameters[], { rids, bitrates }: LayerRequest): void {
-  // Browsers without simulcast send only the largest layer.
-  const offset = defaults.length - encodings.length;
+/**
+ * Gives each encoding the size of its layer, enables the requested ones and limits their bitrates. Encodings for which there is no
+ * layer stay off. A request for one of them enables the largest layer instead, which the server asks for next.
+ */
+export function applyLayerRequest(encodings: RTCRtpEncodingParameters[], layers: readonly Layer[], request: LayerRequest | undefined): void {
+  const places = encodings.map(({ rid }, index) => {
+    if (request === undefined) return index < INITIAL_LAYERS ? index : -1;
+    return rid === undefined ? index : request.rids.indexOf(rid);
+  });
   for (const [index, encoding] of encodings.entries()) {
-    const requested = encoding.rid === undefined ? index : rids.indexOf(encoding.rid);
-    encoding.active = requested >= 0;
-    const max = defaults[index + offset]?.maxBitrate;
-    if (max !== undefined) encoding.maxBitrate = Math.min(max, bitrates[requested] || max);
+    // Browsers expect sizes that do not decrease, also of inactive encodings.
+    const layer = layers[index] ?? layers.at(-1);
+    Object.assign(encoding, layer);
+    const place = places.slice(index, index === layers.length - 1 ? undefined : index + 1).find((one) => one >= 0);
+    encoding.active = index < layers.length && place !== undefined;
+    const limit = place === undefined ? undefined : request?.bitrates[place];
+    if (encoding.active && layer !== undefined && limit) encoding.maxBitrate = Math.min(layer.maxBitrate, limit);
   }
 }
 

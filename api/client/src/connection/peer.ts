@@ -4,11 +4,11 @@
 // `replaceTrack`, unless we only watch, and a pool of slots to receive in, which only grows.
 import { frameGates } from '../media/frame-gates';
 import type { SlotKind } from '../media/slots';
-import { LatestQueue } from '../protocol/latest-queue';
 import type { IceServer, Offer, OfferedTrack, PoolSize, SourceName } from '../protocol/messages';
-import { addSender, applyLayerRequest, ENCODINGS, requestDependencyDescriptor, type LayerRequest } from './encodings';
+import type { LayerRequest } from './encodings';
 import { hasExpired, type TurnError } from './ice-errors';
 import { LipSync, type SlotPair } from './lip-sync';
+import { Sender } from './sender';
 import { withStereo, type StereoParameter } from './stereo';
 
 export type LocalTracks = Partial<Record<SourceName, MediaStreamTrack | undefined>>;
@@ -39,11 +39,9 @@ interface Slot {
 
 export class Peer {
   readonly pc: RTCPeerConnection;
-  readonly #publishers = new Map<SourceName, RTCRtpTransceiver>();
+  readonly #senders = new Map<SourceName, Sender>();
   readonly #slots: Slot[] = [];
   readonly #uninstallGates: (() => void)[] = [];
-  /** One queue per source: a sender accepts one change of its parameters at a time. */
-  readonly #layerRequests = new Map<SourceName, LatestQueue<LayerRequest>>();
   readonly #lipSync = new LipSync(() => this.#slotPairs(), PLAYOUT_DELAY_MS.video);
 
   constructor(
@@ -61,7 +59,7 @@ export class Peer {
       this.events.turnError({ url: url ?? '', code: errorCode, expired: this.iceServers.some((server) => hasExpired(server, Date.now())) });
     };
     this.pc.ontrack = (event) => this.#trackAdded(event);
-    if (tracks !== undefined) this.#addPublishers(tracks);
+    if (tracks !== undefined) this.#addSenders(tracks);
     this.growPool(INITIAL_POOL);
   }
 
@@ -81,7 +79,7 @@ export class Peer {
     await this.pc.setLocalDescription({ type: 'offer', sdp: withStereo(created, this.#stereoParameters()) });
     const sdp = this.pc.localDescription?.sdp;
     if (sdp === undefined) throw new Error('the browser made no session description');
-    const tracks: OfferedTrack[] = [...this.#publishers].map(([source, { mid }]) => ({ mid: midOf(mid), source }));
+    const tracks: OfferedTrack[] = [...this.#senders].map(([source, { transceiver }]) => ({ mid: midOf(transceiver.mid), source }));
     return { sdp, tracks, slots: this.#slots.map(({ transceiver }) => midOf(transceiver.mid)) };
   }
 
@@ -106,19 +104,17 @@ export class Peer {
   }
 
   async replaceTrack(source: SourceName, track: MediaStreamTrack | undefined): Promise<void> {
-    await this.#publishers.get(source)?.sender.replaceTrack(track ?? null);
+    await this.#senders.get(source)?.replaceTrack(track);
   }
 
   /** The source of ours that an m-line carries. */
   sourceOf(mid: string): SourceName | undefined {
-    return [...this.#publishers].find(([, transceiver]) => transceiver.mid === mid)?.[0];
+    return [...this.#senders].find(([, { transceiver }]) => transceiver.mid === mid)?.[0];
   }
 
   /** Sends only the layers of a source that subscribers need. */
   requestLayers(source: SourceName, request: LayerRequest): void {
-    const queue = this.#layerRequests.get(source) ?? new LatestQueue((next: LayerRequest) => this.#applyLayers(source, next));
-    this.#layerRequests.set(source, queue);
-    queue.push(request);
+    this.#senders.get(source)?.requestLayers(request);
   }
 
   /** Grows whenever anything arrives: media, RTCP, or responses to connectivity checks. */
@@ -140,6 +136,7 @@ export class Peer {
     this.pc.ontrack = null;
     this.pc.close();
     this.#lipSync.stop();
+    for (const sender of this.#senders.values()) sender.close();
     for (const uninstall of this.#uninstallGates.splice(0)) uninstall();
   }
 
@@ -147,35 +144,22 @@ export class Peer {
     return { iceServers: this.iceServers, bundlePolicy: 'max-bundle' };
   }
 
-  async #applyLayers(source: SourceName, request: LayerRequest): Promise<void> {
-    const sender = this.#publishers.get(source)?.sender;
-    const parameters = sender?.getParameters();
-    if (sender === undefined || parameters === undefined) return;
-    applyLayerRequest(parameters.encodings, ENCODINGS[source], request);
-    // Fails when the connection was closed in the meantime.
-    await sender.setParameters(parameters).catch(() => undefined);
-  }
-
-  #addPublishers(tracks: LocalTracks): void {
+  #addSenders(tracks: LocalTracks): void {
     const userMedia = new MediaStream();
     const screenShare = new MediaStream();
-    const add = (source: SourceName, kind: SlotKind, stream: MediaStream): void => {
-      const transceiver = addSender(this.pc, tracks[source] ?? kind, stream, ENCODINGS[source]);
-      requestDependencyDescriptor(transceiver);
-      this.#publishers.set(source, transceiver);
-    };
-    add('microphone', 'audio', userMedia);
-    add('camera', 'video', userMedia);
-    add('screen', 'video', screenShare);
-    add('screen_audio', 'audio', screenShare);
+    const add = (source: SourceName, stream: MediaStream): void => void this.#senders.set(source, new Sender(this.pc, source, tracks[source], stream));
+    add('microphone', userMedia);
+    add('camera', userMedia);
+    add('screen', screenShare);
+    add('screen_audio', screenShare);
   }
 
   /** Screen audio is sent in stereo, the microphone in mono, and slots accept both. M-lines are in the order of the transceivers. */
   #stereoParameters(): (StereoParameter | undefined)[] {
     const audio = this.pc.getTransceivers().filter(({ receiver }) => receiver.track.kind === 'audio');
     return audio.map((transceiver) => {
-      if (transceiver === this.#publishers.get('screen_audio')) return 'sprop-stereo=1';
-      return transceiver === this.#publishers.get('microphone') ? undefined : 'stereo=1';
+      if (transceiver === this.#senders.get('screen_audio')?.transceiver) return 'sprop-stereo=1';
+      return transceiver === this.#senders.get('microphone')?.transceiver ? undefined : 'stereo=1';
     });
   }
 

@@ -1,0 +1,23 @@
+import { afterEach, expect, it, vi } from 'vitest';
+
+import { FakePeerConnection } from '../testing/fake-peer-connection';
+import { Sender } from './sender';
+
+afterEach(() => void vi.useRealTimers());
+
+it('follows the size of the camera, also on a connection that was prepared without one', async () => {
+  vi.useFakeTimers();
+  const sender = new Sender(new FakePeerConnection() as unknown as RTCPeerConnection, 'camera', undefined, {} as MediaStream);
+  const sent = (): unknown[] => sender.transceiver.sender.getParameters().encodings.flatMap(({ active, scaleResolutionDownBy }) => (active === true ? [scaleResolutionDownBy] : []));
+  let size = { width: 640, height: 480 };
+  await sender.replaceTrack({ getSettings: () => size } as MediaStreamTrack);
+  expect(sent()).toEqual([2, 1]);
+  sender.requestLayers({ rids: ['l', 'h'], bitrates: [] });
+  await vi.advanceTimersByTimeAsync(0);
+  expect(sent()).toEqual([2, 1]);
+  size = { width: 720, height: 1280 };
+  await vi.advanceTimersToNextTimerAsync();
+  expect(sent()).toEqual([4, 1]);
+  sender.close();
+  expect(vi.getTimerCount()).toBe(0);
+});

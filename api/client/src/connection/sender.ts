@@ -1,0 +1,70 @@
+// The m-line on which one source is sent. Its encodings follow the size of the track and what subscribers need.
+import { LatestQueue } from '../protocol/latest-queue';
+import type { SourceName } from '../protocol/messages';
+import { addSender, applyLayerRequest, DEFAULT_PIXELS, initialEncodings, layersOf, requestDependencyDescriptor, type LayerRequest } from './encodings';
+
+/** How often the size of a camera is read. It changes without an event, for example with `applyConstraints`. */
+const SIZE_INTERVAL_MS = 1000;
+
+export class Sender {
+  readonly transceiver: RTCRtpTransceiver;
+  /** A sender accepts one change of its parameters at a time. */
+  readonly #updates = new LatestQueue<void>(() => this.#update());
+  readonly #timer: ReturnType<typeof setInterval> | undefined;
+  /** Undefined until the server has sent one. */
+  #request: LayerRequest | undefined;
+  /** The frame size for which the encodings were chosen. */
+  #pixels = DEFAULT_PIXELS;
+
+  constructor(
+    pc: RTCPeerConnection,
+    private readonly source: SourceName,
+    private track: MediaStreamTrack | undefined,
+    stream: MediaStream,
+  ) {
+    this.#pixels = this.#currentPixels();
+    const kind = source === 'camera' || source === 'screen' ? 'video' : 'audio';
+    this.transceiver = addSender(pc, track ?? kind, stream, initialEncodings(source, this.#pixels));
+    requestDependencyDescriptor(this.transceiver);
+    if (source === 'camera') this.#timer = setInterval(() => this.#followSize(), SIZE_INTERVAL_MS);
+  }
+
+  async replaceTrack(track: MediaStreamTrack | undefined): Promise<void> {
+    this.track = track;
+    this.#followSize();
+    await this.transceiver.sender.replaceTrack(track ?? null);
+  }
+
+  /** Sends only the layers that subscribers need. */
+  requestLayers(request: LayerRequest): void {
+    this.#request = request;
+    this.#updates.push();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** The size of the camera, or the last one while it is off or unknown. */
+  #currentPixels(): number {
+    const { width = 0, height = 0 } = (this.source === 'camera' ? this.track?.getSettings() : undefined) ?? {};
+    return width * height || this.#pixels;
+  }
+
+  #followSize(): void {
+    if (this.#currentPixels() !== this.#pixels) this.#updates.push();
+  }
+
+  async #update(): Promise<void> {
+    const { sender } = this.transceiver;
+    const pixels = this.#currentPixels();
+    try {
+      const parameters = sender.getParameters();
+      applyLayerRequest(parameters.encodings, layersOf(this.source, pixels, parameters.encodings.length), this.#request);
+      await sender.setParameters(parameters);
+      this.#pixels = pixels;
+    } catch {
+      // The connection was closed or negotiated in the meantime. A new size is applied when it is read the next time.
+    }
+  }
+}
