@@ -2,11 +2,9 @@
   // The overview of the keyboard shortcuts.
   import { text } from '../text';
   import Dialog from './Dialog.svelte';
-  import type { ShortcutGroup } from './shortcuts';
+  import { isMac, type ShortcutGroup } from './shortcuts';
 
   let { groups, onclose }: { groups: readonly ShortcutGroup[]; onclose: () => void } = $props();
-
-  const isMac = /Mac|iPhone|iPad/u.test(navigator.userAgent);
 </script>
 
 <Dialog title={text.shortcuts.title} name="shortcuts" {onclose}>
@@ -18,7 +16,7 @@
           {#each shortcuts as { keys, label } (label)}
             <div>
               <dt>{label}</dt>
-              <dd>{#each keys as key, index (key)}{#if index > 0}<small>{text.shortcuts.or}</small>{/if}<kbd>{text.shortcuts.key(key, isMac)}</kbd>{/each}</dd>
+              <dd>{#each keys as key, index (key)}{#if index > 0}<small>{text.shortcuts.or}</small>{/if}<kbd>{text.shortcuts.key(key, isMac())}</kbd>{/each}</dd>
             </div>
           {/each}
         </dl>

@@ -1,4 +1,4 @@
-// Keyboard shortcuts. They are ignored while the user types.
+// Keyboard shortcuts. Single keys are ignored while the user types or draws; those with Ctrl or ⌘ work everywhere.
 
 export interface Shortcut {
   /** The keys that trigger it: an upper-case character, `Space`, or one of them after `Ctrl+`, which on a Mac is also ⌘. */
@@ -14,6 +14,8 @@ export interface ShortcutGroup {
   title: string;
   shortcuts: readonly Shortcut[];
 }
+
+export const isMac = (): boolean => /Mac|iPhone|iPad/u.test(navigator.userAgent);
 
 /** Listens until the returned function is called. */
 export function useShortcuts(shortcuts: readonly Shortcut[]): () => void {
@@ -33,15 +35,28 @@ export function useShortcuts(shortcuts: readonly Shortcut[]): () => void {
   on('keydown', () => (usesPointer = false), true);
   on('focusin', () => (focusedByPointer = usesPointer));
 
-  on('keydown', (event) => {
-    if (event.defaultPrevented || isBusy(event.target)) return;
-    const shortcut = shortcuts.find(({ keys }) => keys.some((key) => isPressed(key, event)));
-    if (shortcut === undefined || (event.key === ' ' && !focusedByPointer && isButton(event.target))) return;
+  const find = (event: KeyboardEvent): Shortcut | undefined => shortcuts.find(({ keys }) => keys.some((key) => isPressed(key, event)));
+  const run = (shortcut: Shortcut, event: KeyboardEvent): void => {
     event.preventDefault();
     if (event.repeat) return;
     release();
     if (shortcut.release !== undefined) held = shortcut;
     shortcut.run();
+  };
+  const onChord = (event: KeyboardEvent): void => {
+    // On a Mac, Ctrl+D and Ctrl+E edit text.
+    const isChord = event.metaKey || (event.ctrlKey && !(isMac() && isBusy(event.target)));
+    const shortcut = isChord ? find(event) : undefined;
+    if (shortcut === undefined) return;
+    // The whiteboard would duplicate its selection as well.
+    event.stopPropagation();
+    run(shortcut, event);
+  };
+  on('keydown', onChord, true);
+  on('keydown', (event) => {
+    if (event.defaultPrevented || isBusy(event.target)) return;
+    const shortcut = find(event);
+    if (shortcut !== undefined && !(event.key === ' ' && !focusedByPointer && isButton(event.target))) run(shortcut, event);
   });
   on('keyup', (event) => {
     if (held === undefined) return;
