@@ -7,12 +7,15 @@ beforeEach(() => {
   page = new EventTarget();
   vi.stubGlobal('addEventListener', page.addEventListener.bind(page));
 });
-afterEach(() => void vi.unstubAllGlobals());
+afterEach(() => {
+  vi.unstubAllGlobals();
+  vi.useRealTimers();
+});
 
 /** An element that the browser lets play from the `allowed`th call of `play` on. */
 function mediaElement(allowed: number): { element: HTMLMediaElement; play: ReturnType<typeof vi.fn<() => Promise<void>>> } {
   const play = vi.fn(() => (play.mock.calls.length >= allowed ? Promise.resolve() : Promise.reject(new DOMException('', 'NotAllowedError'))));
-  return { element: { play } as unknown as HTMLMediaElement, play };
+  return { element: Object.assign(new EventTarget(), { play }) as unknown as HTMLMediaElement, play };
 }
 
 const promisesSettled = (): Promise<void> => new Promise((resolve) => setTimeout(resolve));
@@ -36,4 +39,21 @@ it('does not try again after it was stopped', async () => {
   await promisesSettled();
   page.dispatchEvent(new Event('pointerup'));
   expect(play).toHaveBeenCalledTimes(1);
+});
+
+it('plays again after a pause and when the page is back, unless it was stopped or has controls', async () => {
+  vi.useFakeTimers();
+  const { element, play } = mediaElement(1);
+  const stop = playWhenAllowed(element);
+  const playsAfterPause = async (controls = false): Promise<number> => {
+    Object.assign(element, { paused: true, controls }).dispatchEvent(new Event('pause'));
+    await vi.runAllTimersAsync();
+    return play.mock.calls.length;
+  };
+  expect(await playsAfterPause()).toBe(2);
+  page.dispatchEvent(new Event('visibilitychange'));
+  expect(play).toHaveBeenCalledTimes(3);
+  expect(await playsAfterPause(true)).toBe(3);
+  stop();
+  expect(await playsAfterPause()).toBe(3);
 });

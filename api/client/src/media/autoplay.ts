@@ -1,7 +1,10 @@
-// Autoplay policies: browsers block sound, and some phones also video, until the user interacts with the page.
+// Autoplay policies: browsers block sound, and some phones also video, until the user interacts with the page. Systems also pause
+// what plays, for a phone call or when headphones are taken off, and don't resume it.
 
 /** Events that can give a page user activation (HTML, "activation triggering input event"). */
 const ACTIVATING_EVENTS = ['pointerup', 'keydown'] as const;
+/** How long after a pause an element is played again. Without a delay, a system that pauses it every time would cause a busy loop. */
+const RESUME_AFTER_MS = 250;
 
 /** Calls `callback` at the next user interaction. Returns a function that cancels it. */
 export function onNextInteraction(callback: () => void): () => void {
@@ -14,17 +17,25 @@ export function onNextInteraction(callback: () => void): () => void {
   return () => controller.abort();
 }
 
-/** Plays a live stream, now or as soon as the browser allows it. Returns a function that stops trying. */
+/** Plays a live stream, now or as soon as the browser allows it, and again whenever it is paused. Returns a function that stops trying. */
 export function playWhenAllowed(element: HTMLMediaElement): () => void {
-  let stopped = false;
+  const controller = new AbortController();
+  const { signal } = controller;
   let cancel = (): void => undefined;
   const start = (): void =>
     void element.play().catch(() => {
-      if (!stopped) cancel = onNextInteraction(start);
+      cancel();
+      if (!signal.aborted) cancel = onNextInteraction(start);
     });
+  const resume = (): void => {
+    // With controls, it may be the user who has paused it.
+    if (!signal.aborted && element.paused && !element.ended && !element.controls) start();
+  };
+  element.addEventListener('pause', () => setTimeout(resume, RESUME_AFTER_MS), { signal });
+  addEventListener('visibilitychange', resume, { signal });
   start();
   return () => {
-    stopped = true;
+    controller.abort();
     cancel();
   };
 }

@@ -1,11 +1,15 @@
 <script lang="ts">
   // The user's own camera, mirrored, or their shared screen.
+  import { playStream } from '@plenary/client';
+
   let { track, isScreen = false, onratio }: { track: MediaStreamTrack; isScreen?: boolean; onratio?: (ratio: number) => void } = $props();
 
   let video: HTMLVideoElement | undefined = $state();
+  /** Changes only with the track, not with other properties of the tile. */
+  const played = $derived(track);
 
   $effect(() => {
-    if (video !== undefined) video.srcObject = new MediaStream([track]);
+    if (video !== undefined) return playStream(video, new MediaStream([played]));
   });
 </script>
 
