@@ -12,7 +12,7 @@ export { raisedHands, spotlights } from './hands';
 export { HostControls, type RoleName } from './host-controls';
 export { canModerate, isPermitted, OPEN_SETTINGS, roleChanges, type RoleChange } from './hosts';
 export { onNextInteraction, playStream } from './media/autoplay';
-export { canOpenScreen, openDevices, openScreen, type Devices } from './media/devices';
+export { canOpenScreen, openDevices, openScreen, type Devices, type ScreenOptions } from './media/devices';
 export { onVideoFrame } from './media/frames';
 export type { ReceivedMedia, ReceivedSlot, ReceivedStream } from './media/received';
 export { Meeting } from './meeting';

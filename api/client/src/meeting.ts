@@ -178,7 +178,7 @@ export class Meeting extends Emitter<MeetingEvents> {
 
   /**
    * Sends a track to everyone, now or after joining. Without `track`, this opens the camera, microphone or screen. Returns the track,
-   * or undefined if the user has cancelled.
+   * or undefined if the user has cancelled. Throws the browser's error if it can't be opened.
    */
   async publish(source: SourceName, track?: MediaStreamTrack, { muted = false } = {}): Promise<MediaStreamTrack | undefined> {
     const opened = track ?? (await this.#open(source));

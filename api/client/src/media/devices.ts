@@ -17,17 +17,30 @@ export interface Devices {
   microphone?: string;
 }
 
-/** Opens a camera, a microphone, or both with a single permission prompt. Throws what `getUserMedia` throws. */
+/**
+ * Opens a camera, a microphone, or both with a single permission prompt. Another device replaces one that is gone. Throws what
+ * `getUserMedia` throws.
+ */
 export async function openDevices({ camera, microphone }: Devices): Promise<MediaStream> {
-  return navigator.mediaDevices.getUserMedia({
-    ...(microphone !== undefined && { audio: { ...MICROPHONE, ...preferDevice(microphone) } }),
-    ...(camera !== undefined && { video: { ...CAMERA, ...preferDevice(camera) } }),
-  });
+  let failure: unknown;
+  // The error does not say which of the two is gone. Browsers report it without a prompt.
+  for (const audio of candidates(MICROPHONE, microphone)) {
+    for (const video of candidates(CAMERA, camera)) {
+      try {
+        return await navigator.mediaDevices.getUserMedia({ ...(audio && { audio }), ...(video && { video }) });
+      } catch (error) {
+        if (!['OverconstrainedError', 'NotFoundError'].includes((error as Error).name)) throw error;
+        failure = error;
+      }
+    }
+  }
+  throw failure;
 }
 
-/** `ideal`, not `exact`: another device is used when the preferred one is gone. */
-function preferDevice(id: string): MediaTrackConstraints {
-  return id === '' ? {} : { deviceId: { ideal: id } };
+/** What to ask for: this device, then any. `exact`, because Chromium ignores an `ideal` id in favour of the device in its own settings. */
+function candidates(settings: MediaTrackConstraints, id: string | undefined): (MediaTrackConstraints | undefined)[] {
+  if (id === undefined) return [undefined];
+  return id === '' ? [settings] : [{ ...settings, deviceId: { exact: id } }, settings];
 }
 
 /** Browsers on phones can't share a screen, and Node.js has no devices at all. */
@@ -36,21 +49,26 @@ export function canOpenScreen(): boolean {
   return typeof mediaDevices?.getDisplayMedia === 'function';
 }
 
-/** Lets the user choose a screen, with its audio where the browser captures that. Undefined when they cancel. */
-export async function openScreen(): Promise<MediaStream | undefined> {
-  const stream = await captureScreen();
-  const video = stream?.getVideoTracks()[0];
-  if (video !== undefined) video.contentHint = SCREEN_HINT;
-  return video === undefined ? undefined : stream;
+export interface ScreenOptions {
+  /** Whether to capture the screen's audio too, where the browser can. The default is true. */
+  audio?: boolean;
 }
 
-async function captureScreen(): Promise<MediaStream | undefined> {
-  const devices = navigator.mediaDevices;
+/** Lets the user choose a screen. Undefined when they cancel; otherwise throws what `getDisplayMedia` throws. */
+export async function openScreen({ audio = true }: ScreenOptions = {}): Promise<MediaStream | undefined> {
+  let stream: MediaStream;
   try {
-    return await devices.getDisplayMedia({ ...WITHOUT_THIS_PAGE, video: SCREEN, audio: SCREEN_AUDIO });
+    stream = await navigator.mediaDevices.getDisplayMedia({ ...WITHOUT_THIS_PAGE, video: SCREEN, ...(audio && { audio: SCREEN_AUDIO }) });
   } catch (error) {
-    // Some browsers that can't capture audio reject the constraint, with NotSupportedError or a TypeError: try without.
-    if (error instanceof DOMException && error.name !== 'NotSupportedError') return undefined;
-    return devices.getDisplayMedia({ ...WITHOUT_THIS_PAGE, video: SCREEN }).catch(() => undefined);
+    const { name, message } = error as Error;
+    // Some browsers that can't capture audio reject the constraint.
+    if (audio && ['NotSupportedError', 'TypeError'].includes(name)) return openScreen({ audio: false });
+    // Only the message tells a refusal by the operating system or by a permissions policy from one by the user.
+    if (name === 'NotAllowedError' && !/system|policy/iu.test(message)) return undefined;
+    throw error;
   }
+  const [video] = stream.getVideoTracks();
+  if (video === undefined) return undefined;
+  video.contentHint = SCREEN_HINT;
+  return stream;
 }

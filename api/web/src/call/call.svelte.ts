@@ -1,7 +1,7 @@
 // The reactive state of a call, for the pages. The meeting itself is in the client library.
 import {
   canOpenScreen, Meeting, OPEN_SETTINGS, participantsOf,
-  type Api, type Close, type Interest, type MeetingSettings, type Phase, type ReceivedSlot, type ReceivedStream, type SourceName, type TrackInfo, type Waiting, type WaitingFor,
+  type Api, type Close, type Interest, type MeetingSettings, type Phase, type ReceivedSlot, type ReceivedStream, type ScreenOptions, type SourceName, type TrackInfo, type Waiting, type WaitingFor,
 } from '@plenary/client';
 
 import type { LocalMedia } from '../devices/media.svelte';
@@ -213,10 +213,10 @@ export class Call {
     await this.setCamera(on);
   }
 
-  async shareScreen(on: boolean): Promise<void> {
+  async shareScreen(on: boolean, options?: ScreenOptions): Promise<void> {
     if (on && !(this.canShareScreen && this.allows('share_screen'))) return;
     if (!on) this.screen.stop();
-    else if (!(await this.screen.start())) return;
+    else if (!(await this.screen.start(options))) return;
     // The call may have ended while the user chose a screen.
     if (this.phase === 'ended') this.screen.stop();
     await this.#publish();
@@ -293,6 +293,8 @@ export class Call {
   #follow(): void {
     const { meeting, moderation } = this;
     meeting.on('phase', (phase) => {
+      // The page before the call has shown the errors.
+      if (this.phase === 'joining' && phase === 'live') this.media.turnOffFailed();
       this.phase = phase;
       this.waiting = meeting.waiting;
       if (phase === 'reconnecting') this.mediaError = undefined;

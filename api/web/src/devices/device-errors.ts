@@ -1,7 +1,9 @@
-// Explains to the user why a camera or microphone can't be used, and how to fix it. Pure.
+// Explains to the user why a camera, microphone or screen can't be used, and how to fix it. Pure.
 import { text } from '../text';
 
 export type DeviceKind = 'camera' | 'microphone';
+
+export const DEVICE_KINDS: readonly DeviceKind[] = ['camera', 'microphone'];
 
 /** Both are messages for the user. */
 export interface DeviceError {
@@ -29,6 +31,18 @@ export function explainDeviceError(kind: DeviceKind, error: unknown, browser: st
     default:
       return { cause: errors.failed(kind, error.name), fix: errors.chooseAnother };
   }
+}
+
+/** `error` is what `openScreen` rejected with. */
+export function explainScreenError(error: unknown): DeviceError {
+  const errors = text.screenErrors;
+  const { name, message } = isNamed(error) ? error : { name: 'Error', message: '' };
+  if (name === 'SecurityError' || /policy/iu.test(message)) return { cause: errors.blockedByPolicy, fix: errors.openInOwnTab };
+  // Firefox finds no screen when the operating system refuses.
+  if (name === 'NotAllowedError' || name === 'NotFoundError') return { cause: errors.blockedBySystem, fix: errors.allowInSystem };
+  // Chromium says "Could not start audio source".
+  if (/audio/iu.test(message)) return { cause: errors.noSound, fix: errors.shareWithoutSound };
+  return { cause: errors.failed(name), fix: errors.chooseAnother };
 }
 
 function howToAllow(browser: string): string {

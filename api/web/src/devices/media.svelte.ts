@@ -2,27 +2,31 @@
 import { browserName, openDevices } from '@plenary/client';
 
 import { text } from '../text';
-import { explainDeviceError, type DeviceError, type DeviceKind } from './device-errors';
+import { DEVICE_KINDS, explainDeviceError, type DeviceError, type DeviceKind } from './device-errors';
 import { loadPrefs, savePrefs, type Prefs } from './prefs';
 
 /** The devices that are on. */
 type Choice = Pick<Prefs, 'cameraOn' | 'micOn'>;
 
+const INPUTS: Record<DeviceKind, MediaDeviceKind> = { camera: 'videoinput', microphone: 'audioinput' };
+
 export class LocalMedia {
   camera = $state.raw<MediaStreamTrack | undefined>();
   microphone = $state.raw<MediaStreamTrack | undefined>();
-  /** Whether they should be on. There may be no track even so: see the errors. */
+  /** Whether they should be on. There may be no track even so: controls show `isOn`. */
   cameraOn = $state(true);
   micOn = $state(true);
   cameraError = $state.raw<DeviceError | undefined>();
   microphoneError = $state.raw<DeviceError | undefined>();
-  devices = $state.raw<MediaDeviceInfo[]>([]);
   cameraId = $state('');
   microphoneId = $state('');
-  /** The browser is asking for permission or starting a device. */
+  /** `open` waits for the user's permission, or for a device. */
   opening = $state(false);
   /** The track of this kind was replaced or removed. */
   onchange: ((kind: DeviceKind) => void) | undefined;
+  #devices = $state.raw<MediaDeviceInfo[]>([]);
+  /** The latest request for each device, until it is answered. The answers to earlier ones are discarded. */
+  readonly #requests = $state<Record<DeviceKind, symbol | undefined>>({ camera: undefined, microphone: undefined });
   /** Tracks that arrive after `close` are stopped. */
   #closed = false;
   /** What the user wants at the beginning of a meeting. Hosts, for example, turn devices off only for the present one. */
@@ -51,14 +55,33 @@ export class LocalMedia {
     }
   }
 
-  async listDevices(): Promise<void> {
-    if (!hasMediaDevices()) return;
-    this.devices = (await navigator.mediaDevices.enumerateDevices()).filter((device) => device.deviceId !== '');
+  /** Whether a device is sent, or will be without another click. */
+  isOn(kind: DeviceKind): boolean {
+    return (kind === 'camera' ? this.cameraOn : this.micOn) && (this[kind] !== undefined || this.isStarting(kind));
   }
 
+  /** Whether a device is on, but not sent yet. */
+  isPending(kind: DeviceKind): boolean {
+    return this.isOn(kind) && this[kind] === undefined;
+  }
+
+  /** Whether the browser is asking for permission or starting a device. */
+  isStarting(kind: DeviceKind): boolean {
+    return this.#requests[kind] !== undefined;
+  }
+
+  async listDevices(): Promise<void> {
+    if (hasMediaDevices()) this.#devices = await navigator.mediaDevices.enumerateDevices();
+  }
+
+  /** The devices to choose from. */
   devicesOf(kind: DeviceKind): MediaDeviceInfo[] {
-    const wanted = kind === 'camera' ? 'videoinput' : 'audioinput';
-    return this.devices.filter((device) => device.kind === wanted);
+    return this.#devices.filter((device) => device.kind === INPUTS[kind] && device.deviceId !== '');
+  }
+
+  /** Whether there is such a device. Without permission, browsers tell only that. */
+  hasDevice(kind: DeviceKind): boolean {
+    return this.#devices.some((device) => device.kind === INPUTS[kind]);
   }
 
   async selectDevice(kind: DeviceKind, id: string): Promise<void> {
@@ -66,6 +89,8 @@ export class LocalMedia {
     else this.microphoneId = id;
     savePrefs(kind === 'camera' ? { camera: id } : { microphone: id });
     if (kind === 'microphone' || this.cameraOn) await this.#openOne(kind);
+    // The previous camera may still be starting.
+    else this.#requests.camera = undefined;
   }
 
   /** Remembers for the next meeting that the user has turned a device on or off. */
@@ -77,15 +102,21 @@ export class LocalMedia {
   /** Muting keeps the microphone open, so that unmuting is instant. */
   async setMic(on: boolean): Promise<void> {
     this.micOn = on;
-    if (on && this.microphone === undefined) await this.#openOne('microphone');
-    if (this.microphone !== undefined) this.microphone.enabled = this.micOn;
+    if (this.microphone !== undefined) this.microphone.enabled = on;
+    else if (on && !this.isStarting('microphone')) await this.#openOne('microphone');
   }
 
   /** Turning the camera off closes it, so that its light goes out. */
   async setCamera(on: boolean): Promise<void> {
     this.cameraOn = on;
     if (!on) this.#setTrack('camera', undefined);
-    else if (this.camera === undefined) await this.#openOne('camera');
+    else if (this.camera === undefined && !this.isStarting('camera')) await this.#openOne('camera');
+  }
+
+  /** The user goes on without the devices that have failed. They are shown as off, so choosing another one must not turn them on. */
+  turnOffFailed(): void {
+    if (this.cameraError !== undefined) this.cameraOn = false;
+    if (this.microphoneError !== undefined) this.micOn = false;
   }
 
   close(): void {
@@ -95,31 +126,50 @@ export class LocalMedia {
   }
 
   async #openBoth(): Promise<void> {
+    const request = Symbol();
+    for (const kind of DEVICE_KINDS) this.#requests[kind] = request;
     try {
       const stream = await openDevices({ microphone: this.microphoneId, camera: this.cameraId });
-      this.#setTrack('microphone', stream.getAudioTracks()[0]);
-      this.#setTrack('camera', stream.getVideoTracks()[0]);
+      this.#opened('microphone', request, stream.getAudioTracks()[0]);
+      this.#opened('camera', request, stream.getVideoTracks()[0]);
     } catch (error) {
       const denied = await justDenied(error);
-      await Promise.all(KINDS.map((kind) => (denied.includes(kind) ? this.#fail(kind, error) : this.#openOne(kind))));
+      const awaited = DEVICE_KINDS.filter((kind) => this.#requests[kind] === request);
+      await Promise.all(awaited.map(async (kind) => (denied.includes(kind) ? this.#failed(kind, request, error) : this.#openOne(kind))));
     }
   }
 
   async #openOne(kind: DeviceKind): Promise<void> {
-    if (!hasMediaDevices()) return this.#fail(kind, undefined);
+    const request = Symbol();
+    this.#requests[kind] = request;
+    if (!hasMediaDevices()) return this.#failed(kind, request, undefined);
     const wanted = kind === 'camera' ? { camera: this.cameraId } : { microphone: this.microphoneId };
     try {
       const stream = await openDevices(wanted).catch((error: unknown) => {
-        const present = this[kind];
-        if (present === undefined || (error as Error).name !== 'NotReadableError') throw error;
+        if (this[kind] === undefined || this.#requests[kind] !== request || (error as Error).name !== 'NotReadableError') throw error;
         // Phones open one camera at a time.
-        present.stop();
+        this[kind].stop();
         return openDevices(wanted);
       });
-      this.#setTrack(kind, stream.getTracks()[0]);
+      this.#opened(kind, request, stream.getTracks()[0]);
     } catch (error) {
-      this.#fail(kind, error);
+      this.#failed(kind, request, error);
     }
+    // With permission, the browser tells which devices there are. It may wait until the page has the focus.
+    void this.listDevices();
+  }
+
+  #opened(kind: DeviceKind, request: symbol, track: MediaStreamTrack | undefined): void {
+    if (this.#requests[kind] !== request) return track?.stop();
+    this.#requests[kind] = undefined;
+    this.#setTrack(kind, track);
+  }
+
+  #failed(kind: DeviceKind, request: symbol, error: unknown): void {
+    if (this.#requests[kind] !== request) return;
+    this.#requests[kind] = undefined;
+    this.#setTrack(kind, undefined);
+    this.#setError(kind, explainDeviceError(kind, error, browserName(navigator.userAgent)));
   }
 
   #setTrack(kind: DeviceKind, track: MediaStreamTrack | undefined): void {
@@ -139,11 +189,6 @@ export class LocalMedia {
     if (track !== previous) this.onchange?.(kind);
   }
 
-  #fail(kind: DeviceKind, error: unknown): void {
-    this.#setTrack(kind, undefined);
-    this.#setError(kind, explainDeviceError(kind, error, browserName(navigator.userAgent)));
-  }
-
   #disconnected(kind: DeviceKind, track: MediaStreamTrack): void {
     if (this[kind] !== track) return;
     this[kind] = undefined;
@@ -156,8 +201,6 @@ export class LocalMedia {
   }
 }
 
-const KINDS: DeviceKind[] = ['camera', 'microphone'];
-
 /**
  * The devices for which the user has just dismissed the permission prompt, and should not be asked again. When one device is
  * blocked permanently, the browser showed no prompt for the other one either. Empty where the browser can't tell: Firefox
@@ -166,8 +209,8 @@ const KINDS: DeviceKind[] = ['camera', 'microphone'];
 async function justDenied(error: unknown): Promise<DeviceKind[]> {
   if (!(error instanceof DOMException) || error.name !== 'NotAllowedError') return [];
   try {
-    const states = await Promise.all(KINDS.map(async (name) => (await navigator.permissions.query({ name: name as PermissionName })).state));
-    return states.includes('denied') ? [] : KINDS.filter((_, index) => states[index] === 'prompt');
+    const states = await Promise.all(DEVICE_KINDS.map(async (name) => (await navigator.permissions.query({ name: name as PermissionName })).state));
+    return states.includes('denied') ? [] : DEVICE_KINDS.filter((_, index) => states[index] === 'prompt');
   } catch {
     return [];
   }

@@ -34,13 +34,13 @@ it('does not prompt again for what the user has just denied', async () => {
 
 it('changes the camera also on phones, which open one at a time', async () => {
   let open: string | undefined;
-  const getUserMedia = ({ video }: { video: { deviceId?: { ideal: string } } }): Promise<unknown> => {
+  const getUserMedia = ({ video }: { video: { deviceId?: { exact: string } } }): Promise<unknown> => {
     if (open !== undefined) return Promise.reject(new DOMException('', 'NotReadableError'));
-    const id = (open = video.deviceId?.ideal ?? 'front');
+    const id = (open = video.deviceId?.exact ?? 'front');
     const track = { id, stop: () => (open = open === id ? undefined : open) };
     return Promise.resolve({ getTracks: () => [track] });
   };
-  vi.stubGlobal('navigator', { userAgent: '', mediaDevices: { getUserMedia } });
+  vi.stubGlobal('navigator', { userAgent: '', mediaDevices: { getUserMedia, enumerateDevices: () => Promise.resolve([]) } });
   const media = new LocalMedia();
   await media.setCamera(true);
   expect(media.camera?.id).toBe('front');
@@ -54,4 +54,20 @@ it('requests each device alone when one is blocked permanently, or the browser d
     await new LocalMedia().open();
     expect(requests).toEqual(['audio and video', 'video', 'audio']);
   }
+});
+
+it('keeps the device that was chosen last, whichever starts first', async () => {
+  const starts: (() => void)[] = [];
+  const stopped: string[] = [];
+  const getUserMedia = ({ audio }: { audio: { deviceId: { exact: string } } }): Promise<unknown> => {
+    const id = audio.deviceId.exact;
+    return new Promise((resolve) => starts.push(() => resolve({ getTracks: () => [{ id, stop: () => stopped.push(id) }] })));
+  };
+  vi.stubGlobal('navigator', { userAgent: '', mediaDevices: { getUserMedia, enumerateDevices: () => Promise.resolve([]) } });
+  const media = new LocalMedia();
+  const chosen = [media.selectDevice('microphone', 'slow'), media.selectDevice('microphone', 'fast')];
+  expect([media.isOn('microphone'), media.isPending('microphone')]).toEqual([true, true]);
+  for (const start of starts.reverse()) start();
+  await Promise.all(chosen);
+  expect([media.microphone?.id, stopped, media.isPending('microphone')]).toEqual(['fast', ['slow'], false]);
 });

@@ -35,6 +35,7 @@
   import RecordingDialog from '../ui/recording/RecordingDialog.svelte';
   import RecordingIndicator from '../ui/recording/RecordingIndicator.svelte';
   import RoleNotice from '../ui/RoleNotice.svelte';
+  import ScreenErrorBanner from '../ui/ScreenErrorBanner.svelte';
   import SharingBanner from '../ui/SharingBanner.svelte';
   import { LOW, SHEET } from '../ui/sheet';
   import { useShortcuts } from '../ui/shortcuts';
@@ -79,8 +80,8 @@
   });
   $effect(() => () => interest.stop());
 
-  const toggleMic = (): void => void call.chooseMic(!(call.media.micOn && call.media.microphone !== undefined));
-  const toggleCamera = (): void => void call.chooseCamera(!(call.media.cameraOn && call.media.camera !== undefined));
+  const toggleMic = (): void => void call.chooseMic(!call.media.isOn('microphone'));
+  const toggleCamera = (): void => void call.chooseCamera(!call.media.isOn('camera'));
   const toggleScreen = (): void => void call.shareScreen(call.screen.video === undefined);
   const drawOnOwn = (): void => drawOnScreen(call, call.participant ?? '');
   const toggleFullScreen = document.fullscreenEnabled
@@ -123,6 +124,7 @@
         <HostPrompts {call} />
         <BreakoutBanners {call} onopen={showBreakouts} />
         {#if call.screen.video}<SharingBanner onstop={toggleScreen} ondraw={canDrawOnOwn ? drawOnOwn : undefined} />{/if}
+        <ScreenErrorBanner {call} />
         <DrawingTools {call} />
         <DeviceErrorBanner {call} ondevices={showDevices} />
       </div>

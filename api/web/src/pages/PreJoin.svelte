@@ -71,12 +71,12 @@
   }
 
   function toggleMic(): void {
-    const micOn = !media.micOn;
+    const micOn = !media.isOn('microphone');
     media.remember({ micOn });
     void media.setMic(micOn);
   }
   function toggleCamera(): void {
-    const cameraOn = !media.cameraOn;
+    const cameraOn = !media.isOn('camera');
     media.remember({ cameraOn });
     void media.setCamera(cameraOn);
   }

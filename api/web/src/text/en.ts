@@ -97,7 +97,6 @@ export const en = {
     listenOnly: 'You can watch and listen without a camera and microphone.',
     preview: 'Video preview',
     devices: 'Camera and microphone',
-    startingDevices: 'Starting camera and microphone…',
     noVideo: 'No video',
     cameraOff: 'Your camera is off',
     micSilent: "We can't hear you. Check that your microphone is on, or choose another one.",
@@ -120,6 +119,11 @@ export const en = {
     numbered: (device: Device, index: number) => `${DEVICE[device]} ${number(index)}`,
     choose: (device: Device) => `Choose a ${device}`,
     noneFound: 'None found',
+    waiting: 'Waiting for access…',
+    needsPermission: 'Permission needed',
+    starting: (device: Device) => `Starting your ${device}…`,
+    /** For somebody who has joined before the devices were ready. */
+    aboutToStart: (devices: readonly Device[]) => `Your ${devices.join(' and ')} will turn on in a moment. If your browser asks, allow access.`,
     micLevel: 'Microphone level',
     tryAgain: 'Try again',
     chooseAnother: 'Choose another',
@@ -145,6 +149,18 @@ export const en = {
     chooseAnother: 'Try again, or choose another one.',
     disconnected: (device: Device) => `Your ${device} was disconnected.`,
     plugInAgain: 'Plug it in again, or choose another one.',
+  },
+
+  /** The same for sharing the screen. */
+  screenErrors: {
+    blockedBySystem: 'Screen sharing is blocked by your computer.',
+    allowInSystem: "Allow screen recording for this browser in your computer's privacy settings, then try again.",
+    blockedByPolicy: "This page isn't allowed to share your screen.",
+    openInOwnTab: 'Open the meeting in its own tab, or ask your administrator.',
+    noSound: "Can't share the sound of your screen.",
+    shareWithoutSound: 'You can share your screen without it.',
+    failed: (error: string) => `Can't share your screen (${error}).`,
+    chooseAnother: 'Try again, or choose another window or screen.',
   },
 
   controls: {
@@ -233,6 +249,7 @@ export const en = {
 
   sharing: {
     now: "You're sharing your screen.",
+    withoutSound: 'Share without sound',
   },
 
   /** What screen readers announce after a button or a shortcut. */

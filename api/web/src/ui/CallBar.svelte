@@ -39,8 +39,8 @@
   /** Phones have no keys for shortcuts. */
   const hasKeys = !matchMedia('(hover: none)').matches;
 
-  const micOn = $derived(call.media.micOn && call.media.microphone !== undefined);
-  const cameraOn = $derived(call.media.cameraOn && call.media.camera !== undefined);
+  const micOn = $derived(call.media.isOn('microphone'));
+  const cameraOn = $derived(call.media.isOn('camera'));
   const self = $derived(call.self);
   const handRaised = $derived(self?.hand_raised_at !== undefined);
   const publishedMic = $derived(call.published?.find((track) => track.source === 'microphone'));
@@ -48,7 +48,11 @@
   const muteConfirmed = $derived(call.published !== undefined && (publishedMic === undefined || publishedMic.muted === true));
   /** The server has not confirmed the latest change yet. */
   const micPending = $derived(call.published !== undefined && micOn === muteConfirmed);
-  const status = $derived(micPending || call.published === undefined ? '' : muteConfirmed ? text.controls.muted : text.controls.unmuted);
+  const micStarting = $derived(call.media.isPending('microphone'));
+  const status = $derived.by(() => {
+    if (micStarting) return text.devices.starting('microphone');
+    return micPending || call.published === undefined ? '' : muteConfirmed ? text.controls.muted : text.controls.unmuted;
+  });
 
   interface Control extends MenuItem {
     isOn?: boolean;
@@ -127,7 +131,7 @@
       shortcut="M"
       off={!micOn && muteConfirmed}
       denied={micOn ? undefined : call.denial('unmute')}
-      busy={micPending}
+      busy={micPending || micStarting}
       testid="mic"
       onclick={onmic}
     />
@@ -137,6 +141,7 @@
       shortcut="V"
       off={!cameraOn}
       denied={cameraOn ? undefined : call.denial('camera')}
+      busy={call.media.isPending('camera')}
       testid="camera"
       onclick={oncamera}
     />

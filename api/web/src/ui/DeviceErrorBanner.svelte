@@ -1,8 +1,7 @@
 <script lang="ts">
-  // Says during a call why the camera or the microphone can't be used. Who joined without them knows that.
-  import { untrack } from 'svelte';
-
+  // Says during a call why the camera or the microphone is not sent although it should be on.
   import type { Call } from '../call/call.svelte';
+  import { DEVICE_KINDS } from '../devices/device-errors';
   import { text } from '../text';
   import Icon from './Icon.svelte';
 
@@ -10,11 +9,11 @@
 
   const { media } = $derived(call);
   const camera = $derived(media.cameraOn ? media.cameraError : undefined);
-  const microphone = $derived(media.micOn ? media.microphoneError : undefined);
-  let known = $state.raw(untrack(() => [camera, microphone]));
-  const error = $derived([camera, microphone].find((one) => one !== undefined && !known.includes(one)));
+  const error = $derived(camera ?? (media.micOn ? media.microphoneError : undefined));
+  /** Only after an early join: a camera that is turned on later would move the tiles for a moment each time. */
+  const awaited = $derived(media.opening ? DEVICE_KINDS.filter((kind) => media.isPending(kind)) : []);
 
-  const tryAgain = (): void => void (error === camera ? call.setCamera(true) : call.setMic(true));
+  const tryAgain = (): void => void (camera === undefined ? call.chooseMic(true) : call.chooseCamera(true));
 </script>
 
 <div role="status">
@@ -24,7 +23,9 @@
       <p><strong>{error.cause}</strong> {error.fix}</p>
       <button type="button" class="primary" onclick={tryAgain}>{text.devices.tryAgain}</button>
       <button type="button" onclick={ondevices}>{text.devices.chooseAnother}</button>
-      <button type="button" onclick={() => (known = [camera, microphone])}>{text.hosts.dismiss}</button>
+      <button type="button" onclick={() => media.turnOffFailed()}>{text.hosts.dismiss}</button>
     </div>
+  {:else if awaited.length > 0}
+    <div class="banner" data-testid="devices-starting"><p>{text.devices.aboutToStart(awaited)}</p></div>
   {/if}
 </div>

@@ -8,6 +8,11 @@
   const devices = $derived(media.devicesOf(kind));
   const selected = $derived(media[kind]?.getSettings().deviceId ?? media[kind === 'camera' ? 'cameraId' : 'microphoneId']);
   const value = $derived(devices.some((device) => device.deviceId === selected) ? selected : '');
+  const placeholder = $derived.by(() => {
+    if (devices.length > 0) return text.devices.choose(kind);
+    if (media.opening || media.isStarting(kind)) return text.devices.waiting;
+    return media.hasDevice(kind) ? text.devices.needsPermission : text.devices.noneFound;
+  });
 </script>
 
 <label class="field">
@@ -18,7 +23,7 @@
     {value}
     onchange={(event) => void media.selectDevice(kind, event.currentTarget.value)}
   >
-    {#if value === ''}<option value="">{devices.length === 0 ? text.devices.noneFound : text.devices.choose(kind)}</option>{/if}
+    {#if value === ''}<option value="">{placeholder}</option>{/if}
     {#each devices as device, index (device.deviceId)}
       <option value={device.deviceId}>{device.label === '' ? text.devices.numbered(kind, index + 1) : device.label}</option>
     {/each}

@@ -15,9 +15,9 @@
 
   let { media, name, ontogglemic, ontogglecamera }: Props = $props();
 
-  const micActive = $derived(media.micOn && media.microphone !== undefined);
-  const cameraActive = $derived(media.cameraOn && media.camera !== undefined);
-  const note = $derived(media.opening ? text.prejoin.startingDevices : media.cameraOn ? text.prejoin.noVideo : text.prejoin.cameraOff);
+  const micOn = $derived(media.isOn('microphone'));
+  const cameraOn = $derived(media.isOn('camera'));
+  const note = $derived(cameraOn ? text.devices.starting('camera') : media.cameraOn ? text.prejoin.noVideo : text.prejoin.cameraOff);
 </script>
 
 <div class="preview" data-testid="preview">
@@ -31,20 +31,22 @@
   {/if}
   <div class="buttons">
     <RoundButton
-      icon={micActive ? 'mic' : 'mic-off'}
-      label={media.micOn ? text.controls.mute : text.controls.unmute}
+      icon={micOn ? 'mic' : 'mic-off'}
+      label={micOn ? text.controls.mute : text.controls.unmute}
       shortcut="M"
       tone="glass"
-      off={!micActive && !media.opening}
+      off={!micOn}
+      busy={media.isPending('microphone')}
       testid="mic"
       onclick={ontogglemic}
     />
     <RoundButton
-      icon={cameraActive ? 'camera' : 'camera-off'}
-      label={media.cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
+      icon={cameraOn ? 'camera' : 'camera-off'}
+      label={cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
       shortcut="V"
       tone="glass"
-      off={!cameraActive && !media.opening}
+      off={!cameraOn}
+      busy={media.isPending('camera')}
       testid="camera"
       onclick={ontogglecamera}
     />

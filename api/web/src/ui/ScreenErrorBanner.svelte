@@ -1,0 +1,22 @@
+<script lang="ts">
+  // Says why the screen could not be shared. Often only its sound is the cause.
+  import type { Call } from '../call/call.svelte';
+  import { text } from '../text';
+  import Icon from './Icon.svelte';
+
+  let { call }: { call: Call } = $props();
+
+  const error = $derived(call.screen.error);
+</script>
+
+<div role="status">
+  {#if error}
+    <div class="banner" data-testid="screen-error">
+      <Icon name="warning" size={20} />
+      <p><strong>{error.cause}</strong> {error.fix}</p>
+      {#if error.withAudio}<button type="button" class="primary" onclick={() => void call.shareScreen(true, { audio: false })}>{text.sharing.withoutSound}</button>{/if}
+      <button type="button" onclick={() => void call.shareScreen(true, { audio: error.withAudio })}>{text.devices.tryAgain}</button>
+      <button type="button" onclick={() => (call.screen.error = undefined)}>{text.hosts.dismiss}</button>
+    </div>
+  {/if}
+</div>

@@ -1,0 +1,177 @@
+// Cameras, microphones, screens and loudspeakers that are chosen, slow, refused, unplugged or paused.
+import assert from 'node:assert/strict';
+import { after, afterEach, before, test } from 'node:test';
+
+import { eventually, join, launch, newPage, receivesMedia, visit } from './lib/browser.mjs';
+import { drawnScreen, smallCamera } from './lib/devices.mjs';
+import { chatField, openPanel, pressShortcut } from './lib/panels.mjs';
+import { startDev } from './lib/process.mjs';
+import { draw, shows } from './lib/whiteboards.mjs';
+
+let node;
+let browser;
+before(async () => {
+  node = await startDev();
+  browser = await launch(['--use-fake-device-for-media-stream=device-count=2']);
+});
+afterEach(async () => {
+  const faults = browser.contexts().flatMap((context) => context.pages()).flatMap((page) => page.faults);
+  await Promise.all(browser.contexts().map((context) => context.close()));
+  assert.deepEqual(faults, []);
+});
+after(async () => {
+  await browser?.close();
+  await node?.stop();
+});
+
+const hasButton = (page, name) => page.getByRole('button', { name, exact: true }).waitFor();
+const micStatus = (page, words) => page.getByTestId('mic-status').filter({ hasText: words }).waitFor({ state: 'attached' });
+
+/** Waits until a page sends exactly these: the kinds of its enabled tracks, or their labels. */
+const sends = (page, expected, property = 'kind') =>
+  eventually(`the page sends [${expected}]`, page, ([expected, property]) => {
+    const tracks = window.plenary.pc?.getSenders().flatMap(({ track }) => (track?.enabled ? track[property] : []));
+    return tracks?.join() === expected.join();
+  }, [expected, property]);
+
+async function openDevicesDialog(page) {
+  await page.getByTestId('more').click();
+  await page.getByRole('menuitem', { name: 'Camera and microphone' }).click();
+}
+
+/** Chooses a device by its place in the list, and returns its label. */
+async function choose(page, kind, index) {
+  const select = page.getByTestId(`${kind}-select`);
+  const label = await select.locator('option:not([value=""])').nth(index).textContent();
+  await select.selectOption({ label });
+  return label;
+}
+
+test('the chosen devices are sent and remembered, and one that is gone is replaced', async () => {
+  const ada = await join(await visit(browser, node.url), 'Ada');
+  await openDevicesDialog(ada);
+  const first = await ada.getByTestId('camera-select').locator('option:not([value=""])').first().textContent();
+  const [microphone, camera] = [await choose(ada, 'microphone', 1), await choose(ada, 'camera', 1)];
+  await sends(ada, [microphone, camera], 'label');
+
+  await ada.keyboard.press('Escape');
+  await ada.getByTestId('leave').click();
+  await ada.getByTestId('rejoin').click();
+  await join(ada, 'Ada');
+  await sends(ada, [microphone, camera], 'label');
+
+  await ada.evaluate(() => localStorage.setItem('plenary.prefs', JSON.stringify({ camera: 'unplugged' })));
+  await ada.reload();
+  await ada.getByTestId('camera-select').locator('option:checked', { hasText: first }).waitFor({ state: 'attached' });
+  await ada.getByTestId('preview').locator('video').waitFor();
+});
+
+/** Opens a page whose permission prompt is open until it calls `answer`, with the name of an error or without. */
+async function visitWithPrompt() {
+  const page = await newPage(browser, { deviceScaleFactor: 0.5, reducedMotion: 'reduce' });
+  await smallCamera(page);
+  await page.addInitScript(() => {
+    const devices = navigator.mediaDevices;
+    const open = devices.getUserMedia.bind(devices);
+    const answered = new Promise((resolve) => (window.answer = resolve));
+    devices.getUserMedia = async (wanted) => {
+      const error = await answered;
+      if (error !== undefined && !window.repaired) throw new DOMException('', error);
+      return open(wanted);
+    };
+  });
+  await page.goto(node.url);
+  return page;
+}
+
+test('while the browser asks for permission, the controls show what will be sent, and change it', async () => {
+  const ada = await visitWithPrompt();
+  await ada.getByTestId('camera-select').getByText('Waiting for access…').waitFor({ state: 'attached' });
+  await ada.locator('[data-testid=mic][aria-label="Mute microphone"][aria-busy=true]').waitFor();
+  await join(ada, 'Ada');
+  await ada.getByText('Your camera and microphone will turn on').waitFor();
+  await micStatus(ada, 'Starting your microphone…');
+  await hasButton(ada, 'Turn off camera');
+  await ada.getByRole('button', { name: 'Mute microphone', exact: true }).click();
+  await micStatus(ada, "You're muted");
+  await ada.evaluate(() => window.answer());
+  await ada.getByTestId('devices-starting').waitFor({ state: 'detached' });
+  await sends(ada, ['video']);
+  await hasButton(ada, 'Unmute microphone');
+});
+
+test('devices that have failed or ended are shown as off, and only the user turns them on', async () => {
+  const ada = await visitWithPrompt();
+  await ada.evaluate(() => window.answer('NotReadableError'));
+  await Promise.all(['Unmute microphone', 'Turn on camera', 'Join to listen'].map((name) => hasButton(ada, name)));
+  await join(ada, 'Ada');
+  await ada.evaluate(() => (window.repaired = true));
+  await openDevicesDialog(ada);
+  await choose(ada, 'microphone', 1);
+  await ada.getByTestId('meter').waitFor();
+  await ada.keyboard.press('Escape');
+  await sends(ada, []);
+  await ada.getByRole('button', { name: 'Unmute microphone' }).click();
+  await sends(ada, ['audio']);
+
+  await ada.evaluate(() => {
+    const [{ track }] = window.plenary.pc.getSenders();
+    track.stop();
+    track.dispatchEvent(new Event('ended'));
+  });
+  await ada.getByText('Your microphone was disconnected.').waitFor();
+  await micStatus(ada, "You're muted");
+  await ada.getByRole('button', { name: 'Try again' }).click();
+  await micStatus(ada, "You're unmuted");
+  await sends(ada, ['audio']);
+});
+
+test('a screen share that fails is explained, and works without sound', async () => {
+  const ada = await join(await visit(browser, node.url, { devices: false, prepare: drawnScreen }), 'Ada');
+  const share = async (name, message) => {
+    await ada.evaluate(([name, message]) => {
+      const open = (window.openScreen ??= navigator.mediaDevices.getDisplayMedia);
+      navigator.mediaDevices.getDisplayMedia = ({ audio }) => (audio ? Promise.reject(new DOMException(message, name)) : open());
+    }, [name, message]);
+    await ada.getByTestId('screen').click();
+  };
+  const banner = ada.getByTestId('screen-error');
+  await share('NotAllowedError', 'Permission denied by system');
+  await banner.getByText('Screen sharing is blocked by your computer.').waitFor();
+  await share('NotAllowedError', 'Permission denied by user');
+  await banner.waitFor({ state: 'detached' });
+  await share('NotReadableError', 'Could not start audio source');
+  await banner.getByText("Can't share the sound of your screen.").waitFor();
+  await banner.getByRole('button', { name: 'Share without sound' }).click();
+  await ada.getByTestId('sharing').waitFor();
+  await sends(ada, ['video']);
+  assert.equal(await banner.count(), 0);
+});
+
+test('audio that the system has paused plays again', async () => {
+  await join(await visit(browser, node.url), 'Ada');
+  const bob = await join(await visit(browser, node.url, { devices: false }), 'Bob');
+  await receivesMedia(bob, 'Bob', 1);
+  const paused = await bob.evaluate(() => [...document.querySelectorAll('audio')].map((audio) => (audio.pause(), audio.paused)));
+  assert.ok(paused.includes(true));
+  await eventually('all audio plays', bob, () => [...document.querySelectorAll('audio')].every((audio) => !audio.paused));
+});
+
+test('Ctrl+D mutes and unmutes while somebody types or draws', async () => {
+  const ada = await join(await visit(browser, node.hostUrl), 'Ada');
+  await openPanel(ada, 'chat');
+  await chatField(ada).pressSequentially('md');
+  await ada.keyboard.press('Control+d');
+  await micStatus(ada, "You're muted");
+  assert.equal(await chatField(ada).inputValue(), 'md');
+
+  await ada.getByTestId('close-panel').click();
+  await pressShortcut(ada, 'd');
+  await ada.getByTestId('new-whiteboard').click();
+  await shows(ada, 'Ada', 0);
+  await draw(ada, [0.5, 0.5]);
+  await shows(ada, 'Ada', 1);
+  await ada.keyboard.press('Control+d');
+  await micStatus(ada, "You're unmuted");
+  assert.equal(await ada.evaluate(() => Object.values(window.plenary.debug().whiteboards)[0].length), 1, 'the selection is not duplicated');
+});
