@@ -76,6 +76,14 @@ impl Local {
         self.available.store(available, Ordering::SeqCst);
     }
 
+    /// Replaces the state, so that a test can try several things in the same situation.
+    pub fn restore(&self, state: Arc<State>) {
+        let _writing = self.writing.lock();
+        let revision = state.revision();
+        self.state.store(state);
+        self.revisions.send_replace(revision);
+    }
+
     fn is_available(&self) -> bool {
         self.available.load(Ordering::SeqCst)
     }

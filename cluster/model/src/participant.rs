@@ -198,6 +198,9 @@ pub struct Participant {
     pub awaited_since: Option<Timestamp>,
     /// Set while the participant stands in for an absent host.
     pub succession: Option<Succession>,
+    /// The role that they get back when the occurrence ends. Set if their present one lasts only until then: they became host as a
+    /// stand-in, or got it from a stand-in.
+    pub reverts_to: Option<Role>,
     /// A host let them turn on their microphone, although attendees can't do that in this meeting. Holds until a host mutes
     /// them.
     pub may_unmute: bool,
@@ -228,5 +231,17 @@ impl Participant {
     #[must_use]
     pub fn account(&self) -> Option<&UserId> {
         self.user.as_ref().filter(|user| user.address().is_none())
+    }
+
+    /// The role that a host or the invitation has given them. Rights over stored data follow from it, not from [`Self::role`].
+    #[must_use]
+    pub fn assigned_role(&self) -> Role {
+        self.reverts_to.or_else(|| self.succession.map(|succession| succession.previous_role)).unwrap_or(self.role)
+    }
+
+    /// Whether they moderate the live occurrence without an assigned role that allows it.
+    #[must_use]
+    pub fn is_stand_in(&self) -> bool {
+        self.role.can_moderate() && !self.assigned_role().can_moderate()
     }
 }

@@ -205,6 +205,7 @@ struct_layout!(Participant {
     asked_for_help_at,
 } since 3 {
     removals,
+    reverts_to,
 });
 
 // Polls and questions

@@ -261,7 +261,9 @@ impl State {
         let theirs = self.records_of(tenant, [user.as_str()]).filter(|one| one.user.as_ref() == Some(user));
         let meetings: Vec<MeetingId> = theirs.map(|one| one.meeting).collect();
         for meeting in meetings {
-            let theirs = |record: &Meeting| record.tenant == *tenant && record.status != MeetingStatus::Ended;
+            // Versions 1 and 2 leave them in meetings that have ended.
+            let is_skipped = |record: &Meeting| record.status == MeetingStatus::Ended && self.cluster_version() < 3;
+            let theirs = |record: &Meeting| record.tenant == *tenant && !is_skipped(record);
             let Some(participant) = self.participant_of(meeting, user).cloned() else { continue };
             let came = !matches!(participant.status, ParticipantStatus::Invited | ParticipantStatus::Removed);
             if came && self.meeting(meeting).is_some_and(theirs) {

@@ -13,7 +13,8 @@ pub use reactions::{CHAT_REACTIONS_MAX, MESSAGE_EMOJIS_MAX};
 
 use super::{Applied, EventContent, EventKind, Rejection, State, WebhookEvent};
 use crate::model::{
-    ChatReader, ChatScope, FileId, MeetingId, Mentions, Message, MessageId, ParticipantId, Permission, RoomId,
+    ChatReader, ChatScope, FileId, MeetingId, Mentions, Message, MessageId, Participant, ParticipantId, Permission,
+    RoomId,
 };
 
 /// The maximum size of a message in bytes: 4,000 characters in any script.
@@ -103,10 +104,11 @@ impl State {
         ChatReader { participant, room: participant.and_then(|id| self.participant(meeting, id)?.room) }
     }
 
-    /// Whether somebody may read the chat of a breakout room now: hosts, and those who have been there.
+    /// Whether somebody may read the chat of a breakout room now: hosts, and those who have been there. Stand-ins have to go there.
     #[must_use]
     pub fn may_read_room(&self, meeting: MeetingId, participant: ParticipantId, room: RoomId) -> bool {
-        self.participant(meeting, participant).is_some_and(|one| one.role.can_moderate())
+        let role = |one: &Participant| if self.cluster_version() >= 3 { one.assigned_role() } else { one.role };
+        self.participant(meeting, participant).is_some_and(|one| role(one).can_moderate())
             || self.room_visits_of(meeting, participant).any(|visit| visit.room == room)
     }
 

@@ -9,8 +9,8 @@ use super::objects::ContentOf;
 use super::{Applied, Rejection, State};
 use crate::format::enum_layout;
 use crate::model::{
-    File, FileId, FileInfo, MeetingId, Message, ParticipantId, ParticipantStatus, Permission, StorageQuota,
-    StoredObject, Timestamp, Whiteboard, WhiteboardId,
+    File, FileId, FileInfo, MeetingId, Message, Participant, ParticipantId, ParticipantStatus, Permission,
+    StorageQuota, StoredObject, Timestamp, Whiteboard, WhiteboardId,
 };
 
 /// The maximum number of files in a message. With the longest names, the record still fits into one value of the store.
@@ -113,6 +113,9 @@ impl State {
         let owner = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
         if owner.status == ParticipantStatus::Removed {
             return Err(Rejection::ParticipantRemoved);
+        }
+        if owner.status == ParticipantStatus::Waiting && self.cluster_version() >= 3 {
+            return Err(Rejection::NotAdmitted);
         }
         if let Some(whiteboard) = whiteboard {
             let is_visible = |one: &&Whiteboard| self.is_whiteboard_visible_to(one, Some(participant), false);
@@ -259,6 +262,19 @@ impl State {
     /// Deletes the files of a participant that belong to no message, also those on whiteboards.
     pub(super) fn delete_files_without_message_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
         self.delete_files_that(meeting, |file| file.participant == participant && file.message.is_none());
+    }
+
+    /// Deletes the uploads of somebody who never connected, and whose record is deleted: hosts could not find out what takes the
+    /// space. Images with which a host has prepared a whiteboard stay.
+    pub(super) fn delete_orphaned_files(&mut self, owner: &Participant) {
+        if owner.joined_at.is_some() || self.cluster_version() < 3 {
+            return;
+        }
+        if owner.assigned_role().can_moderate() {
+            self.delete_unsent_files_of(owner.meeting, owner.id);
+        } else {
+            self.delete_files_without_message_of(owner.meeting, owner.id);
+        }
     }
 
     fn delete_files_that(&mut self, meeting: MeetingId, are_meant: impl Fn(&File) -> bool) {

@@ -1,8 +1,9 @@
 //! Roles of participants, and who leads a meeting while its hosts are away.
 //!
-//! Once a meeting has a host, it always keeps one. If the last host leaves or loses the connection for too long, somebody
-//! else stands in for them with the rights of a co-host. A host who returns in time finds the meeting as it was;
-//! otherwise the successor becomes host, too.
+//! If the last host leaves or loses the connection for too long, somebody else stands in for them with the rights of a
+//! co-host. A host who returns in time finds the meeting as it was; otherwise the successor becomes host, too, until the
+//! occurrence ends. The roles that such a host gives to others end then as well, so nobody's
+//! [assigned role](Participant::assigned_role) changes.
 
 use std::sync::Arc;
 
@@ -42,10 +43,13 @@ impl State {
                 return Err(Rejection::LastHost);
             }
         }
+        let changer = by.and_then(|user| self.participant_of(meeting, user));
+        let is_temporary = changer.is_some_and(|one| one.reverts_to.is_some());
+        let reverts_to = Some(participant.assigned_role()).filter(|assigned| is_temporary && *assigned != role);
         // A role that a host has chosen stays when another host returns.
-        if before != role || participant.succession.is_some() {
+        if before != role || participant.succession.is_some() || participant.reverts_to != reverts_to {
             let is_host = role == Role::Host && super::participants::is_visible(&participant);
-            self.put_and_notify(Participant { role, succession: None, ..participant });
+            self.put_and_notify(Participant { role, succession: None, reverts_to, ..participant });
             if is_host && self.cluster_version() >= 2 {
                 self.end_succession(meeting);
             }
@@ -59,15 +63,15 @@ impl State {
         self.cluster_version() >= 2 && by != Some(&meeting.creator)
     }
 
-    /// Whether a meeting still has a host without some participants, or none of these is host. The creator counts as
+    /// Whether a meeting still has an assigned host without some participants, or none of these is host. The creator counts as
     /// host until they have a participant record.
     pub(super) fn keeps_host_without(&self, meeting: &Meeting, left_out: &[ParticipantId]) -> bool {
-        let is_host = |id: &ParticipantId| self.participant(meeting.id, *id).is_some_and(|one| one.role == Role::Host);
-        if !left_out.iter().any(is_host) {
+        let is_host = |one: &&Participant| one.assigned_role() == Role::Host;
+        if !left_out.iter().any(|id| self.participant(meeting.id, *id).as_ref().is_some_and(is_host)) {
             return true;
         }
         let others = self.participants(meeting.id).filter(|one| one.account().is_some() && !left_out.contains(&one.id));
-        let hosts = others.filter(|one| one.role == Role::Host && one.status != ParticipantStatus::Removed).count();
+        let hosts = others.filter(is_host).filter(|one| one.status != ParticipantStatus::Removed).count();
         hosts > 0 || self.participant_of(meeting.id, &meeting.creator).is_none()
     }
 
@@ -85,7 +89,24 @@ impl State {
             let succession = Some(Succession { since: self.now, previous_role: next.role });
             self.put_and_notify(Participant { role: Role::CoHost, succession, ..next });
         } else {
-            self.put_and_notify(Participant { role: Role::Host, ..next });
+            self.promote(next);
+        }
+    }
+
+    /// Makes a successor host until the occurrence ends.
+    fn promote(&mut self, successor: Participant) {
+        // Versions 1 and 2 make them host for good.
+        let assigned = successor.assigned_role();
+        let reverts_to = (self.cluster_version() >= 3 && assigned != Role::Host).then_some(assigned);
+        self.put_and_notify(Participant { role: Role::Host, succession: None, reverts_to, ..successor });
+    }
+
+    /// Gives everybody their assigned role back, since the occurrence has ended.
+    pub(super) fn end_temporary_roles(&mut self, meeting: MeetingId) {
+        let temporary: Vec<Participant> =
+            self.participants(meeting).filter(|one| one.reverts_to.is_some()).cloned().collect();
+        for participant in temporary {
+            self.put_participant(with_assigned_role(participant));
         }
     }
 
@@ -118,7 +139,7 @@ impl State {
     pub(super) fn promote_successor(&mut self, meeting: MeetingId, id: ParticipantId) -> Result<Applied, Rejection> {
         let participant = self.participant(meeting, id).cloned().ok_or(Rejection::ParticipantNotFound)?;
         if participant.succession.is_some_and(|succession| is_due(succession.since, self.now)) {
-            self.put_and_notify(Participant { role: Role::Host, succession: None, ..participant });
+            self.promote(participant);
         }
         Ok(Applied::Done)
     }
@@ -137,4 +158,9 @@ pub(super) fn leads(participant: &Participant) -> bool {
 pub(super) fn without_succession(participant: Participant) -> Participant {
     let role = participant.succession.map_or(participant.role, |succession| succession.previous_role);
     Participant { role, succession: None, ..participant }
+}
+
+/// The participant without a role that lasts only for the live occurrence.
+pub(super) fn with_assigned_role(participant: Participant) -> Participant {
+    Participant { role: participant.assigned_role(), succession: None, reverts_to: None, ..participant }
 }

@@ -336,6 +336,7 @@ impl State {
         if let Some(participant) = self.participants.remove(&(meeting, id)) {
             self.remove_consent(meeting, id);
             self.remove_absences(meeting, id);
+            self.delete_orphaned_files(&participant);
             let waited = self.index.waiting_room.contains(&(meeting, id));
             let was_blocked = self.index.blocked.contains(&(meeting, id)) && self.cluster_version() >= 2;
             self.index.change_participant(Some(&participant), None);

@@ -98,6 +98,9 @@ impl State {
             format!("{id} has a waiting client only while waiting, joining or after leaving")
         })?;
         let meeting = self.meetings.get(&participant.meeting).ok_or_else(|| format!("{id} belongs to a meeting"))?;
+        holds(participant.reverts_to.is_none() || is_live(meeting), || {
+            format!("{id} has a temporary role only while the meeting is live")
+        })?;
         let Some(session) = &participant.session else { return Ok(()) };
         holds(self.is_current(session.node, session.node_epoch), || format!("{id} is served by a current node epoch"))?;
         holds(session.tracks.iter().all(|track| allows(meeting.features, track.source)), || {

@@ -42,14 +42,15 @@ impl State {
                 if !came {
                     replaced = Some(again.id);
                 }
-                let email = if came { own.email } else { again.email };
-                Participant { status: ParticipantStatus::Invited, role: again.role, email, ..own }
+                let (role, email) = (again.assigned_role(), if came { own.email } else { again.email });
+                Participant { status: ParticipantStatus::Invited, role, email, ..own }
             }
             (Some(own), _) | (None, Some(own)) if own.status == ParticipantStatus::Removed => {
                 return Err(Rejection::ParticipantRemoved);
             }
             (Some(own), _) => own,
-            (None, Some(invited)) => Participant { role: if host { Role::Host } else { invited.role }, ..invited },
+            (None, Some(invited)) if host => Participant { role: Role::Host, reverts_to: None, ..invited },
+            (None, Some(invited)) => invited,
             (None, None) if self.participants.contains_key(&(meeting, id)) => return Err(Rejection::AlreadyExists),
             (None, None) => {
                 let address = user.and_then(UserId::address);
@@ -189,6 +190,7 @@ impl State {
         for participant in here {
             self.end_participation(participant, None);
         }
+        self.end_temporary_roles(meeting);
     }
 
     /// Whether a participant was admitted since the meeting last went live, and not removed since. False if it is not live.
@@ -212,7 +214,10 @@ impl State {
 
     /// Ends a participant's session or waiting. With a reason, they count as removed from the meeting.
     pub(super) fn end_participation(&mut self, participant: Participant, reason: Option<&str>) {
-        let mut participant = super::hosts::without_succession(participant);
+        let mut participant = match reason {
+            Some(_) => super::hosts::with_assigned_role(participant),
+            None => super::hosts::without_succession(participant),
+        };
         let is_visible = is_visible(&participant);
         let (meeting, id) = (participant.meeting, participant.id);
         participant.wait = None;
@@ -221,6 +226,9 @@ impl State {
             let names = (participant.user.as_ref(), participant.email.as_deref());
             if self.meeting(meeting).is_some_and(|record| record.invites(names.0, names.1)) {
                 self.put_participant(Participant { status: ParticipantStatus::Invited, ..participant });
+                if self.cluster_version() >= 3 {
+                    self.delete_unsent_files_of(meeting, id);
+                }
             } else {
                 self.remove_participant(meeting, id);
             }
@@ -364,6 +372,7 @@ pub(super) fn new_participant(
         attributes: BTreeMap::new(),
         awaited_since: None,
         succession: None,
+        reverts_to: None,
         may_unmute: false,
         may_caption: false,
         muted: BTreeSet::new(),

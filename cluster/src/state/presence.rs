@@ -77,8 +77,7 @@ impl State {
     }
 
     /// Records a time at which somebody was not in the main room, because they were away, or in a breakout room whose visit is not kept.
-    /// If there are too many, they count as present in the shortest one, so that they can still play and read what they have heard.
-    /// Those of earlier occurrences go first: who comes to each one has missed nothing between them.
+    /// If there are too many, they lose their shortest stay between two of them: nobody ever counts as present who was not.
     pub(super) fn add_absence(&mut self, key: (MeetingId, ParticipantId), absence: Absence) {
         let mut absences = self.absences_of(key.0, key.1).to_vec();
         absences.insert(absences.partition_point(|one| one.from <= absence.from), absence);
@@ -90,14 +89,23 @@ impl State {
             is_one
         });
         if absences.len() > ABSENCES_MAX {
-            let began = self.meeting(key.0).and_then(|meeting| meeting.started_at);
-            let importance = |one: &Absence| (Some(one.to) >= began, one.to.millis_since(one.from));
-            let least = absences.iter().enumerate().min_by_key(|(_, one)| importance(one));
-            if let Some((place, _)) = least {
-                absences.remove(place);
+            if self.cluster_version() >= 3 {
+                merge_closest(&mut absences);
+            } else {
+                self.drop_least_important(key.0, &mut absences);
             }
         }
         self.absences.insert(key, absences.into());
+    }
+
+    /// What version 2 does with too many absences: it drops the shortest one, first of earlier occurrences.
+    fn drop_least_important(&self, meeting: MeetingId, absences: &mut Vec<Absence>) {
+        let began = self.meeting(meeting).and_then(|meeting| meeting.started_at);
+        let importance = |one: &Absence| (Some(one.to) >= began, one.to.millis_since(one.from));
+        let least = absences.iter().enumerate().min_by_key(|(_, one)| importance(one));
+        if let Some((place, _)) = least {
+            absences.remove(place);
+        }
     }
 
     pub(super) fn remove_absences(&mut self, meeting: MeetingId, participant: ParticipantId) {
@@ -113,5 +121,14 @@ impl State {
         for (key, absences) in late {
             self.absences.insert(key, absences);
         }
+    }
+}
+
+/// Merges the two absences with the shortest time between them.
+fn merge_closest(absences: &mut Vec<Absence>) {
+    let stay_before = |place: &usize| absences[*place].from.millis_since(absences[place - 1].to);
+    if let Some(place) = (1..absences.len()).min_by_key(stay_before) {
+        let later = absences.remove(place);
+        absences[place - 1].to = later.to;
     }
 }

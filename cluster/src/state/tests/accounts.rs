@@ -1,7 +1,7 @@
 //! Accounts, and invitations to create them.
 
 use super::*;
-use crate::model::{Invitation, InvitationId};
+use crate::model::{Invitation, InvitationId, ParticipantStatus};
 use crate::state::{AccountCommand, INVITATIONS_CAP, NewAccount};
 
 fn id(n: u128) -> InvitationId {
@@ -130,4 +130,20 @@ fn removing_an_account_disconnects_and_uninvites_its_user() {
     assert_eq!(log.state.connected_count(meeting(1)), 1);
     assert_eq!(log.state.invitations(&campus()).count(), 0);
     assert_eq!(log.run(remove("bob")), refused(Rejection::AccountNotFound));
+}
+
+#[test]
+fn a_removed_account_is_removed_from_ended_meetings() {
+    for (version, status) in [(2, ParticipantStatus::Left), (3, ParticipantStatus::Removed)] {
+        let mut log = Log::with_node();
+        log.run(Command::SetClusterVersion { version });
+        log.live(0);
+        log.run(invite(1, None, LATER));
+        log.run(accept(1, "bob"));
+        log.run(join(1, 2, Some("bob"), Role::CoHost));
+        log.open(2, 2);
+        log.run(Command::EndMeeting { meeting: meeting(1) });
+        log.run(remove("bob"));
+        assert_eq!(log.state.participant(meeting(1), person(2)).map(|one| one.status), Some(status));
+    }
 }

@@ -256,3 +256,20 @@ fn copies_are_removed_only_while_there_are_enough_others() {
     assert_eq!(copies(&log), [one]);
     assert_eq!(log.run(add(object(8, 1, &[]).id, three)), refused(Rejection::ObjectNotFound), "it is another object");
 }
+
+#[test]
+fn uploads_of_people_who_never_connect_go_when_they_leave() {
+    for (version, kept) in [(2, 4), (3, 2)] {
+        let mut log = Log::with_files();
+        log.run(Command::SetClusterVersion { version });
+        log.run(members::add(1, 5, Some("bob"), "bob", Role::Attendee));
+        for (n, who) in [(4, None), (5, Some("bob"))] {
+            log.run(join(1, n, who, Role::Attendee));
+            assert_eq!(log.run(upload(1, n, n, 10, NO_LIMIT)), Applied::Done);
+        }
+        for n in [1, 4, 5] {
+            log.run(Command::LeaveMeeting { meeting: meeting(1), participant: person(n) });
+        }
+        assert_eq!(log.state.files(meeting(1)).count(), kept, "who was connected may come back and send theirs");
+    }
+}

@@ -40,6 +40,20 @@ impl Log {
         [1, 2, 3].map(|p| self.state.participant(meeting(1), person(p)).expect("known").role)
     }
 
+    fn assigned_roles(&self) -> [Role; 3] {
+        [1, 2, 3].map(|p| self.state.participant(meeting(1), person(p)).expect("known").assigned_role())
+    }
+
+    /// Ada has left, and Bob has stood in for her long enough to be host.
+    fn with_promoted_stand_in() -> Self {
+        let mut log = Self::with_host();
+        log.run(Command::SetClusterVersion { version: 3 });
+        log.close(1, true);
+        assert_eq!(log.assigned_roles(), [Role::Host, Role::Attendee, Role::Attendee]);
+        log.run_after(10, None, promote(2));
+        log
+    }
+
     /// Who stands in for a host, as others see it.
     fn acting(&self) -> Vec<ParticipantId> {
         self.state.roster(meeting(1)).filter(|entry| entry.is_acting_host).map(|entry| entry.participant).collect()
@@ -96,6 +110,35 @@ fn successor_becomes_host_after_ten_minutes() {
     log.open(1, 11);
     assert_eq!(log.roles(), [Role::Host, Role::Host, Role::CoHost], "both are hosts now");
     assert_eq!(log.acting(), []);
+}
+
+#[test]
+fn a_promotion_and_the_roles_given_with_it_end_with_the_occurrence() {
+    let mut log = Log::with_promoted_stand_in();
+    log.run_by("bob", set(2, Role::Host));
+    log.run_by("bob", set(3, Role::Host));
+    log.close(2, true);
+    assert_eq!(log.roles(), [Role::Host; 3], "Bob may only reload his page");
+    assert_eq!(log.assigned_roles(), [Role::Host, Role::Attendee, Role::Attendee]);
+    assert_eq!(log.run_by("ada", set(1, Role::Attendee)), refused(Rejection::LastHost));
+    log.run(Command::EndMeeting { meeting: meeting(1) });
+    assert_eq!(log.roles(), [Role::Host, Role::Attendee, Role::Attendee]);
+}
+
+#[test]
+fn a_host_can_assign_the_role_that_a_stand_in_has() {
+    let mut log = Log::with_promoted_stand_in();
+    log.run_by("ada", set(2, Role::Host));
+    log.run(Command::EndMeeting { meeting: meeting(1) });
+    assert_eq!(log.roles(), [Role::Host, Role::Host, Role::Attendee]);
+}
+
+#[test]
+fn whoever_succeeds_a_removed_host_is_a_stand_in() {
+    let mut log = Log::with_host();
+    log.run(Command::SetClusterVersion { version: 3 });
+    log.run(Command::ForgetPerson { tenant: campus(), user: user("ada"), alias: user("somebody") });
+    assert_eq!((log.roles()[1], log.assigned_roles()[1]), (Role::Host, Role::Attendee));
 }
 
 #[test]

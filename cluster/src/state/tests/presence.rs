@@ -135,7 +135,21 @@ fn nobody_was_in_the_main_room_during_a_visit_that_is_not_kept() {
 }
 
 #[test]
-fn of_too_many_absences_the_least_important_one_is_forgotten() {
+fn too_many_absences_cost_the_shortest_stay() {
+    let mut log = Log::call();
+    log.run(Command::SetClusterVersion { version: 3 });
+    let (missed, heard): (Vec<Timestamp>, Vec<Timestamp>) = [3, 1, 2, 4, 5]
+        .into_iter()
+        .map(|seconds| (log.go_away(2, 1), (0..seconds).map(|_| log.pass()).max().expect("at least one")))
+        .unzip();
+    let were_there = |times: &[Timestamp]| times.iter().map(|at| log.was_in(2, None, [*at])[0]).collect::<Vec<_>>();
+    assert_eq!(log.absences(2).len(), ABSENCES_MAX);
+    assert_eq!(were_there(&missed), [false; 5]);
+    assert_eq!(were_there(&heard), [true, false, true, true, true]);
+}
+
+#[test]
+fn version_2_forgets_the_least_important_of_too_many_absences() {
     let mut log = Log::call();
     let missed = [4, 2, 1, 3, 5].map(|seconds| log.go_away(2, seconds));
     assert_eq!(log.absences(2).len(), ABSENCES_MAX);

@@ -203,7 +203,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (0..3_u128, 0..5_u128, 0..8_u8, any::<bool>())
             .prop_map(|(m, p, what, yes)| captions::any_command(m, p, what, yes)),
     ];
-    let upgrade = Just(Command::SetClusterVersion { version: 2 });
+    let upgrade = (2..=3_u8).prop_map(|version| Command::SetClusterVersion { version });
     let permission = prop::sample::select(Permission::ALL.to_vec());
     let permissions = (0..3_u128, permission, any::<bool>()).prop_map(|(m, permission, is_granted)| {
         let patch = MeetingPatch { permissions: [(permission, is_granted)].into(), ..MeetingPatch::default() };
