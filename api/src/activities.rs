@@ -7,7 +7,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use plenary_cluster::model::{
-    MeetingId, ParticipantId, Poll, PollId, PollKind, PollStatus, Question, QuestionId, QuestionStatus, ResultsFor,
+    MeetingId, Participant, ParticipantId, Poll, PollId, PollKind, PollStatus, Question, QuestionId, QuestionStatus,
+    ResultsFor,
 };
 use plenary_cluster::state::{Ballot, State};
 use plenary_protocol::{
@@ -25,8 +26,20 @@ pub(crate) struct Viewer {
     pub(crate) meeting: MeetingId,
     /// Their participant record, if they have one.
     pub(crate) participant: Option<ParticipantId>,
-    /// Whether they can manage polls and questions.
+    /// Whether their assigned role is host or co-host, so that they see everything that is not private.
     pub(crate) is_host: bool,
+}
+
+impl Viewer {
+    /// Whether they moderate the live occurrence in place of a host.
+    pub(crate) fn is_stand_in(self, state: &State) -> bool {
+        self.participant.and_then(|id| state.participant(self.meeting, id)).is_some_and(Participant::is_stand_in)
+    }
+
+    /// Whether they manage the polls and questions of an occurrence.
+    fn manages(self, state: &State, occurrence: u32) -> bool {
+        self.is_host || self.is_stand_in(state) && state.is_of_latest_occurrence(self.meeting, occurrence)
+    }
 }
 
 /// The polls and questions that have changed, each with whether only other people's votes have.
@@ -150,10 +163,11 @@ pub(crate) fn poll_info(state: &State, poll: &Poll, viewer: Viewer) -> Option<Po
 
 /// Like [`poll_info`], also for a poll of an earlier occurrence in which this person took part.
 pub(crate) fn past_poll_info(state: &State, poll: &Poll, viewer: Viewer) -> Option<PollInfo> {
-    if !viewer.is_host && poll.status == PollStatus::Draft {
+    let manages = viewer.manages(state, poll.occurrence);
+    if !manages && poll.status == PollStatus::Draft {
         return None;
     }
-    let shows_answers = viewer.is_host || poll.status == PollStatus::Closed;
+    let shows_answers = manages || poll.status == PollStatus::Closed;
     let options = poll.content.options.iter();
     Some(PollInfo {
         id: poll.id.to_string(),
@@ -198,7 +212,8 @@ fn results(state: &State, poll: &Poll, viewer: Viewer) -> Option<PollResults> {
         | (PollStatus::Closed, ResultsFor::EveryoneAfterwards) => true,
         (PollStatus::Open, ResultsFor::EveryoneAfterwards) | (_, ResultsFor::Hosts) => false,
     };
-    if !is_shared && !viewer.is_host {
+    let manages = viewer.manages(state, poll.occurrence);
+    if !is_shared && !manages {
         return None;
     }
     let mut tally = state.tally(poll);
@@ -207,7 +222,7 @@ fn results(state: &State, poll: &Poll, viewer: Viewer) -> Option<PollResults> {
     }
     tally.votes.resize(poll.content.options.len(), 0);
     // The number of right answers would tell who voted early whether theirs was right.
-    let shows_answers = viewer.is_host || poll.status == PollStatus::Closed;
+    let shows_answers = manages || poll.status == PollStatus::Closed;
     let correct = Some(tally.correct).filter(|_| shows_answers && poll.content.is_quiz());
     Some(PollResults { voters: tally.voters, votes: tally.votes, correct })
 }
@@ -218,7 +233,8 @@ fn is_earlier_question(state: &State, question: &Question) -> bool {
 
 /// Only hosts see dismissed questions, and those of earlier occurrences.
 fn can_see_question(state: &State, question: &Question, viewer: Viewer) -> bool {
-    viewer.is_host || question.status != QuestionStatus::Dismissed && !is_earlier_question(state, question)
+    viewer.manages(state, question.occurrence)
+        || question.status != QuestionStatus::Dismissed && !is_earlier_question(state, question)
 }
 
 /// A question. `None` if this person can't see it.
@@ -228,7 +244,7 @@ pub(crate) fn question_info(state: &State, question: &Question, viewer: Viewer) 
 
 /// Like [`question_info`], also for a question of an earlier occurrence in which this person took part.
 pub(crate) fn past_question_info(state: &State, question: &Question, viewer: Viewer) -> Option<QuestionInfo> {
-    if !viewer.is_host && question.status == QuestionStatus::Dismissed {
+    if question.status == QuestionStatus::Dismissed && !viewer.manages(state, question.occurrence) {
         return None;
     }
     let name = |id: ParticipantId| state.participant(question.meeting, id).map(|one| one.name.clone());

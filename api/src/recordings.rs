@@ -21,6 +21,8 @@ pub(crate) enum Watcher {
     Participant(ParticipantId),
     /// The creator of the meeting, if they have no such record.
     Creator,
+    /// The same with an account on this cluster, which is named as that of an administrator is.
+    CreatorWithAccount(u64),
     /// Somebody else who is invited.
     Invited,
     /// An administrator of the tenant.
@@ -36,8 +38,12 @@ impl Watcher {
     pub(crate) fn sees_all(self, state: &State, meeting: MeetingId) -> bool {
         let Some(record) = state.meeting(meeting) else { return false };
         match self {
-            Self::Participant(id) => member(state, meeting, id).is_some_and(|one| one.role.can_moderate()),
+            Self::Participant(id) => member(state, meeting, id).is_some_and(|one| one.assigned_role().can_moderate()),
             Self::Creator => state.participant_of(meeting, &record.creator).is_none(),
+            Self::CreatorWithAccount(revision) => {
+                let account = state.account(&record.tenant, &record.creator);
+                account.is_some_and(|one| one.password_revision == revision) && Self::Creator.sees_all(state, meeting)
+            }
             Self::Invited => false,
             Self::Administrator { account: None } => true,
             Self::Administrator { account: Some(revision) } => state
@@ -50,7 +56,7 @@ impl Watcher {
     pub(crate) fn may_see(self, state: &State, recording: &Recording) -> bool {
         let was_there = || match self {
             Self::Participant(id) => was_recorded_with(state, recording, id),
-            Self::Creator | Self::Invited | Self::Administrator { .. } => false,
+            Self::Creator | Self::CreatorWithAccount(_) | Self::Invited | Self::Administrator { .. } => false,
         };
         self.sees_all(state, recording.meeting) || recording.status == RecordingStatus::Ready && was_there()
     }
@@ -59,7 +65,7 @@ impl Watcher {
     pub(crate) const fn participant(self) -> Option<ParticipantId> {
         match self {
             Self::Participant(id) => Some(id),
-            Self::Creator | Self::Invited | Self::Administrator { .. } => None,
+            Self::Creator | Self::CreatorWithAccount(_) | Self::Invited | Self::Administrator { .. } => None,
         }
     }
 }

@@ -194,8 +194,8 @@ const PAGINATION_DESCRIPTION: &str =
 fn endpoints(app: &App) -> Vec<Endpoint> {
     use Access::{Admin, Anyone, Member, User};
     use Action::{
-        AdmitPeople, ChangeRoles, DeleteMeeting, EndMeeting, ManagePeople, ModeratePeople, PauseMeeting, StartMeeting,
-        TakePart, UpdateMeeting, ViewAnalytics, ViewMeeting, ViewParticipants,
+        AdmitPeople, ChangeRoles, DeleteMeeting, EndMeeting, InvitePeople, ManagePeople, ModeratePeople, PauseMeeting,
+        StartMeeting, TakePart, UpdateMeeting, ViewAnalytics, ViewMeeting, ViewParticipants, ViewStatistics,
     };
     const MEETINGS: &str = "/api/meeting";
     const MEETING: &str = "/api/meeting/{meeting_id}";
@@ -280,7 +280,7 @@ fn endpoints(app: &App) -> Vec<Endpoint> {
         Endpoint::get(PEOPLE, "List participants", Member(ViewParticipants), participants::list)
             .query(Page::<ParticipantId>::read_or_all)
             .description(PARTICIPANTS_DESCRIPTION),
-        Endpoint::post(PEOPLE, "Add participants", Member(ManagePeople), participants::add)
+        Endpoint::post(PEOPLE, "Add participants", Member(InvitePeople), participants::add)
             .body(participants::read_added)
             .limited_as(LimitedAction::People)
             .description(INVITE_DESCRIPTION),
@@ -321,7 +321,7 @@ fn endpoints(app: &App) -> Vec<Endpoint> {
         Endpoint::post(
             "/api/meeting/{meeting_id}/search-users",
             "Search for users to add",
-            Member(ManagePeople),
+            Member(InvitePeople),
             people::search,
         )
         .body(people::read_body)
@@ -335,7 +335,7 @@ fn endpoints(app: &App) -> Vec<Endpoint> {
         Endpoint::get(
             "/api/meeting/{meeting_id}/live-stats",
             "Get the live statistics of a meeting",
-            Member(ViewMeeting),
+            Member(ViewStatistics),
             statistics::live,
         ),
         Endpoint::get(

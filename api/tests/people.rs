@@ -323,11 +323,12 @@ async fn people_in_the_waiting_room_can_not_read_the_meeting() {
     let body = json!({"meeting_name": "M", "require_host_approval": true, "participants": ["bob"]});
     let path = format!("/api/meeting/{}", world.meeting(&host, &body).await);
     world.ask("POST", &format!("{path}/start"), Some(&host), None).await;
-    for (user, code) in [("eve", "MEETING_NOT_FOUND"), ("bob", "")] {
+    for (user, codes) in [("eve", ["MEETING_NOT_FOUND"; 3]), ("bob", ["", "ADMISSION_REQUIRED", "ADMISSION_REQUIRED"])]
+    {
         let token = world.token(user);
         let joined = world.ask("POST", &format!("{path}/join"), Some(&token), None).await.json();
         assert_eq!(joined["data"]["status"], "waiting");
-        for what in ["", "/chat", "/participants"] {
+        for (what, code) in ["", "/chat", "/participants"].into_iter().zip(codes) {
             assert_eq!(
                 world.ask("GET", &format!("{path}{what}"), Some(&token), None).await.code(),
                 code,

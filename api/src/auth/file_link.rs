@@ -20,6 +20,8 @@ pub(crate) struct FileLink {
     pub(crate) participant: Option<ParticipantId>,
     /// Whether they could read public messages in all rooms.
     pub(crate) is_host: bool,
+    /// [`plenary_cluster::model::Account::password_revision`], if they have an account on this cluster and have never joined.
+    pub(crate) account: Option<u64>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -30,6 +32,8 @@ struct FileClaims {
     participant: Option<ParticipantId>,
     #[serde(default)]
     is_host: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    account: Option<u64>,
     aud: String,
     exp: i64,
 }
@@ -37,15 +41,23 @@ struct FileClaims {
 impl Tokens {
     /// Issues the key of a link, and returns it with the time when it expires.
     pub(crate) fn issue_file_link(&self, link: FileLink, now: Timestamp) -> Result<(String, Timestamp), TokenError> {
-        let FileLink { meeting, file, participant, is_host } = link;
+        let FileLink { meeting, file, participant, is_host, account } = link;
         let exp = expiry(now, LIFETIME);
-        let key = self.sign(&FileClaims { meeting, file, participant, is_host, aud: FILE_AUDIENCE.to_owned(), exp })?;
+        let key = self.sign(&FileClaims {
+            meeting,
+            file,
+            participant,
+            is_host,
+            account,
+            aud: FILE_AUDIENCE.to_owned(),
+            exp,
+        })?;
         Ok((key, Timestamp::from_millis(exp * 1000)))
     }
 
     pub(crate) fn verify_file_link(&self, key: &str) -> Result<FileLink, TokenError> {
-        let FileClaims { meeting, file, participant, is_host, .. } = self.file.verify(key)?;
-        Ok(FileLink { meeting, file, participant, is_host })
+        let FileClaims { meeting, file, participant, is_host, account, .. } = self.file.verify(key)?;
+        Ok(FileLink { meeting, file, participant, is_host, account })
     }
 }
 
@@ -65,6 +77,7 @@ mod tests {
             file: FileId::from_uuid(id),
             participant: Some(ParticipantId::from_uuid(id)),
             is_host: false,
+            account: None,
         };
         let now = Clock::system().now();
         let (key, expires) = tokens.issue_file_link(link, now).unwrap();

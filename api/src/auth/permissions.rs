@@ -1,9 +1,9 @@
 //! The permissions of each role, in one table.
 
-use plenary_cluster::model::Role;
+use plenary_cluster::model::{Participant, Role};
 
 macro_rules! actions {
-    ($($(#[$doc:meta])* $name:ident = $description:literal, $minimum:ident;)*) => {
+    ($($(#[$doc:meta])* $name:ident = $description:literal, $minimum:ident, $basis:ident;)*) => {
         /// An action that requires a permission.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum Action { $($(#[$doc])* $name,)* }
@@ -22,49 +22,88 @@ macro_rules! actions {
             const fn minimum(self) -> Rank {
                 match self { $(Self::$name => Rank::$minimum,)* }
             }
+
+            /// Which role of a participant decides.
+            const fn basis(self) -> Basis {
+                match self { $(Self::$name => Basis::$basis,)* }
+            }
         }
     };
 }
 
-// Each action with its description and its minimum rank. `RoomToken` allows the action to everyone with a room token,
-// whatever their role. Room tokens allow nothing else.
+// Each action with its description, its minimum rank, and the role that has to have this rank. `RoomToken` allows the
+// action to everyone with a room token, whatever their role. Room tokens allow nothing else.
 actions! {
-    /// Read the meeting and its statistics.
-    ViewMeeting = "view this meeting", Attendee;
+    /// Read the meeting.
+    ViewMeeting = "view this meeting", Attendee, Current;
+    /// Read the live statistics.
+    ViewStatistics = "view the statistics of this meeting", Attendee, Current;
     /// List the participants.
-    ViewParticipants = "list the participants", RoomToken;
+    ViewParticipants = "list the participants", RoomToken, Current;
     /// Read and write chat messages.
-    UseChat = "use the chat", RoomToken;
+    UseChat = "use the chat", RoomToken, Current;
     /// Connect, set one's own name, and leave.
-    TakePart = "take part in this meeting", RoomToken;
+    TakePart = "take part in this meeting", RoomToken, Current;
     /// Change the settings of the meeting.
-    UpdateMeeting = "change this meeting", CoHost;
+    UpdateMeeting = "change this meeting", CoHost, Assigned;
+    /// Lock the meeting, turn on its waiting room, and choose its features and what attendees can do.
+    ControlMeeting = "change this meeting", CoHost, Current;
     /// Delete the meeting.
-    DeleteMeeting = "delete this meeting", Host;
+    DeleteMeeting = "delete this meeting", Host, Assigned;
     /// Start the meeting.
-    StartMeeting = "start this meeting", CoHost;
+    StartMeeting = "start this meeting", CoHost, Current;
     /// End the meeting for everyone.
-    EndMeeting = "end this meeting", CoHost;
+    EndMeeting = "end this meeting", CoHost, Current;
     /// Pause and resume the media of the meeting.
-    PauseMeeting = "pause this meeting", CoHost;
+    PauseMeeting = "pause this meeting", CoHost, Current;
     /// Admit or deny people in the waiting room.
-    AdmitPeople = "admit people from the waiting room", CoHost;
+    AdmitPeople = "admit people from the waiting room", CoHost, Current;
     /// Mute and rename other participants, and put them into the spotlight.
-    ModeratePeople = "moderate other participants", CoHost;
-    /// Search for users, invite people and remove participants.
-    ManagePeople = "invite or remove participants", CoHost;
-    /// Change the roles of participants.
-    ChangeRoles = "change roles", Host;
+    ModeratePeople = "moderate other participants", CoHost, Current;
+    /// Search for users, invite people, and remove those who are not in the live occurrence.
+    InvitePeople = "decide who belongs to this meeting", CoHost, Assigned;
+    /// Remove and block participants, and let them join again.
+    ManagePeople = "remove participants", CoHost, Current;
+    /// Change the roles of participants. Those that a stand-in gives last until the occurrence ends.
+    ChangeRoles = "change roles", Host, Current;
+    /// Invite hosts and co-hosts, change their roles, and remove hosts.
+    AssignRoles = "decide who is host or co-host", Host, Assigned;
     /// Read the attendance and engagement of participants.
-    ViewAnalytics = "view the analytics of this meeting", CoHost;
+    ViewAnalytics = "view the analytics of this meeting", CoHost, Assigned;
     /// Create polls, see all results, and answer questions.
-    ManageActivities = "manage polls and questions", CoHost;
+    ManageActivities = "manage polls and questions", CoHost, Current;
     /// Create, open and close breakout rooms, and assign people to them.
-    ManageBreakoutRooms = "manage breakout rooms", CoHost;
-    /// Play recordings, as far as one has taken part in them.
-    ViewRecordings = "see recordings", RoomToken;
-    /// Start, stop and delete recordings, and see who has agreed to be recorded.
-    Record = "record this meeting", CoHost;
+    ManageBreakoutRooms = "manage breakout rooms", CoHost, Current;
+    /// Play recordings and read captions, as far as one was there.
+    ViewRecordings = "see recordings", RoomToken, Current;
+    /// Start and stop recordings, and see who has agreed to be recorded.
+    Record = "record this meeting", CoHost, Current;
+    /// Read, change and delete what is stored, whoever was there: recordings, captions, named votes, the chats of breakout rooms,
+    /// and everything of earlier occurrences.
+    ManageStoredData = "manage what is stored of this meeting", CoHost, Assigned;
+}
+
+/// The two roles of a participant, which differ while they stand in for a host.
+#[derive(Debug, Clone, Copy)]
+enum Basis {
+    /// [`Participant::role`]: for moderating the live occurrence.
+    Current,
+    /// [`Participant::assigned_role`]: for what outlasts it.
+    Assigned,
+}
+
+impl Action {
+    /// Whether standing in for a host is not enough for the action.
+    #[must_use]
+    pub const fn needs_assigned_role(self) -> bool {
+        matches!(self.basis(), Basis::Assigned)
+    }
+
+    /// The role of a participant that decides whether they can perform the action.
+    #[must_use]
+    pub fn deciding_role(self, participant: &Participant) -> Role {
+        if self.needs_assigned_role() { participant.assigned_role() } else { participant.role }
+    }
 }
 
 /// Permission levels, lowest first.
@@ -103,18 +142,38 @@ mod tests {
     fn permissions_match_the_documentation() {
         const YES: bool = true;
         const NO: bool = false;
-        //                  view people chat be update delete start end pause admit moderate manage roles analytics activities breakouts recordings record
+        // The action; whether hosts, co-hosts, presenters, attendees and room tokens may perform it; whether stand-ins may.
         let table = [
-            (Role::Host, [YES; 18]),
-            (Role::CoHost, [YES, YES, YES, YES, YES, NO, YES, YES, YES, YES, YES, YES, NO, YES, YES, YES, YES, YES]),
-            (Role::Presenter, [YES, YES, YES, YES, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, YES, NO]),
-            (Role::Attendee, [YES, YES, YES, YES, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, YES, NO]),
+            (Action::ViewMeeting, [YES, YES, YES, YES, NO], YES),
+            (Action::ViewStatistics, [YES, YES, YES, YES, NO], YES),
+            (Action::ViewParticipants, [YES; 5], YES),
+            (Action::UseChat, [YES; 5], YES),
+            (Action::TakePart, [YES; 5], YES),
+            (Action::UpdateMeeting, [YES, YES, NO, NO, NO], NO),
+            (Action::ControlMeeting, [YES, YES, NO, NO, NO], YES),
+            (Action::DeleteMeeting, [YES, NO, NO, NO, NO], NO),
+            (Action::StartMeeting, [YES, YES, NO, NO, NO], YES),
+            (Action::EndMeeting, [YES, YES, NO, NO, NO], YES),
+            (Action::PauseMeeting, [YES, YES, NO, NO, NO], YES),
+            (Action::AdmitPeople, [YES, YES, NO, NO, NO], YES),
+            (Action::ModeratePeople, [YES, YES, NO, NO, NO], YES),
+            (Action::InvitePeople, [YES, YES, NO, NO, NO], NO),
+            (Action::ManagePeople, [YES, YES, NO, NO, NO], YES),
+            (Action::ChangeRoles, [YES, NO, NO, NO, NO], YES),
+            (Action::AssignRoles, [YES, NO, NO, NO, NO], NO),
+            (Action::ViewAnalytics, [YES, YES, NO, NO, NO], NO),
+            (Action::ManageActivities, [YES, YES, NO, NO, NO], YES),
+            (Action::ManageBreakoutRooms, [YES, YES, NO, NO, NO], YES),
+            (Action::ViewRecordings, [YES; 5], YES),
+            (Action::Record, [YES, YES, NO, NO, NO], YES),
+            (Action::ManageStoredData, [YES, YES, NO, NO, NO], NO),
         ];
-        let by_room_token: Vec<bool> = Action::ALL.iter().map(|action| allows_room_token(*action)).collect();
-        assert_eq!(by_room_token, [NO, YES, YES, YES, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, YES, NO]);
-        for (role, row) in table {
-            let allowed: Vec<bool> = Action::ALL.iter().map(|action| allows(role, *action)).collect();
-            assert_eq!(allowed, row, "{role:?}");
+        assert_eq!(table.map(|(action, ..)| action), Action::ALL);
+        for (action, expected, by_stand_in) in table {
+            let roles = [Role::Host, Role::CoHost, Role::Presenter, Role::Attendee];
+            let [host, co_host, presenter, attendee] = roles.map(|role| allows(role, action));
+            assert_eq!([host, co_host, presenter, attendee, allows_room_token(action)], expected, "{action:?}");
+            assert_eq!(!action.needs_assigned_role(), by_stand_in, "{action:?}");
         }
     }
 }

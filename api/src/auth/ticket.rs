@@ -71,6 +71,7 @@ mod tests {
             inside: true,
             owner: None,
             occurrence: None,
+            renewal: None,
         };
         let ticket =
             Ticket { grant: grant.clone(), session: SessionId::from_uuid(id), node: NodeId::new(3), node_epoch: 44 };

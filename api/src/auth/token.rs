@@ -406,6 +406,7 @@ mod tests {
             inside: false,
             owner: Some(Box::new(Owner { user: user(), account: Some(7) })),
             occurrence: Some(5),
+            renewal: Some(crate::auth::Renewal { until: 9, password_revision: Some(7), removals: 1 }),
         }
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use plenary_cluster::model::{Meeting, MeetingId, Participant, ParticipantStatus, Role, UserId};
+use plenary_cluster::model::{Meeting, MeetingId, Participant, ParticipantStatus, Role, Timestamp, UserId};
 use plenary_cluster::state::{Rejection, State};
 
 use super::caller::{MeetingPath, SignedInUser};
@@ -14,6 +14,10 @@ use super::revision::Consistency;
 use crate::app::App;
 use crate::auth::{Action, GUEST, Grant, Owner, User, allows};
 use crate::input::address;
+
+/// Why a room token is refused although it has not expired.
+pub(crate) const TOKEN_REVOKED: &str =
+    "this room token has ended with a removal or a new password: join again for a new one";
 
 /// A request of a signed-in user about a meeting, or of a host who is in it.
 #[derive(Debug)]
@@ -134,6 +138,62 @@ fn check_return(record: &Participant) -> Result<(), Problem> {
     if waits { Err(Rejection::NotAdmitted.into()) } else { Ok(()) }
 }
 
+/// Checks that somebody who is invited does not depend on a host's approval: they neither wait for it, nor have stayed outside the
+/// latest occurrence. They can still see when the meeting takes place, and play what they have attended.
+pub(super) fn check_approval(
+    state: &State,
+    meeting: &Meeting,
+    record: Option<&Participant>,
+    action: Action,
+) -> Result<(), Rejection> {
+    let is_required = meeting.require_host_approval && meeting.started_at.is_some();
+    let is_approved = record.map_or(!is_required, |record| match record.status {
+        ParticipantStatus::Joining | ParticipantStatus::Connected | ParticipantStatus::Reconnecting => true,
+        ParticipantStatus::Waiting => false,
+        ParticipantStatus::Invited | ParticipantStatus::Left | ParticipantStatus::Removed => {
+            let is_creator = record.user.as_ref() == Some(&meeting.creator);
+            !is_required || is_creator || record.role.can_moderate() || state.attended_latest(record)
+        }
+    });
+    if is_approved || !concerns_latest_occurrence(action) { Ok(()) } else { Err(Rejection::NotAdmitted) }
+}
+
+/// Checks that somebody who has access only because they once joined has not missed the latest occurrence. To join it, they may need
+/// a password that they do not have.
+pub(super) fn check_attendance(state: &State, record: &Participant, action: Action) -> Result<(), Problem> {
+    let has_missed = record.status == ParticipantStatus::Left && !state.attended_latest(record);
+    if has_missed && !record.role.can_moderate() && concerns_latest_occurrence(action) {
+        let message = "you were only in earlier occurrences of this meeting: join it again first";
+        return Err(Problem::new(Code::AccessDenied, message));
+    }
+    Ok(())
+}
+
+const fn concerns_latest_occurrence(action: Action) -> bool {
+    !matches!(action, Action::ViewMeeting | Action::ViewRecordings)
+}
+
+/// Whether something happened before the latest occurrence of a meeting began.
+pub(super) fn is_earlier(state: &State, meeting: MeetingId, at: Timestamp) -> bool {
+    state.meeting(meeting).and_then(|record| record.started_at).is_none_or(|began| at < began)
+}
+
+/// Whether removing somebody, or letting them join again, is more than moderating the live occurrence: they are an assigned host or
+/// co-host, or have nothing to do with it.
+pub(super) fn is_beyond_occurrence(state: &State, record: &Participant) -> bool {
+    let is_absent = match record.status {
+        ParticipantStatus::Joining
+        | ParticipantStatus::Connected
+        | ParticipantStatus::Reconnecting
+        | ParticipantStatus::Waiting => false,
+        ParticipantStatus::Invited => true,
+        ParticipantStatus::Left | ParticipantStatus::Removed => {
+            is_earlier(state, record.meeting, record.left_at.unwrap_or(record.added_at))
+        }
+    };
+    is_absent || record.assigned_role().can_moderate()
+}
+
 /// Whether a participant only attended earlier occurrences of a meeting, and a host has to admit them to the latest one.
 /// Until then, what happens there does not concern them.
 pub(super) fn awaits_new_admission(state: &State, meeting: &Meeting, record: &Participant) -> bool {
@@ -158,13 +218,29 @@ pub(super) fn check_permission(state: &State, id: MeetingId, user: &User, action
     if action != Action::ViewMeeting {
         record.map_or(Ok(()), check_return)?;
     }
-    if allows(role, action) {
+    if !allows(role, action) {
+        let message = format!("your role does not allow you to {}: ask a host", action.description());
+        return Err(Problem::new(Code::AccessDenied, message));
+    }
+    // The creator is host without a record of their own.
+    if meeting.creator == user.id && state.participant_of(id, &user.id).is_none() {
         return Ok(());
     }
-    Err(Problem::new(
-        Code::AccessDenied,
-        format!("your role does not allow you to {}: ask a host", action.description()),
-    ))
+    check_approval(state, meeting, record, action)?;
+    let Some(record) = record else { return Ok(()) };
+    if meeting.creator != user.id && !is_invited(meeting, user) {
+        check_attendance(state, record, action)?;
+    }
+    check_assigned_role(record, action)
+}
+
+/// Checks that somebody whose current role allows an action does not have that role only for the live occurrence, if that matters.
+pub(super) fn check_assigned_role(record: &Participant, action: Action) -> Result<(), Problem> {
+    if allows(action.deciding_role(record), action) {
+        return Ok(());
+    }
+    let message = format!("standing in for a host does not allow you to {}: ask a host", action.description());
+    Err(Problem::new(Code::AccessDenied, message))
 }
 
 /// Like [`check_read`], before a write.

@@ -1,8 +1,9 @@
 //! `/api/meeting/:meeting_id/blocked`: the people who can't join, because a host has removed and blocked them.
 
-use plenary_cluster::state::{Applied, Command, Rejection};
+use plenary_cluster::state::{Applied, Command, Rejection, State};
 use serde_json::{Value, json};
 
+use super::access::is_beyond_occurrence;
 use super::caller::ParticipantPath;
 use super::endpoint::{Access, Endpoint};
 use super::participation::ParticipantRequest;
@@ -38,6 +39,9 @@ async fn list(request: ParticipantRequest, consistency: Consistency) -> Result<A
 
 async fn unblock(path: ParticipantPath, request: ParticipantRequest) -> Result<ApiResponse, Problem> {
     let ParticipantPath(meeting, participant) = path;
+    let is_outside =
+        |state: &State| state.participant(meeting, participant).is_some_and(|one| is_beyond_occurrence(state, one));
+    request.check_within_occurrence(Action::ManagePeople, Action::InvitePeople, is_outside).await?;
     let command = Command::UnblockParticipants { meeting, participants: vec![participant] };
     let (state, written) = request.write(Action::ManagePeople, command).await?;
     let Applied::Participants(people) = written.applied else { return Err(Problem::internal()) };

@@ -57,7 +57,7 @@ pub(super) fn endpoints() -> [Endpoint; 12] {
         Endpoint::get(
             "/api/meeting/{meeting_id}/breakout-rooms/export",
             "Export who was in which breakout room",
-            manage,
+            Access::Member(Action::ManageStoredData),
             export,
         )
         .query(read_format)
@@ -212,7 +212,7 @@ async fn set_help(
 
 async fn export(request: ParticipantRequest, consistency: Consistency, query: Parameters) -> Result<Response, Problem> {
     let (format, dialect) = parameters(query, read_format)?;
-    let state = request.check_read(consistency, Action::ManageBreakoutRooms).await?;
+    let state = request.check_read(consistency, Action::ManageStoredData).await?;
     let (revision, meeting) = (state.revision(), request.id);
     let write = move || write_visits(state, meeting, format, dialect);
     Ok(format.respond("breakout-rooms", revision, streamed::export(&request.app, meeting, write).await?))
@@ -252,7 +252,7 @@ async fn propose(request: &ParticipantRequest, command: BreakoutCommand) -> Resu
 /// The rooms with their people.
 fn view(state: &State, request: &ParticipantRequest) -> Value {
     let breakouts = state.breakouts(request.id).cloned().unwrap_or_default();
-    let mut people = people_in_rooms(state, request.id, request.viewer(state).is_host);
+    let mut people = people_in_rooms(state, request.id, request.may(state, Action::ManageBreakoutRooms));
     let rooms = breakouts.rooms.iter().map(|room| {
         let participants = people.remove(&room.id).unwrap_or_default();
         json!({"id": room.id, "name": room.name, "participants": participants})

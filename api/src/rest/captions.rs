@@ -44,7 +44,7 @@ pub(super) fn endpoints() -> [Endpoint; 6] {
                 "Hosts, co-hosts, and participants whom they let can do this while the meeting is live. An `interim` line is shown at \
                  once and not stored: the next one of the same participant replaces it.",
             ),
-        Endpoint::delete(CAPTIONS, "Delete captions", moderate, delete).query(read_speaker).description(
+        Endpoint::delete(CAPTIONS, "Delete captions", Access::Member(Action::ManageStoredData), delete).query(read_speaker).description(
             "All captions of the meeting, or those of one participant. They are also removed from the transcripts of recordings.",
         ),
         Endpoint::put("/api/meeting/{meeting_id}/captions/live", "Turn speech recognition on or off", moderate, set_live)
@@ -57,7 +57,7 @@ pub(super) fn endpoints() -> [Endpoint; 6] {
 
 async fn list(request: ParticipantRequest, consistency: Consistency, query: Parameters) -> Result<Response, Problem> {
     let (words, page) = parameters(query, |fields| Some(read_search(fields)))?;
-    let state = request.check_read(consistency, Action::TakePart).await?;
+    let state = request.check_read(consistency, Action::ViewRecordings).await?;
     let (is_host, me) = (request.viewer(&state).is_host, request.participant(&state));
     let stays = me.map(|me| state.stays_of(me)).unwrap_or_default();
     let (revision, meeting, is_search) = (state.revision(), request.id, !words.is_empty());
@@ -97,7 +97,7 @@ async fn delete(request: ParticipantRequest, query: Parameters, body: JsonObject
             "add `?participant_id=` with an id to the URL for the captions of one participant, or send nothing for all";
         return Err(Problem::of_field(Code::ValidationFailed, "participant_id", "required", message));
     }
-    request.check(Action::ModeratePeople).await?;
+    request.check(Action::ManageStoredData).await?;
     let revision = propose(&request, CaptionCommand::Delete { meeting: request.id, participant }).await?;
     Ok(ApiResponse::message_only(revision, "Captions deleted"))
 }

@@ -102,7 +102,7 @@ async fn delete(IdInMeeting(file): IdInMeeting<FileId>, request: ParticipantRequ
     let (meeting, file) = (request.id, file.ok_or(Rejection::FileNotFound)?);
     let participant = request.participant(&state).map(|me| me.id);
     let is_own = state.file(meeting, file).is_some_and(|one| Some(one.participant) == participant);
-    let is_host = !is_own && request.check(Action::ModeratePeople).await.is_ok();
+    let is_host = !is_own && request.may_delete(|state| Some(state.file(meeting, file)?.uploaded_at)).await;
     let command = Command::File(FileCommand::Delete { meeting, file, participant, is_host });
     let written = request.app.propose(request.requester.audit_context(), Some(meeting), command).await?;
     Ok(ApiResponse::message_only(written.revision, "File deleted"))

@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use plenary_cluster::model::{Invitation, InvitationId, Timestamp, UserId};
+use plenary_cluster::model::{Invitation, InvitationId, Timestamp};
 use plenary_cluster::state::{AccountCommand, Command, NewAccount, Rejection};
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use super::body::JsonObject;
 use super::caller::{Admin, count_anonymous};
@@ -94,8 +93,7 @@ pub(super) async fn accept(
     let Acceptance { secret, name, email, password } = body.read(read_acceptance)?;
     let invitation = find(&app, &secret, address).await?;
     let email = email_of(&invitation, email)?;
-    let id = format!("user_{}", Uuid::now_v7().as_simple());
-    let id: UserId = id.parse().map_err(|_| Problem::internal())?;
+    let id = auth::new_account_id().ok_or_else(Problem::internal)?;
     let password_hash = app.passwords.hash(&address.to_string(), password).await?;
     let account = Arc::new(NewAccount { id: id.clone(), email: email.clone(), name: name.clone(), password_hash });
     let command = AccountCommand::Accept { invitation: invitation.id, account };

@@ -105,7 +105,9 @@ fn name_of(user: &User) -> String {
 
 impl RoomToken {
     fn new(app: &App, revision: u64, grant: Grant) -> Result<Self, Problem> {
-        let token = app.tokens.issue_room(&grant, app.services.clock.now()).map_err(|_| Problem::internal())?;
+        let now = app.services.clock.now();
+        let grant = grant.extended(&app.directory().read_local(), now);
+        let token = app.tokens.issue_room(&grant, now).map_err(|_| Problem::internal())?;
         Ok(Self { grant, token, revision })
     }
 }
@@ -226,6 +228,7 @@ impl JoinRequest {
                 inside: false,
                 owner,
                 occurrence: None,
+                renewal: None,
             },
         )
     }
@@ -279,8 +282,18 @@ impl JoinRequest {
         let (participant, role) = (ParticipantId::from_uuid(Uuid::now_v7()), Role::Attendee);
         let owner = self.owner(app, user);
         let occurrence = Some(meeting.occurrence);
-        let grant =
-            Grant { meeting: id, room, participant, role, name: self.name, audience: true, inside, owner, occurrence };
+        let grant = Grant {
+            meeting: id,
+            room,
+            participant,
+            role,
+            name: self.name,
+            audience: true,
+            inside,
+            owner,
+            occurrence,
+            renewal: None,
+        };
         RoomToken::new(app, state.revision(), grant)
     }
 

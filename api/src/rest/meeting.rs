@@ -75,7 +75,7 @@ async fn try_update(
     body: &JsonObject,
 ) -> Result<Tagged, Problem> {
     let ParticipantRequest { app, id, requester, .. } = request;
-    let (id, state) = (*id, request.check(Action::UpdateMeeting).await?);
+    let (id, state) = (*id, request.check(Action::ControlMeeting).await?);
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
     let base = CurrentValues {
         start_time: meeting.start_time,
@@ -116,6 +116,9 @@ async fn try_update(
         None => None,
     };
     let patch = Arc::new(patch(draft, meeting, password_hash));
+    if !is_moderation(&patch) {
+        request.check(Action::UpdateMeeting).await?;
+    }
     let command = Command::UpdateMeeting { meeting: id, patch, expected };
     let written = write(app, requester, &state, id, command).await;
     let (after, written) = written.map_err(|problem| {
@@ -160,6 +163,19 @@ async fn answer(
         data.insert("participants".to_owned(), json!([]));
     }
     Ok((tag(meeting.revision), ApiResponse::new(state.revision(), data)))
+}
+
+/// Whether a change is part of moderating the live occurrence. Turning off the waiting room is not: it would let people into later
+/// ones.
+fn is_moderation(patch: &MeetingPatch) -> bool {
+    let moderation = MeetingPatch {
+        locked: patch.locked,
+        waiting_room_enabled: patch.waiting_room_enabled.filter(|is_on| *is_on),
+        features: patch.features,
+        permissions: patch.permissions.clone(),
+        ..MeetingPatch::default()
+    };
+    *patch == moderation
 }
 
 fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>) -> MeetingPatch {

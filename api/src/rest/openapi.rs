@@ -222,8 +222,9 @@ fn required_access(access: Access) -> String {
             let allowed: Vec<&str> =
                 roles.into_iter().filter(|role| allows(*role, action)).map(super::view::role).collect();
             let room_token = if allows_room_token(action) { " A room token is also accepted." } else { "" };
+            let stand_in = if action.needs_assigned_role() { " Standing in for a host is not enough." } else { "" };
             format!(
-                "Requires the permission to {}, which these roles have: {}.{room_token}",
+                "Requires the permission to {}, which these roles have: {}.{room_token}{stand_in}",
                 Action::description(action),
                 allowed.join(", ")
             )

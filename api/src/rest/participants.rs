@@ -11,7 +11,7 @@ use plenary_cluster::state::{Applied, Command, Invitee, Proposal, ProposalId, Re
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::access::check;
+use super::access::{check, is_beyond_occurrence};
 use super::body::JsonObject;
 use super::caller::{Caller, MeetingPath, ParticipantPath};
 use super::join::MAX_NAME_LENGTH;
@@ -104,7 +104,7 @@ pub(super) async fn add(
         return Err(Problem::of_field(Code::AccessDenied, "send_invitation", "not_allowed", message));
     }
     let action =
-        if people.iter().any(|one| one.role.can_moderate()) { Action::ChangeRoles } else { Action::ManagePeople };
+        if people.iter().any(|one| one.role.can_moderate()) { Action::AssignRoles } else { Action::InvitePeople };
     let state = check(&app, id, &user, action).await?;
     let here = state.connected_count(id);
     let known = |mut invitee: Invitee| {
@@ -224,8 +224,15 @@ pub(super) async fn remove(
         let message = "none of `participant_ids` belongs to this meeting: take the ids from GET …/participants";
         return Err(Problem::of_field(Code::ParticipantNotFound, "participant_ids", "not_found", message));
     }
-    if participants.iter().any(|one| state.participant(id, *one).is_some_and(|one| one.role == Role::Host)) {
+    let records = || participants.iter().filter_map(|one| state.participant(id, *one));
+    if records().any(|one| one.role == Role::Host) {
         request.check(Action::ChangeRoles).await?;
+    }
+    if records().any(|one| one.assigned_role() == Role::Host) {
+        request.check(Action::AssignRoles).await?;
+    }
+    if !invited.is_empty() || records().any(|one| is_beyond_occurrence(&state, one)) {
+        request.check(Action::InvitePeople).await?;
     }
     let withdrawn = invited.clone();
     let command = Command::RemoveParticipants { meeting: id, participants, invited, reason, may_return: !blocks };
@@ -247,6 +254,9 @@ pub(super) async fn set_role(
     body: JsonObject,
 ) -> Result<ApiResponse, Problem> {
     let role = body.read(read_role)?;
+    let is_moderator =
+        |state: &Agreed| state.participant(id, participant).is_some_and(|one| one.assigned_role().can_moderate());
+    request.check_within_occurrence(Action::ChangeRoles, Action::AssignRoles, is_moderator).await?;
     let command = Command::SetRole { meeting: id, participant, role };
     let (state, written) = request.write(Action::ChangeRoles, command).await?;
     let Applied::RoleSet { before } = written.applied else { return Err(Problem::internal()) };

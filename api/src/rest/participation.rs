@@ -10,11 +10,14 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_cluster::directory::Written;
-use plenary_cluster::model::{ConsentSource, MeetingId, Participant, ParticipantStatus};
+use plenary_cluster::model::{ConsentSource, MeetingId, Participant, ParticipantStatus, Timestamp};
 use plenary_cluster::state::{Command, Rejection, State};
 use serde_json::Value;
 
-use super::access::{awaits_new_admission, check_permission, check_viewer, find_state, must_rejoin};
+use super::access::{
+    TOKEN_REVOKED, awaits_new_admission, check_approval, check_assigned_role, check_attendance, check_permission,
+    check_viewer, find_state, is_earlier, must_rejoin,
+};
 use super::caller::{Caller, MaybeCaller, MeetingPath, Requester, SignedInUser, bearer_token, count_request};
 use super::problem::{Code, Problem};
 use super::recordings::give_consent;
@@ -67,7 +70,7 @@ impl FromRequestParts<App> for Member {
 fn host_of(state: &State, id: MeetingId, grant: &Grant) -> Option<User> {
     let meeting = state.meeting(id).filter(|_| grant.meeting == id)?;
     let record = state.participant(id, grant.participant)?;
-    let user = record.account().filter(|_| moderates(record))?;
+    let user = record.account().filter(|_| moderates(record) && !grant.is_revoked(state))?;
     let (user, tenant, name) = (user.clone(), meeting.tenant.clone(), Some(record.name.clone()));
     Some(User { id: user, tenant, name, email: None, user_type: None, picture: None })
 }
@@ -200,6 +203,7 @@ impl ParticipantRequest {
                 inside: false,
                 owner: None,
                 occurrence: None,
+                renewal: None,
             };
             let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
             let requester = requester_of_grant(app, id, &grant, address, parts).await?;
@@ -225,9 +229,40 @@ impl ParticipantRequest {
         }
     }
 
-    /// The caller as somebody who sees polls and questions.
+    /// Whether the caller may perform `action`.
+    pub(super) fn may(&self, state: &State, action: Action) -> bool {
+        self.check_in(state, action).is_ok()
+    }
+
+    /// Like [`Self::check`], for an action on something that can lie outside the live occurrence, such as a poll of an earlier one.
+    /// Then it takes `otherwise`, which stand-ins may not perform.
+    pub(super) async fn check_within_occurrence(
+        &self,
+        action: Action,
+        otherwise: Action,
+        is_outside: impl Fn(&State) -> bool,
+    ) -> Result<Arc<State>, Problem> {
+        let local = self.check(action).await?;
+        if self.may(&local, otherwise) {
+            return Ok(local);
+        }
+        // This node may not know it yet.
+        let agreed = self.app.directory().read_linearizable().await?;
+        if is_outside(&agreed) {
+            self.check_in(&agreed, otherwise)?;
+        }
+        Ok(agreed)
+    }
+
+    /// Whether the caller may delete what somebody else has contributed at the time that `contributed_at` finds.
+    pub(super) async fn may_delete(&self, contributed_at: impl Fn(&State) -> Option<Timestamp>) -> bool {
+        let is_outside = |state: &State| contributed_at(state).is_some_and(|at| is_earlier(state, self.id, at));
+        self.check_within_occurrence(Action::ModeratePeople, Action::ManageStoredData, is_outside).await.is_ok()
+    }
+
+    /// The caller as somebody who reads what is stored.
     pub(super) fn viewer(&self, state: &State) -> Viewer {
-        let is_host = self.check_in(state, Action::ManageActivities).is_ok();
+        let is_host = self.may(state, Action::ManageStoredData);
         Viewer { meeting: self.id, participant: self.participant(state).map(|one| one.id), is_host }
     }
 
@@ -245,13 +280,22 @@ impl ParticipantRequest {
             && user.is_admin()
             && user.tenant == meeting.tenant
         {
-            let account = state.account(&user.tenant, &user.id).map(|account| account.password_revision);
-            return Ok(Watcher::Administrator { account });
+            return Ok(Watcher::Administrator { account: self.password_revision(state) });
         }
         self.check_in(state, Action::ViewRecordings)?;
         let is_creator = matches!(&self.token, ParticipantToken::User(user) if user.id == meeting.creator);
         let own = self.participant(state).map(|own| Watcher::Participant(own.id));
-        Ok(own.unwrap_or(if is_creator { Watcher::Creator } else { Watcher::Invited }))
+        let creator = || self.password_revision(state).map_or(Watcher::Creator, Watcher::CreatorWithAccount);
+        Ok(own.unwrap_or_else(|| if is_creator { creator() } else { Watcher::Invited }))
+    }
+
+    /// The revision of the caller's password, if they have an account on this cluster. Links name the account by it.
+    pub(super) fn password_revision(&self, state: &State) -> Option<u64> {
+        let user = match &self.token {
+            ParticipantToken::User(user) => user,
+            ParticipantToken::Room(grant) => &grant.owner.as_ref()?.user,
+        };
+        state.account(&user.tenant, &user.id).map(|account| account.password_revision)
     }
 
     /// Proposes a command if the caller may perform `action`. Returns the state after the command, and its result.
@@ -271,13 +315,15 @@ impl ParticipantRequest {
         }
     }
 
-    /// The same room token with a later expiry time, for callers who have one: they may need longer than it is valid.
-    pub(super) fn renewed_token(&self) -> Option<String> {
+    /// The same room token with a later expiry time, for callers who have one: they may need longer than it is valid. `None` once
+    /// its renewal has ended.
+    pub(super) fn renewed_token(&self, state: &State) -> Option<String> {
         if self.has_rejoin_token {
             return None;
         }
+        let now = self.app.services.clock.now();
         match &self.token {
-            ParticipantToken::Room(grant) => self.app.tokens.issue_room(grant, self.app.services.clock.now()).ok(),
+            ParticipantToken::Room(grant) => self.app.tokens.issue_room(&grant.renewed(state, now)?, now).ok(),
             ParticipantToken::User(_) => None,
         }
     }
@@ -333,6 +379,9 @@ impl ParticipantRequest {
 fn check_grant(state: &State, grant: &Grant, action: Action) -> Result<(), Problem> {
     let meeting = state.meeting(grant.meeting).ok_or_else(Problem::meeting_not_found)?;
     let record = state.participant(grant.meeting, grant.participant).filter(|_| !grant.audience);
+    if grant.is_revoked(state) {
+        return Err(Problem::new(Code::InvalidToken, TOKEN_REVOKED));
+    }
     if !allows_room_token(action) && !record.is_some_and(|record| moderates_as_guest(record, action)) {
         let message = format!("a room token does not allow you to {}: send a user token", action.description());
         return Err(Problem::new(Code::AccessDenied, message));
@@ -346,17 +395,19 @@ fn check_grant(state: &State, grant: &Grant, action: Action) -> Result<(), Probl
     if record.is_some_and(|record| awaits_new_admission(state, meeting, record)) {
         return Err(Rejection::NotAdmitted.into());
     }
-    match record.map(|record| record.status) {
-        Some(
-            ParticipantStatus::Joining
-            | ParticipantStatus::Connected
-            | ParticipantStatus::Reconnecting
-            | ParticipantStatus::Left,
-        ) => Ok(()),
-        Some(ParticipantStatus::Removed) => Err(Rejection::ParticipantRemoved.into()),
-        Some(ParticipantStatus::Waiting) => Err(Rejection::NotAdmitted.into()),
-        None | Some(ParticipantStatus::Invited) => Err(Rejection::ParticipantNotFound.into()),
+    let record = record.ok_or(Rejection::ParticipantNotFound)?;
+    match record.status {
+        ParticipantStatus::Joining
+        | ParticipantStatus::Connected
+        | ParticipantStatus::Reconnecting
+        | ParticipantStatus::Left => {}
+        ParticipantStatus::Removed => return Err(Rejection::ParticipantRemoved.into()),
+        ParticipantStatus::Waiting => return Err(Rejection::NotAdmitted.into()),
+        ParticipantStatus::Invited => return Err(Rejection::ParticipantNotFound.into()),
     }
+    check_approval(state, meeting, Some(record), action)?;
+    check_attendance(state, record, action)?;
+    check_assigned_role(record, action)
 }
 
 /// Whether somebody without an account may perform an action because a host has made them co-host.

@@ -32,7 +32,7 @@ pub(super) async fn search(
         let message = "guests can't search for users: sign in with an account";
         return Err(Problem::new(Code::AccessDenied, message));
     }
-    let state = check_read(&app, consistency, id, &user, Action::ManagePeople).await?;
+    let state = check_read(&app, consistency, id, &user, Action::InvitePeople).await?;
     let tenant = user.tenant.clone();
     // Several addresses can be pasted at once. Their owners need not be known by the names beside them.
     let texts = address::read(&query).ok().filter(|addresses| !addresses.is_empty()).map_or_else(

@@ -35,7 +35,7 @@ pub(super) async fn export(
     query: Parameters,
 ) -> Result<Response, Problem> {
     let (format, dialect, rows) = parameters(query, read_export)?;
-    let state = request.check_read(consistency, Action::ManageActivities).await?;
+    let state = request.check_read(consistency, Action::ManageStoredData).await?;
     let (revision, viewer) = (state.revision(), request.viewer(&state));
     let write = move || write(state, viewer, format, dialect, rows);
     Ok(format.respond("polls", revision, streamed::export(&request.app, request.id, write).await?))

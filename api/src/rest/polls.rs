@@ -57,7 +57,7 @@ pub(super) fn endpoints() -> [Endpoint; 8] {
             .body(read_vote)
             .description("Replaces an earlier vote of the same participant. Requires an open session on `/ws`."),
         Endpoint::delete(VOTE, "Withdraw a vote", take_part, withdraw),
-        Endpoint::get("/api/meeting/{meeting_id}/polls/export", "Export polls as a file", manage, export)
+        Endpoint::get("/api/meeting/{meeting_id}/polls/export", "Export polls as a file", Access::Member(Action::ManageStoredData), export)
             .query(read_export)
             .media_types(super::file::MEDIA_TYPES)
             .description("All polls except drafts. The names of voters are not in anonymous polls."),
@@ -107,14 +107,14 @@ async fn update(
     body: JsonObject,
 ) -> Result<ApiResponse, Problem> {
     let patch = body.read_update(read_patch)?;
-    request.check(Action::ManageActivities).await?;
+    check_manager(&request, id).await?;
     let poll = id.ok_or(Rejection::PollNotFound)?;
     let revision = propose(&request, PollCommand::Update { meeting: request.id, poll, patch: patch.into() }).await?;
     Ok(respond(&request, revision, poll).with_message("Poll updated"))
 }
 
 async fn delete(IdInMeeting(id): IdInMeeting<PollId>, request: ParticipantRequest) -> Result<ApiResponse, Problem> {
-    request.check(Action::ManageActivities).await?;
+    check_manager(&request, id).await?;
     let poll = id.ok_or(Rejection::PollNotFound)?;
     let revision = propose(&request, PollCommand::Delete { meeting: request.id, poll }).await?;
     Ok(ApiResponse::message_only(revision, "Poll deleted"))
@@ -142,6 +142,15 @@ async fn set_vote(request: ParticipantRequest, id: Option<PollId>, choices: Vec<
     // Without an author: the log doesn't need the name and address of a voter. The same vote counts only once anyway.
     let written = request.app.directory().propose(Some(meeting), command).await?;
     Ok(respond(&request, written.revision, poll))
+}
+
+/// Checks that the caller may change and delete a poll.
+async fn check_manager(request: &ParticipantRequest, id: Option<PollId>) -> Result<(), Problem> {
+    let is_earlier = |state: &State| {
+        let poll = id.and_then(|id| state.poll(request.id, id));
+        poll.is_some_and(|poll| !state.is_of_latest_occurrence(poll.meeting, poll.occurrence))
+    };
+    request.check_within_occurrence(Action::ManageActivities, Action::ManageStoredData, is_earlier).await.map(drop)
 }
 
 /// Proposes a command of a host, and returns its revision.

@@ -127,7 +127,7 @@ async fn update(
     body: JsonObject,
 ) -> Result<ApiResponse, Problem> {
     let (status, answer) = body.read_update(read_update)?;
-    let state = request.check(Action::ManageActivities).await?;
+    let state = check_manager(&request, id).await?;
     let question = id.ok_or(Rejection::QuestionNotFound)?;
     let by = request.participant(&state).map(|me| me.id);
     let answer = answer.map(Into::into);
@@ -150,7 +150,7 @@ async fn delete(IdInMeeting(id): IdInMeeting<QuestionId>, request: ParticipantRe
     };
     let me = request.participant(&state).map(|me| me.id);
     if me.is_none() || question.participant != me {
-        request.check(Action::ManageActivities).await?;
+        check_manager(&request, Some(id)).await?;
     }
     let revision = propose(&request, QuestionCommand::Delete { meeting, question: id }).await?;
     Ok(ApiResponse::message_only(revision, DELETED))
@@ -175,6 +175,15 @@ async fn set_vote(request: ParticipantRequest, id: Option<QuestionId>, voted: bo
     // Without an author, as in polls.
     let written = request.app.directory().propose(Some(meeting), command).await?;
     Ok(respond(&request, written.revision, question))
+}
+
+/// Checks that the caller may change and delete the question of somebody else.
+async fn check_manager(request: &ParticipantRequest, id: Option<QuestionId>) -> Result<Arc<State>, Problem> {
+    let is_earlier = |state: &State| {
+        let question = id.and_then(|id| state.question(request.id, id));
+        question.is_some_and(|question| !state.is_of_latest_occurrence(question.meeting, question.occurrence))
+    };
+    request.check_within_occurrence(Action::ManageActivities, Action::ManageStoredData, is_earlier).await
 }
 
 /// Proposes a command, and returns its revision.

@@ -34,7 +34,7 @@ use crate::auth::Action;
 use crate::captions::Words;
 use crate::fields::Fields;
 use crate::input::misnamed::ids_in;
-use crate::recordings::Watcher;
+use crate::recordings::{Watcher, is_latest};
 
 /// The longest time for which a recording can be kept, in days.
 const MAX_RETENTION_DAYS: u64 = 3650;
@@ -51,7 +51,8 @@ const READ_DESCRIPTION: &str = "Also lists the `tracks`, which can be played one
     `files` that belong to the recording. All times are in milliseconds since its start. In a `gap`, nothing can be played: somebody \
     was muted, the recording was paused, or its `missing` says what has happened. `active` is when there is something in a track, or in \
     the video of the whole recording. `speech` is when somebody could be heard. `can_change`: the caller can change and delete the \
-    recording. Callers with a room token get a new one as `access_token`, so that they can go on watching.";
+    recording. Callers with a room token get a new one as `access_token`, so that they can go on watching, for 12 hours after \
+    they have joined or last taken part.";
 
 const FILE_DESCRIPTION: &str = "Returns a track, the composed video, the transcript, or what people wrote and drew. GET \
     …/recordings/{recording_id} has the names. With the `url` from there, no token is required. Parts can be read with `Range`.";
@@ -62,6 +63,7 @@ pub(super) fn endpoints() -> [Endpoint; 14] {
     const RECORDING: &str = "/api/meeting/{meeting_id}/recordings/{recording_id}";
     const CONSENT: &str = "/api/meeting/{meeting_id}/recordings/consent";
     let (view, record) = (Access::Member(Action::ViewRecordings), Access::Member(Action::Record));
+    let manage = Access::Member(Action::ManageStoredData);
     [
         Endpoint::get(RECORDINGS, "List recordings", view, list)
             .query(Page::<RecordingId>::read_or_all)
@@ -106,10 +108,10 @@ pub(super) fn endpoints() -> [Endpoint; 14] {
         .query(consent::read_page)
         .description("Also lists people in the meeting who have not answered: their `consent` is `null`."),
         Endpoint::get(RECORDING, "Get a recording", view, read).description(READ_DESCRIPTION),
-        Endpoint::patch(RECORDING, "Change a recording", record, update).body(read_change).description(
+        Endpoint::patch(RECORDING, "Change a recording", manage, update).body(read_change).description(
             "Administrators can also do this, and only they can set `hold`: then nobody can delete the recording.",
         ),
-        Endpoint::delete(RECORDING, "Delete a recording", record, delete)
+        Endpoint::delete(RECORDING, "Delete a recording", manage, delete)
             .description("Also deletes its transcript. Administrators can do this, too."),
         Endpoint::get(
             "/api/meeting/{meeting_id}/recordings/{recording_id}/transcript",
@@ -131,7 +133,7 @@ pub(super) fn endpoints() -> [Endpoint; 14] {
         Endpoint::delete(
             "/api/meeting/{meeting_id}/participants/{participant_id}/recordings",
             "Erase a participant from recordings",
-            Access::Member(Action::TakePart),
+            view,
             erase,
         )
         .description(
@@ -171,7 +173,8 @@ async fn read(
     let composed = request.app.composed_index_of(&state, recording).await.ok();
     let records = Records { state: &state, recording, index: &index, composed: composed.as_deref(), watcher };
     let mut view = reader.details(&records);
-    view["access_token"] = json!(request.renewed_token());
+    view["can_change"] = json!(is_administrator(watcher) || request.may(&state, Action::ManageStoredData));
+    view["access_token"] = json!(request.renewed_token(&state));
     Ok(ApiResponse::new(state.revision(), view))
 }
 
@@ -253,7 +256,9 @@ async fn change_running(
     let (state, watcher) = request.watcher(Consistency::Local).await?;
     let reader = Reader { app: &request.app, site, state: &state, watcher };
     let recordings = changed.iter().filter_map(|id| state.recording(request.id, *id));
-    let recordings: Vec<_> = recordings.map(|one| reader.summary(one)).collect();
+    // A stand-in can name one of an earlier occurrence, which does not run and stays as it is.
+    let shown = recordings.filter(|one| is_latest(&state, one) || watcher.may_see(&state, one));
+    let recordings: Vec<_> = shown.map(|one| reader.summary(one)).collect();
     Ok(ApiResponse::new(revision, json!({"recordings": recordings})))
 }
 
@@ -268,7 +273,7 @@ async fn update(
     // This node may not know it yet.
     let state = request.app.directory().read_linearizable().await?;
     let recording = find(&state, &request, watcher, id)?;
-    if is_held.is_some() && !matches!(watcher, Watcher::Administrator { .. }) {
+    if is_held.is_some() && !is_administrator(watcher) {
         let message = "only administrators can set `hold`: use a token whose `user_type` is `admin`";
         return Err(Problem::new(Code::AccessDenied, message));
     }
@@ -303,9 +308,9 @@ async fn delete(
 /// Erases a participant from the recordings and captions of the meeting. Hosts can do it for everybody.
 async fn erase(path: ParticipantPath, request: ParticipantRequest) -> Result<ApiResponse, Problem> {
     let ParticipantPath(meeting, participant) = path;
-    let state = request.check(Action::TakePart).await?;
+    let state = request.check(Action::ViewRecordings).await?;
     if request.participant(&state).is_none_or(|me| me.id != participant) {
-        check(&request).await?;
+        check_action(&request, Action::ManageStoredData).await?;
     }
     let revision = propose(&request, 0, RecordingCommand::Erase { meeting, participant }).await?;
     Ok(ApiResponse::message_only(revision, "Participant erased from the recordings"))
@@ -313,19 +318,29 @@ async fn erase(path: ParticipantPath, request: ParticipantRequest) -> Result<Api
 
 /// Checks that the caller may record the meeting.
 async fn check(request: &ParticipantRequest) -> Result<Arc<State>, Problem> {
-    request.check(Action::Record).await.map_err(|problem| {
+    check_action(request, Action::Record).await
+}
+
+/// Checks that the caller may perform an action, with the error code for recordings.
+async fn check_action(request: &ParticipantRequest, action: Action) -> Result<Arc<State>, Problem> {
+    request.check(action).await.map_err(|problem| {
         let is_denied = problem.code == Code::AccessDenied;
         Problem { code: if is_denied { Code::UnauthorizedRecording } else { problem.code }, ..problem }
     })
 }
 
-/// Checks that the caller may change and delete recordings: hosts, co-hosts and administrators.
+/// Checks that the caller may change and delete recordings: administrators, and assigned hosts and co-hosts. The room token of
+/// these counts only while they are in the meeting.
 async fn check_manager(request: &ParticipantRequest) -> Result<Watcher, Problem> {
-    let (state, watcher) = request.watcher(Consistency::Local).await?;
-    if !watcher.sees_all(&state, request.id) {
-        check(request).await?;
+    let (_, watcher) = request.watcher(Consistency::Local).await?;
+    if !is_administrator(watcher) {
+        check_action(request, Action::ManageStoredData).await?;
     }
     Ok(watcher)
+}
+
+const fn is_administrator(watcher: Watcher) -> bool {
+    matches!(watcher, Watcher::Administrator { .. })
 }
 
 /// Proposes one of the commands of a request, and returns its revision.

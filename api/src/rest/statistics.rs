@@ -42,7 +42,7 @@ pub(super) async fn analytics(request: MeetingRequest, consistency: Consistency)
 
 /// `GET …/live-stats`: the current statistics. Before the meeting starts, all values are 0 or `none`.
 pub(super) async fn live(request: MeetingRequest, consistency: Consistency) -> Result<ApiResponse, Problem> {
-    let state = request.check_read(consistency, Action::ViewMeeting).await?;
+    let state = request.check_read(consistency, Action::ViewStatistics).await?;
     let meeting = state.meeting(request.id).ok_or_else(Problem::meeting_not_found)?;
     let now = request.app.services.clock.now();
     let sessions = match meeting.status {

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 pub(super) use self::export::{Export, MEDIA_TYPE, PICTURE_TYPE};
+use super::access::is_earlier;
 use super::body::JsonObject;
 use super::caller::IdInMeeting;
 use super::endpoint::{Access, Endpoint};
@@ -22,6 +23,7 @@ use super::problem::{Code, Problem};
 use super::query::{Parameters, parameters};
 use super::revision::{ApiResponse, Consistency};
 use super::streamed;
+use crate::activities::Viewer;
 use crate::auth::Action;
 use crate::fields::Fields;
 use crate::signal::whiteboard_info;
@@ -127,7 +129,7 @@ async fn update(
     let is_host = request.viewer(&state).is_host;
     let whiteboard = find(&request, &state, Some(id))?;
     if name.is_some() {
-        check_owner(whiteboard, me.map(|me| me.id), is_host)?;
+        check_owner(&state, whiteboard, request.viewer(&state))?;
     }
     if !is_host {
         state.check_drawing(meeting, me.ok_or_else(|| request.not_connected())?.id)?;
@@ -151,7 +153,7 @@ async fn delete(
         return Ok(ApiResponse::message_only(state.revision(), DELETED));
     }
     let whiteboard = find(&request, &state, Some(id))?;
-    check_owner(whiteboard, request.participant(&state).map(|me| me.id), request.viewer(&state).is_host)?;
+    check_owner(&state, whiteboard, request.viewer(&state))?;
     let revision = propose(&request, WhiteboardCommand::Delete { meeting, whiteboard: id }).await?;
     Ok(ApiResponse::message_only(revision, DELETED))
 }
@@ -180,9 +182,11 @@ fn find<'s>(
 }
 
 /// Checks that somebody may rename and delete a whiteboard.
-fn check_owner(whiteboard: &Whiteboard, me: Option<ParticipantId>, is_host: bool) -> Result<(), Problem> {
+fn check_owner(state: &State, whiteboard: &Whiteboard, viewer: Viewer) -> Result<(), Problem> {
+    let me = viewer.participant;
     let is_theirs = me.is_some() && (whiteboard.creator == me || whiteboard.annotates == me);
-    if is_host || is_theirs {
+    let moderates = viewer.is_stand_in(state) && !is_earlier(state, viewer.meeting, whiteboard.created_at);
+    if viewer.is_host || moderates || is_theirs {
         return Ok(());
     }
     let message = "this whiteboard is from somebody else: only they and hosts can rename and delete it";

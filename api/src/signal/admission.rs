@@ -26,7 +26,7 @@ use crate::auth::{Grant, Ticket, TokenError};
 use crate::client_address::ClientAddress;
 use crate::input;
 use crate::port::{MediaCommand, MediaError, MediaEvent, SessionHandle, SessionRequest};
-use crate::rest::access::check_viewer;
+use crate::rest::access::{TOKEN_REVOKED, check_viewer};
 
 /// The number of slots in a client's first offer: three for audio and four for video.
 const INITIAL_POOL: PoolSize = PoolSize { audio: 3, video: 4 };
@@ -98,6 +98,7 @@ fn waits_for(state: &State, grant: &Grant) -> Result<Option<WaitingFor>, Protoco
         match record {
             None | Some(ParticipantStatus::Invited) => return Err(rejected(Rejection::ParticipantNotFound)),
             Some(ParticipantStatus::Removed) => return Err(rejected(Rejection::ParticipantRemoved)),
+            Some(_) if grant.is_revoked(state) => return Err(error(ErrorCode::InvalidToken, TOKEN_REVOKED)),
             Some(ParticipantStatus::Waiting) => return Ok(Some(WaitingFor::Host)),
             Some(
                 ParticipantStatus::Joining

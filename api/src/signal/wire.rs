@@ -295,7 +295,7 @@ pub(super) fn lists_of(state: &State, (meeting, me): (MeetingId, ParticipantId),
     let settings = state.meeting(meeting).map(|record| settings_of(state, record)).unwrap_or_default();
     let rooms = state.breakouts(meeting).map(breakout_rooms_of).unwrap_or_default();
     let rooms = List { is_empty: rooms.rooms.is_empty(), push: Push::BreakoutRooms(rooms) };
-    let whiteboards = whiteboards_of(state, (meeting, me), is_host);
+    let whiteboards = whiteboards_of(state, (meeting, me));
     let whiteboards = List { is_empty: whiteboards.is_empty(), push: Push::Whiteboards { whiteboards } };
     let recordings = recording_list(state, (meeting, me), is_host);
     let is_empty = recordings == RecordingList::default();
@@ -319,9 +319,9 @@ pub(super) fn lists_of(state: &State, (meeting, me): (MeetingId, ParticipantId),
 }
 
 /// The whiteboards that a participant may see. None if the meeting is without them.
-fn whiteboards_of(state: &State, (meeting, me): (MeetingId, ParticipantId), is_host: bool) -> Vec<WhiteboardInfo> {
+fn whiteboards_of(state: &State, (meeting, me): (MeetingId, ParticipantId)) -> Vec<WhiteboardInfo> {
     let is_enabled = state.meeting(meeting).is_some_and(|record| record.features.whiteboard_enabled);
-    let is_visible = |one: &&Whiteboard| is_enabled && state.is_whiteboard_visible_to(one, Some(me), is_host);
+    let is_visible = |one: &&Whiteboard| is_enabled && state.is_whiteboard_visible_to(one, Some(me), false);
     state.whiteboards(meeting).filter(is_visible).map(whiteboard_info).collect()
 }
 

@@ -1,10 +1,15 @@
 //! The results of all signalling requests.
 
+use std::sync::Arc;
+
+use plenary_cluster::directory::Directory as _;
 use plenary_protocol::Request;
 use serde_json::{Value, json};
 
-use super::scene::{Scene, room_token};
-use super::{CALLERS, Table};
+use super::CALLERS;
+use super::scene::{Scene, room_token, user_of};
+use super::table::{Cells, Table};
+use crate::support::World;
 use crate::support::socket::LiveServer;
 
 /// All request types, from the error message of the deserializer.
@@ -36,22 +41,35 @@ fn request(kind: &str, whiteboard: &str) -> Value {
 }
 
 pub(crate) async fn actual() -> Table {
-    let mut actual = Table::new();
-    for kind in kinds() {
-        // A server each, for the same reason as in `routes`.
-        let (mut cells, open) = (Vec::new(), LiveServer::new().await);
-        for who in CALLERS {
-            cells.push(outcome(&open, &kind, who).await);
+    let (world, mut actual) = (World::new(), Table::new());
+    let (usual, start) = (Scene::new(&world).await, world.directory.read_local());
+    for callers in CALLERS.chunk_by(|(_, one), (_, other)| one == other) {
+        let (_, setting) = callers[0];
+        world.directory.restore(Arc::clone(&start));
+        let scene = usual.clone().with_people_of(&world, setting).await;
+        let whiteboard = scene.create(&world, "attendee", "whiteboards", json!({})).await;
+        let phases = scene.play(&world, setting).await;
+        for kind in kinds() {
+            // All other requests need a session, and nobody gets one after the meeting.
+            let phases = if kind == "join" { &phases[..] } else { &phases[..1] };
+            let row = actual.entry(("ws".to_owned(), kind.clone())).or_insert_with(|| vec![Cells::new(); phases.len()]);
+            for (state, cells) in phases.iter().zip(row) {
+                // A server each: one that follows the directory can't go back to an earlier state.
+                let world = World::new();
+                world.directory.restore(Arc::clone(state));
+                let open = LiveServer::with(world).await;
+                for (who, _) in callers {
+                    cells.push(outcome(&open, &scene, (&kind, &whiteboard), who).await);
+                }
+            }
         }
-        actual.insert(("ws".to_owned(), kind), cells);
     }
     actual
 }
 
 /// Sends `join`, and then the request, whatever the result of the join is.
-async fn outcome(open: &LiveServer, kind: &str, who: &str) -> String {
-    let scene = Scene::new(&open.world).await;
-    let token = room_token(&open.world, &scene, who).await;
+async fn outcome(open: &LiveServer, scene: &Scene, (kind, whiteboard): (&str, &str), who: &str) -> String {
+    let token = room_token(&open.world, scene, who).await;
     let mut client = open.connect().await;
     let join = client.send(json!({"type": "join", "token": token, "meeting": scene.meeting})).await;
     let decided = client.until("a decision", |frame| frame["re"] == join || frame["type"] == "waiting").await;
@@ -59,14 +77,11 @@ async fn outcome(open: &LiveServer, kind: &str, who: &str) -> String {
     if kind == "join" {
         return if waits { "waits".to_owned() } else { cell(&decided) };
     }
-    let whiteboard = scene.create(&open.world, "host", "whiteboards", json!({})).await;
-    let asked = client.send(request(kind, &whiteboard)).await;
+    let asked = client.send(request(kind, whiteboard)).await;
     if waits {
         // Requests that were sent during the wait get their replies after the join is decided.
-        let path = format!("/api/meeting/{}/waiting-room/deny", scene.meeting);
-        let whom = json!({"participant_ids": [scene.participant("lobby")]});
-        let denied = open.world.ask("POST", &path, Some(&open.world.token("host")), Some(&whom)).await;
-        assert!(denied.status.is_success(), "{}", denied.text);
+        let whom = json!({"participant_ids": [scene.participant(user_of(who))]});
+        scene.ask(&open.world, "host", "POST", "waiting-room/deny", whom).await;
     }
     cell(&client.reply(asked).await)
 }

@@ -1,12 +1,16 @@
 //! The results of all HTTP requests.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
+use plenary_cluster::directory::Directory as _;
+use plenary_cluster::state::State;
 use serde_json::{Value, json};
 
-use super::scene::{OCCURRENCE, Scene, user_token};
-use super::{CALLERS, Table};
-use crate::support::recorder::Recorder;
+use super::CALLERS;
+use super::scene::{OCCURRENCE, Phases, Scene, Setting, http_token};
+use super::table::{Cells, Table};
 use crate::support::{World, offer};
 
 /// The paths that are routed in the source code: pages and probes.
@@ -28,36 +32,77 @@ fn pages(folder: &Path) -> Vec<String> {
 }
 
 pub(crate) async fn actual() -> Table {
-    let described = World::new().ask("GET", "/openapi.json", None, None).await.json();
+    let world = World::new();
+    let described = world.ask("GET", "/openapi.json", None, None).await.json();
     let paths = described["paths"].as_object().unwrap().iter();
     let operations = paths.flat_map(|(path, methods)| methods.as_object().unwrap().keys().map(move |one| (one, path)));
     let mut routes: Vec<(String, String)> = operations.map(|(method, path)| (method.clone(), path.clone())).collect();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     routes.extend(pages(&source).into_iter().map(|path| ("get".to_owned(), path)));
-    let mut actual = Table::new();
+    let (mut stages, mut actual) = (Stages::new(&world).await, Table::new());
     for (method, path) in routes {
-        // Debug builds check the whole state after each change, which takes longer the more there is.
-        let world = World::new();
-        let (mut cells, mut scene) = (Vec::new(), Scene::new(&world).await);
-        for who in CALLERS {
-            let cell = outcome(&world, &scene, &method, &path, who).await;
-            // The request may have ended the meeting, or the preparation for it. What a meeting refuses changes nothing.
-            let unchanged = method == "get" || (cell != "+" && path.starts_with("/api/meeting/{meeting_id}/"));
-            if !unchanged {
-                scene = Scene::new(&world).await;
+        let mut row = vec![Cells::new(), Cells::new()];
+        for (phase, cells) in row.iter_mut().enumerate() {
+            for (who, setting) in CALLERS {
+                let (scene, target) = stages.enter(&world, (&method, &path), setting, phase).await;
+                cells.push(outcome(&world, scene, &target, (&method, &path), who).await);
             }
-            cells.push(cell);
         }
-        actual.insert((method, path), cells);
+        stages.with_target.clear();
+        actual.insert((method, path), row);
     }
     actual
 }
 
-async fn outcome(world: &World, scene: &Scene, method: &str, path: &str, who: &str) -> String {
-    let target = Target::new(world, scene, method, path).await;
-    let (kind, body) = body(scene, &target, method, path);
+/// The states in which requests are sent. Each is made once, and restored for each request, which may have changed it.
+struct Stages {
+    /// For each setting: its scene, the state in which targets are created, and what follows if none is.
+    plain: BTreeMap<Setting, (Scene, Arc<State>, Phases)>,
+    /// The target of the present route in each setting, and what follows its creation.
+    with_target: BTreeMap<Setting, (Target, Phases)>,
+}
+
+impl Stages {
+    async fn new(world: &World) -> Self {
+        let (usual, mut plain) = (Scene::new(world).await, BTreeMap::new());
+        let start = world.directory.read_local();
+        for setting in BTreeSet::from(CALLERS.map(|(_, setting)| setting)) {
+            world.directory.restore(Arc::clone(&start));
+            let scene = usual.clone().with_people_of(world, setting).await;
+            let (ready, phases) = (world.directory.read_local(), scene.play(world, setting).await);
+            plain.insert(setting, (scene, ready, phases));
+        }
+        Self { plain, with_target: BTreeMap::new() }
+    }
+
+    /// Restores the state for a request.
+    async fn enter(
+        &mut self,
+        world: &World,
+        (method, path): (&str, &str),
+        setting: Setting,
+        phase: usize,
+    ) -> (&Scene, Target) {
+        let (scene, ready, without_target) = &self.plain[&setting];
+        // The sessions of WHIP and WHEP clients are not in the state alone.
+        if !self.with_target.contains_key(&setting) || path.ends_with("/{session}") {
+            world.directory.restore(Arc::clone(ready));
+            let target = Target::new(world, scene, method, path).await;
+            let is_unchanged = Arc::ptr_eq(ready, &world.directory.read_local());
+            let phases = if is_unchanged { without_target.clone() } else { scene.play(world, setting).await };
+            self.with_target.insert(setting, (target, phases));
+        }
+        let (target, phases) = &self.with_target[&setting];
+        world.directory.restore(Arc::clone(&phases[phase]));
+        (scene, target.clone())
+    }
+}
+
+async fn outcome(world: &World, scene: &Scene, target: &Target, (method, path): (&str, &str), who: &str) -> String {
+    let (kind, body) = body(scene, target, method, path);
     let path = path.replace("/{participant}/{session}", "/{session}").replace("{meeting_id}", &scene.meeting);
-    let path = path.replace("{participant_id}", scene.participant("attendee")).replace("{occurrence_id}", OCCURRENCE);
+    let whom = if path.contains("/blocked/") { "blocked" } else { "attendee" };
+    let path = path.replace("{participant_id}", scene.participant(whom)).replace("{occurrence_id}", OCCURRENCE);
     let path = path.replace("{reaction}", "%F0%9F%91%8D").replace("{file_name}", "chat.txt");
     let path = path.replace("{delivery_id}", &target.delivery);
     let path = match (path.find('{'), path.find('}')) {
@@ -65,7 +110,7 @@ async fn outcome(world: &World, scene: &Scene, method: &str, path: &str, who: &s
         _ => path,
     };
     let method = method.to_uppercase();
-    let answer = world.ask_as((&method, &path), user_token(world, scene, who).as_deref(), (kind, body)).await;
+    let answer = world.ask_as((&method, &path), http_token(world, scene, who).as_deref(), (kind, body)).await;
     assert!(!answer.status.is_server_error(), "{method} {path}: {}", answer.text);
     if answer.status.is_success() { "+".to_owned() } else { answer.status.as_u16().to_string() }
 }
@@ -73,7 +118,7 @@ async fn outcome(world: &World, scene: &Scene, method: &str, path: &str, who: &s
 const PASSWORD: &str = "correct horse";
 
 /// The record that a request is about, in addition to the meeting.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Target {
     /// Its id in the path.
     id: String,
@@ -131,27 +176,19 @@ impl Target {
                     scene.create(world, "host", "polls", json!({"question": "Which?", "options": ["a", "b"]})).await;
             }
             (_, path) if path.contains("/{recording_id}") => {
-                target.id = scene.create(world, "host", "recordings/start", json!({})).await;
-                let recorder = Recorder::assigned(world, &scene.meeting, &target.id).await;
-                recorder.finish(scene.participant("host")).await;
+                target.id = scene.record(world).await;
             }
             (_, path) if path.contains("/{whiteboard_id}") => {
                 target.id = scene.create(world, "attendee", "whiteboards", json!({"name": "Ideas"})).await;
             }
             (_, path) if path.contains("/{file_id}") => {
-                let (base, attendee) = (format!("/api/meeting/{}", scene.meeting), world.token("attendee"));
-                let file = ("text/plain", "hello".to_owned());
-                let stored = world.ask_as(("POST", &format!("{base}/files")), Some(&attendee), file).await.json();
-                target.id = text(&stored["data"]["files"][0]["id"]);
-                let message = Some(json!({"files": [target.id]}));
-                let sent = world.ask("POST", &format!("{base}/chat"), Some(&attendee), message.as_ref()).await;
-                assert!(sent.status.is_success(), "{}", sent.text);
+                target.id = scene.share_file(world).await;
             }
             (_, path) if path.contains("/{question_id}") => {
                 target.id = scene.create(world, "attendee", "questions", json!({"text": "Why?"})).await;
             }
             (method, path) if path.ends_with("/help") || (path.contains("/breakout-rooms") && method != "get") => {
-                target.id = scene.open_breakout_room(world).await;
+                target.id = scene.open_breakout_room(world, "attendee").await;
             }
             (_, "/api/nodes/{node_id}/drain") => "1".clone_into(&mut target.id),
             ("get", "/assets/{*path}") => {
@@ -161,20 +198,12 @@ impl Target {
             ("get", "/client/{file}") => "plenary.js".clone_into(&mut target.id),
             ("delete", "/api/me") => {
                 // Only people who have done something are known.
-                for who in ["stranger", "outsider", "admin"] {
-                    world.meeting(&user_token(world, scene, who).unwrap(), &json!({"meeting_name": "Their own"})).await;
+                for who in ["other_tenant", "stranger", "admin"] {
+                    world.meeting(&http_token(world, scene, who).unwrap(), &json!({"meeting_name": "Their own"})).await;
                 }
             }
             (_, path) if path.contains("{message_id}") => {
-                let (chat, attendee) = (format!("/api/meeting/{}/chat", scene.meeting), world.token("attendee"));
-                let sent = world.ask("POST", &chat, Some(&attendee), Some(&json!({"message": "hello"}))).await.json();
-                target.id = text(&sent["data"]["id"]);
-            }
-            ("delete", "/api/meeting/{meeting_id}") => {
-                // A live meeting must be ended first.
-                let end = format!("/api/meeting/{}/end", scene.meeting);
-                let ended = world.ask("POST", &end, Some(&world.token("host")), None).await;
-                assert!(ended.status.is_success(), "{}", ended.text);
+                target.id = scene.create(world, "attendee", "chat", json!({"message": "hello"})).await;
             }
             _ => {}
         }
@@ -199,6 +228,8 @@ fn body(scene: &Scene, target: &Target, method: &str, path: &str) -> (&'static s
         ("post", "files") => return ("text/plain", "hello".to_owned()),
         (_, "{session}") => return ("application/trickle-ice-sdpfrag", String::new()),
         ("post", "meeting") => json!({"meeting_name": "Another"}),
+        ("put", "{meeting_id}") => json!({"meeting_name": "Another"}),
+        ("patch", "{meeting_id}") => json!({"locked": true}),
         ("post", "participants") => json!({"participants": ["somebody"]}),
         (_, "join") => json!({"participant_name": "Somebody"}),
         ("delete", "participants") => json!({"participant_ids": [scene.participant("attendee")]}),

@@ -1,14 +1,19 @@
 //! A live meeting with participants of all roles, and the tokens of all callers.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_api::auth::User;
 use plenary_cluster::clock::Clock;
-use plenary_cluster::model::Timestamp;
+use plenary_cluster::directory::Directory as _;
+use plenary_cluster::model::{Invitation, InvitationId, NodeId, Role, Timestamp};
+use plenary_cluster::state::{AccountCommand, Command, NewAccount, Proposal, ProposalId, State};
 use serde_json::{Value, json};
+use uuid::Uuid;
 
-use crate::support::World;
+use crate::support::recorder::Recorder;
+use crate::support::{Answer, World};
 
 /// The token with which a node joins a cluster, as `plenary token` prints it.
 const JOIN_TOKEN: &str = "plenary-join_AQABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4fAAAAAAAAAAAAAAAAAAAAAAAAA7ssw9gAAAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8";
@@ -16,7 +21,30 @@ const JOIN_TOKEN: &str = "plenary-join_AQABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscH
 /// The start time of an occurrence after the first one.
 pub(crate) const OCCURRENCE: &str = "2030-01-01T09:00:00Z";
 
+/// The user who has an account on the cluster, with an id as the cluster makes them.
+pub(crate) const ACCOUNT: &str = "user_0190a000000070008000000000000001";
+
+/// What has happened in the meeting so that there is a kind of caller.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Setting {
+    Usual,
+    /// Hosts have to approve everybody, and an invited user waits for that.
+    Approval,
+    /// The attendee is in one breakout room, and somebody else in another one.
+    BreakoutRooms,
+    /// The hosts have left, and an attendee stands in.
+    StandIn,
+    /// The same ten minutes later.
+    Promoted,
+    /// The account of a co-host is removed: during the meeting, or after its end.
+    AccountRemoved,
+}
+
+/// The states during and after a meeting.
+pub(crate) type Phases = [Arc<State>; 2];
+
 /// A live meeting.
+#[derive(Clone)]
 pub(crate) struct Scene {
     pub(crate) meeting: String,
     /// The participant id and the room token of each participant.
@@ -25,7 +53,6 @@ pub(crate) struct Scene {
 
 impl Scene {
     pub(crate) async fn new(world: &World) -> Self {
-        let host = world.token("host");
         let new = json!({
             "meeting_name": "M",
             "meeting_start_time": OCCURRENCE,
@@ -34,66 +61,221 @@ impl Scene {
             "waiting_room_enabled": true,
             "guests_allowed": false,
             "features": {"breakout_rooms_enabled": true},
+            "participants": ["viewer"],
         });
-        let mut scene = Self { meeting: world.meeting(&host, &new).await, places: BTreeMap::new() };
-        let path = format!("/api/meeting/{}", scene.meeting);
-        let ask = async |method: &str, path: String, body: Value| {
-            let answer = world.ask(method, &path, Some(&host), Some(&body)).await;
-            assert!(answer.status.is_success(), "{method} {path}: {}", answer.text);
-        };
-        ask("POST", format!("{path}/start"), json!({})).await;
-        let people = [("attendee", "attendee"), ("presenter", "presenter"), ("co_host", "co_host"), ("former", "host")];
-        let people = json!({"participants": people.map(|(user, role)| json!({"user_id": user, "role": role}))});
-        ask("POST", format!("{path}/participants"), people).await;
-        for who in ["host", "attendee", "presenter", "co_host", "former", "lobby"] {
-            let token = world.room_token(&scene.meeting, who).await;
-            let id = world.tokens.verify_room(&token).unwrap().participant.to_string();
-            match who {
-                "lobby" => world.wait_for_host(&scene.meeting, &id).await,
-                _ => world.connect(&scene.meeting, &id).await,
-            }
-            scene.places.insert(who, (id, token));
+        let mut scene = Self { meeting: world.meeting(&world.token("host"), &new).await, places: BTreeMap::new() };
+        scene.ask(world, "host", "POST", "start", json!({})).await;
+        // Who is here for the longest time stands in.
+        scene.invite(world, "stand_in", "attendee").await;
+        scene.join(world, "host").await;
+        for who in ["attendee", "left", "removed", "blocked"] {
+            scene.invite(world, who, "attendee").await;
         }
+        for (who, role) in
+            [("presenter", "presenter"), ("co_host", "co_host"), ("left_co_host", "co_host"), ("former", "host")]
+        {
+            scene.invite(world, who, role).await;
+        }
+        scene.join(world, "lobby").await;
+        let viewer = scene.ask(world, "viewer", "POST", "join", json!({"audience": true})).await;
+        scene.places.insert("viewer", (String::new(), viewer["access_token"].as_str().unwrap().to_owned()));
         // This room token was issued when the participant was still host.
-        let demoted = format!("{path}/participants/{}/role", scene.participant("former"));
-        ask("PATCH", demoted, json!({"new_role": "attendee"})).await;
+        let demoted = format!("participants/{}/role", scene.participant("former"));
+        scene.ask(world, "host", "PATCH", &demoted, json!({"new_role": "attendee"})).await;
+        for (who, block) in [("removed", false), ("blocked", true)] {
+            scene.ask(world, "host", "DELETE", "participants", json!({"participant_ids": [who], "block": block})).await;
+        }
+        scene.leave(world, ["left", "left_co_host"]).await;
+        pass_a_moment(world).await;
         scene
+    }
+
+    /// Invites a user, who then joins.
+    pub(crate) async fn invite(&mut self, world: &World, who: &'static str, role: &str) {
+        self.ask(world, "host", "POST", "participants", json!({"participants": [{"user_id": who, "role": role}]}))
+            .await;
+        self.join(world, who).await;
+    }
+
+    /// Lets a user join, and connect or wait.
+    pub(crate) async fn join(&mut self, world: &World, who: &'static str) {
+        let joined = self.ask(world, who, "POST", "join", json!({})).await;
+        let [id, token] = ["participant_id", "access_token"].map(|name| joined[name].as_str().unwrap().to_owned());
+        if joined["status"] == "waiting" {
+            world.wait_for_host(&self.meeting, &id).await;
+        } else {
+            world.connect(&self.meeting, &id).await;
+        }
+        self.places.insert(who, (id, token));
+    }
+
+    pub(crate) async fn leave<const N: usize>(&self, world: &World, people: [&str; N]) {
+        for who in people {
+            self.ask(world, who, "POST", "leave", json!({})).await;
+        }
+    }
+
+    /// The scene with the people that a setting needs.
+    pub(crate) async fn with_people_of(mut self, world: &World, setting: Setting) -> Self {
+        match setting {
+            Setting::Usual | Setting::StandIn | Setting::Promoted => {}
+            Setting::Approval => {
+                self.ask(world, "host", "PATCH", "", json!({"require_host_approval": true})).await;
+                // One for each kind of token, since closing a connection ends the wait.
+                for who in ["waiting", "also_waiting"] {
+                    self.invite(world, who, "attendee").await;
+                }
+            }
+            Setting::BreakoutRooms => {
+                self.invite(world, "other_room", "attendee").await;
+                self.open_breakout_room(world, "other_room").await;
+                self.open_breakout_room(world, "attendee").await;
+            }
+            Setting::AccountRemoved => {
+                create_account(world).await;
+                self.invite(world, ACCOUNT, "co_host").await;
+            }
+        }
+        pass_a_moment(world).await;
+        self
+    }
+
+    /// Lets the rest of a setting happen, and then ends the meeting for good.
+    pub(crate) async fn play(&self, world: &World, setting: Setting) -> Phases {
+        if matches!(setting, Setting::StandIn | Setting::Promoted) {
+            self.leave(world, ["co_host", "host"]).await;
+        }
+        if setting == Setting::Promoted {
+            self.promote_stand_in(world);
+        }
+        let during = world.directory.read_local();
+        self.ask(world, "host", "PATCH", "", json!({"recurrence": null})).await;
+        self.ask(world, "host", "POST", "end", json!({})).await;
+        let mut phases = [during, world.directory.read_local()];
+        if setting == Setting::AccountRemoved {
+            for state in &mut phases {
+                world.directory.restore(Arc::clone(state));
+                remove_account(world).await;
+                *state = world.directory.read_local();
+            }
+        }
+        phases
+    }
+
+    /// Makes the stand-in host, as the leader does after ten minutes.
+    pub(crate) fn promote_stand_in(&self, world: &World) {
+        let mut state = State::clone(&world.directory.read_local());
+        let (meeting, participant) = (self.meeting.parse().unwrap(), self.participant("stand_in").parse().unwrap());
+        let (id, now) = (ProposalId { proposer: NodeId::new(1), epoch: 0, sequence: 0 }, state.now());
+        let time = Timestamp::from_millis(now.millis() + 600_000);
+        for command in [Command::PromoteSuccessor { meeting, participant }, Command::SetTimeBack { to: now }] {
+            state.apply(state.revision() + 1, &Proposal { id, time, command, author: None });
+        }
+        assert_eq!(state.participant(meeting, participant).unwrap().role, Role::Host);
+        world.directory.restore(Arc::new(state));
     }
 
     pub(crate) fn participant(&self, who: &str) -> &str {
         &self.places[who].0
     }
 
-    /// Creates a breakout room in which the attendee is, and returns its id.
-    pub(crate) async fn open_breakout_room(&self, world: &World) -> String {
-        let (rooms, host) = (format!("/api/meeting/{}/breakout-rooms", self.meeting), world.token("host"));
-        let ask = async |method: &str, path: &str, body: Value| {
-            let answer = world.ask(method, path, Some(&host), Some(&body)).await;
-            assert!(answer.status.is_success(), "{method} {path}: {}", answer.text);
-            answer.json()
-        };
-        let made = ask("POST", &rooms, json!({"rooms": ["Ideas"]})).await;
-        let room = made["data"]["rooms"].as_array().unwrap().last().unwrap()["id"].as_str().unwrap().to_owned();
-        let assignment = json!({"participant_ids": [self.participant("attendee")], "room_id": room});
-        ask("POST", &format!("{rooms}/assign"), assignment).await;
-        ask("PATCH", &rooms, json!({"open": true})).await;
-        room
+    pub(crate) fn room_token(&self, who: &str) -> &str {
+        &self.places[who].1
+    }
+
+    /// Sends a request. `path` is below that of the meeting.
+    pub(crate) async fn send(&self, world: &World, token: &str, method: &str, path: &str, body: Value) -> Answer {
+        let (path, body) = (format!("/api/meeting/{}/{path}", self.meeting), Some(body).filter(|body| !body.is_null()));
+        world.ask(method, path.trim_end_matches('/'), Some(token), body.as_ref()).await
+    }
+
+    /// Sends the request of a user, which has to succeed, and returns its data.
+    pub(crate) async fn ask(&self, world: &World, who: &str, method: &str, path: &str, body: Value) -> Value {
+        let answer = self.send(world, &world.token(who), method, path, body).await;
+        assert!(answer.status.is_success(), "{method} {path} by {who}: {}", answer.text);
+        answer.json()["data"].take()
     }
 
     /// Creates something in the meeting as a user, and returns its id.
     pub(crate) async fn create(&self, world: &World, who: &str, what: &str, body: Value) -> String {
-        let path = format!("/api/meeting/{}/{what}", self.meeting);
-        let answer = world.ask("POST", &path, Some(&world.token(who)), Some(&body)).await;
-        assert!(answer.status.is_success(), "{path}: {}", answer.text);
-        answer.json()["data"]["id"].as_str().unwrap().to_owned()
+        self.ask(world, who, "POST", what, body).await["id"].as_str().unwrap().to_owned()
+    }
+
+    /// Creates a breakout room in which somebody is, and returns its id.
+    pub(crate) async fn open_breakout_room(&self, world: &World, who: &str) -> String {
+        let made = self.ask(world, "host", "POST", "breakout-rooms", json!({"count": 1})).await;
+        let room = made["rooms"].as_array().unwrap().last().unwrap()["id"].as_str().unwrap().to_owned();
+        let assignment = json!({"participant_ids": [self.participant(who)], "room_id": room});
+        self.ask(world, "host", "POST", "breakout-rooms/assign", assignment).await;
+        self.ask(world, "host", "PATCH", "breakout-rooms", json!({"open": true})).await;
+        room
+    }
+
+    /// Records the main room, and returns the id of the recording.
+    pub(crate) async fn record(&self, world: &World) -> String {
+        let id = self.create(world, "host", "recordings/start", json!({})).await;
+        Recorder::assigned(world, &self.meeting, &id).await.finish(self.participant("host")).await;
+        id
+    }
+
+    /// Shares a file in the chat as the attendee, and returns its id.
+    pub(crate) async fn share_file(&self, world: &World) -> String {
+        let (path, file) = (format!("/api/meeting/{}/files", self.meeting), ("text/plain", "hello".to_owned()));
+        let stored = world.ask_as(("POST", &path), Some(&world.token("attendee")), file).await.json();
+        let id = stored["data"]["files"][0]["id"].as_str().unwrap().to_owned();
+        self.create(world, "attendee", "chat", json!({"files": [id]})).await;
+        id
     }
 }
 
-/// The user token of a caller.
-pub(crate) fn user_token(world: &World, scene: &Scene, who: &str) -> Option<String> {
+/// Creates the account [`ACCOUNT`] without the time that hashing a password takes.
+pub(crate) async fn create_account(world: &World) {
+    let id = InvitationId::from_uuid(Uuid::now_v7());
+    let invitation = Invitation {
+        id,
+        tenant: "campus_123".parse().unwrap(),
+        email: None,
+        user_type: None,
+        digest: [0; 32],
+        created_at: Timestamp::default(),
+        expires_at: Timestamp::from_millis(Clock::system().now().millis() + 3_600_000),
+        created_by: None,
+    };
+    let (email, name) = ("eve@example.org".to_owned(), "Eve".to_owned());
+    let account = Arc::new(NewAccount { id: ACCOUNT.parse().unwrap(), email, name, password_hash: String::new() });
+    for command in [AccountCommand::Invite(Arc::new(invitation)), AccountCommand::Accept { invitation: id, account }] {
+        world.directory.propose(None, Command::Account(command)).await.unwrap();
+    }
+}
+
+pub(crate) async fn remove_account(world: &World) {
+    let admin = world.token_with("root", "campus_123", Some("admin"));
+    let answer = world.ask("DELETE", &format!("/api/accounts/{ACCOUNT}"), Some(&admin), None).await;
+    assert!(answer.status.is_success(), "{}", answer.text);
+}
+
+/// Waits until it is later than now: times have milliseconds.
+pub(crate) async fn pass_a_moment(world: &World) {
+    let now = world.services.clock.now();
+    while world.services.clock.now() <= now {
+        tokio::task::yield_now().await;
+    }
+}
+
+/// The user who is behind a kind of caller.
+pub(crate) fn user_of(caller: &str) -> &str {
+    match caller {
+        "promoted" => "stand_in",
+        "waiting_rt" => "also_waiting",
+        "no_account_rt" => ACCOUNT,
+        caller => caller.trim_end_matches("_rt"),
+    }
+}
+
+/// The token with which a caller sends HTTP requests.
+pub(crate) fn http_token(world: &World, scene: &Scene, who: &str) -> Option<String> {
     match who {
         "nobody" => None,
-        "place" => Some(scene.places["attendee"].1.clone()),
         "late" => {
             let user = User {
                 id: "host".parse().unwrap(),
@@ -105,10 +287,11 @@ pub(crate) fn user_token(world: &World, scene: &Scene, who: &str) -> Option<Stri
             };
             Some(world.tokens.issue_user(&user, an_hour_ago(), Duration::from_mins(1)).unwrap())
         }
-        "stranger" => Some(world.token_of("host", "elsewhere")),
+        "other_tenant" => Some(world.token_of("host", "elsewhere")),
         "admin" => Some(world.token_with("admin", "campus_123", Some("admin"))),
         "node" => Some(JOIN_TOKEN.to_owned()),
-        who => Some(world.token(who)),
+        who if who == "viewer" || who.ends_with("_rt") => Some(scene.room_token(user_of(who)).to_owned()),
+        who => Some(world.token(user_of(who))),
     }
 }
 
@@ -118,18 +301,17 @@ pub(crate) async fn room_token(world: &World, scene: &Scene, who: &str) -> Strin
         "nobody" => String::new(),
         "node" => JOIN_TOKEN.to_owned(),
         "late" => {
-            let grant = world.tokens.verify_room(&scene.places["host"].1).unwrap();
+            let grant = world.tokens.verify_room(scene.room_token("host")).unwrap();
             world.tokens.issue_room(&grant, an_hour_ago()).unwrap()
         }
-        "stranger" | "outsider" | "admin" => {
-            let token = user_token(world, scene, who).unwrap();
+        "other_tenant" | "stranger" | "admin" => {
+            let token = http_token(world, scene, who).unwrap();
             let own = world.meeting(&token, &json!({"meeting_name": "Their own"})).await;
             let joined: Value =
                 world.ask("POST", &format!("/api/meeting/{own}/join"), Some(&token), Some(&json!({}))).await.json();
             joined["data"]["access_token"].as_str().unwrap().to_owned()
         }
-        "place" => scene.places["attendee"].1.clone(),
-        who => scene.places[who].1.clone(),
+        who => scene.room_token(user_of(who)).to_owned(),
     }
 }
 

@@ -4,6 +4,7 @@ use plenary_cluster::model::{MeetingId, ParticipantId, Role, RoomId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::{ROOM_AUDIENCE, ROOM_LIFETIME, TokenError, Tokens, expiry};
+use crate::auth::renewal::Renewal;
 use crate::auth::user::User;
 
 /// The content of a room token: access to one meeting as one participant.
@@ -29,6 +30,8 @@ pub struct Grant {
     /// The occurrence of the meeting that a viewer may watch ([`plenary_cluster::model::Meeting::occurrence`]).
     /// Participants have `None`, since the directory knows when they were admitted.
     pub occurrence: Option<u32>,
+    /// What limits the renewal of the token. Absent in tokens of earlier versions.
+    pub renewal: Option<Renewal>,
 }
 
 /// The user that a session belongs to if the directory does not link its participant to a user.
@@ -55,6 +58,8 @@ pub(crate) struct RoomClaims {
     /// Absent in tokens of version 0.1, too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     occurrence: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    renewal: Option<Renewal>,
     aud: String,
     exp: i64,
 }
@@ -90,6 +95,7 @@ impl RoomClaims {
             inside: grant.inside,
             owner: grant.owner.clone(),
             occurrence: grant.occurrence,
+            renewal: grant.renewal,
             aud: audience.to_owned(),
             exp: expiry(now, ROOM_LIFETIME),
         }
@@ -98,8 +104,20 @@ impl RoomClaims {
 
 impl From<RoomClaims> for Grant {
     fn from(claims: RoomClaims) -> Self {
-        let RoomClaims { meeting, room, participant, role, name, audience, inside, owner, occurrence, aud: _, exp: _ } =
-            claims;
-        Self { meeting, room, participant, role, name, audience, inside, owner, occurrence }
+        let RoomClaims {
+            meeting,
+            room,
+            participant,
+            role,
+            name,
+            audience,
+            inside,
+            owner,
+            occurrence,
+            renewal,
+            aud: _,
+            exp: _,
+        } = claims;
+        Self { meeting, room, participant, role, name, audience, inside, owner, occurrence, renewal }
     }
 }

@@ -60,7 +60,7 @@ pub(super) async fn delete(
     let (meeting, message) = (request.id, message.ok_or(Rejection::MessageNotFound)?);
     let participant = request.participant(&state).map(|me| me.id);
     let is_own = state.message(meeting, message).is_some_and(|(_, one)| Some(one.participant) == participant);
-    let is_host = !is_own && request.check(Action::ModeratePeople).await.is_ok();
+    let is_host = !is_own && request.may_delete(|state| Some(state.message(meeting, message)?.1.sent_at)).await;
     let command = Command::DeleteMessage { meeting, message, participant, is_host };
     change(&request, message, command, "Message deleted").await
 }

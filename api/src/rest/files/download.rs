@@ -92,7 +92,12 @@ fn is_valid(state: &State, link: &FileLink, file: &File) -> bool {
             !matches!(record.status, ParticipantStatus::Removed | ParticipantStatus::Waiting) && !record.was_removed
         })
     });
-    is_member && state.is_file_visible_to(file, link.participant, link.is_host)
+    let has_account = |revision| {
+        let mut accounts = state.meeting(link.meeting).into_iter().flat_map(|meeting| state.accounts(&meeting.tenant));
+        accounts.any(|account| account.password_revision == revision)
+    };
+    let is_host = link.is_host && record.flatten().is_none_or(|record| record.assigned_role().can_moderate());
+    is_member && link.account.is_none_or(has_account) && state.is_file_visible_to(file, link.participant, is_host)
 }
 
 /// `GET …/:file_id/link`: a URL for browsers.
@@ -105,9 +110,10 @@ pub(super) async fn link(
     let (app, now) = (request.app.clone(), request.app.services.clock.now());
     let state = request.check_read(consistency, Action::UseChat).await?;
     let viewer = request.viewer(&state);
+    let account = request.password_revision(&state).filter(|_| viewer.participant.is_none());
     let (file, _) = Reader::Caller(Box::new(request)).find(consistency, id).await?;
     let (meeting, file) = (file.meeting, file.info.id);
-    let link = FileLink { meeting, file, participant: viewer.participant, is_host: viewer.is_host };
+    let link = FileLink { meeting, file, participant: viewer.participant, is_host: viewer.is_host, account };
     let (key, expires_at) = app.tokens.issue_file_link(link, now)?;
     let url = site.link(&app, &format!("/api/meeting/{meeting}/files/{file}?key={key}"));
     Ok(ApiResponse::new(state.revision(), json!({"url": url, "expires_at": expires_at})))

@@ -80,7 +80,6 @@ impl Reader<'_> {
         let Records { recording, index, composed, .. } = *records;
         let mut view = self.summary(recording);
         view["meeting_name"] = json!(self.state.meeting(recording.meeting).map(|meeting| &meeting.name));
-        view["can_change"] = json!(self.watcher.sees_all(self.state, recording.meeting));
         let (whole, gaps) = timeline(self.state, recording, index);
         (view["start_ms"], view["end_ms"], view["gaps"]) = (json!(whole.start_ms), json!(whole.end_ms), json!(gaps));
         view["tracks"] = index.tracks().iter().map(|track| self.track(recording, track)).collect();

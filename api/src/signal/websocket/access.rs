@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use plenary_cluster::model::ParticipantStatus;
+
 use super::{Connection, now};
 use crate::auth::Grant;
 use crate::rest::access::{is_excluded, is_member};
@@ -19,13 +21,18 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         }
     }
 
-    /// Sends a new room token to the client.
+    /// Sends a new room token to the client. Waiting for the next occurrence with the token of an earlier one does not prolong its
+    /// renewal.
     pub(super) fn refresh_token(&mut self, grant: Grant) {
         let grant = Grant { inside: grant.inside || self.opened.is_some(), ..grant };
-        if let Ok(token) = self.app.tokens.issue_room(&grant, self.app.services.clock.now()) {
+        let (state, time) = (self.app.directory().read_local(), self.app.services.clock.now());
+        let record = state.participant(grant.meeting, grant.participant);
+        let has_left = self.opened.is_none() && record.is_some_and(|one| one.status == ParticipantStatus::Left);
+        let next = if has_left { grant.renewed(&state, time) } else { Some(grant.clone().extended(&state, time)) };
+        if let Some(token) = next.as_ref().and_then(|next| self.app.tokens.issue_room(next, time).ok()) {
             self.session.handle_token(token);
         }
-        self.granted = Some((grant, now()));
+        self.granted = Some((next.unwrap_or(grant), now()));
     }
 
     /// Sends new TURN credentials to the client well before the old ones expire.

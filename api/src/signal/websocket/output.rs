@@ -117,8 +117,10 @@ where
                 }
                 Output::Activities(changed) => {
                     if let Some((meeting, participant, _)) = self.opened {
-                        let (state, participant) = (self.app.directory().read_local(), Some(participant));
-                        let viewer = Viewer { meeting, participant, is_host: self.session.is_host() };
+                        let state = self.app.directory().read_local();
+                        let me = state.participant(meeting, participant);
+                        let is_host = self.session.is_host() && me.is_some_and(|me| !me.is_stand_in());
+                        let viewer = Viewer { meeting, participant: Some(participant), is_host };
                         self.session.handle_activities(match changed {
                             Some(changed) => changed.pushes(&state, viewer),
                             None => activities::all(&state, viewer).into(),

@@ -88,9 +88,9 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let Some((meeting, me, _)) = self.session.identity() else { return Ok(()) };
         let bus = &self.app.services.room_bus;
         let open = self.whiteboards.get_or_insert_with(|| bus.whiteboards().client());
-        let (state, is_host) = (self.app.directory().read_local(), self.session.is_host());
+        let state = self.app.directory().read_local();
         let is_visible =
-            || state.whiteboard(meeting, id).is_some_and(|one| state.is_whiteboard_visible_to(one, Some(me), is_host));
+            || state.whiteboard(meeting, id).is_some_and(|one| state.is_whiteboard_visible_to(one, Some(me), false));
         match request {
             WhiteboardRequest::Close => open.close(id),
             WhiteboardRequest::Open { .. } | WhiteboardRequest::Draw(_) if !is_visible() => {
@@ -112,10 +112,9 @@ impl<Tx, Rx> Connection<Tx, Rx> {
     /// Tells the client what is new on its whiteboards.
     pub(super) fn drawn(&mut self) {
         let (Some(open), Some((meeting, me, _))) = (&mut self.whiteboards, self.session.identity()) else { return };
-        let (state, is_host) = (self.app.directory().read_local(), self.session.is_host());
-        let may_see = |id| {
-            state.whiteboard(meeting, id).is_some_and(|one| state.is_whiteboard_visible_to(one, Some(me), is_host))
-        };
+        let state = self.app.directory().read_local();
+        let may_see =
+            |id| state.whiteboard(meeting, id).is_some_and(|one| state.is_whiteboard_visible_to(one, Some(me), false));
         self.session.handle_drawings(open.take_news(may_see));
     }
 }

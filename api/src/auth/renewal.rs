@@ -1,0 +1,97 @@
+//! How long a room token can be renewed, and what ends it early.
+
+use std::time::Duration;
+
+use plenary_cluster::model::{Account, MeetingStatus, Participant, ParticipantStatus, Timestamp, UserId};
+use plenary_cluster::state::State;
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::token::{Grant, expiry};
+
+/// How long a room token can be renewed after its holder has last taken part: longer than anybody plays a recording.
+const RENEWAL_PERIOD: Duration = Duration::from_hours(12);
+
+const ACCOUNT_PREFIX: &str = "user_";
+
+/// What the renewals of a room token have in common.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Renewal {
+    /// When renewal ends, in seconds since 1970.
+    pub until: i64,
+    /// [`Account::password_revision`] when the participant joined; `None` if they have no account on this cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_revision: Option<u64>,
+    /// [`Participant::removals`] at that time.
+    #[serde(default)]
+    pub removals: u32,
+}
+
+impl Grant {
+    /// The grant of somebody who joins or takes part at `now`: the period for renewals starts anew.
+    pub(crate) fn extended(self, state: &State, now: Timestamp) -> Self {
+        let until = expiry(now, RENEWAL_PERIOD);
+        let first = || Renewal {
+            until,
+            password_revision: self.account(state).map(|account| account.password_revision),
+            removals: state.participant(self.meeting, self.participant).map_or(0, |record| record.removals),
+        };
+        let renewal = self.renewal.map_or_else(first, |renewal| Renewal { until, ..renewal });
+        Self { renewal: Some(renewal), ..self }
+    }
+
+    /// The grant for the next token of somebody who has only shown the last one. `None` once renewal has ended.
+    pub(crate) fn renewed(&self, state: &State, now: Timestamp) -> Option<Self> {
+        match self.renewal {
+            Some(Renewal { until, .. }) => (now.millis() / 1000 < until).then(|| self.clone()),
+            None => Some(self.clone().extended(state, now)),
+        }
+    }
+
+    /// Whether the token has ended although its participant belongs to the meeting: it is from before a removal, or their account
+    /// is gone or has a new password. A new password does not interrupt a call.
+    pub(crate) fn is_revoked(&self, state: &State) -> bool {
+        let Some(record) = state.participant(self.meeting, self.participant) else { return false };
+        let was_removed_since = self.renewal.is_some_and(|renewal| renewal.removals < record.removals);
+        match record.status {
+            // No token of theirs is accepted, and the error says why.
+            ParticipantStatus::Removed | ParticipantStatus::Invited => false,
+            ParticipantStatus::Left if record.was_removed => false,
+            ParticipantStatus::Connected | ParticipantStatus::Reconnecting => was_removed_since,
+            ParticipantStatus::Joining | ParticipantStatus::Waiting | ParticipantStatus::Left => {
+                was_removed_since || self.has_lost_account(state, record)
+            }
+        }
+    }
+
+    fn has_lost_account(&self, state: &State, record: &Participant) -> bool {
+        let current = self.account(state).map(|account| account.password_revision);
+        match self.renewal {
+            // This node may not know the account or its password yet.
+            Some(Renewal { password_revision, .. }) => {
+                password_revision.is_some_and(|then| state.revision() >= then && current != Some(then))
+            }
+            // Earlier versions left removed accounts in ended meetings, and their tokens do not say that there was one.
+            None => {
+                let has_ended = state.meeting(self.meeting).is_some_and(|one| one.status == MeetingStatus::Ended);
+                has_ended && current.is_none() && record.account().is_some_and(is_account_id)
+            }
+        }
+    }
+
+    fn account<'s>(&self, state: &'s State) -> Option<&'s Account> {
+        let user = state.participant(self.meeting, self.participant)?.account()?;
+        state.account(&state.meeting(self.meeting)?.tenant, user)
+    }
+}
+
+/// A new user id for an account on this cluster.
+pub(crate) fn new_account_id() -> Option<UserId> {
+    format!("{ACCOUNT_PREFIX}{}", Uuid::now_v7().as_simple()).parse().ok()
+}
+
+/// Whether a user id has the form of those for accounts.
+fn is_account_id(id: &UserId) -> bool {
+    let id = id.as_str().strip_prefix(ACCOUNT_PREFIX);
+    id.is_some_and(|id| id.len() == 32 && Uuid::try_parse(id).is_ok_and(|id| id.get_version_num() == 7))
+}
