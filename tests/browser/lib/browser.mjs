@@ -225,7 +225,7 @@ export async function showsWidth(page, width) {
 }
 
 /** The videos that a page sends and receives. They tell whether a wrong size comes from the publisher or from a node. */
-function videoStreams(page) {
+export function videoStreams(page) {
   return page.evaluate(async () => {
     const report = (await window.plenary?.pc?.getStats()) ?? [];
     const fields = ['type', 'mid', 'rid', 'active', 'frameWidth', 'framesPerSecond', 'qualityLimitationReason', 'targetBitrate', 'pliCount'];
