@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use chrono::{DateTime, NaiveDate, NaiveDateTime, NaiveTime};
+use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, NaiveTime};
 use chrono_tz::Tz as Zone;
 
 /// The names of all parts.
@@ -156,7 +156,10 @@ impl Until {
     /// Reads a date or time, also in the form of RFC 3339.
     fn parse(value: &str) -> Option<Self> {
         if let Ok(time) = DateTime::parse_from_rfc3339(value) {
-            return Some(Self::Utc(time.naive_utc()));
+            // An offset can lead to a year that does not have four digits.
+            let last = NaiveDate::from_ymd_opt(9999, 12, 31)?.and_hms_opt(23, 59, 59)?;
+            let time = time.naive_utc().min(last);
+            return (time.year() >= 0).then_some(Self::Utc(time));
         }
         let digits: String = value.chars().filter(|letter| !matches!(letter, '-' | ':' | 'T' | 'Z')).collect();
         if !digits.chars().all(|digit| digit.is_ascii_digit()) {
@@ -265,6 +268,7 @@ mod tests {
             ("FREQ=DAILY;UNTIL=2027-03-01 09:00", "FREQ=DAILY;UNTIL=20270301T090000"),
             ("FREQ=DAILY;UNTIL=20270301T090000Z", "FREQ=DAILY;UNTIL=20270301T090000Z"),
             ("FREQ=DAILY;UNTIL=2027-03-01T09:00:00.000Z;COUNT=2", "FREQ=DAILY;UNTIL=20270301T090000Z;COUNT=2"),
+            ("FREQ=DAILY;UNTIL=9999-12-31T23:59:59-05:00", "FREQ=DAILY;UNTIL=99991231T235959Z"),
             ("FREQ=DAILY;UNTIL=2027-03-01T09:00:00+01:00", "FREQ=DAILY;UNTIL=20270301T080000Z"),
         ] {
             assert_eq!(Rule::parse(pasted).map(|rule| rule.to_string()), Ok(rule.to_owned()), "{pasted}");

@@ -157,6 +157,13 @@ fn addresses_are_understood_as_people_paste_them() {
 }
 
 #[test]
+fn times_have_a_year_with_four_digits_in_utc() {
+    let read = |sent: &str| read_time(&sent.into()).map(|time| time.to_string()).ok();
+    assert_eq!(read("9999-12-31T23:59:59-05:00").as_deref(), Some("9999-12-31T23:59:59.999Z"));
+    assert_eq!([read("1000-01-01T00:00+01:00"), read("1 Jan 0100 00:00:00 GMT")], [None, None]);
+}
+
+#[test]
 fn times_are_understood_if_they_have_one_meaning() {
     let nine = "2027-01-04T09:00:00Z";
     for sent in [

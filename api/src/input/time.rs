@@ -8,6 +8,9 @@ use serde_json::Value;
 
 use super::text;
 
+/// The last time that RFC 3339 can express: 9999-12-31T23:59:59.999Z. Programs write that day in their own zone for "never".
+const LAST: Timestamp = Timestamp::from_millis(253_402_300_799_999);
+
 /// What was written: a moment, or a whole day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Moment {
@@ -56,7 +59,7 @@ pub(crate) fn read_moment(value: &Value) -> Result<Moment, TimeError> {
     }
     let (text, zone) = split_zone_name(&text);
     if let Some(time) = message_time(text) {
-        return Ok(Moment::At(time));
+        return with_four_digit_year(time);
     }
     let (date, rest) = split_date(text).ok_or(TimeError::Unknown)?;
     let date = read_date(date)?;
@@ -72,7 +75,12 @@ pub(crate) fn read_moment(value: &Value) -> Result<Moment, TimeError> {
         (None, Some(zone)) => in_zone(at, &zone).ok_or_else(|| TimeError::ClockChange(written())),
         (None, None) => Err(TimeError::NoZone(written())),
     };
-    time.map(Moment::At)
+    time.and_then(with_four_digit_year)
+}
+
+/// Responses have times in UTC, where an offset can lead to another year. Clients must be able to read them and send them again.
+fn with_four_digit_year(time: Timestamp) -> Result<Moment, TimeError> {
+    if date_of(time).year() < 1000 { Err(TimeError::Unknown) } else { Ok(Moment::At(time.min(LAST))) }
 }
 
 fn in_zone(at: NaiveDateTime, zone: &impl TimeZone) -> Option<Timestamp> {
