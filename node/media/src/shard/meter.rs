@@ -19,8 +19,8 @@ const NEW_READS: u32 = 4;
 /// active.
 const DORMANT_AFTER: Duration = Duration::from_secs(3);
 /// How long a layer is left dormant after it was enabled and did not arrive, since its publisher lacks the bandwidth or
-/// the CPU time. The time doubles with each failure, up to the second value. Browsers detect more available bandwidth
-/// only by trying.
+/// the CPU time, or has a small camera. The time doubles with each failure, up to the second value. Browsers detect more
+/// available bandwidth only by trying.
 const RETRY_AFTER: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(30));
 
 #[derive(Debug, Default)]
@@ -42,6 +42,8 @@ pub(super) struct LayerMeter {
     new: u32,
     /// When the layer was last enabled without success, and how long it is left dormant after that.
     failed: Option<(Instant, Duration)>,
+    /// The size of the layer below at the last measurement.
+    size_below: Option<Size>,
 }
 
 impl LayerMeter {
@@ -98,6 +100,11 @@ impl LayerMeter {
     /// that was never sent is estimated as twice as wide and high as the layer below, with three times its bitrate.
     pub(super) fn read(&mut self, now: Instant, size: Size, below: Option<LayerShape>) -> LayerShape {
         let bytes = std::mem::take(&mut self.bytes);
+        let size_below = below.map(|below| below.size);
+        if std::mem::replace(&mut self.size_below, size_below) != size_below {
+            // The publisher may have changed to a camera that is large enough for this layer.
+            self.failed = None;
+        }
         if self.dormant {
             self.estimate_bitrate(now, below);
         } else {
@@ -228,6 +235,19 @@ mod tests {
             assert_eq!(read(&mut meter, now - LOOK).bitrate, 0);
             assert_eq!(read(&mut meter, now).bitrate, 1_500_000);
         }
+    }
+
+    #[test]
+    fn a_failed_layer_is_retried_when_the_camera_changes_its_size() {
+        let (mut meter, mut now) = (LayerMeter::dormant(), start());
+        meter.set_wanted(now, true);
+        look(&mut meter, &mut now, &[0; 8]);
+        meter.set_wanted(now, false);
+        now += DORMANT_AFTER;
+        meter.set_wanted(now, false);
+        assert_eq!(read(&mut meter, now).bitrate, 0);
+        let resized = LayerShape { size: Size { width: 480, height: 270 }, ..BELOW };
+        assert_eq!(meter.read(now, Size::default(), Some(resized)).bitrate, 1_500_000);
     }
 
     #[test]
