@@ -36,7 +36,7 @@ export function explainDeviceError(kind: DeviceKind, error: unknown, browser: st
 /** `error` is what `openScreen` rejected with. */
 export function explainScreenError(error: unknown): DeviceError {
   const errors = text.screenErrors;
-  const { name, message } = isNamed(error) ? error : { name: 'Error', message: '' };
+  const { name, message } = isNamed(error) ? error : new Error();
   if (name === 'SecurityError' || /policy/iu.test(message)) return { cause: errors.blockedByPolicy, fix: errors.openInOwnTab };
   // Firefox finds no screen when the operating system refuses.
   if (name === 'NotAllowedError' || name === 'NotFoundError') return { cause: errors.blockedBySystem, fix: errors.allowInSystem };
