@@ -55,7 +55,7 @@ pub(super) async fn list(
     let state = request.check_read(consistency, Action::ViewParticipants).await?;
     let (id, is_user, own) = (request.id, request.is_user(), request.participant(&state).map(|own| own.id));
     let write = move || find_page(&state, id, &page, (is_user, own)).map(IntoResponse::into_response);
-    request.app.background.run(write).await?.ok_or_else(Problem::meeting_not_found)
+    request.app.background.run_for(id.to_string(), write).await?.ok_or_else(Problem::meeting_not_found)
 }
 
 /// The page of participants as a user or a participant sees it. `None` if the meeting doesn't exist.
