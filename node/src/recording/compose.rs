@@ -24,7 +24,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use plenary_api::StorageError;
-use plenary_cluster::model::{Composition, FileId, Recording, StoredObject};
+use plenary_cluster::model::{Composition, FileId, NodeId, Recording, StoredObject};
 use plenary_cluster::state::{RecordingCommand, Rejection};
 use plenary_recording::RecordingIndex;
 use tokio::time::sleep;
@@ -49,17 +49,27 @@ enum ComposeError {
     #[error(
         "ffmpeg is missing on node {0}: install it on every node, for example with `apt-get install ffmpeg`, and try again"
     )]
-    NoFfmpeg(plenary_cluster::model::NodeId),
+    NoFfmpeg(NodeId),
     #[error("ffmpeg has failed: {0}")]
     Ffmpeg(String),
-    #[error("{0}")]
-    Full(String),
+    /// By a signal, such as that of Ctrl-C, which all processes of a terminal get.
+    #[error("ffmpeg was stopped: {0}")]
+    Stopped(String),
+    #[error("the disk of node {0} is nearly full: tell the operator, and try again")]
+    Full(NodeId),
     #[error(transparent)]
     Storage(#[from] StorageError),
     #[error("the video can't be written: {0}")]
     File(#[from] io::Error),
     #[error(transparent)]
     Rejected(#[from] Rejection),
+}
+
+impl ComposeError {
+    /// Whether another attempt may succeed.
+    const fn is_temporary(&self) -> bool {
+        matches!(self, Self::Stopped(_) | Self::Storage(StorageError::Unavailable(_) | StorageError::Interrupted(_)))
+    }
 }
 
 impl Recorder {
@@ -95,10 +105,8 @@ impl Recorder {
                 Ok(()) => return,
                 Err(error) => error,
             };
-            let is_temporary =
-                matches!(error, ComposeError::Storage(StorageError::Unavailable(_) | StorageError::Interrupted(_)));
             tracing::warn!(%error, attempt, recording = %task.recording, "the video of a recording can't be made");
-            if !is_temporary || attempt >= ATTEMPTS {
+            if !error.is_temporary() || attempt >= ATTEMPTS {
                 // Otherwise, it is not this node's task any more.
                 let _ = self.set_composition(task, Composition::Failed(error.to_string()), None).await;
                 return;

@@ -37,7 +37,8 @@ const VIDEO: &str = "recording.mp4";
 const ENCODE_SOUND: &[&str] =
     &["-i", "pipe:0", "-af", "alimiter=limit=0.9:level=0", "-c:a", "aac", "-b:a", "128k", SOUND];
 
-/// How the MP4 is written. Its index is at the beginning, so that players can start before they have all of it.
+/// How the MP4 is written. Its index is at the beginning, so that players can start before they have all of it. Chapters are only in a
+/// QuickTime track: Nero's list (`chpl`) ends after 255, so that the last of these would last until the end.
 ///
 /// Raw H.264 has no timestamps. `-r` makes exact ones, unlike `-framerate`, and `setts` only copies them: the time base in
 /// which it computes differs between versions of ffmpeg.
@@ -46,7 +47,7 @@ const WRITE_VIDEO: &[&str] = &[
     "-f", "h264", "-r", "30", "-i", "pipe:0", "-i", SOUND, "-f", "ffmetadata", "-i", CHAPTERS,
     "-map", "0:v", "-map", "1:a", "-map_metadata", "2", "-map_chapters", "2", "-c", "copy",
     "-bsf:v", "setts=pts=DTS", "-video_track_timescale", "30000",
-    "-movflags", "+faststart", VIDEO,
+    "-movflags", "+faststart+disable_chpl", VIDEO,
 ];
 
 const _: () = assert!(FRAME_RATE == 30, "these arguments say so");
@@ -170,7 +171,10 @@ impl<'r> Composer<'r> {
         input: Stdio,
         arguments: impl IntoIterator<Item = &'a str>,
     ) -> Result<Ffmpeg, ComposeError> {
-        check_room(self.folder, 0).map_err(|fault| ComposeError::Full(fault.to_string()))?;
+        if let Err(fault) = check_room(self.folder, 0) {
+            tracing::warn!(%fault, "there is no room for the video of a recording");
+            return Err(ComposeError::Full(self.recorder.node));
+        }
         Ffmpeg::start((self.recorder.settings.ffmpeg, self.folder), log, input, arguments).map_err(|error| {
             if error.kind() == ErrorKind::NotFound { ComposeError::NoFfmpeg(self.recorder.node) } else { error.into() }
         })

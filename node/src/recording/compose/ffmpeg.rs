@@ -2,8 +2,9 @@
 
 use std::fs::File;
 use std::io;
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
 use std::thread;
 use std::time::Duration;
 
@@ -22,8 +23,14 @@ const LOWEST: i32 = 19;
 const WORK: Duration = Duration::from_millis(20);
 const REST: Duration = Duration::from_millis(80);
 
-/// How many letters of what ffmpeg says about an error are kept.
-const MESSAGE: usize = 300;
+/// How many characters of a line in ffmpeg's log hosts read.
+const LINE_MAX: usize = 300;
+
+/// How many characters of that log the operator reads.
+const LOG_MAX: usize = 4_000;
+
+/// The exit code of ffmpeg after SIGTERM or SIGINT.
+const STOPPED: i32 = 255;
 
 /// The arguments for all tasks.
 const GENERAL: &[&str] =
@@ -60,13 +67,14 @@ impl Ffmpeg {
 
     /// Ends the input, and waits until ffmpeg has done its work.
     pub(super) async fn finish(mut self) -> Result<(), ComposeError> {
-        if self.process.wait().await?.success() {
+        let status = self.process.wait().await?;
+        if status.success() {
             return Ok(());
         }
         let log = tokio::fs::read(&self.log).await.unwrap_or_default();
         let log = String::from_utf8_lossy(&log);
-        let last = log.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("it was killed");
-        Err(ComposeError::Ffmpeg(last.chars().take(MESSAGE).collect()))
+        tracing::info!(%status, log = ?log.chars().take(LOG_MAX).collect::<String>(), "ffmpeg has failed");
+        Err(failure(status, &log))
     }
 
     /// The cause of an error while writing to the input: if ffmpeg does not read any more, it knows why.
@@ -74,6 +82,30 @@ impl Ffmpeg {
         let is_closed = matches!(&error, ComposeError::File(error) if error.kind() == io::ErrorKind::BrokenPipe);
         if is_closed { self.finish().await.err().unwrap_or(error) } else { error }
     }
+}
+
+/// Why ffmpeg has ended with this status and this log.
+fn failure(status: ExitStatus, log: &str) -> ComposeError {
+    let has_signal = |signal: Signal| status.signal() == Some(signal.as_raw());
+    if has_signal(Signal::KILL) {
+        return ComposeError::Ffmpeg("it was killed, probably because the node ran out of memory".to_owned());
+    }
+    // The first line has the cause, and the last one only its consequence.
+    let mut lines = log.lines().map(without_context).filter(|line| !line.is_empty());
+    let lines = [lines.next(), lines.next_back()].into_iter().flatten();
+    let lines: Vec<String> = lines.map(|line| line.chars().take(LINE_MAX).collect()).collect();
+    let reason = if lines.is_empty() { status.to_string() } else { lines.join("; ") };
+    if status.code() == Some(STOPPED) || has_signal(Signal::TERM) || has_signal(Signal::INT) {
+        ComposeError::Stopped(reason)
+    } else {
+        ComposeError::Ffmpeg(reason)
+    }
+}
+
+/// A line of ffmpeg's log without prefixes such as `[vost#0:0 @ 0x55d0c8a4]`, which are addresses in its memory.
+fn without_context(line: &str) -> &str {
+    let rest = line.rsplit_once(" @ 0x").and_then(|(_, rest)| rest.split_once(']'));
+    rest.map_or(line, |(_, text)| text).trim()
 }
 
 /// In a container with a limit, priorities don't help: when it is reached, all threads wait, also those for media. There, ffmpeg works
@@ -110,5 +142,46 @@ mod tests {
         // Without arguments, it prints its own priority.
         let output = with_lowest_priority(|| Ok(Command::new("nice").output())).expect("started").await;
         assert_eq!(String::from_utf8_lossy(&output.expect("it ends").stdout).trim(), LOWEST.to_string());
+    }
+
+    fn exited(code: i32) -> ExitStatus {
+        ExitStatus::from_raw(code << 8)
+    }
+
+    #[test]
+    fn hosts_read_the_cause_of_a_failure() {
+        let log = "[vost#0:0 @ 0x55d0c8a4] Unknown encoder 'libx264'\n[vost#0:0 @ 0x55d0c8a4] Error selecting an encoder\n\
+                   Error opening output file pipe:1.\nError opening output files: Encoder not found\n\n";
+        let expected = "ffmpeg has failed: Unknown encoder 'libx264'; Error opening output files: Encoder not found";
+        assert_eq!(failure(exited(8), log).to_string(), expected);
+        assert_eq!(
+            failure(exited(1), "No such filter: 'ass'\n").to_string(),
+            "ffmpeg has failed: No such filter: 'ass'"
+        );
+        assert_eq!(failure(exited(1), "").to_string(), "ffmpeg has failed: exit status: 1");
+        let killed = failure(ExitStatus::from_raw(Signal::KILL.as_raw()), "");
+        assert!(killed.to_string().contains("out of memory") && !killed.is_temporary(), "{killed}");
+    }
+
+    #[tokio::test]
+    async fn work_is_repeated_when_ffmpeg_was_told_to_stop() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let endless = "-re -f lavfi -i anullsrc -flush_packets 1 -f s16le pipe:1".split(' ');
+        let mut ffmpeg = Ffmpeg::start(("ffmpeg", folder.path()), "log", Stdio::null(), endless).expect("started");
+        let mut output = ffmpeg.process.stdout.take().expect("it is piped");
+        tokio::io::AsyncReadExt::read_u8(&mut output).await.expect("it works");
+        let process = ffmpeg.process.id().and_then(|id| Pid::from_raw(id.cast_signed())).expect("it runs");
+        kill_process(process, Signal::TERM).expect("it is a child");
+        tokio::io::copy(&mut output, &mut tokio::io::sink()).await.expect("its output ends");
+        let error = ffmpeg.finish().await.expect_err("it has not finished");
+        assert!(error.is_temporary(), "{error}");
+    }
+
+    #[test]
+    fn systemd_leaves_ffmpeg_to_the_node() {
+        let unit = include_str!("../../../../deploy/plenary.service");
+        for setting in ["KillMode=mixed", "OOMPolicy=continue"] {
+            assert!(unit.lines().any(|line| line == setting), "{setting}");
+        }
     }
 }

@@ -179,7 +179,7 @@ async fn a_recording_becomes_one_video() {
         Sent { participant, source, film, times }
     };
     let world = World::with_recording(
-        &["Ada {\\b1} 'x', [y]; = 👩‍💻", "בוב"],
+        &["Ada {\\b1} 'x', [y]; = 👩‍💻", "בוב\\"],
         &WITH_GAP,
         &[
             sent(1, Source::Camera, "red", 0..14_000),
@@ -205,7 +205,8 @@ async fn a_recording_becomes_one_video() {
         assert!((duration - 12.0).abs() < 0.05, "the gap is cut out of {duration} s");
     }
     assert_eq!(found["format"]["tags"]["title"], "Plan = #1");
-    assert_eq!(chapters[0]["tags"]["title"], "Ada {\\b1} 'x', [y]; = 👩‍💻");
+    let titles: Vec<&str> = chapters.iter().filter_map(|chapter| chapter["tags"]["title"].as_str()).collect();
+    assert_eq!(titles, ["Ada {\\b1} 'x', [y]; = 👩‍💻", "בוב\\ ", "Screen: בוב\\ "]);
 
     // Ada speaks until 9 s of the recording, Bob from then on. The gap is between 5 and 7 s.
     let (all, beside) = ("in_w:in_h:0:0", "240:134:1032:8");

@@ -18,9 +18,6 @@ const WIDE: u32 = 100;
 /// Nothing below this size can be read on a phone.
 const SMALLEST: u32 = 14;
 
-/// A chapter that is shorter belongs to the one before: a list of hundreds helps nobody.
-const SHORTEST_CHAPTER_MS: u64 = 10_000;
-
 /// Where a text is, in pixels.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Area {
@@ -124,9 +121,7 @@ pub(super) fn chapters(title: &str, chapters: impl IntoIterator<Item = (Span, St
     let mut joined: Vec<(Span, String)> = Vec::new();
     for (span, name) in chapters {
         match joined.last_mut() {
-            Some((last, before)) if *before == name || span.duration_ms() < SHORTEST_CHAPTER_MS => {
-                last.end_ms = span.end_ms;
-            }
+            Some((last, before)) if *before == name => last.end_ms = span.end_ms,
             Some(_) | None => joined.push((span, name)),
         }
     }
@@ -145,6 +140,10 @@ fn quoted(text: &str) -> String {
             quoted.push('\\');
         }
         quoted.push(letter);
+    }
+    // ffmpeg takes a line break after a backslash as escaped, even if that backslash is escaped itself.
+    if quoted.ends_with('\\') {
+        quoted.push(' ');
     }
     quoted
 }
@@ -166,7 +165,7 @@ mod tests {
         assert!(line.ends_with("}\\{\\\u{2060}b1\\}A\\\u{2060}NB Dialogue: 0,x"), "{line}");
         let file = chapters("a=b\nSTART=7", [(Span { start_ms: 0, end_ms: 20_000 }, "#1; [CHAPTER]\\".to_owned())]);
         let expected = ";FFMETADATA1\ntitle=a\\=b START\\=7\n\
-                        [CHAPTER]\nTIMEBASE=1/1000\nSTART=0\nEND=20000\ntitle=\\#1\\; [CHAPTER]\\\\\n";
+                        [CHAPTER]\nTIMEBASE=1/1000\nSTART=0\nEND=20000\ntitle=\\#1\\; [CHAPTER]\\\\ \n";
         assert_eq!(file, expected);
     }
 
@@ -186,10 +185,18 @@ mod tests {
     }
 
     #[test]
-    fn short_chapters_belong_to_the_one_before() {
+    fn each_turn_is_one_chapter() {
         let chapter = |start_ms, end_ms, name: &str| (Span { start_ms, end_ms }, name.to_owned());
-        let all = [chapter(0, 5_000, "Ada"), chapter(5_000, 8_000, "Bob"), chapter(8_000, 30_000, "Ada")];
-        let file = chapters("", all);
-        assert_eq!((file.matches("[CHAPTER]").count(), file.contains("END=30000")), (1, true));
+        let scenes = [
+            chapter(0, 13_000, "Ada"),
+            chapter(13_000, 16_000, "Bob"),
+            chapter(16_000, 24_000, "Bob"),
+            chapter(24_000, 32_000, "Ada"),
+            chapter(32_000, 40_000, "Bob"),
+        ];
+        let file = chapters("", scenes);
+        let values = |key: &str| file.lines().filter_map(|line| line.strip_prefix(key)).collect::<Vec<_>>();
+        assert_eq!(values("title="), ["", "Ada", "Bob", "Ada", "Bob"]);
+        assert_eq!(values("END="), ["13000", "24000", "32000", "40000"]);
     }
 }
