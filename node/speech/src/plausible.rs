@@ -1,11 +1,26 @@
 //! Tells speech from what the model makes up when there is none: Whisper writes "Thank you." for a fan, or the same words
 //! without end.
 
+use crate::sound::RATE;
+
+/// The most tokens of a text: so many, and so many more for each second. Nobody speaks faster, but a model that repeats itself
+/// would not stop.
+const TOKENS: usize = 20;
+const TOKENS_PER_SECOND: usize = 12;
+
+/// The same in characters, for scripts in which each takes a token or more: Bengali needs nine times the tokens of English.
+const CHARACTERS: usize = 20;
+const CHARACTERS_PER_SECOND: usize = 25;
+
 /// From this probability of silence on, an uncertain text is made up (OpenAI's `no_speech_threshold`).
 const SILENT: f32 = 0.6;
 
 /// The average logarithm of the probabilities below which a text is uncertain (`logprob_threshold`).
 const UNCERTAIN: f32 = -1.0;
+
+/// Below this, a text is made up whatever the probability of silence is, which is too low for a short sound. With whisper-tiny, speech
+/// in loud noise had -1.0 to -1.2, and noise alone -1.6 to -2.0.
+const MADE_UP: f32 = -1.4;
 
 /// Texts that can be compressed to a smaller part than this repeat themselves (`compression_ratio_threshold`).
 const REPETITIVE: f32 = 2.4;
@@ -20,6 +35,8 @@ const REPEATED: usize = 10;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Plausible,
+    /// Somebody has spoken, but not clearly. The text is used unless there is a better one.
+    Uncertain,
     /// There may be speech, but not this.
     Wrong,
     /// Nobody has spoken.
@@ -29,14 +46,22 @@ pub(crate) enum Verdict {
 /// Judges a text by how often it repeats itself, the average logarithm of its tokens' probabilities, and the probability that
 /// nobody speaks.
 pub(crate) fn judge(text: &str, certainty: f32, silence: f32) -> Verdict {
-    let is_wrong = certainty < UNCERTAIN || !text.contains(char::is_alphanumeric);
-    if is_wrong && silence > SILENT {
+    let (is_uncertain, is_empty) = (certainty < UNCERTAIN, !text.contains(char::is_alphanumeric));
+    if (is_uncertain || is_empty) && silence > SILENT {
         Verdict::Silence
-    } else if is_wrong || compression(text) > REPETITIVE {
+    } else if is_empty || certainty < MADE_UP || compression(text) > REPETITIVE {
         Verdict::Wrong
+    } else if is_uncertain {
+        Verdict::Uncertain
     } else {
         Verdict::Plausible
     }
+}
+
+/// Whether a text of so many tokens is longer than what anybody says in so many samples.
+pub(crate) fn is_endless(text: &str, tokens: usize, samples: usize) -> bool {
+    tokens >= TOKENS + TOKENS_PER_SECOND * samples / RATE
+        && text.chars().count() >= CHARACTERS + CHARACTERS_PER_SECOND * samples / RATE
 }
 
 /// Whether something is in a text twice in a row.
@@ -46,9 +71,11 @@ pub(crate) fn has_repetition(text: &str) -> bool {
         .any(|length| letters.windows(2 * length).any(|both| both[..length] == both[length..]))
 }
 
-/// How many times smaller the text gets.
+/// How many times smaller the text gets, with one byte for each character. In UTF-8, all letters of a script such as Tamil begin
+/// with the same two bytes, which would count as repetition.
 fn compression(text: &str) -> f32 {
-    text.len() as f32 / miniz_oxide::deflate::compress_to_vec_zlib(text.as_bytes(), COMPRESSION).len() as f32
+    let bytes: Vec<u8> = text.chars().map(|one| u32::from(one).to_le_bytes()[0]).collect();
+    bytes.len() as f32 / miniz_oxide::deflate::compress_to_vec_zlib(&bytes, COMPRESSION).len() as f32
 }
 
 #[cfg(test)]
@@ -63,9 +90,10 @@ mod tests {
     }
 
     #[test]
-    fn uncertain_text_is_made_up() {
+    fn uncertain_text_is_kept_unless_it_is_likely_made_up() {
         assert_eq!(judge("Thank you.", -1.2, 0.8), Verdict::Silence);
-        assert_eq!(judge("Thank you.", -1.2, 0.1), Verdict::Wrong);
+        assert_eq!(judge("Thank you.", -1.2, 0.1), Verdict::Uncertain);
+        assert_eq!(judge("The End.", -1.8, 0.4), Verdict::Wrong);
         assert_eq!(judge(" ... ♪", -0.1, 0.8), Verdict::Silence);
         assert_eq!(judge(" ... ♪", -0.1, 0.1), Verdict::Wrong);
     }
@@ -82,8 +110,35 @@ mod tests {
         assert!(!has_repetition(""));
     }
 
+    /// About twelve seconds of speech each, in Hindi, Tamil and Bengali. A model has translated them.
+    const INDIC: [&str; 3] = [
+        "खोज अब बहुत तेज़ हो गई है, और तस्वीरें आने पर पन्ना अब नहीं उछलता। घोषणा कौन लिखेगा? हमें उसे अगले सप्ताह सभी ग्राहकों को भेजना है।",
+        "தேடல் இப்போது மிகவும் வேகமாக இருக்கிறது, படங்கள் வரும்போது பக்கம் இனி குதிப்பதில்லை. அறிவிப்பை யார் எழுதப் போகிறார்கள்? அதை அடுத்த \
+         வாரம் எல்லா வாடிக்கையாளர்களுக்கும் அனுப்ப வேண்டும்.",
+        "অনুসন্ধান এখন অনেক দ্রুত, এবং ছবি এলে পাতাটি আর লাফায় না। ঘোষণাটি কে লিখবে? আগামী সপ্তাহে এটি সব গ্রাহকের কাছে পাঠাতে হবে।",
+    ];
+
+    #[test]
+    fn speech_in_indic_scripts_is_neither_endless_nor_repetitive() {
+        for text in INDIC {
+            // No text takes more tokens than bytes.
+            assert!(!is_endless(text, text.len(), 12 * RATE), "{text}");
+            assert_eq!(judge(text, -0.3, 0.1), Verdict::Plausible, "{text}");
+            let repeated = text.repeat(4);
+            assert!(is_endless(&repeated, repeated.len(), 12 * RATE), "{text}");
+            assert_eq!(judge(&repeated, -0.3, 0.1), Verdict::Wrong, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_text_is_endless_when_nobody_speaks_so_fast() {
+        assert!(!is_endless(&" and so on".repeat(10), 30, 2 * RATE));
+        assert!(is_endless(&" and so on".repeat(15), 45, 2 * RATE));
+    }
+
     #[test]
     fn endless_repetition_is_wrong() {
+        assert_eq!(judge(&"I'm sorry. ".repeat(20), -1.2, 0.0), Verdict::Wrong);
         assert_eq!(judge(&"I'm sorry. ".repeat(20), -0.1, 0.0), Verdict::Wrong);
         assert_eq!(judge("No, no, no. That is not what I meant.", -0.1, 0.0), Verdict::Plausible);
     }

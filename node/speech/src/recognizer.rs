@@ -11,7 +11,7 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde::de::DeserializeOwned;
 
 use crate::phrases::Phrase;
-use crate::plausible::{Verdict, has_repetition, judge};
+use crate::plausible::{Verdict, has_repetition, is_endless, judge};
 use crate::search::{Found, probabilities, search};
 use crate::sound::{self, RATE};
 use crate::vocabulary::{Marks, Vocabulary};
@@ -39,11 +39,6 @@ const RELATED: Duration = Duration::from_secs(30);
 
 /// How many tokens of it are used. More take time without adding much.
 const EARLIER_TOKENS: usize = 60;
-
-/// The most tokens of a text: so many, and so many more for each second. Nobody speaks faster, but a model that repeats itself
-/// would not stop.
-const TOKENS: usize = 20;
-const TOKENS_PER_SECOND: usize = 12;
 
 /// How much the language of a phrase counts beside those before.
 const NEWEST: f32 = 0.4;
@@ -139,7 +134,6 @@ pub struct Recognizer {
     whisper: Whisper,
     marks: Marks,
     vocabulary: Vocabulary,
-    longest_text: usize,
     threads: ThreadPool,
 }
 
@@ -169,8 +163,7 @@ impl Recognizer {
             .thread_name(|number| format!("speech-{number}"))
             .start_handler(move |_| start())
             .build()?;
-        // A half of the positions is for the earlier text.
-        Ok(Self { whisper, marks, vocabulary, longest_text: dimensions.positions / 2, threads })
+        Ok(Self { whisper, marks, vocabulary, threads })
     }
 
     /// Recognises what was said in a phrase. It blocks for a while. Returns nothing if it was no speech.
@@ -208,16 +201,14 @@ impl Recognizer {
         context: &mut Context,
     ) -> candle_core::Result<Option<(Found, String)>> {
         let mut decoding = self.whisper.listen(samples, samples.len() + SILENCE)?;
-        let end = self.marks.first_time() + u32::try_from(samples.len() / FEATURE).unwrap_or(0);
-        let longest = (TOKENS + TOKENS_PER_SECOND * samples.len() / RATE).min(self.longest_text);
         let related = |(end, _): &(Instant, Vec<u32>)| start.saturating_duration_since(*end) < RELATED;
         let earlier = context.earlier.take().filter(related).map(|(_, tokens)| tokens).unwrap_or_default();
         // The earlier text can mislead, so there is a second attempt without it.
         let mut attempts = if earlier.is_empty() { vec![Vec::new()] } else { vec![Vec::new(), earlier] };
-        let mut is_first = true;
+        let (mut is_first, mut uncertain) = (true, None::<(Found, String)>);
         while let Some(earlier) = attempts.pop() {
             let Attempt { found, silence, language, heard } =
-                self.attempt(&mut decoding, &earlier, context, end, longest)?;
+                self.attempt(&mut decoding, &earlier, context, samples.len())?;
             let text = self.vocabulary.text(&found.tokens);
             if std::mem::take(&mut is_first) && has_repetition(&text) {
                 decoding = self.whisper.listen(samples, self.whisper.longest())?;
@@ -234,21 +225,25 @@ impl Recognizer {
                     context.heard = heard;
                     return Ok(Some((found, language)));
                 }
-                Verdict::Silence => break,
-                Verdict::Wrong => decoding.restart(),
+                Verdict::Silence => return Ok(None),
+                // It does not become the earlier text of the next phrase, which it would mislead.
+                Verdict::Uncertain if uncertain.as_ref().is_none_or(|(best, _)| best.certainty < found.certainty) => {
+                    uncertain = Some((found, language));
+                }
+                Verdict::Uncertain | Verdict::Wrong => {}
             }
+            decoding.restart();
         }
-        Ok(None)
+        Ok(uncertain)
     }
 
-    /// Decodes a text that follows `earlier`.
+    /// Decodes a text that follows `earlier`, for a sound of so many samples.
     fn attempt(
         &self,
         decoding: &mut Decoding<'_>,
         earlier: &[u32],
         context: &Context,
-        end: u32,
-        longest: usize,
+        samples: usize,
     ) -> candle_core::Result<Attempt> {
         let before = (!earlier.is_empty()).then(|| self.marks.before());
         let start: Vec<u32> = before.into_iter().chain(earlier.iter().copied()).chain([self.marks.start]).collect();
@@ -258,7 +253,9 @@ impl Recognizer {
         let (language, token) = self.language(&chances, context.language.as_deref(), &mut heard);
         let task: Vec<u32> = token.into_iter().chain(self.marks.transcribe()).collect();
         let chances = if task.is_empty() { chances } else { decoding.push(&task)? };
-        Ok(Attempt { found: search(decoding, chances, &self.marks, end, longest)?, silence, language, heard })
+        let end = self.marks.first_time() + u32::try_from(samples / FEATURE).unwrap_or(0);
+        let is_too_long = |tokens: &[u32]| is_endless(&self.vocabulary.text(tokens), tokens.len(), samples);
+        Ok(Attempt { found: search(decoding, chances, &self.marks, end, is_too_long)?, silence, language, heard })
     }
 
     /// The language of a phrase with its token: the one that the person speaks, or the most likely one. Short phrases are easily

@@ -23,14 +23,14 @@ pub(crate) struct Found {
     pub(crate) certainty: f32,
 }
 
-/// Extends a text, for which `chances` says what is likely first, until it is complete or has `longest` tokens: then it is endless, and
-/// only what is complete is kept. `end` is the time at which the sound ends.
+/// Extends a text, for which `chances` says what is likely first, until it is complete, endless, or as long as the model allows. In the
+/// last two cases, only what is complete is kept. `end` is the time at which the sound ends.
 pub(crate) fn search(
     decoding: &mut Decoding<'_>,
     mut chances: Vec<f32>,
     marks: &Marks,
     end: u32,
-    longest: usize,
+    is_endless: impl Fn(&[u32]) -> bool,
 ) -> Result<Found> {
     let mut found = Found::default();
     let mut certainty = 0.0;
@@ -42,7 +42,7 @@ pub(crate) fn search(
         if token == marks.end {
             return Ok(found);
         }
-        if found.tokens.len() >= longest {
+        if decoding.is_full() || is_endless(&found.tokens) {
             drop_incomplete(&mut found.tokens, marks);
             return Ok(found);
         }

@@ -38,7 +38,7 @@ pub(crate) struct Dimensions {
     #[serde(rename = "max_source_positions")]
     features: usize,
     #[serde(rename = "max_target_positions")]
-    pub(crate) positions: usize,
+    positions: usize,
     encoder_layers: usize,
     encoder_attention_heads: usize,
     decoder_layers: usize,

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use opus_pure::{Application, OggOpusReader, OpusEncoder};
+use opus_pure::{Application, OggOpusReader, OpusDecoder, OpusEncoder};
 use plenary_media::opus;
 use plenary_media::packet::{Codec, Packet};
 use plenary_media::temporal::Temporal;
@@ -72,6 +72,26 @@ fn speech_becomes_lines_with_times() {
         assert!(lines[0].start - start < Duration::from_millis(500), "{lines:?}");
         assert!(start + length - lines[lines.len() - 1].end < Duration::from_secs(1), "{lines:?}");
     }
+}
+
+#[test]
+fn unclear_speech_gets_its_most_likely_text() {
+    let mut recording = OggOpusReader::new(include_bytes!("speech.opus").as_slice()).expect("valid test data");
+    let (mut decoder, mut speech) = (OpusDecoder::new(48_000, 1).expect("valid test data"), Vec::new());
+    for packet in recording.packets() {
+        let (packet, mut samples) = (packet.expect("valid test data"), [0.0; FRAME]);
+        let length = decoder.decode(&packet.data, FRAME, &mut samples).expect("valid test data");
+        speech.extend_from_slice(&samples[..length]);
+    }
+    let mut random = 1_u32;
+    // The first four seconds, in so much noise that the model is uncertain.
+    let sound = |at: usize| {
+        random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+        let noise = ((random >> 16) as f32 / 65_536.0 - 0.5) * 0.6;
+        if (24_000..216_000).contains(&at) { speech[at - 24_000] + noise } else { 0.0 }
+    };
+    let (_, lines) = listen(&recognizer(), encode(sound), Some("en"));
+    assert!(lines.iter().any(|line| line.text.contains("no longer")), "{lines:?}");
 }
 
 #[test]

@@ -64,6 +64,11 @@ impl Decoding<'_> {
         self.position = 0;
     }
 
+    /// Whether the model has no position for another token.
+    pub(crate) fn is_full(&self) -> bool {
+        self.decoder.positions.dims().first().is_none_or(|positions| self.position >= *positions)
+    }
+
     /// Adds tokens. Returns for each token of the vocabulary how likely it is next, as a logarithm plus a constant.
     pub(crate) fn push(&mut self, tokens: &[u32]) -> Result<Vec<f32>> {
         let Decoder { tokens: table, positions, layers, norm } = self.decoder;
