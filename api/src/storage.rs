@@ -12,7 +12,7 @@ use plenary_cluster::model::StoredObject;
 /// The content of an object, which is never in memory as a whole.
 pub type Content = BoxStream<'static, io::Result<Bytes>>;
 
-/// Why an object can't be stored or read.
+/// Why an object can't be stored or read. Users read these texts, so they name no addresses or folders: the storage logs those.
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
     /// The disks have no room. The text says which, and what helps.

@@ -147,6 +147,36 @@ async fn events_have_the_records_of_the_rest_interface() {
 }
 
 #[tokio::test]
+async fn events_about_a_recording_have_its_record_without_links_until_it_is_deleted() {
+    let world = World::new();
+    let events = ["recording.started", "recording.deleted"];
+    let webhook = create(&world, json!({"url": "https://app.example/", "events": events})).await;
+    let (id, host) = world.live().await;
+    let path = format!("/api/meeting/{id}");
+    let started = world.ask("POST", &format!("{path}/recordings/start"), Some(&host), Some(&json!({}))).await;
+    assert!(started.status.is_success(), "{}", started.text);
+    let mut recording = started.json()["data"].clone();
+    let deliveries = format!("/api/webhooks/{}/deliveries", webhook["id"].as_str().unwrap());
+    let latest = async || {
+        let delivery = read(&world, &deliveries).await[0]["id"].clone();
+        read(&world, &format!("{deliveries}/{}", delivery.as_str().unwrap())).await["payload"].clone()
+    };
+
+    let sent = latest().await;
+    recording.as_object_mut().unwrap().retain(|field, _| !field.ends_with("url"));
+    // It grows with the clock.
+    recording["duration_seconds"] = json!(sent["data"]["recording"]["duration_seconds"].as_u64().unwrap());
+    let expected = json!({"meeting_id": id, "recording_id": recording["id"], "recording": recording});
+    assert_eq!((&sent["type"], &sent["data"]), (&json!("recording.started"), &expected));
+
+    let own = format!("{path}/recordings/{}", recording["id"].as_str().unwrap());
+    assert!(world.ask("DELETE", &own, Some(&host), None).await.status.is_success());
+    let sent = latest().await;
+    let expected = json!({"meeting_id": id, "recording_id": recording["id"], "recording": null});
+    assert_eq!((&sent["type"], &sent["data"]), (&json!("recording.deleted"), &expected));
+}
+
+#[tokio::test]
 async fn the_creator_gets_a_mail_when_the_receiver_ends_a_webhook() {
     let world = World::new();
     let body = json!({"url": "https://app.example/hook?token=secret", "description": "<b>Timetable</b>"});

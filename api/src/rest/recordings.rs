@@ -19,7 +19,7 @@ use uuid::Uuid;
 pub(super) use self::consent::give as give_consent;
 use self::files::Records;
 use self::view::Reader;
-pub(super) use self::view::latest_page_url;
+pub(super) use self::view::{latest_page_url, without_links};
 use super::body::JsonObject;
 use super::caller::{IdInMeeting, ParticipantPath};
 use super::endpoint::{Access, Endpoint};

@@ -403,6 +403,7 @@ impl State {
         let recording = Arc::new(Recording { revision: self.revision, ..recording });
         let old = self.recordings.insert((recording.meeting, recording.id), Arc::clone(&recording));
         self.index.change_recording(old.as_deref(), Some(&recording));
+        self.notify_of_recording(old.as_deref(), Some(&recording));
     }
 
     /// Deletes a recording with everything that belongs to it.
@@ -413,6 +414,7 @@ impl State {
         self.delete_captions_in(recording);
         let old = self.recordings.remove(&(meeting, id));
         self.index.change_recording(old.as_deref(), None);
+        self.notify_of_recording(old.as_deref(), None);
         self.emit_once(EventKind::RecordingsChanged { meeting });
     }
 

@@ -33,6 +33,30 @@ pub(in crate::rest) fn latest_page_url(app: &App, site: &Site, state: &State, me
     Some(page_url(app, site, latest))
 }
 
+/// A recording as hosts see it, without links.
+pub(in crate::rest) fn without_links(state: &State, recording: &Recording, now: Timestamp) -> Value {
+    let duration_ms =
+        if recording.status.is_running() { recorded_millis(recording, now) } else { recording.duration_ms };
+    json!({
+        "id": recording.id,
+        "type": if recording.video { "video" } else { "audio" },
+        "duration_seconds": duration_ms / 1000,
+        "size_mb": one_decimal(recording.size, 1_000_000),
+        "created_at": recording.ended_at.unwrap_or(recording.started_at),
+        "started_at": recording.started_at,
+        "ended_at": recording.ended_at,
+        "started_by": recording.started_by,
+        "status": status_name(recording.status),
+        "room_id": recording.room,
+        "room_name": Some(&recording.room_name).filter(|name| !name.is_empty()),
+        "problem": recording.problem,
+        "missing": missing(state, recording),
+        "composition": composition(&recording.composition),
+        "delete_at": recording.delete_at,
+        "hold": recording.is_held,
+    })
+}
+
 impl Reader<'_> {
     /// A link to a file of a recording, for this person and the next five minutes.
     fn link(&self, recording: &Recording, file: &str) -> Option<String> {
@@ -47,32 +71,12 @@ impl Reader<'_> {
     pub(super) fn summary(&self, recording: &Recording) -> Value {
         let page = page_url(self.app, self.site, recording);
         let composed = composed_file(recording).and_then(|_| self.link(recording, COMPOSED));
-        let problem = recording.problem.as_ref().filter(|_| self.watcher.sees_all(self.state, recording.meeting));
-        json!({
-            "id": recording.id,
-            "type": if recording.video { "video" } else { "audio" },
-            "url": composed.as_ref().unwrap_or(&page),
-            "page_url": page,
-            "duration_seconds": self.duration_ms(recording) / 1000,
-            "size_mb": one_decimal(recording.size, 1_000_000),
-            "created_at": recording.ended_at.unwrap_or(recording.started_at),
-            "started_at": recording.started_at,
-            "ended_at": recording.ended_at,
-            "started_by": recording.started_by,
-            "status": status_name(recording.status),
-            "room_id": recording.room,
-            "room_name": Some(&recording.room_name).filter(|name| !name.is_empty()),
-            "problem": problem,
-            "missing": missing(self.state, recording),
-            "composition": composition(&recording.composition),
-            "delete_at": recording.delete_at,
-            "hold": recording.is_held,
-        })
-    }
-
-    fn duration_ms(&self, recording: &Recording) -> u64 {
-        let now: Timestamp = self.app.services.clock.now();
-        if recording.status.is_running() { recorded_millis(recording, now) } else { recording.duration_ms }
+        let mut view = without_links(self.state, recording, self.app.services.clock.now());
+        (view["url"], view["page_url"]) = (json!(composed.as_ref().unwrap_or(&page)), json!(page));
+        if !self.watcher.sees_all(self.state, recording.meeting) {
+            view["problem"] = Value::Null;
+        }
+        view
     }
 
     /// A recording with everything that belongs to it.

@@ -5,7 +5,7 @@ use plenary_cluster::state::{Delivery, EventContent, State};
 use serde_json::{Value, json};
 
 use crate::activities::{Viewer, poll_info, question_info};
-use crate::rest::{chat, files, view};
+use crate::rest::{chat, files, recordings, view};
 
 /// The body of an event. What was deleted since it happened is `null`.
 #[must_use]
@@ -31,6 +31,11 @@ fn data(state: &State, delivery: &Delivery) -> Value {
         EventContent::Question(question) => {
             let question = state.question(meeting, *question);
             ("question", json!(question.and_then(|question| question_info(state, question, host))))
+        }
+        EventContent::Recording(id) => {
+            let recording = state.recording(meeting, *id).map(|one| recordings::without_links(state, one, state.now()));
+            // The id says which one was deleted.
+            return json!({"meeting_id": meeting, "recording_id": id, "recording": recording});
         }
     };
     json!({"meeting_id": meeting, name: record})

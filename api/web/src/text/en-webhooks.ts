@@ -54,6 +54,10 @@ export const webhooks = {
     'poll.closed': 'Poll closed',
     'question.asked': 'Question asked',
     'question.answered': 'Question answered',
+    'recording.started': 'Recording started',
+    'recording.ready': 'Recording ready to play',
+    'recording.failed': 'Recording failed',
+    'recording.deleted': 'Recording deleted',
     'webhook.test': 'Test',
   } as Partial<Record<string, string>>,
 

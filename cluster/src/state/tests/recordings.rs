@@ -1,6 +1,7 @@
 //! Recordings, and who agrees to them.
 
 mod missing;
+mod webhook_events;
 
 use proptest::prelude::*;
 

@@ -33,7 +33,8 @@ impl State {
             | EventContent::Message(_)
             | EventContent::File(_)
             | EventContent::Poll(_)
-            | EventContent::Question(_) => None,
+            | EventContent::Question(_)
+            | EventContent::Recording(_) => None,
         };
         let tenant = identity.tenant();
         let all = self.webhooks(tenant).flat_map(|webhook: &Webhook| self.deliveries_before(webhook.id, None));

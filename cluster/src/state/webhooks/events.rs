@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::EventContent;
 use crate::format::enum_layout;
-use crate::model::{MeetingId, MeetingStatus, ParticipantId, WebhookId};
+use crate::model::{MeetingId, MeetingStatus, ParticipantId, Recording, RecordingStatus, WebhookId};
 use crate::state::State;
 
 /// Declares the events: a stored number that must never be reused, the cluster version that adds it, and its name for
@@ -49,6 +49,10 @@ webhook_events! {
     14 since 2: QuestionAsked = "question.asked",
     15 since 2: QuestionAnswered = "question.answered",
     16 since 2: WebhookTest = "webhook.test",
+    17 since 3: RecordingStarted = "recording.started",
+    18 since 3: RecordingReady = "recording.ready",
+    19 since 3: RecordingFailed = "recording.failed",
+    20 since 3: RecordingDeleted = "recording.deleted",
 }
 
 impl WebhookEvent {
@@ -72,6 +76,18 @@ impl WebhookEvent {
             | (Some(Live), Live)
             | (Some(Paused), Paused)
             | (Some(Ended), Ended) => Self::MeetingUpdated,
+        }
+    }
+
+    /// What happened to a recording with these statuses. Before its start and after its deletion, it has none.
+    fn of_recording(before: Option<RecordingStatus>, now: Option<RecordingStatus>) -> Option<Self> {
+        use RecordingStatus::{Active, Failed, Paused, Processing, Ready};
+        match now {
+            _ if now == before => None,
+            None => Some(Self::RecordingDeleted),
+            Some(Ready) => Some(Self::RecordingReady),
+            Some(Failed) => Some(Self::RecordingFailed),
+            Some(Active | Paused | Processing) => before.is_none().then_some(Self::RecordingStarted),
         }
     }
 }
@@ -98,6 +114,15 @@ impl State {
     ) {
         if let Some(participant) = self.participants.get(&(meeting, id)).map(Arc::clone) {
             self.notify(event, meeting, &EventContent::Participant(participant));
+        }
+    }
+
+    /// The same for a change of a recording, if that is an event.
+    pub(in crate::state) fn notify_of_recording(&mut self, before: Option<&Recording>, now: Option<&Recording>) {
+        let event = WebhookEvent::of_recording(before.map(|one| one.status), now.map(|one| one.status));
+        // Nodes of version 2 queue no such events, not even for webhooks that get all.
+        if let (Some(event), Some(recording), 3..) = (event, now.or(before), self.cluster_version()) {
+            self.notify(event, recording.meeting, &EventContent::Recording(recording.id));
         }
     }
 }

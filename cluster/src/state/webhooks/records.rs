@@ -7,8 +7,8 @@ use std::sync::Arc;
 use super::WebhookEvent;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    DeliveryId, FileId, Meeting, MeetingId, Participant, PollId, QuestionId, TenantId, Timestamp, UserId, WebhookId,
-    WebhookProblem,
+    DeliveryId, FileId, Meeting, MeetingId, Participant, PollId, QuestionId, RecordingId, TenantId, Timestamp, UserId,
+    WebhookId, WebhookProblem,
 };
 
 /// After this many failures in a row, a receiver counts as failing: it is not asked for a while, and then with one event only.
@@ -164,6 +164,7 @@ pub enum EventContent {
     File(FileId),
     Poll(PollId),
     Question(QuestionId),
+    Recording(RecordingId),
 }
 
 struct_layout!(Webhook {
@@ -209,4 +210,5 @@ enum_layout!(EventContent {
     4 since 2: File(file),
     5 since 2: Poll(poll),
     6 since 2: Question(question),
+    7 since 3: Recording(recording),
 });
