@@ -115,8 +115,13 @@ impl Recorded {
 
     /// Plays all tracks of a participant from the beginning to the end.
     async fn check_tracks(&self, recording: &Value, who: &Participant) -> Result<()> {
+        self.check_tracks_of(recording, who.id()).await
+    }
+
+    /// The same for the participant with this id.
+    async fn check_tracks_of(&self, recording: &Value, id: &str) -> Result<()> {
         let tracks = recording["tracks"].as_array().context("tracks")?;
-        let own: Vec<&Value> = tracks.iter().filter(|track| track["participant_id"] == who.id()).collect();
+        let own: Vec<&Value> = tracks.iter().filter(|track| track["participant_id"] == id).collect();
         ensure!(own.len() == 2, "a camera and a microphone, not {own:?}");
         for track in own {
             let player = self.play(track).await?;
@@ -230,6 +235,28 @@ async fn another_node_continues_after_a_crash() -> Result<()> {
     ensure!(lost_ms <= MOST_LOST_MS, "{lost_ms} ms are lost");
     for who in [&ada, &bob] {
         recorded.check_tracks(&recording, who).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_load_test_can_be_recorded_and_played() -> Result<()> {
+    let recorded = Recorded::start(1, TRACKS_ONLY).await?;
+    recorded.change("start").await?;
+    let (url, meeting) = (recorded.cluster.base_url(1), recorded.meeting.id.clone());
+    let mut load = tokio::process::Command::new(plenary_tests::plenary()?);
+    load.args(["load", "--url", &url, "--meeting", &meeting, "--recording-consent", "--publishers", "2"]);
+    load.args(["--seconds", "3", "--patience", "20", "--max-frozen-percent", "100"]);
+    let output = load.kill_on_drop(true).output().await?;
+    ensure!(output.status.success(), "{output:?}");
+
+    let recording = recorded.finish().await?;
+    let tracks = recording["tracks"].as_array().context("tracks")?;
+    let people: std::collections::BTreeSet<&str> =
+        tracks.iter().filter_map(|one| one["participant_id"].as_str()).collect();
+    ensure!(people.len() == 2, "two publishers, not {tracks:?}");
+    for id in people {
+        recorded.check_tracks_of(&recording, id).await?;
     }
     Ok(())
 }

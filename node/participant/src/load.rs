@@ -67,6 +67,10 @@ pub struct Plan {
     pub apart: bool,
     /// Publishers join without sending media.
     pub silent: bool,
+    /// Publishers send [`crate::Clip::test_pattern`], which can be decoded.
+    pub decodable: bool,
+    /// Publishers agree to be recorded.
+    pub recording_consent: bool,
     /// Subscribers join as audience: they are counted, but not listed.
     pub audience: bool,
     /// Participants continue on another node if their own one fails.

@@ -25,6 +25,8 @@ pub struct Options {
     pub password: Option<String>,
     /// Joins as audience: the participant is counted but not listed, and can't publish.
     pub audience: bool,
+    /// Agrees to be recorded when it joins.
+    pub recording_consent: bool,
     /// The seed of all synthetic media, which is part of every packet. It differs for each call of `new`, also between
     /// processes.
     pub publisher: u64,
@@ -64,6 +66,7 @@ impl Options {
             user_token: None,
             password: None,
             audience: false,
+            recording_consent: false,
             publisher: next_publisher(),
             sources: vec![SourceName::Microphone, SourceName::Camera],
             publish: vec![SourceName::Microphone, SourceName::Camera],

@@ -196,7 +196,7 @@ impl Peer {
 
     /// Like [`Self::starting`], but sends no requests.
     fn silent(start: Instant, now: Instant, mut options: PeerOptions) -> Result<Self, PeerError> {
-        options.video = options.clip.as_ref().map_or(options.video, |clip| clip.video());
+        options.video = options.clip.as_ref().map_or(options.video, |clip| clip.video(options.video));
         let mut rtc = config(&[options.video.codec]).build(now);
         let candidate = Candidate::host(options.local, "udp");
         let candidate =

@@ -18,7 +18,7 @@ use self::freezes::Freezes;
 use crate::histogram::Histogram;
 use crate::marker::{Marker, Unreadable};
 use crate::report::{Segment, SenderReport, SlotKind, SlotReport, SlotStats, is_before};
-use crate::source::{Codec, Epoch};
+use crate::source::{Codec, Epoch, opus_marker};
 
 /// The maximum number of announcements, segments and sender reports that are stored.
 const MAX_ENTRIES: usize = 512;
@@ -242,7 +242,7 @@ impl Receiver {
 
     fn read(&self, arrival: Arrival<'_>) -> Result<(Marker, Option<(u16, u16)>), Unreadable> {
         match self.kind {
-            SlotKind::Audio => Ok((Marker::read(arrival.payload.get(1..).unwrap_or_default())?, None)),
+            SlotKind::Audio => Ok((Marker::read(opus_marker(arrival.payload))?, None)),
             SlotKind::Video => {
                 let codec = arrival.codec.ok_or(Unreadable::Foreign)?;
                 let parsed = codec.parse(arrival.payload).ok_or(Unreadable::Foreign)?;

@@ -48,6 +48,8 @@ struct Body<'a> {
     meeting_password: Option<&'a str>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     audience: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    recording_consent: bool,
     device_info: Device,
 }
 
@@ -99,6 +101,7 @@ impl Ticket {
             participant_name: &options.name,
             meeting_password: options.password.as_deref(),
             audience: options.audience,
+            recording_consent: options.recording_consent,
             device_info: Device {
                 platform: "headless",
                 browser: "plenary-participant",

@@ -12,6 +12,7 @@ mod clip;
 mod h264;
 mod opus;
 mod packing;
+mod pattern;
 mod sizes;
 mod video;
 mod vp8;
@@ -26,6 +27,7 @@ pub(crate) use camera::MAX_PACKETS;
 pub use clip::{Clip, ClipError};
 pub(crate) use h264::PROFILE_LEVEL as H264_PROFILE_LEVEL;
 pub use opus::Speech;
+pub(crate) use pattern::opus_marker;
 pub use video::{Codec, Layers, TemporalLayers, Trace, Video};
 
 use crate::marker::mix;
@@ -136,11 +138,11 @@ impl Source {
             (SourceName::Microphone | SourceName::ScreenAudio, clip) => {
                 Self::Audio(opus::Opus::new(publisher, name, epoch, start, speech, clip))
             }
-            (SourceName::Camera | SourceName::Screen, Some(clip)) => {
+            (SourceName::Camera | SourceName::Screen, Some(clip)) if !clip.is_marked() => {
                 Self::Clip(clip::ClipPlayer::new(publisher, name, start, clip))
             }
-            (SourceName::Camera | SourceName::Screen, None) => {
-                Self::Video(camera::Camera::new(publisher, name, epoch, start, video))
+            (SourceName::Camera | SourceName::Screen, clip) => {
+                Self::Video(camera::Camera::new(publisher, name, epoch, start, video).showing(clip))
             }
         }
     }

@@ -53,6 +53,12 @@ pub(super) struct Load {
     /// shorter time when its own one fails.
     #[arg(long)]
     warm: bool,
+    /// Send a test pattern and a tone that browsers and ffmpeg can decode, at the same video bit rate.
+    #[arg(long)]
+    decodable: bool,
+    /// Let publishers agree to be recorded. Implies --decodable.
+    #[arg(long)]
+    recording_consent: bool,
     /// Participants who start to join each second.
     #[arg(long, default_value_t = 10.0)]
     joins_per_second: f64,
@@ -216,6 +222,8 @@ impl Load {
             voices: self.voices,
             apart: false,
             silent: false,
+            decodable: self.decodable || self.recording_consent,
+            recording_consent: self.recording_consent,
             audience: self.audience,
             resumes: true,
             warm: self.warm,

@@ -8,7 +8,7 @@ use super::figures::Person;
 use super::{FROZEN_AFTER, Plan};
 use crate::options::Options;
 use crate::report::{Move, Report, SlotKind, SlotReport};
-use crate::source::Trace;
+use crate::source::{Clip, Trace};
 
 /// A participant who will join.
 #[derive(Debug, Clone)]
@@ -76,6 +76,8 @@ impl Plan {
         }
         let mut options = Options {
             video,
+            clip: self.decodable.then(Clip::test_pattern),
+            recording_consent: self.recording_consent && attendee.publishes,
             pool: PoolSize { audio: voices, video: pictures },
             interest: Some(Interest { video: VideoInterest::Speakers { max: pictures }, audio: voices > 0 }),
             deadline: self.deadline,
@@ -147,6 +149,8 @@ mod tests {
             voices: 3,
             apart: false,
             silent: false,
+            decodable: false,
+            recording_consent: false,
             audience: false,
             resumes: false,
             warm: false,

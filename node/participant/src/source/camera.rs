@@ -1,13 +1,14 @@
 //! A synthetic camera: it determines when frames are captured, in which layers, their sizes, and how they are split
 //! into packets.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use plenary_protocol::SourceName;
 
 use super::packing::{PacketPosition, Picture};
 use super::sizes::FrameSizes;
-use super::{Cadence, Epoch, MediaPacket, Trace, Video, key, rtp_base};
+use super::{Cadence, Clip, Epoch, MediaPacket, Trace, Video, key, rtp_base, vp8};
 use crate::marker::{LENGTH, Marker};
 
 /// The maximum number of packets per frame that a receiver can track.
@@ -26,6 +27,8 @@ pub(crate) struct Camera {
     cadence: Cadence,
     epoch: Epoch,
     encodings: Vec<Encoding>,
+    /// Its frames take the place of headers without a picture.
+    pattern: Option<Arc<Clip>>,
 }
 
 /// The stream of one layer.
@@ -55,7 +58,12 @@ impl Camera {
         let cadence = Cadence::new(start, rate, CLOCK_RATE, rtp_base(key));
         let layers = video.layers.split(Video { frame_rate: rate, ..video }).into_iter().zip(0..);
         let encodings = layers.map(|(video, layer)| Encoding::new(publisher, name, layer, video)).collect();
-        Self { cadence, epoch, encodings }
+        Self { cadence, epoch, encodings, pattern: None }
+    }
+
+    /// Lets it send frames that can be decoded: see [`super::pattern`].
+    pub(super) fn showing(self, pattern: Option<Arc<Clip>>) -> Self {
+        Self { pattern, ..self }
     }
 
     pub(super) fn due(&self) -> Instant {
@@ -86,7 +94,7 @@ impl Camera {
         let unix = self.epoch.unix(captured);
         for (layer, encoding) in self.encodings.iter_mut().enumerate() {
             let rtp_time = rtp_time.wrapping_add(encoding.rtp_shift);
-            encoding.capture(unix, |payload, marker| {
+            encoding.capture(unix, self.pattern.as_deref(), |payload, marker| {
                 send(MediaPacket { payload, rtp_time, captured, marker, level: None, layer });
             });
         }
@@ -117,7 +125,7 @@ impl Encoding {
     }
 
     /// Generates the next frame. Calls `send` with the payload and the RTP marker bit of each packet.
-    fn capture(&mut self, captured: Duration, mut send: impl FnMut(&[u8], bool)) {
+    fn capture(&mut self, captured: Duration, pattern: Option<&Clip>, mut send: impl FnMut(&[u8], bool)) {
         let (codec, longest) = (self.video.codec, self.video.trace.max_payload());
         let (keyframe, size) = self.sizes.next(std::mem::take(&mut self.keyframe_wanted));
         let size = usize::try_from(size).unwrap_or(usize::MAX).clamp(LENGTH, (MAX_PACKETS - 1) * longest);
@@ -157,8 +165,13 @@ impl Encoding {
             marker.index = u16::try_from(index).expect("at most 128");
             marker.packet = self.packet;
             self.buffer.clear();
-            codec.open(&mut self.buffer, &picture, position);
-            debug_assert!(self.buffer.len() <= MAX_HEADER, "the header is longer than expected");
+            if let Some(pattern) = pattern.filter(|_| position.is_first()) {
+                vp8::describe(&mut self.buffer, picture.id(), picture.tl0, 0, true);
+                self.buffer.extend_from_slice(pattern.frame(picture.since_keyframe));
+            } else {
+                codec.open(&mut self.buffer, &picture, position);
+                debug_assert!(self.buffer.len() <= MAX_HEADER, "the header is longer than expected");
+            }
             // The payload sizes differ by at most one byte: packets of equal size can be sent in larger batches.
             let share = index.checked_sub(prelude).map_or(0, |at| size / shares + usize::from(at < size % shares));
             let padding = share.saturating_sub(self.buffer.len() + LENGTH);

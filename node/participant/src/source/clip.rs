@@ -6,7 +6,8 @@
 //! ```
 //!
 //! Like the synthetic camera, a clip sends keyframes only at the start and on request, so that a node that does not
-//! request them is detected. Recorded packets have no marker, so receivers count them as foreign.
+//! request them is detected. Recorded packets have no marker, so receivers count them as foreign. Only those of
+//! [`Clip::test_pattern`] have one.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,7 +15,7 @@ use std::time::{Duration, Instant};
 use plenary_protocol::SourceName;
 
 use super::camera::CLOCK_RATE;
-use super::{Cadence, Codec, Layers, MediaPacket, Trace, Video, key, rtp_base, vp8};
+use super::{Cadence, Codec, Layers, MediaPacket, TemporalLayers, Trace, Video, key, pattern, rtp_base, vp8};
 
 /// The maximum payload length of a packet.
 const MAX_PAYLOAD: usize = Trace::Constant.max_payload();
@@ -28,6 +29,8 @@ pub struct Clip {
     frame_rate: u32,
     frames: Vec<Vec<u8>>,
     voice: Vec<Vec<u8>>,
+    /// Whether the synthetic sources send it, with their markers.
+    is_marked: bool,
 }
 
 /// Why media can't be played.
@@ -62,12 +65,38 @@ impl Clip {
         if voice.is_empty() {
             return Err(ClipError::NoVoice);
         }
-        Ok(Self { frame_rate: frame_rate.clamp(1, 120), frames, voice })
+        Ok(Self { frame_rate: frame_rate.clamp(1, 120), frames, voice, is_marked: false })
     }
 
-    /// The video parameters to negotiate.
-    pub(crate) fn video(&self) -> Video {
-        Video { codec: Codec::Vp8, layers: Layers::One, frame_rate: self.frame_rate, ..Video::default() }
+    /// A moving square and a tone. They are sent with the frame rate and the bitrate of [`Video`], and receivers can measure them
+    /// like synthetic media.
+    #[must_use]
+    pub fn test_pattern() -> Arc<Self> {
+        Arc::clone(&pattern::PATTERN)
+    }
+
+    pub(super) fn marked(self) -> Self {
+        Self { is_marked: true, ..self }
+    }
+
+    pub(super) const fn is_marked(&self) -> bool {
+        self.is_marked
+    }
+
+    /// The video parameters to negotiate, when `wanted` are those for synthetic media.
+    pub(crate) fn video(&self, wanted: Video) -> Video {
+        let video = if self.is_marked { wanted } else { Video { frame_rate: self.frame_rate, ..Video::default() } };
+        Video { codec: Codec::Vp8, layers: Layers::One, temporal_layers: TemporalLayers::One, ..video }
+    }
+
+    pub(super) fn frames(&self) -> &[Vec<u8>] {
+        &self.frames
+    }
+
+    /// The frame that is sent so many frames after the keyframe.
+    pub(super) fn frame(&self, since_keyframe: u32) -> &[u8] {
+        let later = usize::try_from(since_keyframe).ok().and_then(|number| number.checked_sub(1));
+        &self.frames[later.map_or(0, |number| 1 + number % (self.frames.len() - 1))]
     }
 
     /// The audio packet with this number, and its RFC 6464 level in -dBov.
@@ -84,8 +113,8 @@ impl Clip {
 pub(crate) struct ClipPlayer {
     clip: Arc<Clip>,
     cadence: Cadence,
-    /// The index of the next frame.
-    next: usize,
+    /// The number of the next frame, counted from the keyframe.
+    next: u32,
     id: u16,
     tl0: u8,
     buffer: Vec<u8>,
@@ -113,7 +142,7 @@ impl ClipPlayer {
 
     pub(super) fn capture(&mut self, now: Instant, mut send: impl FnMut(MediaPacket<'_>)) -> bool {
         let Some((captured, rtp_time)) = self.cadence.next(now) else { return false };
-        let frame = &self.clip.frames[self.next];
+        let frame = self.clip.frame(self.next);
         let parts = frame.chunks(MAX_PAYLOAD - vp8::DESCRIPTOR);
         let last = parts.len() - 1;
         for (index, part) in parts.enumerate() {
@@ -123,7 +152,7 @@ impl ClipPlayer {
             let marker = index == last;
             send(MediaPacket { payload: &self.buffer, rtp_time, captured, marker, level: None, layer: 0 });
         }
-        self.next = if self.next + 1 < self.clip.frames.len() { self.next + 1 } else { 1 };
+        self.next = self.next.wrapping_add(1);
         self.id = self.id.wrapping_add(1);
         self.tl0 = self.tl0.wrapping_add(1);
         true
@@ -151,7 +180,7 @@ mod tests {
         #[expect(clippy::disallowed_methods, reason = "a test needs some instant to start its virtual clock from")]
         let start = Instant::now();
         let epoch = Epoch { instant: start, unix: Duration::ZERO };
-        Source::new(9, name, epoch, start, clip().video(), speech, Some(clip()))
+        Source::new(9, name, epoch, start, clip().video(Video::default()), speech, Some(clip()))
     }
 
     /// A reassembled frame.

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use plenary_protocol::SourceName;
 
-use super::{Cadence, Clip, Epoch, MediaPacket, key, rtp_base};
+use super::{Cadence, Clip, Epoch, MediaPacket, key, pattern, rtp_base};
 use crate::marker::{Marker, mix};
 
 /// The frames per second: 20 ms each.
@@ -101,16 +101,25 @@ impl Opus {
         self.talking = talks;
         let number = self.frame;
         self.frame = self.frame.wrapping_add(1);
-        if let Some(clip) = &self.clip {
-            let (payload, level) = clip.sound(number, talks);
-            send(MediaPacket { payload, rtp_time, captured, marker, level: Some((level, talks)), layer: 0 });
-            return true;
-        }
-        let draw = mix(&mut self.random);
         self.buffer.clear();
-        self.buffer.push(TOC);
-        let padding = PADDING.start + draw % (PADDING.end - PADDING.start);
-        let padding = usize::try_from(padding).expect("below 42");
+        let (level, padding) = match &self.clip {
+            Some(clip) if clip.is_marked() => {
+                let (payload, level) = clip.sound(number, talks);
+                pattern::open_opus(&mut self.buffer, payload);
+                (level, 0)
+            }
+            Some(clip) => {
+                let (payload, level) = clip.sound(number, talks);
+                send(MediaPacket { payload, rtp_time, captured, marker, level: Some((level, talks)), layer: 0 });
+                return true;
+            }
+            None => {
+                let draw = mix(&mut self.random);
+                self.buffer.push(TOC);
+                let padding = PADDING.start + draw % (PADDING.end - PADDING.start);
+                (level(talks, draw), usize::try_from(padding).expect("below 42"))
+            }
+        };
         let packet_marker = Marker {
             publisher: self.publisher,
             source: self.name,
@@ -124,7 +133,7 @@ impl Opus {
             layer: 0,
         };
         packet_marker.write(&mut self.buffer, padding, self.publisher);
-        let level = Some((level(talks, draw), talks));
+        let level = Some((level, talks));
         send(MediaPacket { payload: &self.buffer, rtp_time, captured, marker, level, layer: 0 });
         true
     }

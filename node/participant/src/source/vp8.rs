@@ -1,6 +1,7 @@
 //! VP8 packets: the payload descriptor of RFC 7741 §4.2, and the frame header of RFC 6386 §9.1.
 
 use super::packing::{PacketPosition, Payload, Picture};
+use super::pattern;
 use super::video::{Temporal, TemporalLayers};
 
 /// Frame tag, start code and dimensions: RFC 6386 §9.1.
@@ -65,8 +66,9 @@ pub(super) fn parse(payload: &[u8]) -> Option<Payload<'_>> {
     if first & 0x17 != 0x10 {
         return Some(Payload { dimensions: None, rest });
     }
+    let frame = pattern::frame_length(rest);
     if rest.first()? & 1 == 1 {
-        return Some(Payload { dimensions: None, rest: rest.get(FRAME_HEADER..)? });
+        return Some(Payload { dimensions: None, rest: rest.get(frame.unwrap_or(FRAME_HEADER)..)? });
     }
     let header = rest.get(..KEYFRAME_HEADER)?;
     if header[3..6] != [0x9D, 0x01, 0x2A] {
@@ -74,5 +76,5 @@ pub(super) fn parse(payload: &[u8]) -> Option<Payload<'_>> {
     }
     let width = u16::from_le_bytes([header[6], header[7]]) & 0x3FFF;
     let height = u16::from_le_bytes([header[8], header[9]]) & 0x3FFF;
-    Some(Payload { dimensions: Some((width, height)), rest: &rest[KEYFRAME_HEADER..] })
+    Some(Payload { dimensions: Some((width, height)), rest: &rest[frame.unwrap_or(KEYFRAME_HEADER)..] })
 }

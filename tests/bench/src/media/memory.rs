@@ -130,6 +130,8 @@ impl Memory {
             voices: 1,
             apart: true,
             silent: state == State::Idle,
+            decodable: false,
+            recording_consent: false,
             audience: false,
             resumes: false,
             warm: false,

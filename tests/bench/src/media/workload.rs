@@ -151,6 +151,8 @@ impl Workload {
             voices,
             apart,
             silent: false,
+            decodable: false,
+            recording_consent: false,
             audience: false,
             resumes: false,
             warm: false,

@@ -61,6 +61,8 @@ pub(super) async fn measure(place: Place, rooms: u16, seconds: u32, folder: &Pat
         voices: ROOM.voices,
         apart: true,
         silent: false,
+        decodable: false,
+        recording_consent: false,
         audience: false,
         resumes: false,
         warm: false,
