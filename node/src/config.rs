@@ -5,6 +5,7 @@
 //!
 //! Sections need only `Deserialize`: `read.rs` gives every type the forms in which people write its values.
 
+mod bucket;
 mod names;
 mod read;
 mod scalar;
@@ -23,6 +24,7 @@ use plenary_api::webhooks::ReceiverRules;
 use reqwest::header::HeaderValue;
 use serde::Deserialize;
 
+pub use bucket::{Bucket, Role, RoleSource};
 pub(crate) use scalar::time;
 
 use crate::host_address::HostAddress;
@@ -308,22 +310,6 @@ impl Default for Recording {
     }
 }
 
-/// A bucket of S3, or of a service that is compatible with it.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct Bucket {
-    /// Empty: there is none.
-    pub name: String,
-    /// The URL of the service, if it is not Amazon's.
-    pub endpoint: String,
-    pub region: String,
-    pub access_key: String,
-    /// The secret access key.
-    pub secret: Secret,
-    /// What the names of all objects begin with.
-    pub prefix: String,
-}
-
 impl Default for Storage {
     fn default() -> Self {
         Self {
@@ -351,6 +337,28 @@ pub struct Mail {
     pub daily_per_user: u32,
     /// Mails that the people of one tenant can send within a day; 0: any number.
     pub daily_per_tenant: u32,
+    /// Signs in to the mail server with an access token instead of a password.
+    pub oauth: OAuth,
+}
+
+/// An OAuth 2.0 client that gets access tokens with its own credentials (RFC 6749 §4.4).
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct OAuth {
+    /// The token endpoint of the identity provider. Empty: OAuth is not used.
+    pub token_url: String,
+    pub client_id: String,
+    /// The client secret.
+    pub secret: Secret,
+    /// What the tokens are for. The default is Microsoft 365.
+    pub scope: String,
+}
+
+impl Default for OAuth {
+    fn default() -> Self {
+        let scope = "https://outlook.office365.com/.default".to_owned();
+        Self { token_url: String::new(), client_id: String::new(), secret: Secret::default(), scope }
+    }
 }
 
 impl Default for Mail {
@@ -361,6 +369,7 @@ impl Default for Mail {
             remind_minutes: 10,
             daily_per_user: 20_000,
             daily_per_tenant: 100_000,
+            oauth: OAuth::default(),
         }
     }
 }
@@ -702,24 +711,8 @@ fn check_url(key: &'static str, written: &str, example: &str) -> Result<(), Conf
 
 impl Config {
     fn check_storage(&self) -> Result<(), ConfigError> {
-        let Bucket { name, endpoint, region, access_key, secret, prefix } = &self.storage.bucket;
-        if name.is_empty() {
-            let texts = [endpoint, region, access_key, &secret.0, prefix];
-            let is_unused = texts.iter().all(|text| text.is_empty());
-            return if is_unused {
-                Ok(())
-            } else {
-                Err(value("storage.bucket.name", "set it to the name of the bucket"))
-            };
-        }
-        check_url("storage.bucket.endpoint", endpoint, "s3.example.org")?;
-        if access_key.is_empty() || secret.0.is_empty() {
-            return Err(value(
-                "storage.bucket.secret",
-                "set `access_key` and `secret` of a user who may use the bucket",
-            ));
-        }
-        if self.storage.file_mb > MAX_BUCKET_FILE_MB {
+        self.storage.bucket.check()?;
+        if !self.storage.bucket.name.is_empty() && self.storage.file_mb > MAX_BUCKET_FILE_MB {
             return Err(value("storage.file_mb", "must be at most 50000 with a bucket"));
         }
         Ok(())
@@ -735,7 +728,7 @@ impl Config {
             return Err(value("http.url", "must be set when `mail.smtp` is set, because links in mails begin with it"));
         }
         mail::sender(&self.mail).map_err(|problem| value("mail.from", &problem))?;
-        mail::transport(&self.mail).map_err(|problem| value("mail.smtp", &problem))?;
+        mail::transport(&self.mail).map_err(|(key, problem)| value(key, &problem))?;
         Ok(())
     }
 }
@@ -764,7 +757,7 @@ fn value(key: &'static str, problem: &str) -> ConfigError {
 mod tests {
     use super::*;
 
-    fn load(text: &str) -> Result<Config, String> {
+    pub(super) fn load(text: &str) -> Result<Config, String> {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let path = folder.path().join("plenary.toml");
         std::fs::write(&path, text).expect("the file is written");
@@ -828,15 +821,23 @@ mod tests {
     }
 
     #[test]
-    fn a_bucket_needs_its_name_and_keys() {
-        let fault = |keys: &str| load(&format!("[storage.bucket]\n{keys}\n")).err().unwrap_or_default();
-        let keys = "access_key = \"ada\"\nsecret = \"s3cret\"";
-        assert_eq!(fault(&format!("name = \"files\"\n{keys}")), "");
-        assert_eq!(fault(&format!("name = \"files\"\nendpoint = \"https://s3.example.org\"\n{keys}")), "");
-        assert!(fault(keys).contains("storage.bucket.name"));
-        assert!(fault("name = \"files\"").contains("storage.bucket.secret"));
-        let unclear = fault(&format!("name = \"files\"\nendpoint = \"s3.example.org\"\n{keys}"));
-        assert!(unclear.contains("https://s3.example.org") && !unclear.contains("s3cret"), "{unclear}");
+    fn oauth_needs_a_client_and_encryption() {
+        let fault = |smtp: &str, oauth: &str| {
+            let mail = format!("[mail]\nfrom = \"plenary@example.org\"\nsmtp = \"{smtp}\"\n[mail.oauth]\n{oauth}\n");
+            let fault = load(&format!("[http]\nurl = \"https://meet.example.org\"\n{mail}")).err().unwrap_or_default();
+            assert!(!fault.contains("s3cret"), "{fault}");
+            fault
+        };
+        let (smtp, url) = ("smtp://mail.example.org?tls=required", "token_url = \"https://id.example.org/token\"");
+        let client = "client_id = \"app\"\nsecret = \"s3cret\"";
+        let all = format!("{url}\n{client}");
+        assert_eq!(fault(smtp, &all), "");
+        assert!(fault(smtp, client).contains("`mail.oauth.token_url`"));
+        assert!(fault(smtp, &all.replace("https:", "http:")).contains("`mail.oauth.token_url`"));
+        assert!(fault(smtp, url).contains("`mail.oauth.client_id`"));
+        assert!(fault(smtp, &format!("{url}\nclient_id = \"app\"")).contains("`mail.oauth.secret`"));
+        assert!(fault("smtp://mail.example.org?tls=opportunistic", &all).contains("unencrypted"));
+        assert!(fault("smtps://ada:s3cret@mail.example.org", &all).contains("remove the password"));
     }
 
     #[test]

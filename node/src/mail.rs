@@ -9,6 +9,7 @@
 mod address;
 mod delivery;
 mod message;
+mod oauth;
 mod refusal;
 mod reminders;
 mod retry;
@@ -32,6 +33,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::{self, Config};
 use delivery::{Delivery, Failure};
+use oauth::TokenSource;
 use refusal::Meaning;
 use reminders::Reminders;
 use retry::{Outcome, Schedule, add};
@@ -74,6 +76,9 @@ pub(crate) struct Mailer {
     remind_before: Duration,
 }
 
+/// The key of a setting, and what is wrong with it.
+type InvalidSetting = (&'static str, String);
+
 /// The sender's address.
 ///
 /// # Errors
@@ -86,11 +91,15 @@ pub(crate) fn sender(config: &config::Mail) -> Result<Mailbox, String> {
 /// The mail server.
 ///
 /// # Errors
-/// A description of what is wrong with the setting, without the password.
-pub(crate) fn transport(config: &config::Mail) -> Result<MailServer, String> {
+/// Which setting is wrong and how, without any secret.
+pub(crate) fn transport(config: &config::Mail) -> Result<MailServer, InvalidSetting> {
     // No URL has quotation marks or white space around it, so none of these can be part of the password.
     let url = config.smtp.0.trim().trim_matches(['"', '\'']);
-    reserved_character(url).map_or_else(|| MailServer::parse(url), Err)
+    let invalid = |problem| ("mail.smtp", problem);
+    let server = reserved_character(url).map_or_else(|| MailServer::parse(url), Err).map_err(invalid)?;
+    let Some(tokens) = TokenSource::from_config(&config.oauth)? else { return Ok(server) };
+    let sender = sender(config).map_err(|problem| ("mail.from", problem))?;
+    server.with_oauth(tokens, sender.email.as_ref()).map_err(invalid)
 }
 
 /// Finds a character in the user or the password that ends the part of a URL in which they are (RFC 3986 §3.2). What is
@@ -121,7 +130,7 @@ impl Mailer {
         if config.mail.smtp.0.is_empty() {
             return Ok(None);
         }
-        let server = transport(&config.mail).map_err(|problem| anyhow::anyhow!("`mail.smtp` {problem}"))?;
+        let server = transport(&config.mail).map_err(|(key, problem)| anyhow::anyhow!("`{key}` {problem}"))?;
         Ok(Some(Self {
             directory,
             clock,

@@ -12,6 +12,7 @@
 //!
 //! **Invariant:** an object with a record was written and synced in all places that the record names.
 
+mod bucket;
 mod duties;
 mod inventory;
 mod keeper;
@@ -40,6 +41,7 @@ use plenary_cluster::model::{NodeId, ObjectId, ObjectPlace, StoredObject};
 use tokio::sync::Semaphore;
 use uuid::Uuid;
 
+use self::bucket::unavailable;
 pub(crate) use self::keeper::Keeper;
 pub(crate) use self::shelf::{Shelf, check_room};
 
@@ -108,7 +110,6 @@ impl ObjectStorage {
         mut content: Content,
         size: Option<u64>,
     ) -> Result<StoredObject, StorageError> {
-        let unavailable = |fault: shelf::Fault| StorageError::Unavailable(format!("the bucket for files: {fault}"));
         let (id, mut summary) = (ObjectId::from_uuid(Uuid::now_v7()), Summary::default());
         let mut writer = bucket.write(id, size).map_err(unavailable)?;
         while let Some(part) = content.next().await {

@@ -17,6 +17,10 @@ pub(super) enum Stage {
     Connection,
     /// To accept the password.
     Login,
+    /// Nothing yet: the identity provider was asked for an access token.
+    TokenRequest,
+    /// To accept that token.
+    TokenLogin,
     /// To accept mail from the sender's address.
     Sender,
     /// To accept mail for the recipient.
@@ -54,14 +58,19 @@ pub(super) async fn within<T>(
 ) -> Result<T, Refusal> {
     match timeout(limit, reply).await {
         Ok(reply) => reply.map_err(|error| Refusal::new(stage, &error)),
-        Err(_) => Err(Refusal { stage, code: None, text: format!("no reply within {} s", limit.as_secs()) }),
+        Err(_) => Err(Refusal::without_reply(stage, format!("no reply within {} s", limit.as_secs()))),
     }
 }
 
 impl Refusal {
-    pub(super) fn new(stage: Stage, error: &Error) -> Self {
+    fn new(stage: Stage, error: &Error) -> Self {
         let text = error.source().map_or_else(|| error.to_string(), ToString::to_string);
         Self { stage, code: error.status().map(u16::from), text }
+    }
+
+    /// A failure that is no reply of the mail server.
+    pub(super) const fn without_reply(stage: Stage, text: String) -> Self {
+        Self { stage, code: None, text }
     }
 
     /// Whether the server closes the connection, or has already done so (RFC 5321 §3.8).
@@ -80,7 +89,7 @@ impl Refusal {
             return if self.stage == Stage::Message { Meaning::NotNow } else { Meaning::NoMail };
         };
         let is_about_sender = match self.stage {
-            Stage::Connection | Stage::Login => true,
+            Stage::Connection | Stage::Login | Stage::TokenRequest | Stage::TokenLogin => true,
             // The sender is the same for every mail.
             Stage::Sender => !self.is_about_message(),
             Stage::Recipient | Stage::Message => self.is_about_sender(code),
@@ -158,6 +167,14 @@ impl Display for Refusal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let what = match (self.stage, self.meaning()) {
             (Stage::Connection, _) if self.code.is_none() => "the mail server can't be reached",
+            (Stage::TokenRequest, _) => "`mail.oauth` got no access token",
+            (Stage::TokenLogin, _) if self.code.is_some() => {
+                "the mail server refused the access token; check that the application in `mail.oauth` may use the mailbox"
+            }
+            // What Microsoft 365 calls passwords.
+            (Stage::Login, _) if self.text.to_lowercase().contains("basic authentication") => {
+                "the mail server accepts no passwords; set `mail.oauth`"
+            }
             (Stage::Login, _) if self.code.is_some() => {
                 "the mail server refused the user or the password in `mail.smtp`"
             }
@@ -234,5 +251,12 @@ mod tests {
             let refusal = Refusal { stage, code: Some(code), text: text.to_owned() };
             assert_eq!(refusal.meaning(), meaning, "{stage:?}: {code} {text}");
         }
+    }
+
+    #[test]
+    fn a_server_without_passwords_is_told_from_a_wrong_password() {
+        let text = "5.7.139 Authentication unsuccessful, basic authentication is disabled.".to_owned();
+        let said = Refusal { stage: Stage::Login, code: Some(535), text }.to_string();
+        assert!(said.starts_with("the mail server accepts no passwords; set `mail.oauth`: 535 5.7.139"), "{said}");
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, CertificateStore, TlsParametersBuilder};
+use lettre::transport::smtp::commands::Auth;
 use lettre::transport::smtp::extension::ClientId;
 use lettre::transport::smtp::{Error, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
 use percent_encoding::percent_decode_str;
@@ -13,12 +14,13 @@ use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use tokio::task::spawn_blocking;
 
+use super::oauth::TokenSource;
 use super::refusal::{Refusal, Stage, within};
 
 /// How long to wait for each address of the server.
 const CONNECT_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// The time for a connection until mails can be sent. Some servers let strangers wait before their greeting (RFC 5321
+/// The time for opening a connection, and again for signing in. Some servers let strangers wait before their greeting (RFC 5321
 /// §4.5.3.2.1).
 const OPEN_TIMEOUT: Duration = Duration::from_mins(5);
 
@@ -34,6 +36,21 @@ enum Encryption {
     Always,
 }
 
+impl Encryption {
+    /// Whether a password or a token may be sent.
+    const fn is_certain(self) -> bool {
+        matches!(self, Self::Required | Self::Always)
+    }
+}
+
+/// How this cluster signs in.
+enum Login {
+    None,
+    Password(String),
+    /// With XOAUTH2.
+    Token(Box<TokenSource>),
+}
+
 /// The connection settings of the mail server.
 pub(crate) struct MailServer {
     host: String,
@@ -41,7 +58,8 @@ pub(crate) struct MailServer {
     encryption: Encryption,
     /// The name that this node introduces itself with.
     name: ClientId,
-    credentials: Option<Credentials>,
+    user: String,
+    login: Login,
     /// Reads the certificates of the authorities that this machine trusts. They can change while the node runs.
     authorities: Arc<dyn Fn() -> Vec<CertificateDer<'static>> + Send + Sync>,
 }
@@ -62,7 +80,7 @@ impl MailServer {
             ("smtp", None) => (Encryption::None, SMTP_PORT),
             _ => return Err(invalid()),
         };
-        if url.password().is_some() && !matches!(encryption, Encryption::Always | Encryption::Required) {
+        if url.password().is_some() && !encryption.is_certain() {
             return Err(
                 "would send the password unencrypted: use smtps:// instead of smtp://, or add ?tls=required".to_owned()
             );
@@ -71,22 +89,32 @@ impl MailServer {
         let host = decoded(url.host_str().filter(|host| !host.is_empty()).ok_or_else(invalid)?)?;
         let host = if host.is_ascii() { host } else { idna::domain_to_ascii(&host).map_err(|_| invalid())? };
         let name = url.path().trim_matches('/');
-        let credentials = match url.password() {
-            Some(password) => {
-                let login = decoded(url.username()).and_then(|user| Ok(Credentials::new(user, decoded(password)?)));
-                let percent = |_| "contains `%` in the user or the password, which a URL needs as %25".to_owned();
-                Some(login.map_err(percent)?)
-            }
-            None => None,
-        };
+        let percent = |_| "contains `%` in the user or the password, which a URL needs as %25".to_owned();
+        let password = url.password().map(decoded).transpose().map_err(percent)?;
         Ok(Self {
             host: host.trim_matches(['[', ']']).to_owned(),
             port: url.port().unwrap_or(usual_port),
             encryption,
             name: if name.is_empty() { ClientId::default() } else { ClientId::Domain(name.to_owned()) },
-            credentials,
+            user: decoded(url.username()).map_err(percent)?,
+            login: password.map_or(Login::None, Login::Password),
             authorities: Arc::new(|| rustls_native_certs::load_native_certs().certs),
         })
+    }
+
+    /// Signs in with access tokens: as the user in the URL, or else as `sender`.
+    ///
+    /// # Errors
+    /// A description of why the URL does not allow that.
+    pub(super) fn with_oauth(self, tokens: TokenSource, sender: &str) -> Result<Self, String> {
+        if matches!(self.login, Login::Password(_)) {
+            return Err("has a password although `mail.oauth` is set: remove the password".to_owned());
+        }
+        if !self.encryption.is_certain() {
+            return Err("would send the access token unencrypted: use smtps://, or add ?tls=required".to_owned());
+        }
+        let user = if self.user.is_empty() { sender.to_owned() } else { self.user };
+        Ok(Self { user, login: Login::Token(Box::new(tokens)), ..self })
     }
 
     /// Trusts other authorities than this machine.
@@ -100,10 +128,47 @@ impl MailServer {
 
     /// Connects, encrypts the connection and signs in.
     pub(super) async fn connect(&self) -> Result<AsyncSmtpConnection, Refusal> {
-        within(OPEN_TIMEOUT, Stage::Connection, self.open()).await.and_then(std::convert::identity)
+        match &self.login {
+            Login::None => within(OPEN_TIMEOUT, Stage::Connection, self.open()).await,
+            Login::Password(password) => self.connect_with_password(password).await,
+            Login::Token(tokens) => {
+                if let Some(token) = tokens.cached() {
+                    match self.connect_with_token(token).await {
+                        // It was revoked, or is from before the application got its permissions.
+                        Err(refusal) if refusal.stage == Stage::TokenLogin => {}
+                        result => return result,
+                    }
+                }
+                self.connect_with_token(tokens.renew().await?).await
+            }
+        }
     }
 
-    async fn open(&self) -> Result<Result<AsyncSmtpConnection, Refusal>, Error> {
+    async fn connect_with_password(&self, password: &str) -> Result<AsyncSmtpConnection, Refusal> {
+        let mut connection = within(OPEN_TIMEOUT, Stage::Connection, self.open()).await?;
+        let credentials = Credentials::new(self.user.clone(), password.to_owned());
+        within(OPEN_TIMEOUT, Stage::Login, connection.auth(&[Mechanism::Plain, Mechanism::Login], &credentials))
+            .await?;
+        Ok(connection)
+    }
+
+    async fn connect_with_token(&self, token: String) -> Result<AsyncSmtpConnection, Refusal> {
+        let mut connection = within(OPEN_TIMEOUT, Stage::Connection, self.open()).await?;
+        if !connection.server_info().supports_auth_mechanism(Mechanism::Xoauth2) {
+            let problem = "it does not offer XOAUTH2: use a password instead of `mail.oauth`";
+            return Err(Refusal::without_reply(Stage::Login, problem.to_owned()));
+        }
+        let login = async {
+            let auth = Auth::new(Mechanism::Xoauth2, Credentials::new(self.user.clone(), token), None)?;
+            let reply = connection.command(auth).await?;
+            // Some servers refuse a token with a challenge, and send the error after an empty response to that.
+            if reply.has_code(334) { connection.command("\r\n").await } else { Ok(reply) }
+        };
+        within(OPEN_TIMEOUT, Stage::TokenLogin, login).await?;
+        Ok(connection)
+    }
+
+    async fn open(&self) -> Result<AsyncSmtpConnection, Error> {
         let authorities = Arc::clone(&self.authorities);
         let installed = match self.encryption {
             Encryption::None => Vec::new(),
@@ -111,16 +176,10 @@ impl MailServer {
                 spawn_blocking(move || authorities()).await.unwrap_or_default()
             }
         };
-        let mut connection = match self.encrypted(self.tls(&installed)).await {
-            Err(error) if is_from_authority(&error) => self.identified(&installed).await?.ok_or(error)?,
-            connection => connection?,
-        };
-        if let Some(credentials) = &self.credentials
-            && let Err(error) = connection.auth(&[Mechanism::Plain, Mechanism::Login], credentials).await
-        {
-            return Ok(Err(Refusal::new(Stage::Login, &error)));
+        match self.encrypted(self.tls(&installed)).await {
+            Err(error) if is_from_authority(&error) => self.identified(&installed).await?.ok_or(error),
+            connection => connection,
         }
-        Ok(Ok(connection))
     }
 
     /// Connects, and encrypts the connection as configured.

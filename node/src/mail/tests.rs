@@ -2,6 +2,7 @@
 
 mod encryption;
 mod mock;
+mod oauth;
 mod outages;
 mod webhooks;
 

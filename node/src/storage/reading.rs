@@ -6,14 +6,15 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures_util::{StreamExt, stream};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_api::{Content, StorageError};
 use plenary_cluster::directory::ProposeError;
 use plenary_cluster::model::{FileId, MeetingId, NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
 use plenary_cluster::state::{Command, ObjectCommand};
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::shelf::Fault;
+use super::bucket::unavailable;
+use super::shelf::{Fault, listed};
 use super::{ObjectStorage, Summary, transfer};
 
 /// A part of an object that is being read.
@@ -37,8 +38,8 @@ impl ObjectStorage {
                     "this file is in a bucket, and this node has no `storage.bucket.name`".to_owned(),
                 )
             })?;
-            let read = bucket.read(object.id, range).await;
-            return read.map_err(|fault| StorageError::Unavailable(format!("the bucket for files: {fault}")));
+            let content = bucket.read(object.id, range).await.map_err(unavailable)?;
+            return Ok(content.map_err(|error| io::Error::other(unavailable(Fault::caused_by(&error)))).boxed());
         };
         let place = if nodes.contains(&self.node) { None } else { Some(self.place_for_reader()?) };
         let untried = self.sources(nodes).into_iter();
@@ -110,12 +111,17 @@ impl ObjectStorage {
 impl Reading {
     /// Asks the next node for what is left.
     async fn next_source(&mut self) -> Result<Content, StorageError> {
+        let mut faults = Vec::new();
         for node in self.untried.by_ref() {
             match self.storage.open(node, self.object.id, self.left.clone()).await {
                 Ok(source) => return Ok(source),
-                Err(fault) => tracing::debug!(%node, %fault, object = %self.object.id, "a copy can't be read"),
+                Err(fault) => {
+                    tracing::debug!(%node, %fault, object = %self.object.id, "a copy can't be read");
+                    faults.push((node, fault));
+                }
             }
         }
+        tracing::warn!(faults = listed(&faults), object = %self.object.id, "no copy of a file can be read");
         Err(StorageError::Unavailable("no node that has this file responds".to_owned()))
     }
 

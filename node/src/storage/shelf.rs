@@ -6,17 +6,15 @@ use std::ops::Range;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{StreamExt, TryStreamExt};
-use object_store::aws::AmazonS3Builder;
 use object_store::buffered::BufWriter;
 use object_store::local::LocalFileSystem;
 use object_store::path::Path as Key;
-use object_store::{ClientOptions, GetOptions, GetRange, GetResultPayload, ObjectStore, ObjectStoreExt};
+use object_store::{GetOptions, GetRange, GetResultPayload, ObjectStore, ObjectStoreExt};
 use plenary_api::Content;
 use plenary_cluster::model::{NodeId, ObjectId, Timestamp};
 use rustix::fs::statvfs;
@@ -26,6 +24,7 @@ use tokio::runtime::Handle;
 use tokio_util::io::ReaderStream;
 use uuid::Uuid;
 
+use super::bucket::{Clients, describe};
 use crate::config::Bucket;
 
 /// How much of an object is written to a disk at a time.
@@ -50,9 +49,6 @@ const SMALL_DISK_DIVISOR: u64 = 4;
 /// How many bytes are written until the free space is checked again.
 const CHECK_INTERVAL: u64 = 16 << 20;
 
-/// How long a bucket may send nothing.
-const BUCKET_TIMEOUT: Duration = Duration::from_secs(30);
-
 /// The file in the folder that the node locks which uses it.
 const LOCK: &str = "lock";
 
@@ -76,12 +72,24 @@ impl Fault {
     pub(super) fn failed(error: impl ToString) -> Self {
         Self::Failed(error.to_string())
     }
+
+    /// The same with the causes of the error.
+    pub(super) fn caused_by(error: &dyn std::error::Error) -> Self {
+        Self::Failed(describe(error))
+    }
+}
+
+/// The faults of several nodes in one line, for the log.
+pub(super) fn listed(faults: &[(NodeId, Fault)]) -> String {
+    faults.iter().map(|(node, fault)| format!("node {node}: {fault}")).collect::<Vec<_>>().join("; ")
 }
 
 /// A place for objects.
 #[derive(Debug, Clone)]
 pub(crate) struct Shelf {
     store: Arc<dyn ObjectStore>,
+    /// The same place, for writing.
+    uploads: Arc<dyn ObjectStore>,
     /// All keys begin with it.
     prefix: Key,
     part: usize,
@@ -115,39 +123,29 @@ impl Shelf {
         remove_parts(folder).with_context(shown)?;
         let store = LocalFileSystem::new_with_prefix(folder).with_context(shown)?.with_fsync(true);
         let (store, folder) = (Arc::new(store), Some(Arc::new(folder.to_owned())));
-        Ok(Self { store, prefix: Key::default(), part: DISK_PART, folder, _lock: Some(Arc::new(lock)) })
+        let uploads = Arc::clone(&store) as _;
+        Ok(Self { store, uploads, prefix: Key::default(), part: DISK_PART, folder, _lock: Some(Arc::new(lock)) })
     }
 
     /// Uses a bucket of S3 or a service that is compatible with it. Nothing is sent yet.
     pub(crate) fn in_bucket(config: &Bucket, cluster: impl ToString) -> anyhow::Result<Self> {
-        let endpoint = config.endpoint.trim_end_matches('/');
-        let client = ClientOptions::new()
-            .with_allow_http(endpoint.starts_with("http://"))
-            // A large object takes its time.
-            .with_timeout_disabled()
-            .with_read_timeout(BUCKET_TIMEOUT);
-        let mut builder = AmazonS3Builder::new()
-            .with_bucket_name(&config.name)
-            .with_access_key_id(&config.access_key)
-            .with_secret_access_key(&config.secret.0)
-            .with_client_options(client);
-        if !endpoint.is_empty() {
-            builder = builder.with_endpoint(endpoint);
-        }
-        if !config.region.is_empty() {
-            builder = builder.with_region(&config.region);
-        }
         // Several clusters can share a bucket: each deletes only what it has stored.
         let prefix = Key::from_iter(config.prefix.split('/').filter(|part| !part.is_empty()));
         let prefix = prefix.join(cluster.to_string());
-        Ok(Self { store: Arc::new(builder.build()?), prefix, part: BUCKET_PART, folder: None, _lock: None })
+        Ok(Self::with_clients(Clients::new(config)?, prefix))
+    }
+
+    pub(super) fn with_clients(Clients { uploads, requests }: Clients, prefix: Key) -> Self {
+        let (store, uploads) = (Arc::new(requests), Arc::new(uploads));
+        Self { store, uploads, prefix, part: BUCKET_PART, folder: None, _lock: None }
     }
 
     /// A bucket in memory.
     #[cfg(test)]
     pub(super) fn for_tests() -> Self {
         let store = Arc::new(object_store::memory::InMemory::new());
-        Self { store, prefix: Key::from("cluster"), part: BUCKET_PART, folder: None, _lock: None }
+        let uploads = Arc::clone(&store) as _;
+        Self { store, uploads, prefix: Key::from("cluster"), part: BUCKET_PART, folder: None, _lock: None }
     }
 
     /// The end of an id is random, so that the folders have about the same size.
@@ -164,7 +162,7 @@ impl Shelf {
     /// Begins to write an object of this size, as far as it is known.
     pub(super) fn write(&self, id: ObjectId, size: Option<u64>) -> Result<ShelfWriter, Fault> {
         self.check_room(size.unwrap_or(0))?;
-        let writer = BufWriter::with_capacity(Arc::clone(&self.store), self.key(id), self.part);
+        let writer = BufWriter::with_capacity(Arc::clone(&self.uploads), self.key(id), self.part);
         let writer = writer.with_max_concurrency(PARTS_AT_ONCE);
         Ok(ShelfWriter { shelf: self.clone(), writer: Some(writer), unchecked: 0 })
     }
@@ -238,7 +236,7 @@ impl ShelfWriter {
 
     /// A disk that has become full says so in many ways.
     fn fault(&self, error: &io::Error) -> Fault {
-        self.shelf.check_room(0).err().unwrap_or_else(|| Fault::failed(error))
+        self.shelf.check_room(0).err().unwrap_or_else(|| Fault::caused_by(error))
     }
 }
 
@@ -250,6 +248,7 @@ impl Drop for ShelfWriter {
         if let Ok(runtime) = Handle::try_current() {
             runtime.spawn(async move {
                 if let Err(error) = writer.abort().await {
+                    let error = describe(&error);
                     tracing::info!(%error, "a part of a file stays in the bucket until it deletes incomplete uploads");
                 }
             });
@@ -267,7 +266,10 @@ pub(crate) fn check_room(folder: &Path, size: u64) -> Result<(), Fault> {
 }
 
 fn fault(error: object_store::Error) -> Fault {
-    if matches!(error, object_store::Error::NotFound { .. }) { Fault::Missing } else { Fault::failed(error) }
+    // A bucket that does not exist has the same status as an object that does not.
+    let is_missing =
+        matches!(error, object_store::Error::NotFound { .. }) && !error.to_string().contains("NoSuchBucket");
+    if is_missing { Fault::Missing } else { Fault::caused_by(&error) }
 }
 
 /// Deletes parts of objects that a previous process has not finished. Their names have a `#` after the id.

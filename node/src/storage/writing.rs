@@ -10,7 +10,7 @@ use plenary_cluster::state::{OBJECT_COPIES, State};
 use uuid::Uuid;
 
 use super::pace::Pace;
-use super::shelf::{Fault, ShelfWriter};
+use super::shelf::{Fault, ShelfWriter, listed};
 use super::transfer::PeerWriter;
 use super::{ObjectStorage, Summary};
 
@@ -139,16 +139,24 @@ impl ObjectStorage {
     }
 }
 
-/// Why an object can't be stored: rather for a reason that somebody can remove.
+/// Logs why an object can't be stored, and returns what users read: faults name folders and addresses.
 fn explain(faults: &[(NodeId, Fault)]) -> StorageError {
-    let full = faults.iter().find_map(|(node, fault)| match fault {
-        Fault::Full { folder } => Some((node, folder)),
-        Fault::Missing | Fault::Damaged { .. } | Fault::Failed(_) => None,
-    });
-    if let Some((node, folder)) = full {
-        let text = format!("the disk of node {node} is nearly full: make room where its folder {folder} is");
-        return StorageError::Full(text);
+    tracing::warn!(faults = listed(faults), "too few nodes can store a file");
+    match faults.iter().find(|(_, fault)| matches!(fault, Fault::Full { .. })) {
+        Some((node, _)) => StorageError::Full(format!("the disk of node {node} is nearly full: tell the operator")),
+        None => StorageError::Unavailable("too few nodes can store files (the log of the node says why)".to_owned()),
     }
-    let reasons: Vec<String> = faults.iter().map(|(node, fault)| format!("node {node}: {fault}")).collect();
-    StorageError::Unavailable(format!("too few nodes can store files ({})", reasons.join("; ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn users_read_neither_folders_nor_addresses() {
+        let lost = (NodeId::new(2), Fault::failed("10.1.2.3:4510 does not respond"));
+        let full = (NodeId::new(3), Fault::Full { folder: "/srv/objects".to_owned() });
+        assert_eq!(explain(&[lost.clone(), full]).to_string(), "the disk of node 3 is nearly full: tell the operator");
+        assert_eq!(explain(&[lost]).to_string(), "too few nodes can store files (the log of the node says why)");
+    }
 }

@@ -10,7 +10,7 @@ use super::mock::Mock;
 use super::*;
 
 /// A certificate for `localhost` with its key, and the certificate of the authority that issued it.
-fn certificates() -> (CertificateDer<'static>, PrivateKeyDer<'static>, CertificateDer<'static>) {
+pub(super) fn certificates() -> (CertificateDer<'static>, PrivateKeyDer<'static>, CertificateDer<'static>) {
     let (ca_key, key) = (KeyPair::generate().expect("a key"), KeyPair::generate().expect("a key"));
     let mut ca = CertificateParams::default();
     ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -31,6 +31,22 @@ fn self_signed() -> (CertificateDer<'static>, PrivateKeyDer<'static>) {
 
 /// A mail server for `ada` with the password `p#ss`. Returns its port.
 async fn serve(tasks: &mut JoinSet<()>, certificate: CertificateDer<'static>, key: PrivateKeyDer<'static>) -> u16 {
+    let mock = Mock::new(Box::new(|line| match line {
+        "AUTH PLAIN AGFkYQBwI3Nz" => Some("235 2.7.0 welcome".to_owned()),
+        line if line.starts_with("AUTH") => Some("535 5.7.8 wrong password".to_owned()),
+        line if line.starts_with("EHLO") => Some("250-mail.example.org\r\n250 AUTH PLAIN".to_owned()),
+        _ => None,
+    }));
+    serve_mock(tasks, mock, certificate, key).await
+}
+
+/// Serves a mail server with TLS. Returns its port.
+pub(super) async fn serve_mock(
+    tasks: &mut JoinSet<()>,
+    mock: Arc<Mock>,
+    certificate: CertificateDer<'static>,
+    key: PrivateKeyDer<'static>,
+) -> u16 {
     let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
         .with_safe_default_protocol_versions()
         .expect("versions")
@@ -39,12 +55,6 @@ async fn serve(tasks: &mut JoinSet<()>, certificate: CertificateDer<'static>, ke
         .expect("a certificate with its key");
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let port = listener.local_addr().expect("it is bound").port();
-    let mock = Mock::new(Box::new(|line| match line {
-        "AUTH PLAIN AGFkYQBwI3Nz" => Some("235 2.7.0 welcome".to_owned()),
-        line if line.starts_with("AUTH") => Some("535 5.7.8 wrong password".to_owned()),
-        line if line.starts_with("EHLO") => Some("250-mail.example.org\r\n250 AUTH PLAIN".to_owned()),
-        _ => None,
-    }));
     tasks.spawn(async move {
         let acceptor = TlsAcceptor::from(Arc::new(config));
         while let Ok((stream, _)) = listener.accept().await {

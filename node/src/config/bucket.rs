@@ -1,0 +1,174 @@
+//! The section `[storage.bucket]`: where the bucket is, and where its credentials come from.
+
+use reqwest::Url;
+use serde::Deserialize;
+
+use super::{ConfigError, Secret, check_url, value};
+
+/// A bucket of S3, or of a service that is compatible with it.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Bucket {
+    /// Empty: there is none.
+    pub name: String,
+    /// The URL of the service, if it is not Amazon's.
+    pub endpoint: String,
+    pub region: String,
+    /// Whether the name of the bucket is part of the host name instead of the path.
+    pub virtual_hosted: bool,
+    pub access_key: String,
+    /// The secret access key.
+    pub secret: Secret,
+    /// Belongs to temporary keys.
+    pub session_token: Secret,
+    /// Provides temporary keys instead of `access_key` and `secret`.
+    pub role: Role,
+    /// What the names of all objects begin with.
+    pub prefix: String,
+}
+
+/// An IAM role.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Role {
+    /// `None`: no role is used.
+    pub source: Option<RoleSource>,
+    /// Where the keys are requested. There is no default, so a node never contacts a metadata service that its operator has not
+    /// named.
+    pub url: String,
+    /// The file with the token that authenticates these requests.
+    pub token_file: String,
+    /// The role that a web identity assumes.
+    pub arn: String,
+}
+
+/// What provides the keys of a role.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RoleSource {
+    /// The instance metadata service of EC2, version 2.
+    Instance,
+    /// The container credentials endpoint of ECS, or of EKS Pod Identity.
+    Container,
+    /// STS, for an OpenID Connect token such as that of a Kubernetes service account.
+    WebIdentity,
+}
+
+impl Bucket {
+    /// The URL of the service as requests need it: in virtual-hosted style, its host name begins with the bucket. `None` for Amazon.
+    pub(crate) fn request_endpoint(&self) -> Option<String> {
+        let url = Url::parse(&self.endpoint).ok()?;
+        let (endpoint, label) = (url.as_str().trim_end_matches('/'), format!("{}.", self.name));
+        // The consoles of such services show the endpoint with the bucket in it.
+        let lacks_name = self.virtual_hosted && url.domain().is_some_and(|host| !host.starts_with(&label));
+        Some(if lacks_name { endpoint.replacen("://", &format!("://{label}"), 1) } else { endpoint.to_owned() })
+    }
+
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
+        let Self { name, endpoint, region, virtual_hosted, access_key, secret, session_token, role, prefix } = self;
+        let has_keys = [access_key, &secret.0, &session_token.0].iter().any(|text| !text.is_empty());
+        let has_role = *role != Role::default();
+        if name.is_empty() {
+            let is_used = has_keys || has_role || [endpoint, region, prefix].iter().any(|text| !text.is_empty());
+            return if is_used {
+                Err(value("storage.bucket.name", "set it to the name of the bucket"))
+            } else {
+                Ok(())
+            };
+        }
+        check_url("storage.bucket.endpoint", endpoint, "s3.example.org")?;
+        if *virtual_hosted && Url::parse(endpoint).is_ok_and(|url| url.domain().is_none()) {
+            return Err(value("storage.bucket.virtual_hosted", "needs a host name in `endpoint`, not an IP address"));
+        }
+        match (has_role, has_keys) {
+            (true, true) => Err(value("storage.bucket.role", "set either a role, or `access_key` and `secret`")),
+            (true, false) => role.check(),
+            (false, _) if access_key.is_empty() || secret.0.is_empty() => Err(value(
+                "storage.bucket.secret",
+                "set `access_key` and `secret` of a user who may use the bucket, or `[storage.bucket.role]`",
+            )),
+            (false, _) => Ok(()),
+        }
+    }
+}
+
+impl Role {
+    fn check(&self) -> Result<(), ConfigError> {
+        const URL: &str = "storage.bucket.role.url";
+        let Some(source) = self.source else {
+            return Err(value("storage.bucket.role.source", "set it to instance, container or web_identity"));
+        };
+        let (service, schemes): (_, &[&str]) = match source {
+            RoleSource::Instance => {
+                ("the instance metadata service, such as http://169.254.169.254", &["http", "https"])
+            }
+            RoleSource::Container => {
+                ("the credentials endpoint, such as http://169.254.170.23/v1/credentials", &["http", "https"])
+            }
+            RoleSource::WebIdentity => ("STS, such as https://sts.eu-central-1.amazonaws.com", &["https"]),
+        };
+        if !Url::parse(&self.url).is_ok_and(|url| schemes.contains(&url.scheme())) {
+            return Err(value(URL, &format!("set it to the URL of {service}")));
+        }
+        if source == RoleSource::WebIdentity && self.arn.is_empty() {
+            return Err(value(
+                "storage.bucket.role.arn",
+                "set it to the role, such as arn:aws:iam::123456789012:role/plenary",
+            ));
+        }
+        if source == RoleSource::WebIdentity && self.token_file.is_empty() {
+            return Err(value("storage.bucket.role.token_file", "set it to the file with the web identity token"));
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::load;
+
+    const KEYS: &str = "access_key = \"ada\"\nsecret = \"s3cret\"";
+
+    fn fault(keys: &str) -> String {
+        load(&format!("[storage.bucket]\n{keys}\n")).err().unwrap_or_default()
+    }
+
+    #[test]
+    fn a_bucket_needs_its_name_and_keys() {
+        assert_eq!(fault(&format!("name = \"files\"\n{KEYS}")), "");
+        assert_eq!(fault(&format!("name = \"files\"\nendpoint = \"https://s3.example.org\"\n{KEYS}")), "");
+        assert!(fault(KEYS).contains("storage.bucket.name"));
+        assert!(fault("name = \"files\"").contains("storage.bucket.secret"));
+        let unclear = fault(&format!("name = \"files\"\nendpoint = \"s3.example.org\"\n{KEYS}"));
+        assert!(unclear.contains("https://s3.example.org") && !unclear.contains("s3cret"), "{unclear}");
+    }
+
+    #[test]
+    fn a_role_needs_its_source_and_address() {
+        let role = |keys: &str| fault(&format!("name = \"files\"\n[storage.bucket.role]\n{keys}"));
+        for source in ["instance", "container", "web_identity"] {
+            assert!(role(&format!("source = \"{source}\"")).contains("`storage.bucket.role.url`"), "{source}");
+        }
+        let (instance, sts) = ("source = \"instance\"\nurl = \"http://127.0.0.1:1\"", "url = \"https://127.0.0.1:1\"");
+        assert_eq!(role(instance), "");
+        assert!(role(sts).contains("`storage.bucket.role.source`"));
+        let web = format!("source = \"web_identity\"\n{sts}");
+        assert!(role(&web).contains("`storage.bucket.role.arn`"));
+        assert!(role(&format!("{web}\narn = \"a\"")).contains("`storage.bucket.role.token_file`"));
+        assert_eq!(role(&format!("{web}\narn = \"a\"\ntoken_file = \"token\"")), "");
+        assert!(fault(&format!("name = \"files\"\n{KEYS}\n[storage.bucket.role]\n{instance}")).contains("either"));
+    }
+
+    #[test]
+    fn a_virtual_host_begins_with_the_bucket_once() {
+        let endpoint = |endpoint: &str| {
+            let keys = format!("name = \"files\"\nvirtual_hosted = true\nendpoint = \"{endpoint}\"\n{KEYS}");
+            load(&format!("[storage.bucket]\n{keys}\n")).map(|config| config.storage.bucket.request_endpoint())
+        };
+        for written in ["https://oss.example.org/", "https://files.oss.example.org"] {
+            assert_eq!(endpoint(written), Ok(Some("https://files.oss.example.org".to_owned())));
+        }
+        assert_eq!(endpoint(""), Ok(None));
+        assert!(endpoint("http://127.0.0.1:9000").is_err_and(|fault| fault.contains("storage.bucket.virtual_hosted")));
+    }
+}
