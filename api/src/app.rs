@@ -23,6 +23,7 @@ use crate::load::Loads;
 use crate::peers::Peers;
 use crate::places::Places;
 use crate::port::Media;
+use crate::pseudonyms::Pseudonyms;
 use crate::quota::{Limits, Quotas};
 use crate::reactions::Reactions;
 use crate::recorded_media::RecordedMedia;
@@ -191,6 +192,7 @@ pub(crate) struct Inner {
     pub(crate) recorded_media: RecordedMedia,
     /// Protects the stored hashes of requests.
     pub(crate) request_key: RequestKey,
+    pub(crate) pseudonyms: Pseudonyms,
     /// The path of `Settings::url`, such as `/video`, with which all paths begin that browsers see. Usually empty.
     pub(crate) path_prefix: String,
     pub(crate) unknown_proxies: UnknownProxies,
@@ -214,6 +216,7 @@ impl App {
         let (hub, shutdown) = (Hub::new(Arc::clone(&services.directory)), CancellationToken::new());
         let limits = settings.limits;
         let request_key = RequestKey::new(&settings.secret);
+        let pseudonyms = Pseudonyms::new(&settings.secret);
         let path_prefix = settings.url.as_deref().map(path_of).unwrap_or_default().to_owned();
         Self(Arc::new(Inner {
             settings,
@@ -233,6 +236,7 @@ impl App {
             reactions: Reactions::default(),
             recorded_media: RecordedMedia::default(),
             request_key,
+            pseudonyms,
             path_prefix,
             unknown_proxies: UnknownProxies::default(),
             shutdown,

@@ -10,8 +10,9 @@ use plenary_cluster::state::Command;
 use serde::{Deserialize, Serialize};
 
 use crate::app::App;
-use crate::auth::User;
+use crate::auth::{User, is_guest_id};
 use crate::client_address::ClientAddress;
+use crate::pseudonyms;
 
 /// The person who made a request, and their IP address.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,6 +69,11 @@ impl App {
             seal(SubjectId::new(u64::from_be_bytes(number)))
         };
         let (subject, sealed) = known.or_else(new)?;
-        Some(Author { tenant: tenant.clone(), user, subject, sealed, request })
+        let is_guest = user.as_ref().is_none_or(is_guest_id);
+        let network = (is_guest && state.cluster_version() >= pseudonyms::SINCE_CLUSTER_VERSION).then(|| {
+            let address = ClientAddress(actor.address.as_ref().and_then(|address| address.parse().ok()));
+            self.pseudonyms.of_address_for(tenant, address)
+        });
+        Some(Author { tenant: tenant.clone(), user, subject, sealed, request, network })
     }
 }

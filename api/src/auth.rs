@@ -20,7 +20,7 @@ mod user;
 
 pub(crate) use file_link::FileLink;
 pub use guest::is_by_guest;
-pub(crate) use guest::new_guest_id;
+pub(crate) use guest::{is_guest_id, new_guest_id};
 pub(crate) use invitation::{
     accepts, parse as parse_invitation, secret_in as invitation_secret, token_in as invitation_token,
 };

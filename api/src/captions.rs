@@ -207,6 +207,7 @@ mod tests {
             source: CaptionSource::Speech,
             room: None,
             number: 1,
+            writer: None,
         }
     }
 

@@ -46,8 +46,8 @@ pub fn occurrences(recurrence: &Recurrence, start: Timestamp, from: Timestamp, l
 #[must_use]
 pub fn store_element(element: Map<String, Value>) -> Option<String> {
     let element = Element::read(element, ParticipantId::from_uuid(Uuid::nil()), "element").ok()?;
-    let DrawnElement { id, version, author, content } = element.to_stored();
-    let stored = WhiteboardElement { version, author, content, revision: 1 };
+    let DrawnElement { id, version, author, content, editors } = element.to_stored();
+    let stored = WhiteboardElement { version, author, content, revision: 1, editors };
     let mut text = String::new();
     Element::from_stored(&id, &stored).expect("a stored element can be read").write(&mut text);
     Some(text)

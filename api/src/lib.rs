@@ -26,6 +26,7 @@ mod occurrences;
 mod peers;
 mod places;
 pub mod port;
+mod pseudonyms;
 mod quality;
 mod quota;
 mod reactions;

@@ -116,8 +116,9 @@ async fn nobody_learns_who_voted_for_what_in_an_anonymous_poll() {
     }
     let own = world.ask("GET", "/api/me/export", Some(&world.token("bob")), None).await.json();
     assert_eq!(
-        (&own["data"]["votes"][0]["question"], &own["data"]["votes"][0]["choices"]),
-        (&json!("Which?"), &Value::Null)
+        own["data"]["votes"],
+        json!([]),
+        "beside the results, even that they have voted would show their choice"
     );
 }
 

@@ -20,6 +20,7 @@ mod load;
 mod mail;
 mod people;
 mod prefix;
+mod privacy;
 mod providers;
 mod recordings;
 mod rejoin;

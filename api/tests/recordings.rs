@@ -590,3 +590,42 @@ async fn what_is_on_nodes_that_are_offline_comes_later() {
     let chapters = String::from_utf8(scene.follow(&file(&read, "chapters.vtt")["url"], None).await.2).unwrap();
     assert!(chapters.contains("00:00:00.000 --> 00:00:06.000"), "chapters fit that video: {chapters}");
 }
+
+#[tokio::test]
+async fn proof_of_consent_outlasts_the_meeting() {
+    let scene = Scene::new().await;
+    let (_bob, bobs) = scene.join("bob").await;
+    let recording = scene.start().await;
+    for agrees in [true, false] {
+        scene.pass_a_moment().await;
+        scene.get("bob", "POST", "recordings/consent", json!({"consent": agrees})).await;
+    }
+    scene.get("host", "POST", "end", json!({})).await;
+    let answers = async |user: &str, query: &str| {
+        let list = scene.get(user, "GET", &format!("recordings/consents{query}"), Value::Null).await;
+        let all = list["consents"].as_array().expect("a list").iter();
+        all.filter(|one| one["participant_id"] == bobs).map(|one| id_in(&one["consent"])).collect::<Vec<_>>()
+    };
+    assert_eq!(answers("host", "").await, ["declined"]);
+    let of_recording = format!("?recording_id={recording}");
+    for user in ["host", "admin"] {
+        assert_eq!(answers(user, &of_recording).await, ["agreed", "declined"]);
+    }
+    let refused = scene.ask("bob", "GET", &format!("recordings/consents{of_recording}"), Value::Null).await;
+    assert_eq!(refused.status, StatusCode::FORBIDDEN);
+    let world = &scene.open.world;
+    let own = world.ask("GET", "/api/me/export", Some(&world.token("bob")), None).await.json();
+    assert_eq!(own["data"]["consents"].as_array().map(Vec::len), Some(2));
+}
+
+#[tokio::test]
+async fn nobody_draws_on_the_whiteboard_of_a_held_recording() {
+    let mut scene = Scene::new().await;
+    let whiteboard = scene.get("host", "POST", "whiteboards", json!({"name": "Plan"})).await["id"].clone();
+    let recording = scene.record().await;
+    scene.get("admin", "PATCH", &format!("recordings/{recording}"), json!({"hold": true})).await;
+    scene.host.ask(json!({"type": "open_whiteboard", "whiteboard": whiteboard})).await;
+    let elements = json!([{"id": "a", "version": 1, "versionNonce": 1}]);
+    let refused = scene.host.ask(json!({"type": "draw", "whiteboard": whiteboard, "elements": elements})).await;
+    assert!(refused.to_string().contains("belongs to a recording that is held"), "{refused}");
+}

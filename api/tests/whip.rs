@@ -245,3 +245,19 @@ async fn common_client_variations_are_accepted() {
         assert_eq!(answer.status, status, "{tag}");
     }
 }
+
+#[tokio::test]
+async fn a_whip_client_is_erased_with_its_user_whatever_its_name() {
+    let world = World::new();
+    let (meeting, host) = world.live().await;
+    for (name, token) in [("Stage", &host), ("Camera", &world.token("bob"))] {
+        location(
+            &send(&world, "POST", &format!("/whip/{meeting}?name={name}"), "application/sdp", token, PUBLISH).await,
+        );
+    }
+    let erased = world.ask("DELETE", "/api/me", Some(&world.token("bob")), None).await;
+    assert_eq!(erased.status, StatusCode::OK, "{}", erased.text);
+    let state = world.directory.read_local();
+    let names: Vec<&str> = state.participants(meeting.parse().unwrap()).map(|one| one.name.as_str()).collect();
+    assert_eq!(names, ["Stage", "Somebody"]);
+}

@@ -23,6 +23,7 @@ mod event;
 mod files;
 mod forget;
 mod hands;
+mod holds;
 mod hosts;
 mod idempotency;
 mod index;
@@ -50,6 +51,7 @@ mod references;
 mod rejection;
 mod rows;
 mod sessions;
+mod shares;
 mod sharing;
 mod spotlight;
 mod table;
@@ -80,6 +82,7 @@ pub use event::{Ballot, Event, EventKind, MeetingList};
 pub use files::{FILE_NAME_MAX, FileCommand, MEDIA_TYPE_MAX, MESSAGE_FILES_MAX};
 pub use forget::PersonIdentity;
 pub use hands::{REACTING_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, Reaction};
+pub use holds::{Coverage, Recorded};
 pub use idempotency::REQUESTS_CAP;
 pub use mails::MAILS_CAP;
 pub use moderation::LISTED_PARTICIPANTS_MAX;
@@ -110,9 +113,9 @@ pub use whiteboards::{
 use crate::model::{
     Absence, Account, ApiKey, AuditEntry, Breakouts, Caption, Consent, DeliveryId, ElementId, File, FileId, Invitation,
     InvitationId, KeyId, LiveCaptions, Mail, MailCount, MailId, MailPause, Meeting, MeetingId, Message,
-    MessageReactions, Node, NodeId, Participant, ParticipantId, Person, Poll, PollId, Question, QuestionId,
-    RecordedPart, Recording, RecordingId, Room, RoomId, RoomVisit, StoredObject, SubjectId, TenantId, Timestamp,
-    UserId, WebhookId, Whiteboard, WhiteboardElement, WhiteboardId,
+    MessageReactions, Node, NodeId, Participant, ParticipantId, Person, Poll, PollId, ProofOfConsent, Question,
+    QuestionId, RecordedPart, Recording, RecordingId, Room, RoomId, RoomVisit, StoredObject, SubjectId, TenantId,
+    Timestamp, UserId, WebhookId, Whiteboard, WhiteboardElement, WhiteboardId,
 };
 use audit::SubjectLink;
 use deduplication::Proposer;
@@ -171,6 +174,8 @@ pub struct State {
     recording_erasures: Table<((MeetingId, RecordingId), ParticipantId), ()>,
     /// What people have answered to whether they may be recorded.
     consents: Table<(MeetingId, ParticipantId), Consent>,
+    /// The answers that were valid during each recording.
+    proofs_of_consent: Table<((MeetingId, RecordingId), ParticipantId), Arc<ProofOfConsent>>,
     /// Captions, by the log index of the entry that added them; never empty.
     captions: Table<(MeetingId, u64), Arc<[Caption]>>,
     live_captions: Table<MeetingId, LiveCaptions>,
@@ -269,6 +274,7 @@ macro_rules! for_each_table {
             45 since 2: live_captions,
             46 since 2: absences,
             47 since 2: missing_parts,
+            53 since 3: proofs_of_consent,
             60 since 2: webhooks,
             61 since 2: deliveries,
         }

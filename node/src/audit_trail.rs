@@ -8,6 +8,7 @@
 //! ```
 //!
 //! The hash chains show which entry was changed, added or removed. The HMAC shows that no entry is missing at the end.
+//! Where the cluster has evicted entries from the middle of a chain, `follows` in the next one is the hash of the entry before them.
 //! Entries without a category are from cluster version 1 and form one chain.
 
 use std::collections::BTreeMap;
@@ -53,7 +54,8 @@ pub(crate) fn verify_chains<'e>(entries: impl IntoIterator<Item = &'e AuditEntry
         };
         // The first entry of a chain may follow one that was dropped.
         let end = ends.entry(entry.category.map(|category| (&entry.tenant, category))).or_insert(entry.previous);
-        if entry.previous != *end || before.is_some_and(|last| !follows(last)) {
+        let is_linked = entry.previous == *end || entry.follows == Some(*end);
+        if !is_linked || before.is_some_and(|last| !follows(last)) {
             return Err(TrailError::Chain { sequence });
         }
         *end = entry.hash();
@@ -129,6 +131,8 @@ mod tests {
                 subject: SubjectId::new(sequence % 7),
                 sealed: format!("sealed{sequence}"),
                 category,
+                follows: None,
+                writer: None,
             };
             ends.insert(category, entry.hash());
             entry
@@ -194,6 +198,16 @@ mod tests {
             let text = format!("{body}{}\n", serde_json::to_string(&seal).expect("JSON"));
             assert!(matches!(read(&text, &secret()), Err(TrailError::Chain { .. })), "{text}");
         }
+    }
+
+    #[test]
+    fn a_chain_continues_where_the_cluster_has_evicted_an_entry() {
+        let mut entries = trail(40);
+        let evicted = entries.remove(21);
+        assert_eq!(verify_chains(&entries), Err(TrailError::Chain { sequence: 23 }));
+        entries[21].follows = Some(evicted.previous);
+        let text = write(&entries, &secret()).expect("a whole trail");
+        assert_eq!(read(&text, &secret()), Ok(entries));
     }
 
     #[test]

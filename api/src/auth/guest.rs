@@ -12,7 +12,7 @@ pub(crate) fn new_guest_id() -> Option<UserId> {
 }
 
 /// Whether a user id has the form of those for guests.
-pub(super) fn is_guest_id(id: &UserId) -> bool {
+pub(crate) fn is_guest_id(id: &UserId) -> bool {
     let id = id.as_str().strip_prefix(PREFIX);
     id.is_some_and(|id| id.len() == 32 && Uuid::try_parse(id).is_ok())
 }

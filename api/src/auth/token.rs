@@ -404,7 +404,7 @@ mod tests {
             name: "Ada".to_owned(),
             audience: true,
             inside: false,
-            owner: Some(Box::new(Owner { user: user(), account: Some(7) })),
+            owner: Some(Box::new(Owner { user: user(), account: Some(7), pseudonym: None })),
             occurrence: Some(5),
             renewal: Some(crate::auth::Renewal { until: 9, password_revision: Some(7), removals: 1 }),
         }

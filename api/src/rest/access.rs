@@ -73,10 +73,17 @@ pub(super) fn is_removed(state: &State, meeting: &Meeting, user: &User) -> bool 
 
 /// Whether a session without a linked participant must end: a host removed the user or revoked their invitation, or
 /// their account was deleted.
-pub(crate) fn is_excluded(state: &State, meeting: &Meeting, Owner { user, account }: &Owner) -> bool {
+pub(crate) fn is_excluded(state: &State, meeting: &Meeting, Owner { user, account, pseudonym }: &Owner) -> bool {
     let knows = account.is_some_and(|known_at| state.revision() >= known_at);
     let uninvited = || user.id.address().is_some() && role_in(state, meeting, user).is_none();
-    knows && state.account(&user.tenant, &user.id).is_none() || is_removed(state, meeting, user) || uninvited()
+    let is_blocked = || {
+        let mut blocked = state.blocked(meeting.id).flat_map(|one| &one.blocked_as);
+        blocked.any(|one| Some(one) == pseudonym.as_ref()) && !is_invited(meeting, user)
+    };
+    knows && state.account(&user.tenant, &user.id).is_none()
+        || is_removed(state, meeting, user)
+        || uninvited()
+        || is_blocked()
 }
 
 /// Whether a viewer's room token is still valid.

@@ -17,7 +17,8 @@ pub(super) fn endpoints() -> [Endpoint; 2] {
     [
         Endpoint::get("/api/meeting/{meeting_id}/blocked", "List blocked people", manage, list).description(
             "People without an account are listed only if they were invited by mail: others can join again as new \
-             participants, so that only a waiting room or a lock keeps them out.",
+             participants, so that only a waiting room or a lock keeps them out. People whose data was erased stay blocked, \
+             and are listed without their name.",
         ),
         Endpoint::delete(
             "/api/meeting/{meeting_id}/blocked/{participant_id}",

@@ -170,6 +170,7 @@ impl NewLine {
             },
             room: self.room,
             number: 0,
+            writer: None,
         }
     }
 }

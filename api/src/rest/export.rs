@@ -1,5 +1,6 @@
 //! The export of a person's data. It is written in parts while it is sent, so that its size doesn't matter.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
@@ -8,7 +9,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream::try_unfold;
 use plenary_cluster::model::{
-    Caption, Consent, ConsentAnswer, KeyId, MailId, MeetingId, Participant, ParticipantId, Question, RoomVisit,
+    Caption, ConsentAnswer, KeyId, MailId, MeetingId, Message, Participant, ParticipantId, Question, RoomVisit,
     SubjectId, TenantId, UserId,
 };
 use plenary_cluster::state::State;
@@ -55,9 +56,18 @@ enum Item {
     Votes(MeetingId, ParticipantId),
 }
 
+/// Who gets an export.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Recipient {
+    ThePerson,
+    /// They get nothing of private messages.
+    Administrator,
+}
+
 /// An export in progress.
 struct Export {
     app: App,
+    recipient: Recipient,
     /// All parts are from the same revision.
     state: Arc<State>,
     items: std::vec::IntoIter<Item>,
@@ -69,9 +79,15 @@ struct Export {
 }
 
 /// The response with all data of a person.
-pub(super) async fn export(app: &App, state: Arc<State>, tenant: TenantId, user: UserId) -> Result<Response, Problem> {
+pub(super) async fn export(
+    app: &App,
+    state: Arc<State>,
+    (tenant, user): (TenantId, UserId),
+    recipient: Recipient,
+) -> Result<Response, Problem> {
     let (revision, shared, owner) = (state.revision(), app.clone(), tenant.to_string());
-    let export = app.exports.run_for(owner.clone(), move || Export::new(shared, state, &tenant, &user)).await?;
+    let export =
+        app.exports.run_for(owner.clone(), move || Export::new(shared, state, (&tenant, &user), recipient)).await?;
     let parts = try_unfold((export, owner), |(mut export, owner)| async move {
         let (app, turn) = (export.app.clone(), owner.clone());
         let next = move || export.next_part().map(|part| (part, (export, owner)));
@@ -88,7 +104,7 @@ impl From<Interrupted> for Problem {
 }
 
 impl Export {
-    fn new(app: App, state: Arc<State>, tenant: &TenantId, user: &UserId) -> Self {
+    fn new(app: App, state: Arc<State>, (tenant, user): (&TenantId, &UserId), recipient: Recipient) -> Self {
         let identity = state.identity_of(tenant, user);
         let user = identity.user();
         let places: Vec<&Participant> = state.participants_of(&identity).collect();
@@ -120,7 +136,7 @@ impl Export {
         items.push(Item::List("message_reactions"));
         items.extend(places.iter().map(|place| Item::MessageReactions(place.meeting, place.id)));
         items.push(Item::List("messages"));
-        let wrote = places.iter().filter(|place| place.activity.messages > 0);
+        let wrote = places.iter().filter(|place| state.may_have_written(place));
         items.extend(wrote.map(|place| Item::Messages(place.meeting, place.id)));
         items.push(Item::List("participations"));
         items.extend(places.iter().map(|place| Item::Participation(place.meeting, place.id)));
@@ -133,7 +149,7 @@ impl Export {
         let person = json!(state.person(tenant, user).map(people::view));
         let text = format!(r#"{{"data":{{"account":{account}"#).into_bytes();
         let end = format!(r#"],"person":{person},"user_id":{}}},"success":true}}"#, json!(user));
-        Self { app, items: items.into_iter(), end: Some(end), text, is_first: true, state }
+        Self { app, recipient, items: items.into_iter(), end: Some(end), text, is_first: true, state }
     }
 
     /// Writes the next part. `None` at the end.
@@ -150,7 +166,8 @@ impl Export {
     }
 
     fn write(&mut self, item: &Item) {
-        let state = Arc::clone(&self.state);
+        let (state, is_own) = (Arc::clone(&self.state), self.recipient == Recipient::ThePerson);
+        let is_shown = |message: &Message| is_own || message.to.is_none();
         match item {
             Item::List(name) => {
                 // The first list comes after a value, the others after a list.
@@ -169,21 +186,26 @@ impl Export {
                 }
             }
             Item::Captions(meeting, id) => {
-                for (_, caption) in state.captions(*meeting).filter(|(_, caption)| caption.participant == Some(*id)) {
+                for (_, caption) in
+                    state.captions(*meeting).filter(|(_, caption)| caption.participant.or(caption.writer) == Some(*id))
+                {
                     let Caption { text, start, end, language, .. } = caption;
                     let said = json!({"text": text, "start": start, "end": end, "language": language});
                     self.write_value(Some(with_meeting(said, *meeting)));
                 }
             }
             Item::Consent(meeting, id) => {
-                let answer = state.consent(*meeting, *id);
-                let given =
-                    |one: &Consent| json!({"agreed": one.answer == ConsentAnswer::Agreed, "answered_at": one.at});
-                self.write_value(answer.map(|answer| with_meeting(given(answer), *meeting)));
+                let proofs = state.recordings(*meeting).filter_map(|one| state.proof_of_consent(one, *id));
+                let answers = proofs.flat_map(|proof| &proof.answers).chain(state.last_consent(*meeting, *id));
+                // An answer can be valid for several recordings.
+                let answers: BTreeSet<_> = answers.map(|one| (one.at, one.answer == ConsentAnswer::Agreed)).collect();
+                for (at, agreed) in answers {
+                    self.write_value(Some(with_meeting(json!({"agreed": agreed, "answered_at": at}), *meeting)));
+                }
             }
             Item::Drawings(meeting, id) => {
                 for whiteboard in state.whiteboards(*meeting) {
-                    let theirs = state.elements(whiteboard.id).filter(|(_, one)| one.author == Some(*id));
+                    let theirs = state.elements(whiteboard.id).filter(|(_, one)| one.is_by(*id));
                     let elements = theirs.filter_map(|(id, stored)| Element::from_stored(id, stored)?.json);
                     for element in elements.filter_map(|json| serde_json::from_str::<Value>(&json).ok()) {
                         let drawing = json!({"whiteboard_id": whiteboard.id, "element": element});
@@ -192,7 +214,8 @@ impl Export {
                 }
             }
             Item::Files(meeting, id) => {
-                for file in state.files(*meeting).filter(|file| file.participant == *id) {
+                let theirs = state.files(*meeting).filter(|file| file.participant == *id);
+                for file in theirs.filter(|file| is_own || state.is_file_visible_to(file, None, true)) {
                     self.write_value(Some(with_meeting(files::view(&state, file), *meeting)));
                 }
             }
@@ -200,13 +223,18 @@ impl Export {
             Item::Mail(id) => self.write_value(state.mail(*id).map(outbox::view)),
             Item::Meeting(id) => self.write_value(state.meeting(*id).map(view::record)),
             Item::Messages(meeting, id) => {
-                for found in state.messages(*meeting).filter(|(_, message)| message.participant == *id) {
+                for found in
+                    state.messages(*meeting).filter(|(_, message)| message.participant == *id && is_shown(message))
+                {
                     self.write_value(Some(with_meeting(chat::view(&state, *meeting, found, Some(*id)), *meeting)));
                 }
             }
             Item::MessageReactions(meeting, id) => {
                 for sequence in state.reacted_to(*meeting, *id) {
-                    let message = state.message_at(*meeting, sequence).map(|message| message.id);
+                    let Some(message) = state.message_at(*meeting, sequence).filter(|one| is_shown(one)) else {
+                        continue;
+                    };
+                    let message = message.id;
                     let reactions = state.reactions_by(*meeting, sequence, *id);
                     self.write_value(Some(
                         json!({"meeting_id": meeting, "message_id": message, "reactions": reactions}),
@@ -225,12 +253,12 @@ impl Export {
                 }
             }
             Item::Votes(meeting, id) => {
-                for poll in state.polls(*meeting).filter(|poll| state.has_voted(poll, *id)) {
+                // Beside the results of an anonymous poll, even that somebody has voted would show what they chose.
+                for (poll, choices) in state.polls(*meeting).filter_map(|poll| Some((poll, state.vote_of(poll, *id)?)))
+                {
                     let options = &poll.content.options;
                     let text = |choice: &u8| options.get(usize::from(*choice)).map(|option| &option.text);
-                    // What somebody chose in an anonymous poll is not known here, either.
-                    let choices =
-                        state.vote_of(poll, *id).map(|choices| choices.iter().filter_map(text).collect::<Vec<_>>());
+                    let choices: Vec<_> = choices.iter().filter_map(text).collect();
                     let vote = json!({"poll_id": poll.id, "question": poll.content.question, "choices": choices});
                     self.write_value(Some(with_meeting(vote, *meeting)));
                 }

@@ -25,6 +25,7 @@ use crate::auth::{Grant, Owner, Rejoin, User, invitation_token};
 use crate::client_address::ClientAddress;
 use crate::fields::Fields;
 use crate::load::{Place, ReservedPlace};
+use crate::pseudonyms;
 use crate::recordings::{is_recorded, needs_consent};
 use crate::signal::{TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER};
 
@@ -191,7 +192,7 @@ impl JoinRequest {
         let owner = self.owner(app, user.as_ref());
         // Users have one participant, however often they join.
         let request = self.request.filter(|_| user.is_none());
-        let (name, device) = (self.name.clone(), self.device);
+        let (name, device) = (self.name.clone(), self.identified_device(app, id, user.as_ref()));
         let command = match self.rejoin.filter(|_| user.is_none()) {
             Some(Rejoin { participant, .. }) => {
                 Command::RejoinAsGuest { meeting: id, participant, name, device, waits }
@@ -253,12 +254,28 @@ impl JoinRequest {
         if known.is_none() && !is_open() { Err(invitation_not_found()) } else { Ok(known) }
     }
 
+    /// The device, with who is behind it as far as the participant's user id doesn't say that.
+    fn identified_device(&self, app: &App, id: MeetingId, user: Option<&User>) -> Device {
+        let state = app.directory().read_local();
+        if state.cluster_version() < pseudonyms::SINCE_CLUSTER_VERSION {
+            return self.device.clone();
+        }
+        let is_creator = |user: &User| state.meeting(id).is_some_and(|meeting| meeting.creator == user.id);
+        let is_guest = user.is_none_or(|user| user.is_cluster_guest() && !is_creator(user));
+        Device {
+            owner: user.filter(|_| self.separate).map(|user| user.id.clone()),
+            network: is_guest.then(|| app.pseudonyms.of_address_in(id, self.address)),
+            ..self.device.clone()
+        }
+    }
+
     /// The user of a session whose participant record does not name them.
     fn owner(&self, app: &App, user: Option<&User>) -> Option<Box<Owner>> {
         let user = user.filter(|_| self.separate || self.audience)?;
         let state = app.directory().read_local();
         let account = state.account(&user.tenant, &user.id).map(|_| state.revision());
-        Some(Box::new(Owner { user: User { name: None, picture: None, ..user.clone() }, account }))
+        let pseudonym = Some(app.pseudonyms.of_user(&user.tenant, &user.id));
+        Some(Box::new(Owner { user: User { name: None, picture: None, ..user.clone() }, account, pseudonym }))
     }
 
     /// Limits how often people without a token can join. `None` if there is no limit.
@@ -311,6 +328,7 @@ impl JoinRequest {
             Device {
                 platform: inner.text("platform", 0..=100).unwrap_or_default(),
                 browser: inner.text("browser", 0..=100).unwrap_or_default(),
+                ..Device::default()
             }
         });
         let audience = fields.boolean("audience").unwrap_or(false);
@@ -376,6 +394,10 @@ async fn check_join_in(
     // Who comes back to the same occurrence has passed its checks already.
     let is_back = request.rejoin.is_some() && record.is_some_and(|record| state.was_admitted(record));
     let membership = Membership::of(state, meeting, user, meeting.guests_allowed || is_back)?;
+    // A new invitation lifts a block.
+    if !membership.invited && user.is_some_and(|user| app.pseudonyms.is_blocked(state, meeting, user)) {
+        return Err(Rejection::ParticipantRemoved.into());
+    }
     if let (Some(hash), false) = (&meeting.password_hash, membership.invited || is_back) {
         let given = request.password.as_deref().filter(|given| !given.is_empty());
         // After too many wrong passwords, the address must wait. Until then, passwords are not verified.

@@ -8,12 +8,13 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::caller::{Admin, Caller, SignedInUser};
-use super::export::export;
+use super::export::{Recipient, export};
 use super::path::Path;
 use super::problem::Problem;
 use super::revision::{ApiResponse, Consistency};
 use super::{accounts, people};
 use crate::app::App;
+use crate::pseudonyms;
 
 /// `GET /api/me/export`.
 pub(super) async fn export_mine(
@@ -22,7 +23,7 @@ pub(super) async fn export_mine(
     consistency: Consistency,
 ) -> Result<Response, Problem> {
     let state = consistency.state(&app).await?;
-    export(&app, state, user.tenant.clone(), user.id.clone()).await
+    export(&app, state, (user.tenant.clone(), user.id.clone()), Recipient::ThePerson).await
 }
 
 /// `GET /api/people/:user_id/export`.
@@ -34,7 +35,8 @@ pub(super) async fn export_theirs(
 ) -> Result<Response, Problem> {
     let user = people::parse_user(&user).ok_or(Rejection::PersonNotFound)?;
     let state = consistency.state(&app).await?;
-    export(&app, state, admin.tenant.clone(), user).await
+    let recipient = if user == admin.id { Recipient::ThePerson } else { Recipient::Administrator };
+    export(&app, state, (admin.tenant.clone(), user), recipient).await
 }
 
 /// `DELETE /api/me`.
@@ -56,8 +58,11 @@ pub(super) async fn forget_them(
 async fn forget(app: &App, requester: &SignedInUser, user: UserId) -> Result<ApiResponse, Problem> {
     let alias = format!("somebody_{}", Uuid::new_v4().as_simple()).parse().map_err(|_| Problem::internal())?;
     let before = app.directory().read_linearizable().await?;
-    let known = before.identity_of(&requester.tenant, &user).user().clone();
-    let command = Command::ForgetPerson { tenant: requester.tenant.clone(), user, alias };
+    let identity = before.identity_of(&requester.tenant, &user);
+    let known = identity.user().clone();
+    let ids = identity.users().filter(|_| before.cluster_version() >= pseudonyms::SINCE_CLUSTER_VERSION);
+    let pseudonyms = ids.map(|id| app.pseudonyms.of_user(&requester.tenant, &id)).collect();
+    let command = Command::ForgetPerson { tenant: requester.tenant.clone(), user, alias, pseudonyms };
     let written = app.propose(requester.audit_context(), None, command).await?;
     let state = app.directory().read_local();
     let mut data = accounts::revoked(&before, &state, &requester.tenant, &known);

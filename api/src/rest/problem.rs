@@ -511,7 +511,8 @@ impl From<Rejection> for Problem {
             ),
             Rejection::RecordingHeld => (
                 Code::RecordingHeld,
-                "a recording is held, so it can't be deleted, and neither can its meeting: set its `hold` to false first",
+                "a recording is held, so nothing that belongs to it can be changed or deleted, and neither can its meeting be deleted: \
+                 an administrator must set its `hold` to false first",
             ),
             Rejection::TooManyRecordings => {
                 let message = format!("a meeting can have at most {RECORDINGS_MAX} recordings: delete some of them");

@@ -105,11 +105,13 @@ pub(super) fn endpoints() -> [Endpoint; 14] {
             record,
             consent::list,
         )
-        .query(consent::read_page)
-        .description("Also lists people in the meeting who have not answered: their `consent` is `null`."),
+        .query(consent::read_query)
+        .description("Also lists people in the meeting who have not answered: their `consent` is `null`. With `recording_id`, lists every \
+             answer that was valid while that recording ran, for as long as it exists; administrators can read this, too."),
         Endpoint::get(RECORDING, "Get a recording", view, read).description(READ_DESCRIPTION),
         Endpoint::patch(RECORDING, "Change a recording", manage, update).body(read_change).description(
-            "Administrators can also do this, and only they can set `hold`: then nobody can delete the recording.",
+            "Administrators can also do this, and only they can set `hold`: then nobody can delete the recording, or change what \
+             belongs to it.",
         ),
         Endpoint::delete(RECORDING, "Delete a recording", manage, delete)
             .description("Also deletes its transcript. Administrators can do this, too."),

@@ -39,7 +39,8 @@ pub(super) async fn preview(
         for meeting in kept.into_iter().flat_map(|kept| expired(&state, now, kept)) {
             if meeting.tenant == tenant {
                 participants += state.participants(meeting.id).count();
-                messages += state.chat_size(meeting.id).count;
+                let chat = state.chat_size(meeting.id);
+                messages += chat.count - chat.private;
                 meetings.push(meeting);
             }
         }

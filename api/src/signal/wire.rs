@@ -78,6 +78,9 @@ pub(super) fn rejected(rejection: Rejection) -> ProtocolError {
         Rejection::WhiteboardsDisabled => {
             (ErrorCode::AccessDenied, "the host has turned off whiteboards in this meeting")
         }
+        Rejection::RecordingHeld => {
+            (ErrorCode::AccessDenied, "this whiteboard belongs to a recording that is held: draw on a new one")
+        }
         Rejection::HandsDisabled => (ErrorCode::AccessDenied, "the host has turned off raised hands in this meeting"),
         Rejection::PermissionDenied { permission } => (ErrorCode::AccessDenied, denial(permission)),
         Rejection::NotSupportedYet => {
@@ -145,7 +148,6 @@ pub(super) fn rejected(rejection: Rejection) -> ProtocolError {
         | Rejection::RecordingNotFound
         | Rejection::RecordingDisabled
         | Rejection::RecordingEnded
-        | Rejection::RecordingHeld
         | Rejection::TooManyRecordings
         | Rejection::AssignmentNotCurrent
         | Rejection::WebhookNotFound

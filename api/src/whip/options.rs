@@ -79,7 +79,7 @@ impl Options {
             return Err(Problem::of_field(Code::ValidationFailed, "name", "out_of_range", fault));
         }
         let known = || user.and_then(|user| user.name.clone());
-        let device = Device { platform: protocol.platform().to_owned(), browser: String::new() };
+        let device = Device { platform: protocol.platform().to_owned(), ..Device::default() };
         let name = given.or_else(known).unwrap_or_else(|| protocol.platform().to_owned());
         Ok(JoinRequest {
             name,

@@ -19,6 +19,9 @@ const JSON_BYTES_MAX: usize = 128 * 1024;
 /// The level of compression: the usual compromise between time and size.
 const COMPRESSION: u8 = 6;
 
+/// The fields of an element in which people can write or show something of their own.
+const WRITTEN_FIELDS: [&str; 6] = ["text", "originalText", "name", "link", "fileId", "customData"];
+
 /// A version of an element, as nodes pass it on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Element {
@@ -28,6 +31,9 @@ pub struct Element {
     pub version: ElementVersion,
     /// Who drew it first, as far as this node knows.
     pub author: Option<ParticipantId>,
+    /// The others who have written into it, as far as this node knows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub editors: Vec<ParticipantId>,
     /// The whole element in JSON. `None` if it was deleted.
     pub json: Option<Arc<str>>,
 }
@@ -52,13 +58,32 @@ impl Element {
         }
         let is_deleted = element.get("isDeleted").and_then(Value::as_bool).unwrap_or(false);
         let json: Option<Arc<str>> = (!is_deleted).then(|| Value::Object(element).to_string().into());
-        let element = Self { id, version, author: Some(author), json };
+        let element = Self { id, version, author: Some(author), editors: Vec::new(), json };
         if element.fits() {
             return Ok(element);
         }
         let message =
             format!("`{path}` is too large: divide it into several elements, or leave out some of its points");
         Err(FieldError { path: path.to_owned(), code: "too_large".to_owned(), message })
+    }
+
+    /// Takes over who has drawn and written in an earlier version. Whoever has drawn this one becomes an editor if they have changed
+    /// what it says, and not if they have only moved or coloured it.
+    pub(crate) fn inherit(&mut self, earlier: &Self) {
+        let other = self.author.filter(|me| earlier.author.is_some_and(|author| author != *me));
+        let editor = other.filter(|me| !earlier.editors.contains(me) && self.says_more_than(earlier));
+        let own = std::mem::replace(&mut self.editors, earlier.editors.clone());
+        WhiteboardElement::add_editors(&mut self.editors, &own);
+        WhiteboardElement::add_editors(&mut self.editors, editor.as_slice());
+        self.author = earlier.author.or(self.author);
+    }
+
+    fn says_more_than(&self, earlier: &Self) -> bool {
+        let parse = |one: &Self| {
+            one.json.as_ref().and_then(|json| serde_json::from_str::<Value>(json).ok()).unwrap_or_default()
+        };
+        let (now, before) = (parse(self), parse(earlier));
+        WRITTEN_FIELDS.iter().any(|field| !now[field].is_null() && now[field] != before[field])
     }
 
     /// Whether it can be stored and sent.
@@ -75,8 +100,14 @@ impl Element {
 
     /// The form in which the directory stores it.
     pub(crate) fn to_stored(&self) -> DrawnElement {
-        let Self { id, version, author, .. } = self;
-        DrawnElement { id: id.clone(), version: *version, author: *author, content: self.compressed().into() }
+        let Self { id, version, author, editors, .. } = self;
+        DrawnElement {
+            id: id.clone(),
+            version: *version,
+            author: *author,
+            content: self.compressed().into(),
+            editors: editors.clone(),
+        }
     }
 
     /// Reads a stored element. `None` if its content is damaged.
@@ -87,7 +118,13 @@ impl Element {
             let bytes = decompress_to_vec_with_limit(&stored.content, JSON_BYTES_MAX).ok()?;
             Some(String::from_utf8(bytes).ok()?.into())
         };
-        Some(Self { id: id.clone(), version: stored.version, author: stored.author, json })
+        Some(Self {
+            id: id.clone(),
+            version: stored.version,
+            author: stored.author,
+            editors: stored.editors.clone(),
+            json,
+        })
     }
 
     /// The element as clients get it. Of a deleted one, that is no more than they need to delete it, too.
@@ -128,7 +165,7 @@ mod tests {
         let element = read(&drawn).expect("complete");
         let stored = element.to_stored();
         let (version, author, content) = (stored.version, stored.author, stored.content);
-        let stored = WhiteboardElement { version, author, content, revision: 1 };
+        let stored = WhiteboardElement { version, author, content, revision: 1, editors: Vec::new() };
         assert_eq!(Element::from_stored(&element.id, &stored), Some(element.clone()));
         let mut text = String::new();
         element.write(&mut text);
@@ -143,6 +180,21 @@ mod tests {
         let expected = json!({"id": "a", "version": 2, "versionNonce": 7, "isDeleted": true});
         assert_eq!(serde_json::from_str::<Value>(&text).expect("JSON"), expected);
         assert!(element.to_stored().content.is_empty());
+    }
+
+    #[test]
+    fn whoever_changes_a_text_is_an_editor_and_whoever_moves_it_is_not() {
+        let person = |number| ParticipantId::from_uuid(Uuid::from_u128(number));
+        let drawn = |by, x: u32, text: &str| {
+            let element = json!({"id": "a", "version": 1, "versionNonce": 1, "x": x, "text": text});
+            Element::read(element.as_object().expect("an object").clone(), person(by), "").expect("complete")
+        };
+        let mut known = drawn(1, 0, "Ideas");
+        for mut next in [drawn(2, 9, "Ideas"), drawn(3, 9, "My ideas"), drawn(4, 0, "My ideas"), drawn(1, 0, "Ours")] {
+            next.inherit(&known);
+            known = next;
+        }
+        assert_eq!((known.author, known.editors), (Some(person(1)), vec![person(3)]));
     }
 
     #[test]

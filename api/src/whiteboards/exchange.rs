@@ -91,7 +91,13 @@ mod tests {
 
     fn element(id: &str, number: u64) -> Element {
         let version = ElementVersion { number, nonce: 1 };
-        Element { id: id.parse().expect("an id"), version, author: None, json: Some(format!("{id} {number}").into()) }
+        Element {
+            id: id.parse().expect("an id"),
+            version,
+            author: None,
+            editors: Vec::new(),
+            json: Some(format!("{id} {number}").into()),
+        }
     }
 
     /// A node on which somebody has the whiteboard open.

@@ -195,7 +195,7 @@ impl LiveWhiteboard {
                 return false;
             }
             if origin != Origin::Directory {
-                element.author = known.element.author.or(element.author);
+                element.inherit(&known.element);
             }
             self.checksum = self.checksum.wrapping_sub(known.share());
             self.count -= usize::from(known.element.json.is_some());
@@ -303,7 +303,7 @@ mod tests {
         let version = ElementVersion { number, nonce: 1 };
         let author = Some(ParticipantId::from_uuid(Uuid::nil()));
         let json = (bytes > 0).then(|| "x".repeat(bytes).into());
-        Element { id: id.to_string().parse().expect("an id"), version, author, json }
+        Element { id: id.to_string().parse().expect("an id"), version, author, editors: Vec::new(), json }
     }
 
     #[test]

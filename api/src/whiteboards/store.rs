@@ -13,6 +13,7 @@ use tokio::time::{MissedTickBehavior, interval, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 use super::{Element, Whiteboards, now};
+use crate::pseudonyms;
 
 /// How often elements are stored. A drawing that others have seen for two seconds survives the loss of any node,
 /// whoever was there.
@@ -27,6 +28,9 @@ const ENTRY_BYTES: usize = 29 * 1024;
 
 /// What an element takes besides its id and its content.
 const ELEMENT_OVERHEAD: usize = 48;
+
+/// What the id of an editor takes.
+const EDITOR_BYTES: usize = 17;
 
 /// Elements of a whiteboard that have to be stored.
 struct Due {
@@ -112,7 +116,7 @@ async fn put(directory: &dyn Directory, due: Due) -> (Due, Vec<Element>) {
     let (meeting, whiteboard) = (due.meeting, due.whiteboard);
     let mut next = 0;
     while next < due.elements.len() {
-        let elements = entry(&due.elements[next..]);
+        let elements = entry(&due.elements[next..], directory.read_local().cluster_version());
         let count = elements.len();
         let command = Command::Whiteboard(WhiteboardCommand::Draw { meeting, whiteboard, elements });
         if let Err(error) = directory.propose(Some(meeting), command).await {
@@ -126,11 +130,15 @@ async fn put(directory: &dyn Directory, due: Due) -> (Due, Vec<Element>) {
 }
 
 /// The first elements, as many as fit into an entry of the log; at least one.
-fn entry(elements: &[Element]) -> Vec<DrawnElement> {
+fn entry(elements: &[Element], cluster_version: u8) -> Vec<DrawnElement> {
     let (mut bytes, mut taken) = (0, Vec::new());
     for element in elements {
-        let stored = element.to_stored();
-        bytes += stored.id.as_str().len() + stored.content.len() + ELEMENT_OVERHEAD;
+        let mut stored = element.to_stored();
+        if cluster_version < pseudonyms::SINCE_CLUSTER_VERSION {
+            stored.editors.clear();
+        }
+        bytes +=
+            stored.id.as_str().len() + stored.content.len() + stored.editors.len() * EDITOR_BYTES + ELEMENT_OVERHEAD;
         if bytes > ENTRY_BYTES && !taken.is_empty() {
             break;
         }

@@ -1,6 +1,8 @@
 //! The audit trail: hash chains, in which each entry contains the hash of the previous one. Each tenant has a chain for
 //! every [`AuditCategory`], so that old entries can be dropped from one without breaking the others.
 //!
+//! Where an entry is evicted from the middle of a chain, the next one notes which entry it follows now.
+//!
 //! Personal data in an entry is encrypted with a key of the person, which no state, log or snapshot contains. Deleting
 //! that key makes the data unreadable without breaking the chain.
 
@@ -9,7 +11,7 @@ use std::fmt;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest as _, Sha256};
 
-use super::{MeetingId, ParticipantId, TenantId, Timestamp, UserId};
+use super::{MeetingId, ParticipantId, Pseudonym, TenantId, Timestamp, UserId};
 
 /// Identifies the key that encrypts a person's data in the audit trail. A random number, which reveals nothing about
 /// the person.
@@ -42,6 +44,17 @@ pub struct Author {
     pub sealed: String,
     /// The request's `Idempotency-Key`, if the client sent one.
     pub request: Option<IdempotencyKey>,
+    /// The network address of a guest.
+    pub network: Option<Pseudonym>,
+}
+
+/// Whose share of a full audit trail an entry counts towards.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AuditWriter {
+    /// The user of the entry's subject.
+    User,
+    /// A guest with this network address.
+    Guest(Pseudonym),
 }
 
 /// Identifies a request that a client may repeat. `name` is a hash of the `Idempotency-Key` and its sender, `content` a
@@ -102,6 +115,12 @@ pub struct AuditEntry {
     /// for all tenants.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub category: Option<AuditCategory>,
+    /// The hash of the entry before it in the chain, once the entries between them have been evicted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follows: Option<ChainHash>,
+    /// `None` in entries from before cluster version 3. It is not exported, since it could not be erased there.
+    #[serde(skip)]
+    pub writer: Option<AuditWriter>,
 }
 
 impl AuditEntry {
@@ -111,10 +130,11 @@ impl AuditEntry {
         serde_json::to_string(self).expect("ids, numbers and texts are JSON")
     }
 
-    /// SHA-256 of [`AuditEntry::line`]. The next entry contains it.
+    /// SHA-256 of [`AuditEntry::line`] as it was written, without `follows`. The next entry contains it.
     #[must_use]
     pub fn hash(&self) -> ChainHash {
-        ChainHash(Sha256::digest(self.line()).into())
+        let line = if self.follows.is_some() { Self { follows: None, ..self.clone() }.line() } else { self.line() };
+        ChainHash(Sha256::digest(line).into())
     }
 }
 

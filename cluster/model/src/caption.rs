@@ -19,6 +19,8 @@ pub struct Caption {
     pub room: Option<RoomId>,
     /// Distinguishes the captions that were added by the same log entry.
     pub number: u32,
+    /// The participant who has typed it.
+    pub writer: Option<ParticipantId>,
 }
 
 /// Who has written a caption.

@@ -16,6 +16,7 @@ mod object;
 mod participant;
 mod person;
 mod poll;
+mod pseudonym;
 mod question;
 mod recording;
 mod room;
@@ -25,7 +26,7 @@ pub mod versions;
 mod whiteboard;
 
 pub use account::{Account, Invitation};
-pub use audit::{AuditCategory, AuditEntry, Author, ChainHash, IdempotencyKey, SubjectId};
+pub use audit::{AuditCategory, AuditEntry, AuditWriter, Author, ChainHash, IdempotencyKey, SubjectId};
 pub use breakout::{BreakoutRoom, Breakouts, RoomVisit};
 pub use caption::{Caption, CaptionSource, LiveCaptions};
 pub use file::{File, FileInfo};
@@ -47,10 +48,11 @@ pub use participant::{
 };
 pub use person::{ADMIN, Person};
 pub use poll::{Poll, PollContent, PollKind, PollOption, PollStatus, ResultsFor, Tally};
+pub use pseudonym::Pseudonym;
 pub use question::{Question, QuestionStatus};
 pub use recording::{
     Assignment, Completeness, Composition, Consent, ConsentAnswer, ConsentSource, FormerComposition, Pause,
-    RecordedPart, Recording, RecordingStatus,
+    ProofOfConsent, RecordedPart, Recording, RecordingStatus,
 };
 pub use room::Room;
 pub use time::Timestamp;

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{MeetingId, NodeId, ParticipantId, PublishedTrack, RoomId, SessionId, Source, Timestamp, UserId};
+use super::{
+    MeetingId, NodeId, ParticipantId, Pseudonym, PublishedTrack, RoomId, SessionId, Source, Timestamp, UserId,
+};
 
 /// A participant's role. `plenary-api` defines the permissions of each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -46,13 +48,17 @@ pub enum ParticipantStatus {
     Waiting,
 }
 
-/// The device that a participant joined with, as reported by the client.
+/// The device that a participant joined with. The client reports its platform and browser.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Device {
     /// Such as `web`.
     pub platform: String,
     /// Such as `chrome`.
     pub browser: String,
+    /// The user whose token a WHIP or WHEP client has joined with. Such a client is a participant beside them.
+    pub owner: Option<UserId>,
+    /// The network address of a guest, who can join as any number of participants. It differs from meeting to meeting.
+    pub network: Option<Pseudonym>,
 }
 
 /// One PeerConnection of a participant on one node.
@@ -104,9 +110,9 @@ pub struct Activity {
     pub camera: u64,
     /// Time with an unmuted microphone.
     pub microphone: u64,
-    /// Number of sent chat messages.
+    /// Number of sent chat messages, without private ones.
     pub messages: u32,
-    /// Number of raised hands, reactions, votes and questions, up to [`Self::MAX_CONTRIBUTIONS`].
+    /// Number of raised hands, reactions, votes and questions that were not anonymous, up to [`Self::MAX_CONTRIBUTIONS`].
     pub contributions: u32,
     /// When the durations were last updated.
     pub counted: Timestamp,
@@ -222,6 +228,10 @@ pub struct Participant {
     pub assigned_room: Option<RoomId>,
     /// Since when they ask a host to come into their breakout room.
     pub asked_for_help_at: Option<Timestamp>,
+    /// Whether this is what remains of a person whose data was erased.
+    pub is_erased: bool,
+    /// The user id and e-mail addresses of a person who was blocked when their data was erased, until a host unblocks them.
+    pub blocked_as: Vec<Pseudonym>,
     /// Log index of the last change to this record.
     pub revision: u64,
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{MeetingId, PollId, Timestamp};
+use super::{MeetingId, PollId, Timestamp, UserId};
 
 /// How people vote.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -69,6 +69,10 @@ pub struct Poll {
     pub closed_at: Option<Timestamp>,
     /// The votes whose voters are not known any more.
     pub unlinked: Tally,
+    /// The users who have written its question and options.
+    pub authors: Vec<UserId>,
+    /// Whether one of them was erased. The texts are gone then, unless they belong to a held recording.
+    pub is_erased: bool,
 }
 
 /// The sums of some votes for a poll.

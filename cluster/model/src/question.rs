@@ -27,4 +27,6 @@ pub struct Question {
     pub answer: String,
     /// Who wrote the answer.
     pub answered_by: Option<ParticipantId>,
+    /// Who asks anonymously, until the meeting ends. It only decides whose questions are evicted, and is never shown.
+    pub anonymous_asker: Option<ParticipantId>,
 }

@@ -40,13 +40,15 @@ pub struct Recording {
     pub composition: Composition,
     /// When it is deleted. `None` if it stays as long as its meeting.
     pub delete_at: Option<Timestamp>,
-    /// Whether nobody can delete it, and its meeting, or anything in it.
+    /// Whether nobody can delete it and its meeting, or change anything that belongs to it.
     pub is_held: bool,
     /// Log index of the last change to this record.
     pub revision: u64,
     pub completeness: Completeness,
     /// The last composition, until there is one with the parts that were missing then.
     pub former: Option<FormerComposition>,
+    /// Whether it has a [`ProofOfConsent`] for everybody who answered. Recordings that began before cluster version 3 don't.
+    pub has_proofs: bool,
 }
 
 impl Recording {
@@ -166,6 +168,15 @@ pub struct Consent {
     pub given_by: ConsentSource,
     /// The answer is valid in this [`occurrence`](super::Meeting::occurrence) of the meeting.
     pub occurrence: u32,
+}
+
+/// What a participant has answered for one recording. It is kept as long as the recording.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ProofOfConsent {
+    /// The answer that was valid when the recording began, and those that were given while it ran, by age.
+    pub answers: Vec<Consent>,
+    /// Whether they have been erased from the recording, or will be.
+    pub is_erased: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{MeetingId, ParticipantId, RoomId, Timestamp, WhiteboardId};
+use super::{MeetingId, ParticipantId, RoomId, Timestamp, UserId, WhiteboardId};
 
 /// A whiteboard of a meeting.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,6 +26,8 @@ pub struct Whiteboard {
     /// Whether it is only for people who have been in `room`, like the chat there, and for hosts. That ends when somebody
     /// shows it elsewhere.
     pub is_private: bool,
+    /// The user who has chosen the name.
+    pub named_by: Option<UserId>,
 }
 
 /// An element of a whiteboard, such as a line or a text.
@@ -39,9 +41,30 @@ pub struct WhiteboardElement {
     pub content: Arc<[u8]>,
     /// Log index of the latest change.
     pub revision: u64,
+    /// The others who have written into it; see [`WhiteboardElement::add_editors`].
+    pub editors: Vec<ParticipantId>,
 }
 
 impl WhiteboardElement {
+    /// The maximum number of editors of an element. With them, the largest element still fits into one value of the store.
+    pub const EDITORS_MAX: usize = 100;
+
+    /// Adds people to a list of editors, which keeps the latest [`Self::EDITORS_MAX`].
+    pub fn add_editors(editors: &mut Vec<ParticipantId>, more: &[ParticipantId]) {
+        for editor in more {
+            if !editors.contains(editor) {
+                editors.push(*editor);
+            }
+        }
+        editors.drain(..editors.len().saturating_sub(Self::EDITORS_MAX));
+    }
+
+    /// Whether a participant drew it first, or has written into it.
+    #[must_use]
+    pub fn is_by(&self, participant: ParticipantId) -> bool {
+        self.author == Some(participant) || self.editors.contains(&participant)
+    }
+
     #[must_use]
     pub fn is_deleted(&self) -> bool {
         self.content.is_empty()

@@ -6,17 +6,18 @@ use uuid::Uuid;
 use super::tests::Examples;
 use super::{Decoder, Encoder, FormatError, Layout, enum_layout, leaf_layout, struct_layout};
 use crate::model::{
-    Absence, Account, Activity, ApiKey, Assignment, AuditCategory, AuditEntry, Author, BreakoutRoom, Breakouts,
-    Caption, CaptionSource, ChainHash, ChatScope, Completeness, Composition, Consent, ConsentAnswer, ConsentSource,
-    DeletedBy, DeliveryId, Device, Drain, ElementId, ElementVersion, Features, File, FileId, FileInfo,
+    Absence, Account, Activity, ApiKey, Assignment, AuditCategory, AuditEntry, AuditWriter, Author, BreakoutRoom,
+    Breakouts, Caption, CaptionSource, ChainHash, ChatScope, Completeness, Composition, Consent, ConsentAnswer,
+    ConsentSource, DeletedBy, DeliveryId, Device, Drain, ElementId, ElementVersion, Features, File, FileId, FileInfo,
     FormerComposition, IdempotencyKey, Invitation, InvitationId, KeyId, LiveCaptions, LostSession, Mail, MailCount,
     MailId, MailKind, MailPause, MailQuota, MailStatus, Meeting, MeetingId, MeetingStatus, MeetingType, Mentions,
     Message, MessageId, MessageReactions, MovedOccurrence, Node, NodeAddresses, NodeId, NodeNames, NodeStatus,
     ObjectId, ObjectPlace, Participant, ParticipantId, ParticipantStatus, Pause, Permission, Person, Poll, PollContent,
-    PollId, PollKind, PollOption, PollStatus, PublishedTrack, Question, QuestionId, QuestionStatus, RecordedPart,
-    Recording, RecordingConfig, RecordingId, RecordingStatus, Recurrence, ResultsFor, Role, Room, RoomId, RoomVisit,
-    Session, SessionId, Source, StorageQuota, StoredObject, SubjectId, Succession, Tally, TenantId, Timestamp, UserId,
-    WaitingClient, WebhookId, WebhookProblem, Whiteboard, WhiteboardElement, WhiteboardId,
+    PollId, PollKind, PollOption, PollStatus, ProofOfConsent, Pseudonym, PublishedTrack, Question, QuestionId,
+    QuestionStatus, RecordedPart, Recording, RecordingConfig, RecordingId, RecordingStatus, Recurrence, ResultsFor,
+    Role, Room, RoomId, RoomVisit, Session, SessionId, Source, StorageQuota, StoredObject, SubjectId, Succession,
+    Tally, TenantId, Timestamp, UserId, WaitingClient, WebhookId, WebhookProblem, Whiteboard, WhiteboardElement,
+    WhiteboardId,
 };
 
 macro_rules! id_layout {
@@ -59,6 +60,7 @@ id_layout!(
 
 leaf_layout! {
     NodeId: |examples| Self::new(examples.number()),
+    Pseudonym: |examples| Self::new(examples.number()),
     SubjectId: |examples| Self::new(examples.number()),
     Timestamp: |examples| Self::from_millis(i64::try_from(examples.number()).expect("small") * 1_000_000),
     ElementId: |examples| format!("element-{}", examples.number()).parse().expect("an id"),
@@ -163,7 +165,7 @@ enum_layout!(ParticipantStatus {
 });
 enum_layout!(Source { 0: Microphone, 1: Camera, 2: Screen, 3: ScreenAudio });
 struct_layout!(PublishedTrack { source, muted });
-struct_layout!(Device { platform, browser });
+struct_layout!(Device { platform, browser } since 3 { owner, network });
 struct_layout!(Session { id, node, node_epoch, worker, tracks, opened_at });
 struct_layout!(LostSession { id, at });
 struct_layout!(Absence { from, to });
@@ -206,6 +208,8 @@ struct_layout!(Participant {
 } since 3 {
     removals,
     reverts_to,
+    is_erased,
+    blocked_as,
 });
 
 // Polls and questions
@@ -215,14 +219,18 @@ enum_layout!(ResultsFor { 0 since 2: Everyone, 1 since 2: EveryoneAfterwards, 2 
 struct_layout!(PollOption { text, is_correct });
 struct_layout!(PollContent { question, kind, options, is_anonymous, results_for });
 struct_layout!(Tally { voters, votes, correct });
-struct_layout!(Poll { id, meeting, content, status, occurrence, opened_at, closed_at, unlinked });
+struct_layout!(Poll { id, meeting, content, status, occurrence, opened_at, closed_at, unlinked } since 3 { authors, is_erased });
 enum_layout!(QuestionStatus { 0 since 2: Open, 1 since 2: Answered, 2 since 2: Dismissed });
-struct_layout!(Question { id, meeting, participant, text, asked_at, occurrence, status, answer, answered_by });
+struct_layout!(Question { id, meeting, participant, text, asked_at, occurrence, status, answer, answered_by } since 3 {
+    anonymous_asker,
+});
 
 // Whiteboards
-struct_layout!(Whiteboard { id, meeting, name, creator, created_at, annotates, is_shown, room, is_private });
+struct_layout!(Whiteboard { id, meeting, name, creator, created_at, annotates, is_shown, room, is_private } since 3 {
+    named_by,
+});
 struct_layout!(ElementVersion { number, nonce });
-struct_layout!(WhiteboardElement { version, author, content, revision });
+struct_layout!(WhiteboardElement { version, author, content, revision } since 3 { editors });
 // Breakout rooms
 struct_layout!(BreakoutRoom { id, name });
 struct_layout!(Breakouts { rooms, people_choose, people_may_return, assigns_latecomers, opened_at, closes_at });
@@ -263,15 +271,16 @@ struct_layout!(Recording {
     revision,
     completeness,
     former,
-});
+} since 3 { has_proofs });
 enum_layout!(Completeness { 0 since 2: Complete, 1 since 2: Incomplete, 2 since 2: Completing });
 struct_layout!(FormerComposition { file, index });
 struct_layout!(RecordedPart { file, start_ms, end_ms, size });
 enum_layout!(ConsentAnswer { 0 since 2: Agreed, 1 since 2: Declined });
 enum_layout!(ConsentSource { 0 since 2: Person, 1 since 2: Program });
 struct_layout!(Consent { answer, at, given_by, occurrence });
+struct_layout!(ProofOfConsent { answers, is_erased });
 enum_layout!(CaptionSource { 0 since 2: Speech, 1 since 2: Person, 2 since 2: Program });
-struct_layout!(Caption { participant, name, text, start, end, language, source, room, number });
+struct_layout!(Caption { participant, name, text, start, end, language, source, room, number } since 3 { writer });
 struct_layout!(LiveCaptions { language, recognizer });
 
 // People, accounts, keys
@@ -299,7 +308,8 @@ struct_layout!(MailCount { since, count });
 
 // Audit
 struct_layout!(IdempotencyKey { name, content });
-struct_layout!(Author { tenant, user, subject, sealed, request });
+struct_layout!(Author { tenant, user, subject, sealed, request } since 3 { network });
+enum_layout!(AuditWriter { 0 since 3: User, 1 since 3: Guest(network) });
 enum_layout!(AuditCategory { 0: Own, 1: Meetings, 2: Administration });
 struct_layout!(AuditEntry {
     sequence,
@@ -313,4 +323,4 @@ struct_layout!(AuditEntry {
     about,
     subject,
     sealed,
-} since 2 { category });
+} since 2 { category } since 3 { follows, writer });

@@ -134,7 +134,12 @@ fn people_are_found_by_the_beginnings_of_words() {
     log.run(Command::CreateMeeting(Arc::new(meeting)));
     assert_eq!(find(&log, &["org"], PeopleFilter { except: Some(id(1)), ..PeopleFilter::default() }), ["u1"]);
     let forgotten: UserId = "u1".parse().expect("a user");
-    log.run(Command::ForgetPerson { tenant: campus(), user: forgotten, alias: "gone".parse().expect("a user") });
+    log.run(Command::ForgetPerson {
+        tenant: campus(),
+        user: forgotten,
+        alias: "gone".parse().expect("a user"),
+        pseudonyms: Vec::new(),
+    });
     assert!(found(&log, "smith").is_empty());
 }
 
@@ -148,6 +153,7 @@ fn audit_entries_are_found_by_any_combination_of_filters() {
         subject,
         sealed: String::new(),
         request: None,
+        network: None,
     };
     let tenants = [campus(), "school".parse().expect("a tenant")];
     let actions = [None, Some(""), Some("meeting"), Some("meeting.update"), Some("meeting.c"), Some("key")];

@@ -1,4 +1,4 @@
-//! The index of the audit trail, whose entries never change.
+//! The index of the audit trail, by the fields of its entries that never change.
 
 use std::collections::{BTreeMap, BinaryHeap, HashMap};
 use std::iter;

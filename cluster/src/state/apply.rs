@@ -48,7 +48,7 @@ impl State {
         self.revision = self.revision.max(index);
     }
 
-    fn execute(&mut self, proposal: &Proposal) -> Result<Applied, Rejection> {
+    pub(super) fn execute(&mut self, proposal: &Proposal) -> Result<Applied, Rejection> {
         match &proposal.command {
             Command::AdmitNode { token, expires, control } => self.admit_node(*token, *expires, *control),
             Command::RegisterNode { node, addresses, workers, zone, version } => {
@@ -153,7 +153,9 @@ impl State {
             Command::MuteParticipants { meeting, participants, except, source, muted } => {
                 self.mute_participants(*meeting, (participants.as_deref(), *except), *source, *muted)
             }
-            Command::ForgetPerson { tenant, user, alias } => self.forget_person(tenant, user, alias),
+            Command::ForgetPerson { tenant, user, alias, pseudonyms } => {
+                self.forget_person(tenant, user, (alias, pseudonyms))
+            }
             Command::Account(command) => self.execute_account_command(command, proposal.user()),
             Command::InviteByMail { meeting, people, notify, from, message, quota } => {
                 self.invite_by_mail(*meeting, (people, *notify), (from, *quota), message)
@@ -177,11 +179,11 @@ impl State {
             Command::UndoJoins { before } => Ok(self.undo_joins(*before)),
             Command::PromoteSuccessor { meeting, participant } => self.promote_successor(*meeting, *participant),
             Command::SetTimeBack { to } => Ok(self.set_time_back(*to)),
-            Command::Poll(command) => self.execute_poll_command(command),
+            Command::Poll(command) => self.execute_poll_command(command, proposal.user()),
             Command::Question(command) => self.execute_question_command(command),
             Command::File(command) => self.execute_file_command(command),
             Command::Object(command) => self.execute_object_command(command),
-            Command::Whiteboard(command) => self.execute_whiteboard_command(command),
+            Command::Whiteboard(command) => self.execute_whiteboard_command(command, proposal.user()),
             Command::Breakout(command) => self.execute_breakout_command(command),
             Command::Recording(command) => self.execute_recording_command(command),
             Command::Consent(command) => self.execute_consent_command(command),

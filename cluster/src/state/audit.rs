@@ -1,13 +1,14 @@
-//! The audit trail of successful commands. Only the newest entries are kept: of each tenant, and of each
-//! [`AuditCategory`], so that nobody can push out the entries of other tenants, or of people with more rights.
+//! The audit trail of successful commands. Each tenant has a chain with its own limit for each [`AuditCategory`], and a full chain
+//! evicts from its largest writer ([`super::shares`]), so that nobody can push out the entries of others.
 
 use std::sync::Arc;
 
 use super::index::Index;
 use super::properties::AuditAction;
+use super::shares::{Group, Size, Writer};
 use super::{AccountCommand, Applied, Command, State};
 use crate::format::struct_layout;
-use crate::model::{AuditCategory, AuditEntry, Author, ChainHash, SubjectId, TenantId, UserId};
+use crate::model::{AuditCategory, AuditEntry, AuditWriter, Author, ChainHash, SubjectId, TenantId, UserId};
 
 /// Tests reach the limits with a thousandth of the entries.
 const THOUSAND: u32 = if cfg!(test) { 1 } else { 1_000 };
@@ -24,8 +25,8 @@ const fn cap(category: AuditCategory) -> u32 {
     }
 }
 
-/// The maximum number of entries of all tenants together, which take about 80 MB. Above it, the longest chain loses its
-/// oldest entry.
+/// The maximum number of entries of all tenants together, which take about 80 MB. Above it, the longest chain loses an
+/// entry.
 const TOTAL_CAP: usize = 200 * THOUSAND as usize;
 
 /// Identifies a hash chain: the tenant, and the number of the [`AuditCategory`].
@@ -114,8 +115,11 @@ impl State {
             subject: author.subject,
             sealed: author.sealed.clone(),
             category,
+            follows: None,
+            writer: self.evicts_fairly().then(|| author.network.map_or(AuditWriter::User, AuditWriter::Guest)),
         };
         self.index.add_audit_entry(&entry);
+        self.index.share_audit_entry(&entry, true);
         self.audit.insert(entry.sequence, Arc::new(entry));
         if let Some(user) = &author.user {
             if forgets_author {
@@ -124,10 +128,26 @@ impl State {
             }
             self.count_entry(&author.tenant, user, author.subject);
         }
-        while let Some(oldest) = self.surplus_audit_entry(&author.tenant, category) {
-            let Some(entry) = self.audit.remove(&oldest) else { break };
+        while let Some(surplus) = self.surplus_audit_entry(&author.tenant, category) {
+            let Some(entry) = self.audit.remove(&surplus) else { break };
             self.index.remove_audit_entry(&entry);
+            self.index.share_audit_entry(&entry, false);
             self.uncount_entry(entry.subject);
+            self.close_gap(&entry);
+        }
+    }
+
+    /// Links the neighbours of an entry that was evicted from the middle of its chain.
+    fn close_gap(&mut self, evicted: &AuditEntry) {
+        let Some(chain) = evicted.category.map(|category| chain_of(&evicted.tenant, category)) else { return };
+        let at = |sequence| (chain.clone(), sequence);
+        if self.index.audit.range(at(0)..at(evicted.sequence)).next().is_none() {
+            return;
+        }
+        let next = self.index.audit.range(at(evicted.sequence)..=at(u64::MAX)).next();
+        if let Some(next) = next.and_then(|(_, next)| self.audit_entry(*next)).cloned() {
+            let follows = Some(evicted.follows.unwrap_or(evicted.previous));
+            self.audit.insert(next.sequence, Arc::new(AuditEntry { follows, ..next }));
         }
     }
 
@@ -139,7 +159,7 @@ impl State {
         self.audit.get(last).map(|entry| &**entry)
     }
 
-    /// The oldest entry of a chain that exceeds its limit. Entries of cluster version 1 stay once there are others.
+    /// The entry to evict from a chain that exceeds its limit. Entries of cluster version 1 stay once there are others.
     fn surplus_audit_entry(&self, tenant: &TenantId, category: Option<AuditCategory>) -> Option<u64> {
         let Some(category) = category else {
             return self
@@ -156,6 +176,9 @@ impl State {
         } else {
             return None;
         };
+        if self.evicts_fairly() {
+            return self.index.audit_shares.victim(&chain).and_then(|victim| u64::try_from(victim.entry).ok());
+        }
         self.index.audit.range((chain.clone(), 0)..=(chain, u64::MAX)).next().map(|(_, oldest)| *oldest)
     }
 
@@ -231,12 +254,33 @@ impl Index {
         self.audit.insert((chain, entry.sequence));
     }
 
+    /// Counts an entry for its writer, or takes it back.
+    pub(super) fn share_audit_entry(&mut self, entry: &AuditEntry, is_stored: bool) {
+        let Some(category) = entry.category else { return };
+        let (chain, size) = (chain_of(&entry.tenant, category), is_stored.then_some(Size::ONE));
+        self.audit_shares.set(&chain, writer_of(entry), entry.sequence.into(), size);
+    }
+
     /// Another entry of the chain always remains.
     fn remove_audit_entry(&mut self, entry: &AuditEntry) {
         let Some(category) = entry.category else { return };
         let chain = chain_of(&entry.tenant, category);
         self.audit_sizes.change(chain.clone(), |size| *size -= 1);
         self.audit.remove(&(chain, entry.sequence));
+    }
+}
+
+fn writer_of(entry: &AuditEntry) -> Writer {
+    let subject = entry.subject.number().into();
+    match entry.writer {
+        None => Writer::UNNAMED,
+        Some(AuditWriter::User) => Writer::single(subject),
+        Some(AuditWriter::Guest(network)) => {
+            // Each request of a guest without a user token has a new subject, but most name their participant. The same guest is
+            // another writer at another address.
+            let guest = entry.participants.first().map_or(subject, |guest| guest.uuid().as_u128());
+            Writer { id: guest ^ (u128::from(network.number()) << 64), group: Group::Network(network) }
+        }
     }
 }
 

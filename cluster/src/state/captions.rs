@@ -4,19 +4,22 @@
 //! recognition of one node, people whom a host lets, and applications write them. What the cluster has recognised is stored only of
 //! people who have agreed to be recorded.
 
+mod deletion;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::forget::ANONYMOUS;
-use super::index::is_live;
+use super::holds::HELD_FACTOR;
+use super::index::{Index, is_live};
+use super::shares::{List, Share, Size};
 use super::{Applied, EventKind, Rejection, State};
 use crate::format::enum_layout;
 use crate::model::{
-    Breakouts, Caption, CaptionSource, LiveCaptions, MeetingId, NodeId, Participant, ParticipantId, Permission,
-    Recording, RoomId, Timestamp,
+    Breakouts, Caption, CaptionSource, LiveCaptions, MeetingId, NodeId, Participant, ParticipantId, Permission, RoomId,
+    Timestamp,
 };
 
-/// The maximum number of captions in a meeting. These are some fifty hours of speech; the oldest ones are deleted first.
+/// The maximum number of captions in a meeting. These are some fifty hours of speech; see [`super::shares`] for which are evicted.
 pub const CAPTIONS_MAX: usize = if cfg!(test) { 12 } else { 50_000 };
 
 /// The maximum number of captions that are added at once.
@@ -168,18 +171,19 @@ impl State {
         if !is_live(self.unless_ended(meeting)?) {
             return Err(Rejection::MeetingNotLive);
         }
-        let (source, room) = match writer {
+        let (source, room, typist) = match writer {
             CaptionWriter::Recognizer { epoch } => {
                 let recognizer = self.live_captions(meeting).and_then(|live| live.recognizer);
                 recognizer.filter(|node| node.epoch == epoch).ok_or(Rejection::AssignmentNotCurrent)?;
-                (CaptionSource::Speech, None)
+                (CaptionSource::Speech, None, None)
             }
             CaptionWriter::Person(person) => {
                 let participant = self.participant(meeting, person).ok_or(Rejection::ParticipantNotFound)?;
                 self.check_permission(meeting, Some(person), Permission::Caption)?;
-                (CaptionSource::Person, Some(participant.room))
+                // Version 2 has no such field.
+                (CaptionSource::Person, Some(participant.room), Some(person).filter(|_| self.cluster_version() >= 3))
             }
-            CaptionWriter::Program => (CaptionSource::Program, None),
+            CaptionWriter::Program => (CaptionSource::Program, None, None),
         };
         let is_short = |one: &Caption| {
             one.text.len() <= CAPTION_TEXT_MAX
@@ -208,10 +212,20 @@ impl State {
                 source,
                 room: room.unwrap_or(one.room),
                 number,
+                writer: typist,
                 ..one.clone()
             }
         };
-        let captions: Arc<[Caption]> = (0..).zip(captions.iter().filter(may_store)).map(complete).collect();
+        let mut captions: Vec<Caption> = (0..).zip(captions.iter().filter(may_store)).map(complete).collect();
+        let held = self.caption_count(meeting) - self.index.shares.total(&(meeting, List::Captions)).count;
+        let is_refused = |one: &Caption| {
+            self.is_frozen(meeting, one) || held >= HELD_FACTOR * CAPTIONS_MAX && self.is_held(meeting, one)
+        };
+        if source != CaptionSource::Speech && captions.iter().any(is_refused) {
+            return Err(Rejection::RecordingHeld);
+        }
+        captions.retain(|one| !is_refused(one));
+        let captions: Arc<[Caption]> = captions.into();
         if !captions.is_empty() {
             self.put_captions((meeting, self.revision), Some(Arc::clone(&captions)));
             self.emit(EventKind::CaptionsAdded { meeting, captions });
@@ -221,16 +235,48 @@ impl State {
     }
 
     fn trim_captions(&mut self, meeting: MeetingId) {
-        while self.caption_count(meeting) > CAPTIONS_MAX {
-            let Some(oldest) = self.captions.part(&meeting, None).next().map(|(key, _)| *key) else { return };
-            self.put_captions(oldest, None);
+        while let Some(entry) = self.surplus_captions(meeting) {
+            self.put_captions((meeting, entry), None);
+        }
+    }
+
+    /// The entry whose captions are evicted, if there are too many.
+    fn surplus_captions(&self, meeting: MeetingId) -> Option<u64> {
+        if !self.evicts_fairly() {
+            let (oldest, _) = self.captions(meeting).next()?;
+            return (self.caption_count(meeting) > CAPTIONS_MAX).then_some(oldest);
+        }
+        let (shares, list) = (&self.index.shares, (meeting, List::Captions));
+        let victim = shares.victim(&list).filter(|_| shares.total(&list).count > CAPTIONS_MAX)?;
+        u64::try_from(victim.entry).ok()
+    }
+
+    /// The captions of an entry count for whoever typed them, and recognised speech for the speaker.
+    pub(super) fn share_of_captions(
+        &self,
+        index: &Index,
+        (meeting, entry): (MeetingId, u64),
+        captions: &[Caption],
+    ) -> Share {
+        let writer = |one: &Caption| if one.source == CaptionSource::Speech { one.participant } else { one.writer };
+        Share {
+            list: (meeting, List::Captions),
+            writer: self.writer(meeting, captions.first().and_then(writer)),
+            entry: entry.into(),
+            size: Size { count: captions.len(), bytes: 0 },
+            is_held: captions.iter().any(|one| index.is_held(meeting, one)),
         }
     }
 
     /// Inserts, replaces or removes the captions of an entry.
     fn put_captions(&mut self, key: (MeetingId, u64), captions: Option<Arc<[Caption]>>) {
         let added = captions.as_ref().map_or(0, |captions| captions.len());
-        let removed = match captions.filter(|captions| !captions.is_empty()) {
+        let captions = captions.filter(|captions| !captions.is_empty());
+        let share = |captions: &Arc<[Caption]>| self.share_of_captions(&self.index, key, captions);
+        let (before, now) = (self.captions.get(&key).map(share), captions.as_ref().map(share));
+        before.into_iter().for_each(|share| self.index.shares.remove(share));
+        now.into_iter().for_each(|share| self.index.shares.add(share));
+        let removed = match captions {
             Some(captions) => self.captions.insert(key, captions),
             None => self.captions.remove(&key),
         };
@@ -240,104 +286,6 @@ impl State {
         } else {
             self.index.captions.insert(key.0, count);
         }
-    }
-
-    /// Changes or deletes the captions of a meeting: `change` returns what is left of each.
-    fn rewrite_captions(&mut self, meeting: MeetingId, change: impl Fn(&Caption) -> Option<Caption>) {
-        let rewritten = self.captions.part(&meeting, None).filter_map(|(key, before)| {
-            let after: Arc<[Caption]> = before.iter().filter_map(&change).collect();
-            (after != *before).then_some((*key, after))
-        });
-        let rewritten: Vec<_> = rewritten.collect();
-        if rewritten.is_empty() {
-            return;
-        }
-        for (key, captions) in rewritten {
-            self.put_captions(key, Some(captions));
-        }
-        // People may be reading them.
-        self.emit_once(EventKind::CaptionsChanged { meeting });
-    }
-
-    /// Deletes the captions of a meeting, or of one participant, unless some of them belong to a recording that is held.
-    fn delete_unheld_captions(
-        &mut self,
-        meeting: MeetingId,
-        participant: Option<ParticipantId>,
-    ) -> Result<Applied, Rejection> {
-        self.meeting(meeting).ok_or(Rejection::MeetingNotFound)?;
-        let find = |id| self.participant(meeting, id).cloned().ok_or(Rejection::ParticipantNotFound);
-        let speaker = participant.map(find).transpose()?;
-        let is_meant = |one: &Caption| speaker.as_ref().is_none_or(|speaker| is_by(one, speaker));
-        let has_meant = |recording: &Recording| {
-            self.captions(meeting).any(|(_, one)| is_meant(one) && is_in(one, recording, self.now))
-        };
-        if self.recordings(meeting).any(|recording| recording.is_held && has_meant(recording)) {
-            return Err(Rejection::RecordingHeld);
-        }
-        self.rewrite_captions(meeting, |one| (!is_meant(one)).then(|| one.clone()));
-        Ok(Applied::Done)
-    }
-
-    /// Deletes all captions of a meeting.
-    pub(super) fn delete_captions(&mut self, meeting: MeetingId) {
-        self.rewrite_captions(meeting, |_| None);
-    }
-
-    /// Deletes what a participant has said. What belongs to a recording that is held stays until that ends, as their voice does.
-    pub(super) fn delete_captions_of(&mut self, speaker: &Participant) {
-        let (meeting, now) = (speaker.meeting, self.now);
-        let has_theirs =
-            |held: &&Recording| self.captions(meeting).any(|(_, one)| is_by(one, speaker) && is_in(one, held, now));
-        let held = self.recordings(meeting).filter(|recording| recording.is_held).filter(has_theirs);
-        let held: Vec<Recording> = held.cloned().collect();
-        for recording in &held {
-            self.recording_erasures.insert(((meeting, recording.id), speaker.id), ());
-        }
-        let stays = |one: &Caption| !is_by(one, speaker) || held.iter().any(|recording| is_in(one, recording, now));
-        self.rewrite_captions(meeting, |one| stays(one).then(|| one.clone()));
-    }
-
-    /// The same for somebody who is forgotten. What stays loses their name.
-    pub(super) fn forget_captions_of(&mut self, speaker: &Participant) {
-        self.delete_captions_of(speaker);
-        self.rewrite_captions(speaker.meeting, |one| {
-            let one = one.clone();
-            let is_theirs = is_by(&one, speaker);
-            Some(if is_theirs {
-                Caption { participant: Some(speaker.id), name: ANONYMOUS.to_owned(), ..one }
-            } else {
-                one
-            })
-        });
-    }
-
-    /// Deletes what people have said who were erased from a recording while it was held.
-    pub(super) fn delete_erased_captions(&mut self, released: &Recording) {
-        for id in self.erasures(released).collect::<Vec<ParticipantId>>() {
-            let speaker = self.participant(released.meeting, id).cloned();
-            let is_theirs = |one: &Caption| {
-                one.participant == Some(id) || speaker.as_ref().is_some_and(|speaker| is_by(one, speaker))
-            };
-            let (meeting, now) = (released.meeting, self.now);
-            let held = self.recordings(meeting).filter(|one| one.is_held && one.id != released.id);
-            let held: Vec<Recording> = held.cloned().collect();
-            let before = self.caption_count(meeting);
-            self.rewrite_captions(meeting, |one| {
-                let is_over = is_in(one, released, now) && !held.iter().any(|held| is_in(one, held, now));
-                (!is_over || !is_theirs(one)).then(|| one.clone())
-            });
-            let was_forgotten = speaker.is_none_or(|speaker| speaker.name == ANONYMOUS);
-            if was_forgotten && self.caption_count(meeting) < before {
-                self.forgot_at = self.revision;
-            }
-        }
-    }
-
-    /// Deletes the captions of a recording.
-    pub(super) fn delete_captions_in(&mut self, recording: &Recording) {
-        let now = self.now;
-        self.rewrite_captions(recording.meeting, |one| (!is_in(one, recording, now)).then(|| one.clone()));
     }
 
     fn set_live_captions(
@@ -379,23 +327,11 @@ impl State {
         let is_late = |captions: &Arc<[Caption]>| captions.iter().any(|caption| caption.end > to);
         let late = self.captions.iter().filter(|(_, captions)| is_late(captions)).map(|((meeting, _), _)| *meeting);
         for meeting in late.collect::<BTreeSet<MeetingId>>() {
-            self.rewrite_captions(meeting, |one| {
-                Some(Caption { start: one.start.min(to), end: one.end.min(to), ..one.clone() })
-            });
+            self.rewrite_captions(
+                meeting,
+                |_, one| one.end > to || one.start > to,
+                |one| Some(Caption { start: one.start.min(to), end: one.end.min(to), ..one.clone() }),
+            );
         }
-    }
-}
-
-/// Whether something was said in the room and the time of a recording.
-fn is_in(caption: &Caption, recording: &Recording, now: Timestamp) -> bool {
-    let end = recording.ended_at.unwrap_or(now);
-    caption.room == recording.room && caption.end >= recording.started_at && caption.start <= end
-}
-
-/// Whether a caption is what somebody has said. Those of applications may have only their name.
-pub(super) fn is_by(caption: &Caption, speaker: &Participant) -> bool {
-    match caption.participant {
-        Some(participant) => participant == speaker.id,
-        None => !caption.name.is_empty() && caption.name == speaker.name,
     }
 }

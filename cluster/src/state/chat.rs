@@ -1,9 +1,10 @@
-//! The chat of meetings. Only the newest messages of each are kept.
+//! The chat of meetings. When it is full, it evicts messages ([`eviction`]).
 //!
 //! A message is stored under the log index of the entry that sent it. This number also orders the messages for clients.
 
 mod changes;
 mod edits;
+mod eviction;
 mod reactions;
 
 use std::sync::Arc;
@@ -23,8 +24,7 @@ const MESSAGE_MAX: usize = 16_000;
 /// The maximum number of participants that a message can mention by name.
 pub const MENTIONS_MAX: usize = 50;
 
-/// The maximum number of messages per meeting, and of bytes in their texts. Enough for a busy day; the oldest messages
-/// are deleted first.
+/// The maximum number of messages in a list of a meeting, and of bytes in their texts. Enough for a busy day.
 pub const MESSAGES_CAP: usize = 10_000;
 const BYTES_CAP: usize = 4 * 1024 * 1024;
 
@@ -98,6 +98,13 @@ impl State {
         self.index.messages.get(&meeting).copied().unwrap_or_default()
     }
 
+    /// Whether the chat may have messages of a participant. It spares searching them.
+    #[must_use]
+    pub fn may_have_written(&self, participant: &Participant) -> bool {
+        participant.activity.messages > 0
+            || self.index.private_messages.contains_key(&(participant.meeting, participant.id))
+    }
+
     /// Somebody who reads the chat of the room that they are in.
     #[must_use]
     pub fn chat_reader(&self, meeting: MeetingId, participant: Option<ParticipantId>) -> ChatReader {
@@ -168,11 +175,15 @@ impl State {
         let files = self.files_to_send(meeting, message.participant, files)?;
         let mentions = self.known_mentions(meeting, &message.mentions);
         let message = Arc::new(Message { name: participant.name.clone(), mentions, files, scope, ..message });
-        participant.activity.messages += 1;
-        self.put_participant(participant);
+        self.check_room_for_message(meeting, &message)?;
+        // Version 2 also counts private messages.
+        if message.to.is_none() || self.cluster_version() < 3 {
+            participant.activity.messages += 1;
+            self.put_participant(participant);
+        }
         self.bind_files(meeting, &message);
         self.put_message(meeting, self.revision, Arc::clone(&message));
-        self.trim_messages(meeting);
+        self.trim_messages(meeting, &message);
         self.emit(EventKind::MessageSent { meeting, message: Arc::clone(&message) });
         // Private messages and files are for no application.
         if message.to.is_none() {
@@ -220,6 +231,9 @@ impl State {
         before.iter().for_each(|before| self.index.count_message(meeting, before, false));
         before.iter().for_each(|before| self.release_files(meeting, before, Some(&message)));
         self.index.count_message(meeting, &message, true);
+        before.iter().for_each(|before| self.remove_share_of_message((meeting, sequence), before));
+        let share = self.share_of_message(&self.index, (meeting, sequence), &message);
+        self.index.shares.add(share);
         self.index_change(meeting, sequence, changed_before);
         self.change_chat_size(meeting, |size| {
             before.iter().for_each(|before| size.remove(before));
@@ -233,6 +247,7 @@ impl State {
         if let Some(message) = self.chat.remove(&(meeting, sequence)) {
             self.index.message_ids.remove(&(meeting, message.id, sequence));
             self.index.count_message(meeting, &message, false);
+            self.remove_share_of_message((meeting, sequence), &message);
             self.index_change(meeting, sequence, changed_before);
             self.change_chat_size(meeting, |size| size.remove(&message));
             self.release_files(meeting, &message, None);
@@ -246,18 +261,6 @@ impl State {
             self.index.messages.remove(&meeting);
         } else {
             self.index.messages.insert(meeting, size);
-        }
-    }
-
-    /// Deletes the oldest messages until the chat is within its limits.
-    fn trim_messages(&mut self, meeting: MeetingId) {
-        loop {
-            let ChatSize { count, bytes, .. } = self.chat_size(meeting);
-            let oldest = self.messages(meeting).next().map(|(sequence, _)| sequence);
-            match oldest {
-                Some(oldest) if count > MESSAGES_CAP || bytes > BYTES_CAP => self.remove_message(meeting, oldest),
-                Some(_) | None => return,
-            }
         }
     }
 

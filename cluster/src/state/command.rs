@@ -14,7 +14,7 @@ use super::{
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     ApiKey, Author, ChatScope, Device, Features, FileId, KeyId, MailId, MailPause, MailQuota, MailStatus, MeetingId,
-    MeetingType, Mentions, MessageId, NodeAddresses, NodeId, NodeNames, ParticipantId, Permission, Person,
+    MeetingType, Mentions, MessageId, NodeAddresses, NodeId, NodeNames, ParticipantId, Permission, Person, Pseudonym,
     PublishedTrack, RecordingConfig, RecordingId, Recurrence, Role, RoomId, SessionId, Source, TenantId, Timestamp,
     UserId,
 };
@@ -465,6 +465,8 @@ pub enum Command {
         user: UserId,
         /// A generated user id that replaces the creator of the user's meetings. It belongs to no one.
         alias: UserId,
+        /// Of their user id and e-mail addresses; see [`crate::model::Participant::blocked_as`].
+        pseudonyms: Vec<Pseudonym>,
     },
     Account(AccountCommand),
     /// Like [`Command::AddParticipants`], and also sends an e-mail to the people who have not joined yet.
@@ -755,7 +757,7 @@ enum_layout!(Command {
     24: AdmitParticipants { meeting, participants, admitted },
     25: RenameParticipant { meeting, participant, name; since 2 by_themselves },
     26: MuteParticipants { meeting, participants, except, source, muted },
-    27: ForgetPerson { tenant, user, alias },
+    27: ForgetPerson { tenant, user, alias; since 3 pseudonyms },
     28: Account(command),
     29: InviteByMail { meeting, people, notify, from, message; since 2 quota },
     30: SendReminders { meeting, start },

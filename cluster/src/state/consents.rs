@@ -1,6 +1,9 @@
 //! Who has agreed to be recorded. People are asked when they join and when a recording starts; nobody else is recorded.
 //!
-//! The audit trail has each answer from the same log entry on, and so before any node can store media of that person.
+//! The audit trail has each answer from the same log entry on, and so before any node can store media of that person. Each
+//! recording keeps the answers of its time for as long as it exists ([`proofs`]).
+
+mod proofs;
 
 use super::index::is_live;
 use super::{Applied, EventKind, MeetingList, Rejection, State};
@@ -31,6 +34,12 @@ impl State {
     pub fn consent(&self, meeting: MeetingId, participant: ParticipantId) -> Option<&Consent> {
         let occurrence = self.meeting(meeting)?.occurrence;
         self.consents.get(&(meeting, participant)).filter(|consent| consent.occurrence == occurrence)
+    }
+
+    /// The last answer of a participant, for whichever occurrence.
+    #[must_use]
+    pub fn last_consent(&self, meeting: MeetingId, participant: ParticipantId) -> Option<&Consent> {
+        self.consents.get(&(meeting, participant))
     }
 
     /// The answers of all participants of a meeting, by id and therefore by age.
@@ -64,6 +73,7 @@ impl State {
         if is_new {
             let consent = Consent { answer, at: self.now, given_by, occurrence };
             self.consents.insert((meeting, participant), consent);
+            self.add_to_proofs(meeting, participant, consent);
             self.consents_changed(meeting);
         }
         Ok(Applied::Done)

@@ -119,7 +119,8 @@ impl State {
         }
         if let Some(whiteboard) = whiteboard {
             let is_visible = |one: &&Whiteboard| self.is_whiteboard_visible_to(one, Some(participant), false);
-            self.whiteboard(meeting, whiteboard).filter(is_visible).ok_or(Rejection::WhiteboardNotFound)?;
+            let found = self.whiteboard(meeting, whiteboard).filter(is_visible).ok_or(Rejection::WhiteboardNotFound)?;
+            self.check_not_frozen(meeting, found)?;
             self.check_drawing(meeting, participant)?;
         } else if features.chat_enabled {
             self.check_permission(meeting, Some(participant), Permission::Chat)?;
@@ -182,6 +183,9 @@ impl State {
         let (message, is_own) = (file.message, participant == Some(file.participant));
         if !is_own && !is_host {
             return Err(Rejection::NotFileOwner);
+        }
+        if self.is_file_held(file) {
+            return Err(Rejection::RecordingHeld);
         }
         match message {
             Some(sequence) => self.remove_file_from_message(meeting, sequence, id, is_own),
@@ -259,9 +263,11 @@ impl State {
         self.delete_files_that(meeting, |file| file.participant == participant && file.is_unsent());
     }
 
-    /// Deletes the files of a participant that belong to no message, also those on whiteboards.
+    /// Deletes the files of a participant that belong to no message, also those on whiteboards that no recording holds.
     pub(super) fn delete_files_without_message_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
-        self.delete_files_that(meeting, |file| file.participant == participant && file.message.is_none());
+        let theirs = self.files(meeting).filter(|file| file.participant == participant && file.message.is_none());
+        let free: Vec<FileId> = theirs.filter(|file| !self.is_file_held(file)).map(|file| file.info.id).collect();
+        free.into_iter().for_each(|id| self.remove_file(meeting, id));
     }
 
     /// Deletes the uploads of somebody who never connected, and whose record is deleted: hosts could not find out what takes the

@@ -2,7 +2,8 @@
 //!
 //! Their participant records lose the name, and their chat messages, questions, answers and captions are deleted; in a live meeting,
 //! an anonymous trace of each message tells open pages to do the same. Their votes still count in the results of polls, but
-//! no record says whose they are. What others have written stays as it is, even if it mentions them. All nodes delete the
+//! no record says whose they are. What others have written stays as it is, even if it mentions them or has their name. What belongs
+//! to a held recording stays without their name until its release ([`super::holds`]), and a block stays, too. All nodes delete the
 //! keys of their audit subjects, which makes the personal data in the audit trail unreadable. Older log entries, rows and
 //! snapshots are deleted from the disks; see [`State::forgot_at`].
 
@@ -16,8 +17,8 @@ use texts::{map_json_texts, replace_word};
 use super::chat::is_anonymous_trace;
 use super::{Applied, Event, EventKind, Rejection, State};
 use crate::model::{
-    Device, Mail, MailId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Role,
-    SubjectId, TenantId, UserId, is_same_address,
+    Device, Mail, MailId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Pseudonym,
+    Role, SubjectId, TenantId, UserId, is_same_address,
 };
 
 /// The name that replaces that of a forgotten person.
@@ -28,6 +29,9 @@ const FORGOTTEN_REASON: &str = "you were forgotten here, as was asked for";
 
 /// The platform of encoders, which publish media beside the person's own client.
 const WHIP: &str = "WHIP";
+
+/// The platform of players, which watch beside it.
+const WHEP: &str = "WHEP";
 
 /// The minimum number of characters of a name that is replaced in texts. Shorter ones are often ordinary words.
 const MIN_NAME_LENGTH: usize = 3;
@@ -86,15 +90,22 @@ impl PersonIdentity {
 
     /// Whether a participant record belongs to the person. Without an account, the e-mail address decides.
     pub(super) fn owns(&self, record: &Participant) -> bool {
+        if let Some(owner) = &record.device.owner {
+            return self.is_user(owner);
+        }
         let addresses = [record.email.as_deref(), record.user.as_ref().and_then(UserId::address)];
         let by_address = || addresses.into_iter().flatten().any(|address| self.has_address(address));
         record.account().map_or_else(by_address, |user| *user == self.user)
     }
 
     /// The user ids that the person has acted as. Before they had an account, this was the URI of their address.
-    fn users(&self) -> impl Iterator<Item = UserId> {
+    pub fn users(&self) -> impl Iterator<Item = UserId> {
         let by_mail = self.addresses.iter().filter_map(|address| UserId::of_address(address));
         std::iter::once(self.user.clone()).chain(by_mail)
+    }
+
+    fn is_user(&self, user: &UserId) -> bool {
+        *user == self.user || user.address().is_some_and(|address| self.has_address(address))
     }
 
     /// Replaces the person's names in a text.
@@ -191,23 +202,33 @@ impl State {
         &mut self,
         tenant: &TenantId,
         user: &UserId,
-        alias: &UserId,
+        traces: (&UserId, &[Pseudonym]),
     ) -> Result<Applied, Rejection> {
         let mut forgotten = Err(Rejection::PersonNotFound);
         // Several users may have the same address.
         while user.address().is_some_and(|address| self.user_at(tenant, address).is_some()) {
-            forgotten = self.forget_user(tenant, user, alias).or(forgotten);
+            forgotten = self.forget_user(tenant, user, traces).or(forgotten);
         }
-        self.forget_user(tenant, user, alias).or(forgotten)?;
+        self.forget_user(tenant, user, traces).or(forgotten)?;
         self.forgot_at = self.revision;
         Ok(Applied::Done)
     }
 
-    fn forget_user(&mut self, tenant: &TenantId, user: &UserId, alias: &UserId) -> Result<(), Rejection> {
+    fn forget_user(
+        &mut self,
+        tenant: &TenantId,
+        user: &UserId,
+        (alias, pseudonyms): (&UserId, &[Pseudonym]),
+    ) -> Result<(), Rejection> {
         let identity = self.identity_of(tenant, user);
         let user = &identity.user;
-        let records: Vec<Participant> = self.participants_of(&identity).cloned().collect();
         let subjects: Vec<SubjectId> = self.subjects_of(&identity).collect();
+        let mut records: Vec<Participant> = self.participants_of(&identity).cloned().collect();
+        // Version 2 goes by the name.
+        let by_identity = self.cluster_version() >= 3;
+        if by_identity {
+            records.extend(self.clients_without_owner(&identity, &subjects));
+        }
         let person = self.people.remove(&(tenant.clone(), user.clone()));
         let is_known =
             person.is_some() || !records.is_empty() || !subjects.is_empty() || self.account(tenant, user).is_some();
@@ -224,9 +245,14 @@ impl State {
             self.index.remove_person(&person);
         }
         for record in &records {
-            self.anonymise_participant(record);
+            self.anonymise_participant(record, pseudonyms);
         }
-        let separate = self.anonymise_whip_participants(&identity, &records);
+        for meeting in self.meetings_naming_person(&identity).into_iter().chain(records.iter().map(|one| one.meeting)) {
+            self.erase_polls_of(meeting, |author| identity.is_user(author));
+            self.erase_whiteboard_names_of(meeting, |author| identity.is_user(author));
+        }
+        let separate =
+            if by_identity { BTreeSet::new() } else { self.anonymise_whip_participants(&identity, &records) };
         self.anonymise_events(&identity, &records, &separate);
         self.anonymise_meetings(&identity, &records, alias);
         self.anonymise_deliveries(&identity, &records, &separate, alias);
@@ -251,20 +277,45 @@ impl State {
         self.meetings_naming(&identity.tenant, addresses.chain([identity.user.as_str()]))
     }
 
-    /// Removes a person from a meeting. If they had joined, an anonymous participant record remains.
-    fn anonymise_participant(&mut self, record: &Participant) {
+    /// The WHIP and WHEP clients of a person that joined before cluster version 3, and so have no owner. Their name only narrows the
+    /// search: the audit trail says who let them join.
+    fn clients_without_owner(&self, identity: &PersonIdentity, subjects: &[SubjectId]) -> Vec<Participant> {
+        let is_client = |one: &&Participant| {
+            one.user.is_none() && one.device.owner.is_none() && [WHIP, WHEP].contains(&one.device.platform.as_str())
+        };
+        let mut clients: Vec<&Participant> =
+            self.records_of_guests(&identity.tenant, &identity.names).filter(is_client).collect();
+        if !clients.is_empty() {
+            let theirs =
+                self.audit(0).filter(|entry| subjects.contains(&entry.subject) && entry.action == "meeting.join");
+            let joined: BTreeSet<&ParticipantId> = theirs.flat_map(|entry| &entry.participants).collect();
+            clients.retain(|one| joined.contains(&one.id));
+        }
+        clients.into_iter().cloned().collect()
+    }
+
+    /// Deletes the messages, reactions, files and drawings of a participant, as far as no recording holds them.
+    pub(super) fn erase_contributions(&mut self, record: &Participant) {
         let (meeting, id) = (record.meeting, record.id);
-        if record.activity.messages > 0 || self.chat_size(meeting).reactions > 0 {
+        if self.may_have_written(record) || self.chat_size(meeting).reactions > 0 {
             self.forget_messages_of(meeting, id);
         }
         // People can upload files and create whiteboards before they join.
         self.delete_files_without_message_of(meeting, id);
         self.delete_drawings_of(meeting, id);
+    }
+
+    /// Removes a person from a meeting. If they had joined or are blocked, an anonymous participant record remains.
+    fn anonymise_participant(&mut self, record: &Participant, pseudonyms: &[Pseudonym]) {
+        let (meeting, id) = (record.meeting, record.id);
+        let blocked_as = if self.index.blocked.contains(&(meeting, id)) { pseudonyms.to_vec() } else { Vec::new() };
+        self.erase_contributions(record);
         self.erase_from_recordings(record);
         self.forget_captions_of(record);
         self.remove_consent(meeting, id);
         self.remove_absences(meeting, id);
-        if record.joined_at.is_none() {
+        let has_held_files = self.files(meeting).any(|file| file.participant == id && self.is_file_held(file));
+        if record.joined_at.is_none() && blocked_as.is_empty() && !has_held_files {
             self.remove_participant(meeting, id);
             return;
         }
@@ -280,14 +331,16 @@ impl State {
                 device: Device::default(),
                 role: Role::Attendee,
                 revoked: Vec::new(),
+                is_erased: self.cluster_version() >= 3,
+                blocked_as,
                 ..gone
             });
         }
         self.ensure_host(meeting);
     }
 
-    /// Anonymises the separate participant records of WHIP and WHEP clients, which only contain the person's name, and
-    /// returns them.
+    /// Before cluster version 3: anonymises the participant records that have the person's name and nothing else, as those of WHIP and
+    /// WHEP clients do, and returns them.
     fn anonymise_whip_participants(
         &mut self,
         identity: &PersonIdentity,
@@ -324,7 +377,7 @@ impl State {
         records: &[Participant],
         separate: &BTreeSet<(MeetingId, ParticipantId)>,
     ) {
-        let by_name = self.cluster_version() < 2;
+        let (by_name, by_identity) = (self.cluster_version() < 2, self.cluster_version() >= 3);
         // Version 1 leaves the messages of separate records in the outbox.
         let separate = separate.iter().copied().filter(|_| !by_name);
         let left: BTreeSet<(MeetingId, ParticipantId)> =
@@ -339,10 +392,12 @@ impl State {
             }
             EventKind::ParticipantsInvited { names: invited, .. } => invited.iter().any(|name| names.contains(name)),
             EventKind::MessageSent { meeting, message } | EventKind::MessageChanged { meeting, message, .. } => {
-                theirs(*meeting, message.participant) && !is_anonymous_trace(message)
+                let is_anonymous = is_anonymous_trace(message) || self.is_held(*meeting, &**message);
+                theirs(*meeting, message.participant) && !is_anonymous
             }
             EventKind::CaptionsAdded { meeting, captions } => captions.iter().any(|caption| {
-                caption.participant.is_some_and(|speaker| theirs(*meeting, speaker)) || names.contains(&caption.name)
+                let is_theirs = caption.participant.or(caption.writer).is_some_and(|one| theirs(*meeting, one));
+                is_theirs || !by_identity && names.contains(&caption.name)
             }),
             EventKind::MessageReactionsChanged { .. }
             | EventKind::NodeChanged { .. }

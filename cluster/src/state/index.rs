@@ -10,10 +10,12 @@ use super::State;
 use super::audit::AuditChain;
 use super::chat::ChatSize;
 use super::engagement::Departed;
+use super::holds::Coverage;
 use super::lookup::{Lookup, terms_of_mail};
 use super::objects::{ContentOf, StorageUse};
 use super::participants::is_visible;
 use super::references::References;
+use super::shares::{List, Shares};
 use super::table::{Set, SortKey, Table};
 use super::webhooks::{StoredDeliveries, WebhookEvent};
 use super::whiteboards::WhiteboardSize;
@@ -70,6 +72,10 @@ pub(super) struct Index {
     pub(super) incomplete_recordings: Set<(RecordingId, MeetingId)>,
     /// Recordings by the time when they are deleted.
     pub(super) expiring_recordings: Set<(Timestamp, MeetingId, RecordingId)>,
+    /// Recordings that are held.
+    pub(super) holds: Table<(MeetingId, RecordingId), Coverage>,
+    /// What the lists of meetings can evict, by writer.
+    pub(super) shares: Shares<(MeetingId, List)>,
     /// The number of captions by meeting.
     pub(super) captions: Table<MeetingId, usize>,
     /// Participants who share a screen.
@@ -103,6 +109,8 @@ pub(super) struct Index {
     pub(super) awaited: Set<(Timestamp, MeetingId, ParticipantId)>,
     /// The chains of the audit trail: their entries by sequence number, without those of cluster version 1.
     pub(super) audit: Set<(AuditChain, u64)>,
+    /// The same by writer.
+    pub(super) audit_shares: Shares<AuditChain>,
     /// The number of entries in each chain.
     pub(super) audit_sizes: Table<AuditChain, u32>,
     /// Participants who stand in for an absent host, by the time of their appointment.
@@ -127,6 +135,8 @@ pub(super) struct Index {
     pub(super) next_deliveries: Set<(WebhookId, Timestamp, DeliveryId)>,
     /// Events in the order in which they are deleted if there is no more space.
     pub(super) dispensable_deliveries: Set<(WebhookId, u32, DeliveryId)>,
+    /// Those of them that were not accepted, by meeting and kind.
+    pub(super) delivery_shares: Shares<(WebhookId, u32)>,
     /// How many events are stored for a webhook.
     pub(super) delivery_sizes: Table<WebhookId, StoredDeliveries>,
     /// What the events of all webhooks take.
@@ -153,6 +163,7 @@ impl Index {
             self.visible.remove(&key(old));
         }
         self.change_departed(old, new.map(|new| &**new));
+        self.shares.change_participant(old, new.map(|new| &**new));
         let raised = |one: &Participant| Some((one.meeting, one.hand_raised_at?, one.id));
         let (before, now) = (old.and_then(raised), new.and_then(|new| raised(new)));
         if before != now {
@@ -185,7 +196,8 @@ impl Index {
         if participant.user.is_none() && participant.status == ParticipantStatus::Waiting {
             self.waiting_guests.insert((meeting, id));
         }
-        let could_return = participant.user.is_some() || participant.email.is_some();
+        let could_return =
+            participant.user.is_some() || participant.email.is_some() || !participant.blocked_as.is_empty();
         if could_return && participant.status == ParticipantStatus::Removed {
             self.blocked.insert((meeting, id));
         }
@@ -334,6 +346,9 @@ impl State {
 
     pub(super) fn remove_participant(&mut self, meeting: MeetingId, id: ParticipantId) {
         if let Some(participant) = self.participants.remove(&(meeting, id)) {
+            if participant.joined_at.is_none() {
+                self.remove_proofs_of(meeting, id);
+            }
             self.remove_consent(meeting, id);
             self.remove_absences(meeting, id);
             self.delete_orphaned_files(&participant);
@@ -364,7 +379,15 @@ impl State {
         }
     }
 
-    /// Computes the indexes from the records, apart from the references.
+    /// Adds the shares of the audit trail and of the lists of meetings to a rebuilt index.
+    pub(super) fn with_rebuilt_shares(&self, mut index: Index) -> Index {
+        let mut shares = Shares::default();
+        self.meetings.keys().flat_map(|meeting| self.shares_of(&index, *meeting)).for_each(|share| shares.add(share));
+        self.audit.values().for_each(|entry| index.share_audit_entry(entry, true));
+        Index { shares, ..index }
+    }
+
+    /// Computes the indexes from the records, apart from the references and those shares.
     pub(super) fn rebuilt_index(&self, references: References) -> Index {
         let mut index = Index { references, ..Index::default() };
         for participant in self.participants.values() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::index::is_live;
+use super::index::{Index, is_live};
 use super::mails::{SETTLED_MAILS_CAP, UNSENT_MAILS_CAP, is_cancellation};
 use super::presence::ABSENCES_MAX;
 use super::sessions::allows;
@@ -26,7 +26,9 @@ impl State {
         if self.participants.len() + self.meetings.len() + self.audit.len() + activities > CHECKED_UP_TO {
             return;
         }
-        if let Err(broken) = self.check() {
+        // Rebuilding the shares would take longer than all the rest.
+        let (shares, audit_shares) = (self.index.shares.clone(), self.index.audit_shares.clone());
+        if let Err(broken) = self.check_with(|index| Index { shares, audit_shares, ..index }) {
             panic!("{broken} after {proposal:?} at {}", self.revision);
         }
     }
@@ -36,6 +38,10 @@ impl State {
     /// # Errors
     /// A description of the violated invariant.
     pub fn check(&self) -> Result<(), String> {
+        self.check_with(|index| self.with_rebuilt_shares(index))
+    }
+
+    fn check_with(&self, add_shares: impl FnOnce(Index) -> Index) -> Result<(), String> {
         self.meetings.values().try_for_each(|meeting| self.check_meeting(meeting))?;
         self.participants.values().try_for_each(|participant| self.check_participant(participant))?;
         self.check_rooms()?;
@@ -57,7 +63,7 @@ impl State {
         holds(!self.removed.keys().any(|id| self.is_member(*id)), || "removed nodes are not members".to_owned())?;
         self.check_bounds()?;
         self.check_audit()?;
-        let rebuilt = self.rebuilt_index(self.index.references.clone());
+        let rebuilt = add_shares(self.rebuilt_index(self.index.references.clone()));
         holds(self.has_current_references() && self.index == rebuilt, || "the index matches the records".to_owned())
     }
 
@@ -223,8 +229,9 @@ impl State {
         }
         let is_known = |key: &(MeetingId, RecordingId)| self.recordings.contains_key(key);
         let has_orphan = self.recorded_parts.keys().any(|(recording, _)| !is_known(recording))
-            || self.recording_erasures.keys().any(|(recording, _)| !is_known(recording));
-        holds(!has_orphan, || "parts and erasures belong to existing recordings".to_owned())?;
+            || self.recording_erasures.keys().any(|(recording, _)| !is_known(recording))
+            || self.proofs_of_consent.keys().any(|(recording, _)| !is_known(recording));
+        holds(!has_orphan, || "parts, erasures and proofs of consent belong to existing recordings".to_owned())?;
         let is_part = self.missing_parts.keys().all(|key| self.recorded_parts.contains_key(key));
         holds(is_part, || "missing parts are on record".to_owned())?;
         let has_stranger = self.consents.keys().any(|key| !self.participants.contains_key(key));
@@ -246,7 +253,8 @@ impl State {
         let of_captions = self.captions.keys().map(|(meeting, _)| meeting);
         let is_known = of_captions.chain(self.live_captions.keys()).all(|id| self.meetings.contains_key(id));
         holds(is_known, || "captions belong to existing meetings".to_owned())?;
-        let is_bounded = self.index.captions.iter().all(|(_, count)| *count <= CAPTIONS_MAX);
+        // Captions whose hold was released are evicted only when others are added.
+        let is_bounded = self.evicts_fairly() || self.index.captions.iter().all(|(_, count)| *count <= CAPTIONS_MAX);
         holds(is_bounded && self.captions.values().all(|captions| !captions.is_empty()), || {
             "no entry of captions is empty, and their number is within its limit".to_owned()
         })

@@ -5,6 +5,7 @@
 
 mod changes;
 mod correspondence;
+mod eviction;
 mod webhooks;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -288,7 +289,7 @@ impl State {
         Builder::from_unix_timestamp_millis(millis, &random).into_uuid()
     }
 
-    /// Deletes the oldest e-mails above the limits. Returns how many of them had not been sent.
+    /// Evicts the e-mails above the limits. Returns how many of them had not been sent.
     fn trim_mails(&mut self) -> u32 {
         let unsent = self.index.mails.len();
         let settled = self.mails.len() - unsent;
@@ -311,7 +312,9 @@ impl State {
             self.cluster_version() >= 2 && meeting.is_some_and(|meeting| self.is_upcoming(meeting))
         };
         let (needed, other): (Vec<MailId>, Vec<MailId>) = of(false).partition(is_needed);
-        let gone: Vec<MailId> = other.into_iter().chain(needed).take(settled).chain(of(true).take(unsent)).collect();
+        let mut gone = self.mails_to_evict(other, settled);
+        gone.extend(self.mails_to_evict(needed, settled - gone.len()));
+        gone.extend(self.mails_to_evict(of(true).collect(), unsent));
         for id in gone {
             self.delete_mail(id);
         }

@@ -124,6 +124,7 @@ impl State {
             return Err(Rejection::RecordingHeld);
         }
         let meeting = Arc::clone(meeting);
+        self.index.shares.clear_meeting(id);
         let members: Vec<_> = self.participants(id).map(|participant| participant.id).collect();
         for participant in members {
             self.remove_participant(id, participant);
@@ -194,6 +195,7 @@ impl State {
         self.disconnect_all(id);
         self.remove_waiting_room_message(id);
         self.end_polls(id);
+        self.unlink_anonymous_questions(id, |_| true);
         self.end_whiteboards(id);
         self.close_breakouts(id);
         self.put_meeting(meeting);

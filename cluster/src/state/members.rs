@@ -205,6 +205,10 @@ impl State {
     /// Lets a removed person join again, as an attendee unless they are the creator.
     fn allow_return(&mut self, meeting: MeetingId, id: ParticipantId) {
         let Some(removed) = self.participant(meeting, id).cloned() else { return };
+        if removed.is_erased {
+            // They come back as somebody else.
+            return self.put_participant(Participant { blocked_as: Vec::new(), ..removed });
+        }
         if removed.joined_at.is_none() {
             // They were in the waiting room, and are not known to anyone else.
             return self.remove_participant(meeting, id);
@@ -215,7 +219,7 @@ impl State {
     }
 
     /// The people who can't join because a host has blocked them, by id. Others who were removed have no way to come back as
-    /// the same participants, or were forgotten.
+    /// the same participants.
     pub fn blocked(&self, meeting: MeetingId) -> impl Iterator<Item = &Participant> {
         self.index.blocked.range(all_of(meeting)).filter_map(move |(_, id)| self.participant(meeting, *id))
     }

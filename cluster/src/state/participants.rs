@@ -379,6 +379,8 @@ pub(super) fn new_participant(
         was_removed: false,
         removals: 0,
         revoked: Vec::new(),
+        is_erased: false,
+        blocked_as: Vec::new(),
         room: None,
         assigned_room: None,
         asked_for_help_at: None,

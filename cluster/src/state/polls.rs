@@ -6,6 +6,7 @@
 //! What somebody has chosen in an anonymous poll can't be read from outside this module, not even by themselves. The record
 //! exists so that they can vote once, and change it. When the meeting has ended, only the sums remain.
 
+mod erasure;
 mod unlinking;
 
 use std::collections::BTreeSet;
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use super::{Applied, Ballot, EventContent, EventKind, Rejection, State, WebhookEvent};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    MeetingId, ParticipantId, Poll, PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor, Tally,
+    MeetingId, ParticipantId, Poll, PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor, Tally, UserId,
 };
 
 /// The maximum number of polls in a meeting, with those of its earlier occurrences.
@@ -29,6 +30,9 @@ const POLL_TEXT_MAX: usize = 28 * 1024;
 /// The number of people who must have voted in an anonymous poll before its results are shown. Of two people, each would know
 /// the vote of the other.
 const ANONYMOUS_VOTERS_MIN: u32 = 3;
+
+/// The maximum number of authors of a poll. The latest are kept; with the longest ids, they fit into the record.
+const AUTHORS_MAX: usize = 10;
 
 /// A command about polls.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -151,11 +155,20 @@ impl State {
         })
     }
 
-    pub(super) fn execute_poll_command(&mut self, command: &PollCommand) -> Result<Applied, Rejection> {
+    pub(super) fn execute_poll_command(
+        &mut self,
+        command: &PollCommand,
+        by: Option<&UserId>,
+    ) -> Result<Applied, Rejection> {
+        // Version 2 stores no authors.
+        let by = by.filter(|_| self.cluster_version() >= 3);
         match command {
-            PollCommand::Create { meeting, poll, content, open } => self.create_poll(*meeting, *poll, content, *open),
-            PollCommand::Update { meeting, poll, patch } => self.update_poll(*meeting, *poll, patch),
+            PollCommand::Create { meeting, poll, content, open } => {
+                self.create_poll(*meeting, *poll, (content, by), *open)
+            }
+            PollCommand::Update { meeting, poll, patch } => self.update_poll(*meeting, *poll, patch, by),
             PollCommand::Delete { meeting, poll } => {
+                self.poll(*meeting, *poll).map_or(Ok(()), |found| self.check_not_held(*meeting, found))?;
                 self.delete_poll(*meeting, *poll);
                 Ok(Applied::Done)
             }
@@ -173,7 +186,7 @@ impl State {
         &mut self,
         meeting: MeetingId,
         id: PollId,
-        content: &PollContent,
+        (content, by): (&PollContent, Option<&UserId>),
         open: bool,
     ) -> Result<Applied, Rejection> {
         let occurrence = self.unless_ended(meeting)?.occurrence;
@@ -193,11 +206,19 @@ impl State {
             opened_at: open.then_some(self.now),
             closed_at: None,
             unlinked: Tally::default(),
+            authors: by.into_iter().cloned().collect(),
+            is_erased: false,
         });
         Ok(Applied::Done)
     }
 
-    fn update_poll(&mut self, meeting: MeetingId, id: PollId, patch: &PollPatch) -> Result<Applied, Rejection> {
+    fn update_poll(
+        &mut self,
+        meeting: MeetingId,
+        id: PollId,
+        patch: &PollPatch,
+        by: Option<&UserId>,
+    ) -> Result<Applied, Rejection> {
         let current = self.meeting(meeting).ok_or(Rejection::MeetingNotFound)?.occurrence;
         let old = self.polls.get(&(meeting, id)).cloned().ok_or(Rejection::PollNotFound)?;
         let mut poll = Poll { content: patch.applied_to(&old.content), ..Poll::clone(&old) };
@@ -222,6 +243,15 @@ impl State {
                 (poll.status, poll.occurrence, poll.closed_at) = (PollStatus::Open, current, None);
                 poll.opened_at.get_or_insert(self.now);
             }
+        }
+        let is_rewritten = poll.content.question != old.content.question || poll.content.options != old.content.options;
+        if let Some(author) = by.filter(|by| is_rewritten && !poll.authors.contains(by)) {
+            poll.authors.push(author.clone());
+            poll.authors.drain(..poll.authors.len().saturating_sub(AUTHORS_MAX));
+        }
+        // A poll of a held recording can be closed, as the end of the meeting would do.
+        if poll.content != old.content || poll.status == PollStatus::Open && old.status != PollStatus::Open {
+            self.check_not_frozen(meeting, &poll)?;
         }
         if poll != *old {
             self.put_poll(poll);
@@ -260,7 +290,9 @@ impl State {
         if before.as_deref().unwrap_or_default() == choices {
             return Ok(Applied::Done);
         }
-        if before.is_none() {
+        self.check_not_frozen(meeting, &*poll)?;
+        // Version 2 also counts anonymous votes as engagement.
+        if before.is_none() && (!poll.content.is_anonymous || self.cluster_version() < 3) {
             self.count_contribution(meeting, participant);
         }
         let mut tally = self.index.tallies.get(&id).cloned().unwrap_or_default();

@@ -1,12 +1,18 @@
 //! Questions to the hosts, and the votes that put them in order. An anonymous question doesn't say who asked it.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
+use uuid::Uuid;
+
+use super::holds::HELD_FACTOR;
+use super::index::Index;
+use super::shares::{List, Share, Size};
 use super::{Applied, Ballot, EventContent, EventKind, Rejection, State, WebhookEvent};
 use crate::format::enum_layout;
 use crate::model::{MeetingId, ParticipantId, Question, QuestionId, QuestionStatus};
 
-/// The maximum number of questions in a meeting. The oldest are deleted first.
+/// The maximum number of questions in a meeting; see [`super::shares`] for which are evicted.
 pub const QUESTIONS_CAP: usize = if cfg!(test) { 20 } else { 2_000 };
 
 /// The maximum size of a question or an answer, in bytes: 2,000 characters in any script.
@@ -19,7 +25,7 @@ pub enum QuestionCommand {
         meeting: MeetingId,
         question: QuestionId,
         participant: ParticipantId,
-        /// The participant is not stored with the question.
+        /// See [`Question::anonymous_asker`].
         anonymous: bool,
         text: Arc<str>,
     },
@@ -79,7 +85,8 @@ impl State {
             }
             QuestionCommand::Delete { meeting, question } => {
                 // Somebody else may have deleted it a moment before.
-                if self.questions.contains_key(&(*meeting, *question)) {
+                if let Some(found) = self.question(*meeting, *question) {
+                    self.check_not_held(*meeting, found)?;
                     self.remove_question(*meeting, *question);
                     self.question_changed(*meeting, *question);
                 }
@@ -113,8 +120,9 @@ impl State {
         if text.len() > QUESTION_TEXT_MAX {
             return Err(Rejection::TooLarge);
         }
-        self.count_contribution(meeting, participant);
-        self.put_question(Question {
+        // Version 2 counts anonymous questions as engagement, and has no field for who asks them.
+        let is_secret = anonymous && self.cluster_version() >= 3;
+        let question = Question {
             id,
             meeting,
             participant: (!anonymous).then_some(participant),
@@ -124,15 +132,48 @@ impl State {
             status: QuestionStatus::Open,
             answer: String::new(),
             answered_by: None,
-        });
+            anonymous_asker: is_secret.then_some(participant),
+        };
+        if self.is_held(meeting, &question) && self.questions(meeting).count() >= HELD_FACTOR * QUESTIONS_CAP {
+            return Err(Rejection::RecordingHeld);
+        }
+        if !is_secret {
+            self.count_contribution(meeting, participant);
+        }
+        self.put_question(question);
         self.notify(WebhookEvent::QuestionAsked, meeting, &EventContent::Question(id));
-        let excess = self.questions(meeting).count().saturating_sub(QUESTIONS_CAP);
-        let oldest: Vec<QuestionId> = self.questions(meeting).take(excess).map(|question| question.id).collect();
-        for id in oldest {
+        while let Some(id) = self.surplus_question(meeting) {
             self.remove_question(meeting, id);
             self.question_changed(meeting, id);
         }
         Ok(Applied::Done)
+    }
+
+    /// The question that is evicted, if there are too many.
+    fn surplus_question(&self, meeting: MeetingId) -> Option<QuestionId> {
+        if !self.evicts_fairly() {
+            let oldest = self.questions(meeting).next()?;
+            return (self.questions(meeting).count() > QUESTIONS_CAP).then_some(oldest.id);
+        }
+        let (shares, lists) =
+            (&self.index.shares, [List::Questions, List::AnonymousQuestions].map(|list| (meeting, list)));
+        if lists.iter().map(|list| shares.total(list).count).sum::<usize>() <= QUESTIONS_CAP {
+            return None;
+        }
+        let victims = lists.iter().filter_map(|list| shares.victim(list));
+        let victim = victims.max_by_key(|victim| (victim.weight, Reverse(victim.entry)))?;
+        Some(QuestionId::from_uuid(Uuid::from_u128(victim.entry)))
+    }
+
+    pub(super) fn share_of_question(&self, index: &Index, question: &Question) -> Share {
+        let list = if question.participant.is_some() { List::Questions } else { List::AnonymousQuestions };
+        Share {
+            list: (question.meeting, list),
+            writer: self.writer(question.meeting, question.participant.or(question.anonymous_asker)),
+            entry: question.id.uuid().as_u128(),
+            size: Size::ONE,
+            is_held: index.is_held(question.meeting, question),
+        }
     }
 
     fn update_question(
@@ -153,6 +194,10 @@ impl State {
         }
         let is_answered = question.status == QuestionStatus::Answered && old.status != QuestionStatus::Answered;
         if question != *old {
+            self.check_not_frozen(meeting, &question)?;
+            if question.answer != old.answer && !old.answer.is_empty() {
+                self.check_not_held(meeting, &question)?;
+            }
             self.put_question(question);
         }
         if is_answered {
@@ -178,6 +223,7 @@ impl State {
             return Err(Rejection::NotConnected);
         }
         if self.has_voted_for_question(id, participant) != voted {
+            self.check_not_frozen(meeting, question)?;
             self.set_question_vote(id, participant, voted);
             self.emit_vote(meeting, Ballot::Question(id), participant);
         }
@@ -201,8 +247,28 @@ impl State {
 
     fn put_question(&mut self, question: Question) {
         let (meeting, id) = (question.meeting, question.id);
-        self.questions.insert((meeting, id), Arc::new(question));
+        self.store_question((meeting, id), Some(question));
         self.question_changed(meeting, id);
+    }
+
+    /// Inserts, replaces or removes a question, without an event.
+    fn store_question(&mut self, key: (MeetingId, QuestionId), question: Option<Question>) {
+        let share = |question: &Question| self.share_of_question(&self.index, question);
+        let (before, now) = (self.question(key.0, key.1).map(share), question.as_ref().map(share));
+        before.into_iter().for_each(|share| self.index.shares.remove(share));
+        now.into_iter().for_each(|share| self.index.shares.add(share));
+        match question {
+            Some(question) => self.questions.insert(key, Arc::new(question)),
+            None => self.questions.remove(&key),
+        };
+    }
+
+    /// Deletes who has asked anonymous questions. Emits no event, which would show it.
+    pub(super) fn unlink_anonymous_questions(&mut self, meeting: MeetingId, is_meant: impl Fn(ParticipantId) -> bool) {
+        let linked = self.questions(meeting).filter(|one| one.anonymous_asker.is_some_and(&is_meant));
+        for question in linked.cloned().collect::<Vec<Question>>() {
+            self.store_question((meeting, question.id), Some(Question { anonymous_asker: None, ..question }));
+        }
     }
 
     fn question_changed(&mut self, meeting: MeetingId, question: QuestionId) {
@@ -215,7 +281,7 @@ impl State {
             self.question_votes.remove(&key);
         }
         self.index.question_votes.remove(&id);
-        self.questions.remove(&(meeting, id));
+        self.store_question((meeting, id), None);
     }
 
     /// Deletes all questions of a meeting.
@@ -226,9 +292,12 @@ impl State {
         }
     }
 
-    /// Deletes what a participant has asked and answered, and their votes for questions.
+    /// Deletes what a participant has asked and answered, and their votes for questions, unless a recording holds that. Their
+    /// anonymous questions stay: everybody would see whose they were.
     pub(super) fn delete_questions_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
-        let all: Vec<Arc<Question>> = self.questions.part(&meeting, None).map(|(_, one)| Arc::clone(one)).collect();
+        self.unlink_anonymous_questions(meeting, |asker| asker == participant);
+        let all = self.questions.part(&meeting, None).map(|(_, one)| Arc::clone(one));
+        let all: Vec<Arc<Question>> = all.filter(|one| !self.is_held(meeting, &**one)).collect();
         for question in all {
             let id = question.id;
             if question.participant == Some(participant) {

@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 pub use command::{RecordingCommand, RecordingPatch};
 
+use super::holds::Coverage;
 use super::index::is_live;
 use super::{Applied, EventKind, Rejection, State};
 use crate::model::{
@@ -285,7 +286,9 @@ impl State {
             revision: self.revision,
             completeness: Completeness::Complete,
             former: None,
+            has_proofs: self.cluster_version() >= 3,
         };
+        self.copy_consents(&recording);
         self.totals.recordings += 1;
         if is_paused {
             self.pause_recording(recording, true);
@@ -381,12 +384,16 @@ impl State {
             (Some(false), _) => self.remove_composition(&mut recording),
             (Some(true), Composition::Waiting | Composition::Composing { .. } | Composition::Ready(_)) | (None, _) => {}
         }
-        if before.is_held && !recording.is_held {
+        let is_released = before.is_held && !recording.is_held;
+        if is_released {
             self.erase_if_due(&mut recording);
             self.delete_erased_captions(&recording);
         }
         if recording != *before {
             self.put_recording(recording);
+        }
+        if is_released {
+            self.erase_released(before.meeting);
         }
         Ok(Applied::Done)
     }
@@ -404,6 +411,9 @@ impl State {
         let old = self.recordings.insert((recording.meeting, recording.id), Arc::clone(&recording));
         self.index.change_recording(old.as_deref(), Some(&recording));
         self.notify_of_recording(old.as_deref(), Some(&recording));
+        if old.as_deref().and_then(Coverage::of_hold) != Coverage::of_hold(&recording) {
+            self.index_holds(recording.meeting);
+        }
     }
 
     /// Deletes a recording with everything that belongs to it.
@@ -411,6 +421,7 @@ impl State {
         let (meeting, id) = (recording.meeting, recording.id);
         self.remove_recorded_media(recording);
         self.remove_erasures(recording, |_| true);
+        self.remove_proofs(recording);
         self.delete_captions_in(recording);
         let old = self.recordings.remove(&(meeting, id));
         self.index.change_recording(old.as_deref(), None);

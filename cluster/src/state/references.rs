@@ -30,6 +30,8 @@ enum Term<'a> {
     Member(&'a str),
     /// Participant records that have only a name.
     Guest(&'a str),
+    /// The WHIP and WHEP clients of a user.
+    Owner(&'a str),
     /// Meetings with a status.
     Status(MeetingStatus),
 }
@@ -48,7 +50,9 @@ impl Term<'_> {
         tenant.hash(&mut hasher);
         discriminant(&self).hash(&mut hasher);
         match self {
-            Self::Named(name) | Self::Member(name) | Self::Guest(name) => folded(name).hash(&mut hasher),
+            Self::Named(name) | Self::Member(name) | Self::Guest(name) | Self::Owner(name) => {
+                folded(name).hash(&mut hasher)
+            }
             Self::Status(status) => discriminant(&status).hash(&mut hasher),
         }
         hasher.finish().max(OVER + 1)
@@ -92,8 +96,9 @@ fn entries_of_people(meeting: &Meeting) -> impl Iterator<Item = Entry> {
 
 fn entries_of_participant<'a>(tenant: &'a TenantId, one: &'a Participant) -> impl Iterator<Item = Entry> + 'a {
     let names = [one.user.as_ref().map(UserId::as_str), one.email.as_deref()];
+    let owner = one.device.owner.as_ref().map(|owner| Term::Owner(owner.as_str()));
     let guest = names.iter().all(Option::is_none).then_some(Term::Guest(&one.name));
-    let terms = names.into_iter().flatten().map(Term::Member).chain(guest);
+    let terms = names.into_iter().flatten().map(Term::Member).chain(guest).chain(owner);
     terms.map(|term| entry(term.hash(tenant), one.meeting, one.id.uuid()))
 }
 
@@ -114,7 +119,7 @@ impl References {
         old: Option<&'a Participant>,
         new: Option<&'a Participant>,
     ) {
-        let names = |one: &'a Participant| (&one.user, &one.email, &one.name);
+        let names = |one: &'a Participant| (&one.user, &one.email, &one.name, &one.device.owner);
         if old.zip(new).is_some_and(|(old, new)| names(old) == names(new)) {
             return;
         }
@@ -260,7 +265,8 @@ impl State {
         tenant: &TenantId,
         names: impl IntoIterator<Item = impl AsRef<str>>,
     ) -> impl Iterator<Item = &Participant> {
-        self.find_records(names.into_iter().map(|name| Term::Member(name.as_ref()).hash(tenant)))
+        let hashes = |name: &str| [Term::Member(name).hash(tenant), Term::Owner(name).hash(tenant)];
+        self.find_records(names.into_iter().flat_map(move |name| hashes(name.as_ref())))
     }
 
     /// The participant records in a tenant that may have only one of these names, by meeting and age.

@@ -221,7 +221,7 @@ impl State {
             let (key, value) = row?;
             state.insert_row(&key, &value)?;
         }
-        state.index = state.rebuilt_index(state.rebuilt_references());
+        state.index = state.with_rebuilt_shares(state.rebuilt_index(state.rebuilt_references()));
         Ok(state)
     }
 

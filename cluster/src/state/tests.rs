@@ -7,9 +7,12 @@ mod breakouts;
 mod captions;
 mod chat;
 mod deduplication;
+mod erasure;
+mod eviction;
 mod files;
 mod forget;
 mod hands;
+mod holds;
 mod hosts;
 mod mails;
 mod meetings;
@@ -137,6 +140,29 @@ impl Log {
             assert!(matches!(self.run(join(1, n, None, Role::Attendee)), Applied::Joined { .. }));
             assert_eq!(self.open(n, n), Applied::Done);
         }
+    }
+
+    /// A live meeting of cluster version 3 with the users ada, bob and cyd as participants 1 to 3, and space for more.
+    pub(super) fn with_users() -> Self {
+        let mut log = Self::with_node();
+        log.run(Command::SetClusterVersion { version: 3 });
+        log.run(Command::CreateMeeting(Arc::new(NewMeeting { max_participants: 100, ..new_meeting(1) })));
+        log.run(Command::StartMeeting { meeting: meeting(1) });
+        for (n, who) in (1..).zip(["ada", "bob", "cyd"]) {
+            log.run(join(1, n, Some(who), Role::Attendee));
+            assert_eq!(log.open(n, n), Applied::Done);
+        }
+        log
+    }
+
+    /// Lets somebody without a user id join and connect.
+    pub(super) fn add_guest(&mut self, n: u128, with: Device) {
+        let mut command = join(1, n, None, Role::Attendee);
+        if let Command::JoinMeeting { device, .. } = &mut command {
+            *device = with;
+        }
+        self.run(command);
+        assert_eq!(self.open(n, n), Applied::Done);
     }
 
     pub(super) fn open(&mut self, person_n: u128, session_n: u128) -> Applied {

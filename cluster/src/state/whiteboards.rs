@@ -10,8 +10,8 @@ use super::forget::is_forgotten;
 use super::{Applied, EventKind, MeetingList, Rejection, State};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    ElementId, ElementVersion, MeetingId, ParticipantId, Permission, RoomId, Source, Whiteboard, WhiteboardElement,
-    WhiteboardId,
+    ElementId, ElementVersion, MeetingId, ParticipantId, Permission, RoomId, Source, UserId, Whiteboard,
+    WhiteboardElement, WhiteboardId,
 };
 
 /// The maximum number of whiteboards in a meeting.
@@ -79,9 +79,11 @@ pub struct DrawnElement {
     pub author: Option<ParticipantId>,
     /// See [`WhiteboardElement::content`].
     pub content: Arc<[u8]>,
+    /// See [`WhiteboardElement::editors`]. They are added to the stored ones.
+    pub editors: Vec<ParticipantId>,
 }
 
-struct_layout!(DrawnElement { id, version, author, content });
+struct_layout!(DrawnElement { id, version, author, content } since 3 { editors });
 enum_layout!(WhiteboardCommand {
     0 since 2: Create { meeting, whiteboard, name, creator, annotates, is_shown, room },
     1 since 2: Update { meeting, whiteboard, name, is_shown, room },
@@ -184,7 +186,13 @@ impl State {
         if is_enabled { Ok(()) } else { Err(Rejection::WhiteboardsDisabled) }
     }
 
-    pub(super) fn execute_whiteboard_command(&mut self, command: &WhiteboardCommand) -> Result<Applied, Rejection> {
+    pub(super) fn execute_whiteboard_command(
+        &mut self,
+        command: &WhiteboardCommand,
+        by: Option<&UserId>,
+    ) -> Result<Applied, Rejection> {
+        // Version 2 does not store who has chosen a name.
+        let by = by.filter(|_| self.cluster_version() >= 3);
         match command {
             WhiteboardCommand::Create { meeting, whiteboard, name, creator, annotates, is_shown, room } => self
                 .create_whiteboard(Whiteboard {
@@ -197,20 +205,27 @@ impl State {
                     is_shown: *is_shown || annotates.is_some(),
                     room: *room,
                     is_private: room.is_some(),
+                    named_by: by.filter(|_| annotates.is_none()).cloned(),
                 }),
-            WhiteboardCommand::Update { meeting, whiteboard, name, is_shown, room } => {
-                self.update_whiteboard(*meeting, *whiteboard, name.as_deref(), is_shown.map(|shown| (shown, *room)))
-            }
+            WhiteboardCommand::Update { meeting, whiteboard, name, is_shown, room } => self.update_whiteboard(
+                *meeting,
+                *whiteboard,
+                (name.as_deref(), by),
+                is_shown.map(|shown| (shown, *room)),
+            ),
             WhiteboardCommand::Delete { meeting, whiteboard } => {
-                if self.whiteboards.contains_key(&(*meeting, *whiteboard)) {
+                if let Some(found) = self.whiteboard(*meeting, *whiteboard) {
+                    self.check_not_held(*meeting, found)?;
                     self.remove_whiteboard(*meeting, *whiteboard);
                     self.emit(EventKind::ListChanged { meeting: *meeting, list: MeetingList::Whiteboards });
                 }
                 Ok(Applied::Done)
             }
             WhiteboardCommand::Draw { meeting, whiteboard, elements } => {
-                if !self.whiteboards.contains_key(&(*meeting, *whiteboard)) {
-                    return Err(Rejection::WhiteboardNotFound);
+                let found = self.whiteboard(*meeting, *whiteboard).ok_or(Rejection::WhiteboardNotFound)?;
+                if self.is_frozen(*meeting, found) {
+                    // Nodes would try again and again after a rejection.
+                    return Ok(Applied::Done);
                 }
                 // Hosts may have ended the meeting, or denied drawing, since people have drawn this.
                 elements.iter().for_each(|element| self.merge_element(*meeting, *whiteboard, element));
@@ -252,7 +267,7 @@ impl State {
         &mut self,
         meeting: MeetingId,
         id: WhiteboardId,
-        name: Option<&str>,
+        (name, by): (Option<&str>, Option<&UserId>),
         shown: Option<(bool, Option<RoomId>)>,
     ) -> Result<Applied, Rejection> {
         let old = self.whiteboards.get(&(meeting, id)).cloned().ok_or(Rejection::WhiteboardNotFound)?;
@@ -266,6 +281,14 @@ impl State {
             }
             Some((false, _)) => new.is_shown = false,
             None => {}
+        }
+        if new.name != old.name {
+            self.check_not_held(meeting, &*old)?;
+            new.named_by = by.cloned();
+        }
+        if (new.room, new.is_private) != (old.room, old.is_private) {
+            self.check_not_held(meeting, &*old)?;
+            self.check_not_frozen(meeting, &new)?;
         }
         if new != *old {
             self.put_whiteboard(new);
@@ -302,7 +325,12 @@ impl State {
             return;
         }
         let author = old.as_ref().and_then(|old| old.author).or(drawn.author);
-        if author.and_then(|author| self.participant(meeting, author)).is_some_and(is_forgotten) {
+        let mut editors = old.as_ref().map(|old| old.editors.clone()).unwrap_or_default();
+        WhiteboardElement::add_editors(&mut editors, &drawn.editors);
+        let mut writers = author.iter().chain(&editors).filter_map(|id| self.participant(meeting, *id));
+        // Version 2 knows erased people by their name.
+        let is_erased = writers.any(|one| if self.cluster_version() >= 3 { one.is_erased } else { is_forgotten(one) });
+        if is_erased && !self.whiteboard(meeting, whiteboard).is_some_and(|one| self.is_held(meeting, one)) {
             // It was drawn a moment before, and its node could not store it earlier.
             return self.erase_element(whiteboard, &drawn.id);
         }
@@ -314,13 +342,21 @@ impl State {
             return;
         }
         let (version, content, revision) = (drawn.version, Arc::clone(&drawn.content), self.revision);
-        self.put_element(whiteboard, &drawn.id, Some(WhiteboardElement { version, author, content, revision }));
+        self.put_element(
+            whiteboard,
+            &drawn.id,
+            Some(WhiteboardElement { version, author, content, revision, editors }),
+        );
     }
 
     /// Deletes what a forgotten person has drawn, so that nobody can bring it back.
     fn erase_element(&mut self, whiteboard: WhiteboardId, id: &ElementId) {
         let (version, content, revision) = (ElementVersion::ERASED, Arc::default(), self.revision);
-        self.put_element(whiteboard, id, Some(WhiteboardElement { version, author: None, content, revision }));
+        self.put_element(
+            whiteboard,
+            id,
+            Some(WhiteboardElement { version, author: None, content, revision, editors: Vec::new() }),
+        );
     }
 
     /// Inserts, replaces or removes an element.
@@ -406,19 +442,32 @@ impl State {
         }
     }
 
-    /// Deletes what a participant has drawn and written on whiteboards, also on open pages.
+    /// Deletes what a participant has drawn and written on whiteboards that no recording holds, also on open pages.
     pub(super) fn delete_drawings_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
         let all: Vec<Whiteboard> = self.whiteboards(meeting).cloned().collect();
         for whiteboard in all {
             let id = whiteboard.id;
-            let theirs = self.elements(id).filter(|(_, element)| element.author == Some(participant));
+            let is_held = self.is_held(meeting, &whiteboard);
+            let theirs = self.elements(id).filter(|(_, element)| !is_held && element.is_by(participant));
             for element in theirs.map(|(element, _)| element.clone()).collect::<Vec<ElementId>>() {
                 self.erase_element(id, &element);
             }
             if whiteboard.creator == Some(participant) {
-                let name = if whiteboard.annotates.is_none() { ANONYMOUS_NAME.to_owned() } else { String::new() };
+                let name = match (whiteboard.annotates, &whiteboard.named_by) {
+                    (Some(_), _) => String::new(),
+                    (None, Some(_)) => whiteboard.name.clone(),
+                    (None, None) => ANONYMOUS_NAME.to_owned(),
+                };
                 self.put_whiteboard(Whiteboard { name, creator: None, ..whiteboard });
             }
+        }
+    }
+
+    /// Replaces the names that a person has given to whiteboards.
+    pub(super) fn erase_whiteboard_names_of(&mut self, meeting: MeetingId, is_theirs: impl Fn(&UserId) -> bool) {
+        let theirs = self.whiteboards(meeting).filter(|one| one.named_by.as_ref().is_some_and(&is_theirs));
+        for whiteboard in theirs.cloned().collect::<Vec<Whiteboard>>() {
+            self.put_whiteboard(Whiteboard { name: ANONYMOUS_NAME.to_owned(), named_by: None, ..whiteboard });
         }
     }
 }

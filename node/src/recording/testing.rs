@@ -15,10 +15,10 @@ use plenary_cluster::clock::Clock;
 use plenary_cluster::directory::Directory;
 use plenary_cluster::local::Local;
 use plenary_cluster::model::{
-    Device, MeetingId, NodeId, ObjectId, ObjectPlace, ParticipantId, Recording, RecordingId, Role, RoomId,
-    StorageQuota, StoredObject,
+    ConsentAnswer, ConsentSource, Device, MeetingId, NodeId, ObjectId, ObjectPlace, ParticipantId, Recording,
+    RecordingId, Role, RoomId, StorageQuota, StoredObject,
 };
-use plenary_cluster::state::{Command, NewMeeting, RecordingCommand};
+use plenary_cluster::state::{Command, ConsentCommand, NewMeeting, RecordingCommand};
 use tempfile::TempDir;
 use tokio::task::yield_now;
 use uuid::Uuid;
@@ -130,6 +130,8 @@ impl World {
             let (meeting, participant, name, waits) = (MEETING, participant(number), (*name).to_owned(), false);
             let join = Command::JoinMeeting { meeting, participant, user, email, name, role, device, waits };
             world.run(join).await;
+            let (answer, given_by) = (ConsentAnswer::Agreed, ConsentSource::Person);
+            world.run(Command::Consent(ConsentCommand::Answer { meeting, participant, answer, given_by })).await;
         }
         let epoch = world.start(RECORDING).await;
         (world, epoch)

@@ -126,6 +126,7 @@ impl Captioner {
             source: CaptionSource::Speech,
             room,
             number: 0,
+            writer: None,
         }
     }
 }

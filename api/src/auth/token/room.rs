@@ -1,6 +1,6 @@
 //! Room tokens.
 
-use plenary_cluster::model::{MeetingId, ParticipantId, Role, RoomId, Timestamp};
+use plenary_cluster::model::{MeetingId, ParticipantId, Pseudonym, Role, RoomId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::{ROOM_AUDIENCE, ROOM_LIFETIME, TokenError, Tokens, expiry};
@@ -41,6 +41,9 @@ pub struct Owner {
     pub user: User,
     /// The log index at which the user had an account on this cluster. `None` if there was no account.
     pub account: Option<u64>,
+    /// What a block knows the user by once their data is erased. Absent in tokens of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pseudonym: Option<Pseudonym>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

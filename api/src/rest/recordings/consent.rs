@@ -1,11 +1,13 @@
 //! Who may be recorded.
 
 use axum::extract;
-use plenary_cluster::model::{Consent, ConsentAnswer, ConsentSource, MeetingId, Participant, ParticipantId};
+use plenary_cluster::model::{
+    Consent, ConsentAnswer, ConsentSource, MeetingId, Participant, ParticipantId, RecordingId,
+};
 use plenary_cluster::state::{Command, ConsentCommand, State};
 use serde_json::{Value, json};
 
-use super::check;
+use super::{check, check_manager, find, read_choice};
 use crate::app::App;
 use crate::audit::AuditContext;
 use crate::auth::Action;
@@ -66,17 +68,39 @@ const fn answer_of(agrees: bool) -> ConsentAnswer {
     if agrees { ConsentAnswer::Agreed } else { ConsentAnswer::Declined }
 }
 
-/// `GET …/consents`: who has answered, and who is in the meeting and has not.
+/// `GET …/consents`: who has answered, and who is in the meeting and has not. After the meeting, who had answered.
 pub(super) async fn list(request: ParticipantRequest, query: Parameters) -> Result<ApiResponse, Problem> {
-    let page = parameters(query, |fields| Some(read_page(fields)))?;
+    let (recording, page) = parameters(query, |fields| Some(read_query(fields)))?;
+    if let Some(recording) = recording {
+        return list_proofs(&request, recording, &page).await;
+    }
     let state = check(&request).await?;
     let people = state.participants_after(request.id, page.after().copied());
     let answers = people.filter_map(|one| {
-        let consent = state.consent(request.id, one.id);
+        let consent = state.last_consent(request.id, one.id);
+        let consent = consent.filter(|consent| state.is_of_latest_occurrence(request.id, consent.occurrence));
         (consent.is_some() || one.session.is_some()).then(|| (one.id, view(one, consent)))
     });
     let (answers, next) = page.take_from(answers, |(id, _)| *id);
     let answers: Vec<Value> = answers.into_iter().map(|(_, answer)| answer).collect();
+    Ok(ApiResponse::new(state.revision(), json!({"consents": answers})).with_next_cursor(next))
+}
+
+/// The same with `recording_id`: every answer that was valid while a recording ran.
+async fn list_proofs(
+    request: &ParticipantRequest,
+    recording: RecordingId,
+    page: &Page<ParticipantId>,
+) -> Result<ApiResponse, Problem> {
+    let watcher = check_manager(request).await?;
+    let state = request.app.directory().read_linearizable().await?;
+    let recording = find(&state, request, watcher, Some(recording))?;
+    let people = state.participants_after(request.id, page.after().copied());
+    let proofs = people.filter_map(|one| Some((one, state.proof_of_consent(recording, one.id)?)));
+    let (proofs, next) = page.take_from(proofs, |(one, _)| one.id);
+    let answers =
+        proofs.into_iter().flat_map(|(one, proof)| proof.answers.iter().map(move |answer| view(one, Some(answer))));
+    let answers: Vec<Value> = answers.collect();
     Ok(ApiResponse::new(state.revision(), json!({"consents": answers})).with_next_cursor(next))
 }
 
@@ -99,6 +123,6 @@ pub(super) fn read_answer(fields: &mut Fields<'_>) -> Option<bool> {
     fields.require("consent", agrees)
 }
 
-pub(super) fn read_page(fields: &mut Fields<'_>) -> Page<ParticipantId> {
-    Page::read_or_all(fields)
+pub(super) fn read_query(fields: &mut Fields<'_>) -> (Option<RecordingId>, Page<ParticipantId>) {
+    (read_choice(fields), Page::read_or_all(fields))
 }

@@ -4,10 +4,8 @@
 use std::fmt::{self, Write};
 use std::sync::Arc;
 
-use plenary_cluster::model::{
-    Caption, Poll, PollId, PollStatus, Question, QuestionId, Recording, Timestamp, Whiteboard, WhiteboardId,
-};
-use plenary_cluster::state::State;
+use plenary_cluster::model::{Caption, Poll, PollId, Question, QuestionId, Recording, Whiteboard, WhiteboardId};
+use plenary_cluster::state::{Recorded as _, State};
 use plenary_protocol::{PollInfo, PollKindName, QuestionInfo};
 use plenary_recording::webvtt::{self, Cue};
 use plenary_recording::{RecordingIndex, Span};
@@ -265,15 +263,9 @@ impl Records<'_> {
         Viewer { meeting, participant, is_host: self.watcher.sees_all(self.state, meeting) }
     }
 
-    fn is_during(&self, from: Timestamp, to: Option<Timestamp>) -> bool {
-        self.recording.ended_at.is_none_or(|end| from <= end) && to.is_none_or(|to| to >= self.recording.started_at)
-    }
-
     /// The polls that were open during the recording.
     fn polls(&self) -> impl Iterator<Item = PollInfo> + use<> {
-        let is_during = move |poll: &&Poll| {
-            poll.status != PollStatus::Draft && poll.opened_at.is_some_and(|from| self.is_during(from, poll.closed_at))
-        };
+        let is_during = |poll: &&Poll| poll.belongs_to(self.recording);
         let (state, viewer) = (Arc::clone(self.state), self.viewer());
         let ids: Vec<PollId> = state.polls(viewer.meeting).filter(is_during).map(|poll| poll.id).collect();
         ids.into_iter().filter_map(move |id| past_poll_info(&state, state.poll(viewer.meeting, id)?, viewer))
@@ -281,7 +273,7 @@ impl Records<'_> {
 
     /// The questions that were asked during the recording.
     fn questions(&self) -> impl Iterator<Item = QuestionInfo> + use<> {
-        let is_during = move |one: &&Question| self.is_during(one.asked_at, Some(one.asked_at));
+        let is_during = |one: &&Question| one.belongs_to(self.recording);
         let (state, viewer) = (Arc::clone(self.state), self.viewer());
         let ids: Vec<QuestionId> = state.questions(viewer.meeting).filter(is_during).map(|one| one.id).collect();
         ids.into_iter().filter_map(move |id| past_question_info(&state, state.question(viewer.meeting, id)?, viewer))
@@ -291,8 +283,7 @@ impl Records<'_> {
     fn whiteboards(&self) -> impl Iterator<Item = &Whiteboard> {
         let viewer = self.viewer();
         self.state.whiteboards(self.recording.meeting).filter(move |one| {
-            one.room == self.recording.room
-                && self.is_during(one.created_at, None)
+            one.belongs_to(self.recording)
                 && self.state.is_whiteboard_visible_to(one, viewer.participant, viewer.is_host)
         })
     }

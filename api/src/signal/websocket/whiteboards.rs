@@ -103,6 +103,10 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             WhiteboardRequest::Open { known } => open.open(id, known),
             WhiteboardRequest::Draw(elements) => {
                 state.check_drawing(meeting, me).map_err(rejected)?;
+                state
+                    .whiteboard(meeting, id)
+                    .map_or(Ok(()), |one| state.check_not_frozen(meeting, one))
+                    .map_err(rejected)?;
                 open.draw(&self.app, (meeting, me), (id, elements)).map_err(refused)?;
             }
         }

@@ -31,8 +31,12 @@ impl State {
         let mentions = self.known_mentions(meeting, mentions);
         if before.text != text || before.mentions != mentions {
             let edited = Message { text: text.to_owned(), mentions, edited_at: Some(self.now), ..before.clone() };
-            self.change_message(meeting, sequence, edited);
-            self.trim_messages(meeting);
+            self.check_not_held(meeting, &edited)?;
+            if text.len() > before.text.len() {
+                self.check_room_for_message(meeting, &edited)?;
+            }
+            self.change_message(meeting, sequence, edited.clone());
+            self.trim_messages(meeting, &edited);
         }
         Ok(Applied::Done)
     }
@@ -55,6 +59,7 @@ impl State {
             Some(_) | None => return Err(Rejection::NotMessageSender),
         };
         if message.deleted_by.is_none() {
+            self.check_not_held(meeting, message)?;
             let trace = Message { deleted_by: Some(deleted_by), ..trace_of(message) };
             self.remove_reactions_to(meeting, sequence);
             self.change_message(meeting, sequence, trace);
@@ -83,13 +88,23 @@ impl State {
 
     /// Deletes all messages of a participant who is forgotten, and their reactions. In a live meeting, an anonymous trace of
     /// each message remains: so the pages that show it learn of it, also those that have lost the connection for a moment.
+    /// Messages of a held recording only lose the name.
     pub(in crate::state) fn forget_messages_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
         // Version 1 has no such traces.
         let is_shown = self.cluster_version() >= 2 && self.meeting(meeting).is_some_and(is_live);
         let theirs = self.messages(meeting).filter(|(_, message)| message.participant == participant);
-        let theirs: Vec<(u64, Message)> = theirs.map(|(sequence, message)| (sequence, trace_of(message))).collect();
-        for (sequence, trace) in theirs {
-            if is_shown {
+        let theirs: Vec<(u64, Message)> = theirs.map(|(sequence, message)| (sequence, message.clone())).collect();
+        for (sequence, message) in theirs {
+            let is_held = self.is_held(meeting, &message);
+            let is_done = message.name == ANONYMOUS && (is_held || is_shown && message.deleted_by.is_some());
+            if is_done && self.cluster_version() >= 3 {
+                // The release of a hold erases people again.
+                continue;
+            }
+            if is_held {
+                self.change_message(meeting, sequence, Message { name: ANONYMOUS.to_owned(), ..message });
+            } else if is_shown {
+                let trace = trace_of(&message);
                 let deleted_by = trace.deleted_by.or(Some(DeletedBy::Sender));
                 self.remove_reactions_to(meeting, sequence);
                 self.change_message(meeting, sequence, Message { name: ANONYMOUS.to_owned(), deleted_by, ..trace });

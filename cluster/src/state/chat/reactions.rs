@@ -64,6 +64,7 @@ impl State {
         if own.iter().any(|one| one == emoji) == is_added {
             return Ok(Applied::Done);
         }
+        self.check_not_frozen(meeting, message)?;
         if is_added {
             self.check_permission(meeting, Some(participant), Permission::React)?;
             self.check_room_for_reaction(meeting, sequence, emoji)?;
@@ -136,9 +137,11 @@ impl State {
         self.change_chat_size(meeting, |size| size.reactions -= count);
     }
 
-    /// Deletes all reactions of a participant. If somebody is shown them, emits events.
+    /// Deletes all reactions of a participant that no recording holds. If somebody is shown them, emits events.
     pub(super) fn forget_reactions_of(&mut self, meeting: MeetingId, participant: ParticipantId, is_shown: bool) {
-        for sequence in self.reacted_to(meeting, participant).collect::<Vec<_>>() {
+        let is_free =
+            |sequence: &u64| !self.message_at(meeting, *sequence).is_some_and(|one| self.is_held(meeting, one));
+        for sequence in self.reacted_to(meeting, participant).filter(is_free).collect::<Vec<_>>() {
             let reactions = self.put_reactions(meeting, sequence, participant, Vec::new());
             let message =
                 self.message_at(meeting, sequence).map(|message| (message.id, message.readers(), message.scope));

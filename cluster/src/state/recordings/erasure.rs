@@ -3,6 +3,7 @@
 
 use crate::model::{Participant, ParticipantId, Recording, RecordingStatus};
 use crate::state::State;
+use crate::state::participants::is_visible;
 
 impl State {
     /// The people who have to be erased from a recording. They may not be in it.
@@ -17,13 +18,21 @@ impl State {
         }
     }
 
-    /// Lets somebody be erased from all recordings of a meeting in whose time they were there.
+    /// Lets somebody be erased from all recordings of a meeting in which they may be. Nothing happens to the others.
     pub(in crate::state) fn erase_from_recordings(&mut self, who: &Participant) {
         let Some(joined_at) = who.joined_at else { return };
-        let were_there = |one: &&Recording| {
-            one.ended_at.is_none_or(|end| joined_at <= end) && who.left_at.is_none_or(|left| left >= one.started_at)
+        // Version 2 overlooks that people who have left can be back, and that those who never agreed were not recorded.
+        let is_exact = self.cluster_version() >= 3;
+        let left_at = who.left_at.filter(|_| !(is_exact && is_visible(who)));
+        let may_be_in = |one: &&Recording| {
+            let was_there =
+                one.ended_at.is_none_or(|end| joined_at <= end) && left_at.is_none_or(|left| left >= one.started_at);
+            was_there && (!is_exact || self.may_have_media_of(one, who.id))
         };
-        for mut recording in self.recordings(who.meeting).filter(were_there).cloned().collect::<Vec<Recording>>() {
+        for mut recording in self.recordings(who.meeting).filter(may_be_in).cloned().collect::<Vec<Recording>>() {
+            if is_exact {
+                self.note_erasure(&recording, who.id);
+            }
             self.recording_erasures.insert(((recording.meeting, recording.id), who.id), ());
             let before = recording.status;
             self.erase_if_due(&mut recording);

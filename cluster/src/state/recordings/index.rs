@@ -1,6 +1,7 @@
 //! What finds recordings by what is left to do with them.
 
 use crate::model::{Completeness, Recording, RecordingStatus};
+use crate::state::holds::Coverage;
 use crate::state::index::Index;
 
 impl Index {
@@ -11,6 +12,7 @@ impl Index {
             Some((at, one.meeting, one.id))
         };
         if let Some(old) = old {
+            self.holds.remove(&(old.meeting, old.id));
             self.running_recordings.remove(&(old.meeting, old.id));
             self.recordings_to_process.remove(&(old.id, old.meeting));
             self.recordings_to_compose.remove(&(old.id, old.meeting));
@@ -18,6 +20,9 @@ impl Index {
             expiry(old).iter().for_each(|entry| self.expiring_recordings.remove(entry));
         }
         let Some(new) = new else { return };
+        if let Some(coverage) = Coverage::of_hold(new) {
+            self.holds.insert((new.meeting, new.id), coverage);
+        }
         if new.status.is_running() {
             self.running_recordings.insert((new.meeting, new.id));
         }

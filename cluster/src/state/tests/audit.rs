@@ -1,7 +1,7 @@
 //! The limits of the audit trail.
 
 use super::*;
-use crate::model::{ApiKey, AuditCategory, AuditEntry, Author, ChainHash, KeyId, SubjectId};
+use crate::model::{ApiKey, AuditCategory, AuditEntry, Author, ChainHash, KeyId, Pseudonym, SubjectId};
 
 fn author(tenant: &str, name: &str) -> Author {
     let letters = [tenant, name].map(|text| u64::from(text.as_bytes()[0]));
@@ -11,6 +11,7 @@ fn author(tenant: &str, name: &str) -> Author {
         subject: SubjectId::new(letters[0] << 8 | letters[1]),
         sealed: name.to_owned(),
         request: None,
+        network: None,
     }
 }
 
@@ -55,4 +56,28 @@ fn joins_do_not_push_other_entries_out_of_the_audit_trail() {
     assert!(chain.windows(2).all(|pair| pair[1].previous == pair[0].hash()));
     let starts = log.state.audit(0).filter(|entry| entry.previous == ChainHash::default()).count();
     assert_eq!(starts, 5, "the trail of version 1, and one of each tenant for each category");
+}
+
+#[test]
+fn a_guest_pushes_out_only_their_own_audit_entries() {
+    let mut log = Log::with_users();
+    let guest = |subject: u64, network| Author {
+        user: None,
+        subject: SubjectId::new(subject),
+        network: Some(Pseudonym::new(network)),
+        ..author("campus", "guest")
+    };
+    log.run_for(author("campus", "bob"), recordings::answer(1, 2, true));
+    log.run_for(guest(1, 1), join(1, 10, None, Role::Attendee));
+    for n in 0..60 {
+        log.run_for(guest(100 + n, 2), join(1, 100 + u128::from(n), None, Role::Attendee));
+        if n == 5 {
+            log.run_for(author("campus", "bob"), recordings::answer(1, 2, false));
+        }
+    }
+    let chain: Vec<&AuditEntry> = log.state.audit(0).collect();
+    let about: Vec<ParticipantId> = chain.iter().map(|entry| entry.participants[0]).collect();
+    assert_eq!(about, [2, 10, 2].into_iter().chain(143..160).map(person).collect::<Vec<_>>());
+    assert!(chain.windows(2).all(|pair| pair[1].follows.unwrap_or(pair[1].previous) == pair[0].hash()));
+    assert_eq!(chain.iter().filter(|entry| entry.follows.is_some()).count(), 2, "one for each gap");
 }

@@ -7,7 +7,7 @@ use crate::state::{
 };
 
 /// What a participant says within the first seconds.
-fn caption(speaker: Option<u128>, text: &str) -> Caption {
+pub(super) fn caption(speaker: Option<u128>, text: &str) -> Caption {
     Caption {
         participant: speaker.map(person),
         name: String::new(),
@@ -18,10 +18,11 @@ fn caption(speaker: Option<u128>, text: &str) -> Caption {
         source: CaptionSource::Program,
         room: None,
         number: 0,
+        writer: None,
     }
 }
 
-fn add(m: u128, writer: CaptionWriter, captions: Vec<Caption>) -> Command {
+pub(super) fn add(m: u128, writer: CaptionWriter, captions: Vec<Caption>) -> Command {
     Command::Caption(CaptionCommand::Add { meeting: meeting(m), writer, captions })
 }
 
@@ -81,7 +82,7 @@ impl Log {
     }
 
     /// All captions as one text.
-    fn transcript(&self) -> String {
+    pub(super) fn transcript(&self) -> String {
         let all = self.state.captions(meeting(1)).map(|(_, caption)| caption.text.as_str());
         all.collect::<Vec<&str>>().join(" ")
     }

@@ -37,16 +37,16 @@ fn reply(id: u128, from: u128, to: Option<u128>, original: u128) -> Command {
     command
 }
 
-fn edit(editor: u128, id: u128, text: &str) -> Command {
+pub(super) fn edit(editor: u128, id: u128, text: &str) -> Command {
     let (participant, mentions) = (person(editor), Mentions::default());
     Command::EditMessage { meeting: meeting(1), message: message(id), participant, text: text.into(), mentions }
 }
 
-fn delete(who: u128, id: u128, is_host: bool) -> Command {
+pub(super) fn delete(who: u128, id: u128, is_host: bool) -> Command {
     Command::DeleteMessage { meeting: meeting(1), message: message(id), participant: Some(person(who)), is_host }
 }
 
-fn react(who: u128, id: u128, emoji: &str, is_added: bool) -> Command {
+pub(super) fn react(who: u128, id: u128, emoji: &str, is_added: bool) -> Command {
     let (participant, emoji) = (person(who), emoji.to_owned());
     Command::ReactToMessage { meeting: meeting(1), message: message(id), participant, emoji, is_added }
 }
@@ -303,7 +303,12 @@ fn reactions_go_with_their_message_and_with_their_author() {
     for (who, id) in [(1, 1), (1, 2), (2, 1), (2, 2)] {
         assert_eq!(log.run(react(who, id, "👍", true)), Applied::Done);
     }
-    log.run(Command::ForgetPerson { tenant: campus(), user: user("bob"), alias: user("somebody_1") });
+    log.run(Command::ForgetPerson {
+        tenant: campus(),
+        user: user("bob"),
+        alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
+    });
     assert_eq!(log.state.message(meeting(1), message(2)), None);
     assert_eq!(log.reactions_to(1), (vec![("👍".to_owned(), 1)], 1));
     assert_eq!(log.state.chat_size(meeting(1)).reactions, 1);
@@ -311,13 +316,23 @@ fn reactions_go_with_their_message_and_with_their_author() {
     log.run(join(1, 3, Some("cyd"), Role::Attendee));
     log.open(3, 3);
     assert_eq!(log.run(react(3, 1, "👍", true)), Applied::Done);
-    log.run(Command::ForgetPerson { tenant: campus(), user: user("cyd"), alias: user("somebody_2") });
+    log.run(Command::ForgetPerson {
+        tenant: campus(),
+        user: user("cyd"),
+        alias: user("somebody_2"),
+        pseudonyms: Vec::new(),
+    });
     assert_eq!(log.reactions_to(1), (vec![("👍".to_owned(), 1)], 1), "also of people who have written nothing");
 }
 
 #[test]
 fn open_pages_learn_that_the_messages_of_a_forgotten_person_are_gone() {
-    let forget = |who: &str| Command::ForgetPerson { tenant: campus(), user: user(who), alias: user("somebody_1") };
+    let forget = |who: &str| Command::ForgetPerson {
+        tenant: campus(),
+        user: user(who),
+        alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
+    };
     let mut log = Log::with_node();
     log.run(Command::SetClusterVersion { version: 2 });
     log.live(0);

@@ -6,7 +6,7 @@ use crate::model::{
 };
 use crate::state::{FileCommand, MeetingPatch, OBJECTS_MAX, ObjectCommand, StorageUse, WhiteboardCommand};
 
-const NO_LIMIT: StorageQuota = StorageQuota { per_meeting: 0, per_tenant: 0 };
+pub(super) const NO_LIMIT: StorageQuota = StorageQuota { per_meeting: 0, per_tenant: 0 };
 
 fn file(n: u128) -> FileId {
     FileId::from_uuid(Uuid::from_u128(n))
@@ -17,7 +17,7 @@ fn object(n: u128, size: u64, nodes: &[u64]) -> Arc<StoredObject> {
     Arc::new(StoredObject { id: ObjectId::from_uuid(Uuid::from_u128(n)), size, sha256: [1; 32], place })
 }
 
-fn upload(m: u128, n: u128, who: u128, size: u64, quota: StorageQuota) -> Command {
+pub(super) fn upload(m: u128, n: u128, who: u128, size: u64, quota: StorageQuota) -> Command {
     let info = FileInfo { id: file(n), name: format!("{n}.png"), media_type: "image/png".to_owned(), size: 0 };
     let (file, object) = (Arc::new(info), object(n, size, &[1]));
     Command::File(FileCommand::Add {
@@ -30,7 +30,7 @@ fn upload(m: u128, n: u128, who: u128, size: u64, quota: StorageQuota) -> Comman
     })
 }
 
-fn send(m: u128, n: u128, who: u128, to: Option<u128>, text: &str, files: &[u128]) -> Command {
+pub(super) fn send(m: u128, n: u128, who: u128, to: Option<u128>, text: &str, files: &[u128]) -> Command {
     Command::SendMessage {
         meeting: meeting(m),
         message: MessageId::from_uuid(Uuid::from_u128(n)),
@@ -44,7 +44,7 @@ fn send(m: u128, n: u128, who: u128, to: Option<u128>, text: &str, files: &[u128
     }
 }
 
-fn delete(m: u128, n: u128, who: u128, is_host: bool) -> Command {
+pub(super) fn delete(m: u128, n: u128, who: u128, is_host: bool) -> Command {
     let (meeting, participant) = (meeting(m), Some(person(who)));
     Command::File(FileCommand::Delete { meeting, file: file(n), participant, is_host })
 }
@@ -184,7 +184,12 @@ fn forgotten_people_leave_no_files_even_if_they_have_never_joined() {
     let mut log = Log::with_files();
     log.run(members::add(1, 5, Some("eve"), "eve@example.org", Role::Attendee));
     assert_eq!(log.run(upload(1, 5, 5, 10, NO_LIMIT)), Applied::Done);
-    let forget = Command::ForgetPerson { tenant: campus(), user: user("eve"), alias: user("somebody_1") };
+    let forget = Command::ForgetPerson {
+        tenant: campus(),
+        user: user("eve"),
+        alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
+    };
     assert_eq!(log.run(forget), Applied::Done);
     assert_eq!(log.files(), [1, 2]);
 }

@@ -16,12 +16,13 @@ fn author(subject: u64) -> Author {
         subject: SubjectId::new(subject),
         sealed: format!("sealed {subject}"),
         request: None,
+        network: None,
     }
 }
 
 fn forget() -> Command {
     let tenant = campus();
-    Command::ForgetPerson { tenant, user: user(NAME), alias: user("somebody_1") }
+    Command::ForgetPerson { tenant, user: user(NAME), alias: user("somebody_1"), pseudonyms: Vec::new() }
 }
 
 impl Log {
@@ -192,7 +193,12 @@ fn person_without_audit_entries_can_forget_themselves() {
     let mut log = Log::with_node();
     log.run(chat::update_person("ada", "Ada"));
     let ada = Author { user: Some(user("ada")), ..author(9) };
-    let forget = Command::ForgetPerson { tenant: campus(), user: user("ada"), alias: user("somebody_1") };
+    let forget = Command::ForgetPerson {
+        tenant: campus(),
+        user: user("ada"),
+        alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
+    };
     assert_eq!(log.run_for(ada, forget), Applied::Done);
     assert_eq!(log.state.forgotten().collect::<Vec<_>>(), [SubjectId::new(9)]);
     assert_eq!(log.state.subject(&campus(), &user("ada")), None);
@@ -204,6 +210,7 @@ fn forgetting_an_email_address_forgets_its_owner() {
         tenant: campus(),
         user: UserId::of_address(who).expect("an address"),
         alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
     };
     let mut log = Log::with_node();
     log.run(add_by_mail(3));
@@ -230,7 +237,12 @@ fn address_entered_by_a_host_does_not_identify_a_user() {
     log.run(add_by_mail(1));
     log.run(add_by_mail(2));
     log.run(members::add(1, 5, Some("eve"), NAME, Role::Attendee));
-    let forget = Command::ForgetPerson { tenant: campus(), user: user("eve"), alias: user("somebody_1") };
+    let forget = Command::ForgetPerson {
+        tenant: campus(),
+        user: user("eve"),
+        alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
+    };
     assert_eq!(log.run(forget), Applied::Done);
     let invited = |n| log.state.meeting(meeting(n)).expect("it is to come").invited.clone();
     assert_eq!((invited(1), invited(2)), (vec![], vec![format!("{NAME}@example.org")]));
@@ -246,6 +258,7 @@ fn user_ids_that_are_addresses_match_in_any_case() {
         tenant: campus(),
         user: UserId::of_address(&id).expect("an address"),
         alias: user("one"),
+        pseudonyms: Vec::new(),
     };
     assert_eq!(log.run(forget), Applied::Done);
     assert_eq!(log.state.participants(meeting(1)).count(), 0);
@@ -263,6 +276,7 @@ fn invited_addresses_match_in_any_case() {
         tenant: campus(),
         user: UserId::of_address(who).expect("an address"),
         alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
     };
     assert_eq!(log.run(forget("ÄGNES@example.org")), Applied::Done);
     assert_eq!(log.state.meeting(meeting(1)).expect("known").invited, Vec::<String>::new());
@@ -302,7 +316,12 @@ fn texts_of_others_stay_when_a_person_is_forgotten() {
             name: "null".to_owned(),
             by_themselves: false,
         });
-        let forget = Command::ForgetPerson { tenant: campus(), user: user("null"), alias: user("somebody_1") };
+        let forget = Command::ForgetPerson {
+            tenant: campus(),
+            user: user("null"),
+            alias: user("somebody_1"),
+            pseudonyms: Vec::new(),
+        };
         assert_eq!(log.run(forget), Applied::Done);
         let texts = |number| {
             let meeting = log.state.meeting(meeting(number)).expect("it is live").clone();

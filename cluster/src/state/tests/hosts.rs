@@ -20,7 +20,7 @@ impl Log {
     /// Runs a command on behalf of a user.
     fn run_by(&mut self, who: &str, command: Command) -> Applied {
         let (subject, sealed) = (SubjectId::new(who.bytes().map(u64::from).sum()), String::new());
-        let author = Author { tenant: campus(), user: Some(user(who)), subject, sealed, request: None };
+        let author = Author { tenant: campus(), user: Some(user(who)), subject, sealed, request: None, network: None };
         self.run_after(0, Some(author), command)
     }
 
@@ -137,7 +137,12 @@ fn a_host_can_assign_the_role_that_a_stand_in_has() {
 fn whoever_succeeds_a_removed_host_is_a_stand_in() {
     let mut log = Log::with_host();
     log.run(Command::SetClusterVersion { version: 3 });
-    log.run(Command::ForgetPerson { tenant: campus(), user: user("ada"), alias: user("somebody") });
+    log.run(Command::ForgetPerson {
+        tenant: campus(),
+        user: user("ada"),
+        alias: user("somebody"),
+        pseudonyms: Vec::new(),
+    });
     assert_eq!((log.roles()[1], log.assigned_roles()[1]), (Role::Host, Role::Attendee));
 }
 

@@ -228,3 +228,16 @@ fn number_of_polls_is_limited() {
     }
     assert_eq!(log.run(create(1, 0, content(PollKind::Single, false))), refused(Rejection::TooManyPolls));
 }
+
+#[test]
+fn anonymous_votes_and_questions_are_no_engagement() {
+    let mut log = Log::with_users();
+    for (n, is_anonymous) in [(1, true), (2, false)] {
+        log.run(create(1, n, content(PollKind::Single, is_anonymous)));
+        let before = log.state.participant(meeting(1), person(2)).cloned();
+        assert_eq!(log.run(vote(1, n, 2, &[0])), Applied::Done);
+        assert_eq!(log.run(questions::ask(1, n, 2, is_anonymous, "Why?")), Applied::Done);
+        assert_eq!(log.state.participant(meeting(1), person(2)) == before.as_ref(), is_anonymous);
+    }
+    assert_eq!(log.state.participant(meeting(1), person(2)).map(|one| one.activity.contributions), Some(2));
+}

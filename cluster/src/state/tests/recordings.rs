@@ -46,7 +46,7 @@ pub(super) fn hold(n: u128, is_held: bool) -> Command {
     update(1, n, RecordingPatch { is_held: Some(is_held), ..RecordingPatch::default() })
 }
 
-fn delete(n: u128) -> Command {
+pub(super) fn delete(n: u128) -> Command {
     Command::Recording(RecordingCommand::Delete { meeting: meeting(1), recording: recording(n) })
 }
 
@@ -159,7 +159,7 @@ impl Log {
         self.state.recording(meeting(1), recording(n)).expect("it exists")
     }
 
-    fn assign_recorder(&mut self, n: u128) {
+    pub(super) fn assign_recorder(&mut self, n: u128) {
         let mut command = any_command(1, n, 0, 6, true);
         if let Command::Recording(command) = &mut command {
             with_epoch(command, &self.state);
@@ -178,13 +178,13 @@ impl Log {
         self.report(RecordingCommand::AddPart { meeting, recording, epoch: 0, part, object, quota })
     }
 
-    fn stop_recording(&mut self, n: u128) {
+    pub(super) fn stop_recording(&mut self, n: u128) {
         let (meeting, recording) = (meeting(1), recording(n));
         assert_eq!(self.run(Command::Recording(RecordingCommand::Stop { meeting, recording })), Applied::Done);
     }
 
     /// Finishes a recording with an index in the file `index`.
-    fn finish(&mut self, n: u128, index: u128, erased: &[u128]) -> Applied {
+    pub(super) fn finish(&mut self, n: u128, index: u128, erased: &[u128]) -> Applied {
         self.finish_without(n, index, erased, &[])
     }
 
@@ -229,8 +229,11 @@ proptest! {
     #[test]
     fn random_commands_about_recordings_keep_records_that_can_be_stored(
         steps in prop::collection::vec((0..4_u128, 1..4_u128, 0..25_u8, any::<bool>()), 1..80),
+        version in 2..=3_u8,
     ) {
         let mut log = Log::to_record(3);
+        log.run(Command::SetClusterVersion { version });
+        log.run(captions::write(1, 1, "Hello"));
         breakouts::visit_room(&mut log, 1, 2, "Poets");
         for (n, p, what, yes) in steps {
             let mut command = any_command(1, n, p, what, yes);

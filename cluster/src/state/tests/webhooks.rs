@@ -61,9 +61,9 @@ fn record(webhook: WebhookId, delivery: DeliveryId, result: AttemptResult) -> Co
     Command::Webhook(WebhookCommand::Record(vec![attempt]))
 }
 
-fn author(who: &str, subject: u64) -> Author {
+pub(super) fn author(who: &str, subject: u64) -> Author {
     let subject = SubjectId::new(subject);
-    Author { tenant: campus(), user: Some(user(who)), subject, sealed: String::new(), request: None }
+    Author { tenant: campus(), user: Some(user(who)), subject, sealed: String::new(), request: None, network: None }
 }
 
 const REFUSED: AttemptResult =
@@ -107,6 +107,35 @@ impl Log {
     fn webhook(&self, n: u128) -> &Webhook {
         self.state.webhook(&campus(), webhook(n)).expect("it exists")
     }
+}
+
+#[test]
+fn responses_about_what_an_erased_person_wrote_are_cleared() {
+    let mut log = Log::with_users();
+    let events = Some([WebhookEvent::MessageSent, WebhookEvent::QuestionAsked].into());
+    log.run(Command::Webhook(WebhookCommand::Create(Arc::new(Webhook { events, ..new_webhook(1) }))));
+    for command in [chat::say(1, 2, None, "Bob's"), chat::say(1, 3, None, "Cyd's"), questions::ask(1, 1, 2, false, "?")]
+    {
+        log.run(command);
+        log.attempt(&log.next(1)[0], AttemptResult::Accepted);
+    }
+    log.run(chat::say_as(9, 1, 2, None, "On its way"));
+    log.run(erasure::forget("bob"));
+    log.attempt(&log.next(1)[0], AttemptResult::Accepted);
+    let kept: Vec<bool> =
+        log.state.deliveries_before(webhook(1), None).map(|one| !one.response_text.is_empty()).collect();
+    assert_eq!(kept, [false, false, true, false], "the latest first");
+}
+
+#[test]
+fn a_flood_of_messages_pushes_out_no_other_events() {
+    let mut log = Log::with_users();
+    let events = Some([WebhookEvent::MessageSent, WebhookEvent::MeetingPaused].into());
+    log.run(Command::Webhook(WebhookCommand::Create(Arc::new(Webhook { events, ..new_webhook(1) }))));
+    log.run(Command::PauseMeeting { meeting: meeting(1), paused: true });
+    log.flood((10..1000).map(|id| chat::say_as(id, 1, 2, None, "Again")));
+    assert!(log.webhook(1).lost > 0);
+    assert_eq!(log.events_for(1)[0], "meeting.paused");
 }
 
 #[test]

@@ -24,12 +24,12 @@ pub(super) fn create(m: u128, n: u128, p: u128, annotates: Option<u128>, is_show
     Command::Whiteboard(WhiteboardCommand::Create { meeting, whiteboard, name, creator, annotates, is_shown, room })
 }
 
-fn drawn(n: u64, number: u64, nonce: u64, p: u128, content: &str) -> DrawnElement {
+pub(super) fn drawn(n: u64, number: u64, nonce: u64, p: u128, content: &str) -> DrawnElement {
     let (version, content) = (ElementVersion { number, nonce }, content.as_bytes().into());
-    DrawnElement { id: element(n), version, author: Some(person(p)), content }
+    DrawnElement { id: element(n), version, author: Some(person(p)), content, editors: Vec::new() }
 }
 
-fn draw(m: u128, n: u128, elements: Vec<DrawnElement>) -> Command {
+pub(super) fn draw(m: u128, n: u128, elements: Vec<DrawnElement>) -> Command {
     Command::Whiteboard(WhiteboardCommand::Draw { meeting: meeting(m), whiteboard: board(n), elements })
 }
 
@@ -52,7 +52,7 @@ pub(super) fn any_command(m: u128, n: u128, p: u128, what: u8, number: u8) -> Co
 }
 
 impl Log {
-    fn content(&self, n: u64) -> &str {
+    pub(super) fn content(&self, n: u64) -> &str {
         let element = self.state.element(board(1), &element(n)).expect("it was drawn");
         std::str::from_utf8(&element.content).expect("text")
     }
@@ -200,7 +200,12 @@ fn drawings_of_forgotten_people_are_deleted_everywhere() {
     log.run(draw(1, 1, vec![drawn(1, 5, 5, 7, "from Ada"), drawn(2, 5, 5, 1, "from somebody else")]));
     log.run(draw(1, 1, vec![drawn(1, 6, 6, 1, "from Ada, moved by somebody else")]));
     let before = log.state.revision();
-    log.run(Command::ForgetPerson { tenant: campus(), user: user("ada"), alias: user("somebody_1") });
+    log.run(Command::ForgetPerson {
+        tenant: campus(),
+        user: user("ada"),
+        alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
+    });
     assert_eq!([log.content(1), log.content(2)], ["", "from somebody else"]);
     let changed: Vec<_> = log.state.elements_since(board(1), before).map(|(id, one)| (id, one.version)).collect();
     assert_eq!(changed, [(&element(1), ElementVersion::ERASED)], "open pages delete it, whatever their version");
@@ -220,7 +225,12 @@ fn people_who_never_came_are_forgotten_as_creators_of_whiteboards() {
     log.live(1);
     log.run(join(1, 7, Some("ada"), Role::Attendee));
     assert_eq!(log.run(create(1, 1, 7, None, true)), Applied::Done);
-    log.run(Command::ForgetPerson { tenant: campus(), user: user("ada"), alias: user("somebody_1") });
+    log.run(Command::ForgetPerson {
+        tenant: campus(),
+        user: user("ada"),
+        alias: user("somebody_1"),
+        pseudonyms: Vec::new(),
+    });
     assert_eq!(log.state.participant(meeting(1), person(7)), None);
     let whiteboard = log.state.whiteboard(meeting(1), board(1)).expect("it remains");
     assert_eq!((whiteboard.name.as_str(), whiteboard.creator), ("Whiteboard", None));

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::queue::position;
 use super::{Delivery, DeliveryStatus, DisabledBy, Webhook};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{DeliveryId, Timestamp, WebhookId, WebhookProblem};
@@ -73,13 +74,16 @@ impl State {
             }
         };
         let tenant = delivery.tenant.clone();
+        // Somebody may have been erased while the receiver answered.
+        let is_erased = self.forgot_at > position(delivery.id).0 && self.reports_erased(&delivery);
+        let kept = if is_erased && attempt.response_status.is_some() { 0 } else { RESPONSE_TEXT_MAX };
         self.put_delivery(Delivery {
             status,
             refusals,
             attempts: delivery.attempts.saturating_add(1),
             attempted_at: Some(self.now),
             response_status: attempt.response_status,
-            response_text: attempt.response_text.chars().take(RESPONSE_TEXT_MAX).collect(),
+            response_text: attempt.response_text.chars().take(kept).collect(),
             ..delivery
         });
         let problem = self.new_problem(&before, &webhook);

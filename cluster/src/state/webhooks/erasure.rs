@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{Delivery, EventContent, Webhook};
+use super::{Delivery, EventContent, Webhook, WebhookEvent};
 use crate::model::{Device, MeetingId, Participant, ParticipantId, UserId};
 use crate::state::State;
 use crate::state::forget::{ANONYMOUS, PersonIdentity};
@@ -40,13 +40,32 @@ impl State {
         let all = self.webhooks(tenant).flat_map(|webhook: &Webhook| self.deliveries_before(webhook.id, None));
         let changed = all.filter_map(|one| {
             // Receivers may repeat what they were sent.
-            let content = anonymised(&one.content)?;
+            let may_repeat = !one.response_text.is_empty() && one.response_status.is_some() && self.reports_erased(one);
+            let content = anonymised(&one.content).or_else(|| may_repeat.then(|| one.content.clone()))?;
             Some(Delivery { content, response_text: String::new(), ..one.clone() })
         });
         for delivery in changed.collect::<Vec<Delivery>>() {
             self.put_delivery(delivery);
         }
         self.trim_deliveries(tenant);
+    }
+
+    /// Whether an event reports what an erased person has written, or something that is gone and may have been theirs.
+    pub(super) fn reports_erased(&self, delivery: &Delivery) -> bool {
+        // Version 2 keeps the responses.
+        let Some(meeting) = delivery.meeting.filter(|_| self.cluster_version() >= 3) else { return false };
+        let is_erased = |id| self.participant(meeting, id).is_none_or(|one| one.is_erased);
+        match &delivery.content {
+            EventContent::Webhook | EventContent::Meeting(_) | EventContent::Recording(_) => false,
+            EventContent::Participant(one) => one.name == ANONYMOUS && is_erased(one.id),
+            EventContent::Message(at) => self.message_at(meeting, *at).is_none_or(|one| is_erased(one.participant)),
+            EventContent::File(id) => self.file(meeting, *id).is_none_or(|one| is_erased(one.participant)),
+            EventContent::Poll(id) => self.poll(meeting, *id).is_none_or(|one| one.is_erased),
+            EventContent::Question(id) => self.question(meeting, *id).is_none_or(|one| {
+                let had_answer = delivery.event == WebhookEvent::QuestionAnswered;
+                one.participant.is_some_and(is_erased) || one.answered_by.map_or(had_answer, is_erased)
+            }),
+        }
     }
 }
 

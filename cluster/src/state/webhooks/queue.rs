@@ -1,7 +1,8 @@
 //! The events for webhooks: which are sent next, and how many are stored.
 //!
-//! If there is no more space, the webhook that takes the most loses its oldest events: first those that were accepted, then
-//! those that were given up, and only then those that wait.
+//! If there is no more space, the webhook that takes the most loses events: first the oldest that were accepted, then those that
+//! were given up, and only then those that wait. Of these two, it loses the oldest of the most frequent kind in the meeting that has
+//! the most ([`crate::state::shares`]).
 
 use std::ops::Bound;
 
@@ -12,6 +13,7 @@ use super::{Delivery, DeliveryStatus, EventContent, ReplaySelection, Webhook, We
 use crate::model::{DeliveryId, MeetingId, TenantId, Timestamp, WebhookId};
 use crate::record::measure;
 use crate::state::index::Index;
+use crate::state::shares::{Group, Size, Writer};
 use crate::state::{Applied, Rejection, State};
 
 /// Tests reach the limits with a thousandth of the events.
@@ -193,7 +195,11 @@ impl State {
     /// Deletes events until the limits are kept.
     pub(super) fn trim_deliveries(&mut self, tenant: &TenantId) {
         while let Some(webhook) = self.overfull_webhook(tenant) {
-            let Some((_, _, id)) = self.index.dispensable_deliveries.part(&webhook).next().copied() else { return };
+            let Some((_, class, oldest)) = self.index.dispensable_deliveries.part(&webhook).next().copied() else {
+                return;
+            };
+            let victim = self.index.delivery_shares.victim(&(webhook, class)).filter(|_| self.evicts_fairly());
+            let id = victim.map_or(oldest, |victim| DeliveryId::from_uuid(Uuid::from_u128(victim.entry)));
             let Some(dropped) = self.remove_delivery(webhook, id) else { return };
             if dropped.status == DeliveryStatus::Accepted {
                 continue;
@@ -264,7 +270,7 @@ impl State {
 }
 
 /// The log index of the entry that caused an event, and the place of the event among those of the entry.
-fn position(id: DeliveryId) -> (u64, u64) {
+pub(super) fn position(id: DeliveryId) -> (u64, u64) {
     let ((high, low), half) = (id.uuid().as_u64_pair(), PLACE_BITS / 2);
     let mask = (1 << half) - 1;
     // Between them are the version and the variant of the UUID (RFC 9562 §5.8).
@@ -300,6 +306,12 @@ impl Index {
     }
 
     fn count_delivery(&mut self, delivery: &Delivery, is_stored: bool) {
+        if delivery.status != DeliveryStatus::Accepted {
+            let meeting = delivery.meeting.map_or(0, |meeting| meeting.uuid().as_u128());
+            let writer = Writer { id: meeting ^ ((delivery.event as u128) << 120), group: Group::Single(meeting) };
+            let (list, entry) = ((delivery.webhook, value(delivery.status)), delivery.id.uuid().as_u128());
+            self.delivery_shares.set(&list, writer, entry, is_stored.then_some(Size::ONE));
+        }
         let bytes = measure(delivery).0 as u64;
         let mut stored = self.delivery_sizes.get(&delivery.webhook).copied().unwrap_or_default();
         let number = stored.number(delivery.status);

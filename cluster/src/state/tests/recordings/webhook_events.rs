@@ -66,6 +66,7 @@ fn each_step_of_a_recording_is_reported_once() {
 #[test]
 fn a_recording_is_ready_again_after_an_erasure_and_deleted_when_it_expires() {
     let mut log = with_webhook(3);
+    log.run(answer(1, 2, true));
     record(&mut log);
     assert_eq!(log.run(erase(1, 2)), Applied::Done);
     log.assign_recorder(1);

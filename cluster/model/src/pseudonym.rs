@@ -1,0 +1,21 @@
+//! Keyed hashes of personal data.
+
+use serde::{Deserialize, Serialize};
+
+/// A keyed hash of a network address, a user id or an e-mail address. Equal values have equal pseudonyms. The key is in no log, state
+/// or snapshot, so these don't reveal the value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Pseudonym(u64);
+
+impl Pseudonym {
+    #[must_use]
+    pub const fn new(hash: u64) -> Self {
+        Self(hash)
+    }
+
+    #[must_use]
+    pub const fn number(self) -> u64 {
+        self.0
+    }
+}

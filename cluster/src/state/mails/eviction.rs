@@ -1,0 +1,48 @@
+//! Which e-mails are deleted when there are too many.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
+
+use crate::model::MailId;
+use crate::state::State;
+
+impl State {
+    /// Chooses up to `count` of these e-mails, which are by age: the oldest about the meetings of whoever has the most. Many are evicted
+    /// at once and seldom, so there is no index for it.
+    pub(super) fn mails_to_evict(&self, mut mails: Vec<MailId>, count: usize) -> Vec<MailId> {
+        if !self.evicts_fairly() || count == 0 {
+            mails.truncate(count);
+            return mails;
+        }
+        let mut by_creator: BTreeMap<_, Vec<MailId>> = BTreeMap::new();
+        for mail in mails.into_iter().filter_map(|id| self.mail(id)) {
+            let creator = self.meeting(mail.meeting).map(|meeting| &meeting.creator);
+            by_creator.entry((&mail.tenant, creator)).or_default().push(mail.id);
+        }
+        oldest_of_largest(by_creator.values().map(Vec::as_slice), count)
+    }
+}
+
+/// Takes `count` times the first item of the list that is the longest then.
+fn oldest_of_largest<'l, T: Ord + Copy + 'l>(lists: impl Iterator<Item = &'l [T]>, count: usize) -> Vec<T> {
+    let mut lists: BinaryHeap<(usize, Reverse<&[T]>)> = lists.map(|list| (list.len(), Reverse(list))).collect();
+    let next = || {
+        let (_, Reverse(list)) = lists.pop()?;
+        let (oldest, rest) = list.split_first()?;
+        lists.push((rest.len(), Reverse(rest)));
+        Some(*oldest)
+    };
+    std::iter::from_fn(next).take(count).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_longest_list_loses_its_oldest_items() {
+        let lists: [&[u32]; 2] = [&[1, 2], &[3, 4, 5, 6, 7]];
+        assert_eq!(oldest_of_largest(lists.into_iter(), 3), [3, 4, 5]);
+        assert_eq!(oldest_of_largest(lists.into_iter(), 9), [3, 4, 5, 1, 6, 2, 7]);
+    }
+}
