@@ -203,9 +203,9 @@ mod tests {
     #[test]
     fn a_chain_continues_where_the_cluster_has_evicted_an_entry() {
         let mut entries = trail(40);
-        let evicted = entries.remove(21);
-        assert_eq!(verify_chains(&entries), Err(TrailError::Chain { sequence: 23 }));
-        entries[21].follows = Some(evicted.previous);
+        let evicted = entries.remove(24);
+        assert_eq!(verify_chains(&entries), Err(TrailError::Chain { sequence: 26 }));
+        entries[24].follows = Some(evicted.previous);
         let text = write(&entries, &secret()).expect("a whole trail");
         assert_eq!(read(&text, &secret()), Ok(entries));
     }
