@@ -31,7 +31,7 @@ interface Published {
   isOwn: boolean;
 }
 
-const VERSION = '0.2.0';
+const VERSION = '0.3.0';
 
 export class Meeting extends Emitter<MeetingEvents> {
   readonly id: string;
