@@ -7,7 +7,7 @@
 //! capture   tap ─► frames ─► a part every few seconds ─► parts: into the storage, then into the directory
 //! finish    after the end: joins the indexes of the parts, without people who have to be erased; then it can be played
 //! complete  when nodes are back that have parts which could not be read: lets a node finish it anew
-//! compose   later, on a node with little work: one video of everything
+//! compose   later, on a node with little work: the composite
 //! ```
 //!
 //! A part that is in the directory is on the disks of two nodes or in the bucket. So the loss of a node costs the part that it

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use crate::erasure::files_with;
 use crate::recorders::player::Player;
 
-/// When there is one video of everything even on a busy machine.
+/// When there is a composite even on a busy machine.
 const COMPOSED_WITHIN: Duration = Duration::from_mins(5);
 
 /// How soon a recording can be played after it was stopped.
@@ -24,7 +24,7 @@ const READY_WITHIN: Duration = Duration::from_secs(5);
 /// The most that the loss of a node costs: a part, and the time until another node is sure of it.
 const MOST_LOST_MS: u64 = 6_000 + 9_000;
 
-/// Without the video of everything, which takes a while.
+/// Without the composite, which takes a while.
 const TRACKS_ONLY: &str = "[recording]\ncompose = false\n";
 
 /// The same, and hardly waiting for nodes that are offline.
@@ -197,7 +197,7 @@ async fn whoever_agrees_can_be_played_and_nobody_else_is_stored() -> Result<()> 
         }
     }
 
-    let composed = until_within(COMPOSED_WITHIN, "there is one video of everything", async || {
+    let composed = until_within(COMPOSED_WITHIN, "there is a composite", async || {
         let recording = recorded.recording().await?;
         ensure!(recording["composition"]["status"] != "failed", "{}", recording["composition"]);
         let files = recording["files"].as_array().context("files")?;

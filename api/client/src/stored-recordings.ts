@@ -32,7 +32,7 @@ export interface StoredRecording {
   problem: string | null;
   /** Whether parts of it can't be played. */
   missing: MissingReason | null;
-  /** How far the video of everything is: the file `recording.mp4`. */
+  /** How far the composite is: the file `recording.mp4`. */
   composition: { status: 'none' | 'waiting' | 'composing' | 'ready' | 'failed'; percent: number; problem: string | null };
   /** When it will be deleted. */
   delete_at: string | null;
@@ -70,7 +70,7 @@ export interface RecordedFile {
   media_type: string;
   /** If it is a whiteboard, its name. */
   whiteboard_name: string | null;
-  /** Of the video of everything: the times that it shows, one after the other. Until there is a new one, it lacks what has come later. */
+  /** Of the composite: the times that it shows, one after the other. Until there is a new one, it lacks what has come later. */
   active: RecordedSpan[] | null;
   /** Needs no token, and expires after five minutes. */
   url: string;
@@ -82,7 +82,7 @@ export interface RecordingDetails extends StoredRecording, RecordedSpan {
   /** Whether we can change and delete it. */
   can_change: boolean;
   tracks: RecordedTrack[];
-  /** They are not in the video of everything. */
+  /** They are not in the composite. */
   gaps: RecordedGap[];
   speakers: RecordedChapter[];
   screens: RecordedChapter[];
@@ -128,7 +128,7 @@ export class StoredRecordings {
     await this.#ask('PATCH', recording, { retention_days: days });
   }
 
-  /** Tries again to make the video of everything. */
+  /** Tries again to make the composite. */
   async compose(recording: string): Promise<void> {
     await this.#ask('PATCH', recording, { compose: true });
   }

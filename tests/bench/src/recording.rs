@@ -17,7 +17,7 @@ use crate::journal::Journal;
 use crate::report::print_progress;
 use crate::run::alone;
 
-/// Without the video of everything: it is made later, with the lowest priority.
+/// Without the composite: it is made later, with the lowest priority.
 const SETTINGS: &str = "[recording]\ncompose = false\n";
 
 /// How long people may take to join, and a recording until it can be played.

@@ -29,7 +29,7 @@ const UNKNOWN_SPEAKER: &str = "Someone";
 /// What a file is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Subject {
-    /// The video of everything.
+    /// The composite.
     Composed,
     /// What was said.
     Transcript,
