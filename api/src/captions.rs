@@ -129,7 +129,7 @@ pub(crate) fn transcript(state: &State, recording: &Recording, index: &Recording
     for (id, caption) in in_spoken_order(recorded_captions(state, recording, index)) {
         // Lines that were written together appear together, and are read one after the other.
         let waiting_ms = before.filter(|(start, _)| *start == caption.start).map_or(0, |(_, reading_ms)| reading_ms);
-        let reading_ms = if caption.start == caption.end { reading_ms(&caption.text, waiting_ms) } else { 0 };
+        let reading_ms = if caption.is_untimed { reading_ms(&caption.text, waiting_ms) } else { 0 };
         before = Some((caption.start, reading_ms));
         if words.are_in(caption) {
             lines.push(Line { id, said: span_in(recording, caption), reading_ms });
@@ -208,6 +208,7 @@ mod tests {
             room: None,
             number: 1,
             writer: None,
+            is_untimed: false,
         }
     }
 

@@ -182,6 +182,7 @@ async fn all_captions_are_sent_in_parts_and_an_unread_response_delays_nobody() {
         room: None,
         number: 0,
         writer: None,
+        is_untimed: false,
     };
     for _ in 0..ENTRIES {
         let add = CaptionCommand::Add { meeting, writer: CaptionWriter::Program, captions: vec![caption.clone(); 10] };

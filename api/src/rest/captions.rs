@@ -171,6 +171,7 @@ impl NewLine {
             room: self.room,
             number: 0,
             writer: None,
+            is_untimed: false,
         }
     }
 }

@@ -21,6 +21,8 @@ pub struct Caption {
     pub number: u32,
     /// The participant who has typed it.
     pub writer: Option<ParticipantId>,
+    /// It was written without times, so transcripts give it a reading time. Those of format 2 stay as they were.
+    pub is_untimed: bool,
 }
 
 /// Who has written a caption.

@@ -280,7 +280,10 @@ enum_layout!(ConsentSource { 0 since 2: Person, 1 since 2: Program });
 struct_layout!(Consent { answer, at, given_by, occurrence });
 struct_layout!(ProofOfConsent { answers, is_erased });
 enum_layout!(CaptionSource { 0 since 2: Speech, 1 since 2: Person, 2 since 2: Program });
-struct_layout!(Caption { participant, name, text, start, end, language, source, room, number } since 3 { writer });
+struct_layout!(Caption { participant, name, text, start, end, language, source, room, number } since 3 {
+    writer,
+    is_untimed,
+});
 struct_layout!(LiveCaptions { language, recognizer });
 
 // People, accounts, keys

@@ -213,6 +213,7 @@ impl State {
                 room: room.unwrap_or(one.room),
                 number,
                 writer: typist,
+                is_untimed: one.start >= end && self.cluster_version() >= 3,
                 ..one.clone()
             }
         };

@@ -127,6 +127,7 @@ impl Captioner {
             room,
             number: 0,
             writer: None,
+            is_untimed: false,
         }
     }
 }

@@ -19,6 +19,7 @@ pub(super) fn caption(speaker: Option<u128>, text: &str) -> Caption {
         room: None,
         number: 0,
         writer: None,
+        is_untimed: false,
     }
 }
 
