@@ -122,7 +122,7 @@ fn token_in(app: &App, parts: &Parts) -> Result<Option<Rejoin>, Problem> {
 /// and the waiting room apply.
 pub(super) fn token_for_recordings(app: &App, parts: &Parts) -> Result<Option<Rejoin>, Problem> {
     let route = parts.extensions.get::<MatchedPath>();
-    let is_accepted = route.is_some_and(|route| route.as_str().contains("/{meeting_id}/recordings"));
+    let is_accepted = route.is_some_and(|route| route.as_str().contains("/recordings"));
     if is_accepted { token_in(app, parts) } else { Ok(None) }
 }
 

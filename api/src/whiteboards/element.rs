@@ -19,8 +19,16 @@ const JSON_BYTES_MAX: usize = 128 * 1024;
 /// The level of compression: the usual compromise between time and size.
 const COMPRESSION: u8 = 6;
 
-/// The fields of an element in which people can write or show something of their own.
-const WRITTEN_FIELDS: [&str; 6] = ["text", "originalText", "name", "link", "fileId", "customData"];
+/// The fields in which people can write or show something of their own in an element of this type. Invisible ones don't count: with
+/// them, somebody could become an editor of all elements unnoticed, and destroy the whiteboard by their own erasure.
+fn written_fields(kind: &Value) -> &'static [&'static str] {
+    match kind.as_str() {
+        Some("text") => &["link", "text", "originalText"],
+        Some("image") => &["link", "fileId"],
+        Some("frame") => &["link", "name"],
+        _ => &["link"],
+    }
+}
 
 /// A version of an element, as nodes pass it on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,7 +91,7 @@ impl Element {
             one.json.as_ref().and_then(|json| serde_json::from_str::<Value>(json).ok()).unwrap_or_default()
         };
         let (now, before) = (parse(self), parse(earlier));
-        WRITTEN_FIELDS.iter().any(|field| !now[field].is_null() && now[field] != before[field])
+        written_fields(&now["type"]).iter().any(|field| !now[field].is_null() && now[field] != before[field])
     }
 
     /// Whether it can be stored and sent.

@@ -44,6 +44,11 @@ impl State {
             }
         }
         let changer = by.and_then(|user| self.participant_of(meeting, user));
+        // A stand-in can lose the role of host between the check of the request and this command.
+        let is_former_host = changer.is_some_and(|one| one.role != Role::Host) && by != Some(&record.creator);
+        if is_former_host && self.cluster_version() >= 3 {
+            return Err(Rejection::RecordChanged);
+        }
         let is_temporary = changer.is_some_and(|one| one.reverts_to.is_some());
         let reverts_to = Some(participant.assigned_role()).filter(|assigned| is_temporary && *assigned != role);
         // A role that a host has chosen stays when another host returns.

@@ -59,8 +59,9 @@ impl State {
             });
             return if is_over(held, HELD_FACTOR) { Err(Rejection::RecordingHeld) } else { Ok(()) };
         }
-        let has_files = self.evicts_fairly() && !message.files.is_empty();
-        if has_files && total(List::FileMessages).bytes > FILE_MESSAGES_BYTES_MAX {
+        // Files without a text are always possible, so that nobody can keep others from sharing them.
+        let has_both = self.evicts_fairly() && !message.files.is_empty() && !message.text.is_empty();
+        if has_both && total(List::FileMessages).bytes > FILE_MESSAGES_BYTES_MAX {
             return Err(Rejection::MeetingStorageFull { limit: FILE_MESSAGES_BYTES_MAX as u64 });
         }
         Ok(())

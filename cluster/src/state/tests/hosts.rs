@@ -123,6 +123,7 @@ fn a_promotion_and_the_roles_given_with_it_end_with_the_occurrence() {
     assert_eq!(log.run_by("ada", set(1, Role::Attendee)), refused(Rejection::LastHost));
     log.run(Command::EndMeeting { meeting: meeting(1) });
     assert_eq!(log.roles(), [Role::Host, Role::Attendee, Role::Attendee]);
+    assert_eq!(log.run_by("bob", set(2, Role::Host)), refused(Rejection::RecordChanged), "sent before the end");
 }
 
 #[test]
