@@ -150,10 +150,13 @@ pub(super) async fn preview(
             Err(problem) => return Err(problem),
         }
     }
-    let is_visible = |meeting: &&Meeting| joiner.user().is_none_or(|user| user.tenant == meeting.tenant);
-    let exists = |state: &State| state.meeting(id).filter(is_visible).map(drop).ok_or_else(Problem::meeting_not_found);
+    let exists = |state: &State| state.meeting(id).map(drop).ok_or_else(Problem::meeting_not_found);
     let state = find_state(&app, consistency, exists).await?;
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
+    // Users of other tenants can still come as guests, with the link in a mail.
+    if joiner.user().is_some_and(|user| user.tenant != meeting.tenant) {
+        joiner = Joiner::Guest;
+    }
     let participant = own_record(&state, meeting, joiner.user(), joiner.rejoin()).map(|own| {
         let consent = state.consent(id, own.id).map(|consent| consent_name(consent.answer));
         json!({"id": own.id, "name": own.name, "consent": consent})

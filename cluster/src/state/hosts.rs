@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use super::{Applied, Rejection, State};
 use crate::model::{
-    Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus, Role, Succession, Timestamp, UserId,
+    Meeting, MeetingId, MeetingType, Participant, ParticipantId, ParticipantStatus, Role, Succession, Timestamp, UserId,
 };
 
 /// How long a successor has only the rights of a co-host, in milliseconds.
@@ -106,12 +106,21 @@ impl State {
         self.put_and_notify(Participant { role: Role::Host, succession: None, reverts_to, ..successor });
     }
 
-    /// Gives everybody their assigned role back, since the occurrence has ended.
+    /// Gives everybody their assigned role back, since the occurrence has ended. In a series, a guest is co-host for one occurrence:
+    /// their rejoin token must not open the later ones.
     pub(super) fn end_temporary_roles(&mut self, meeting: MeetingId) {
         let temporary: Vec<Participant> =
             self.participants(meeting).filter(|one| one.reverts_to.is_some()).cloned().collect();
         for participant in temporary {
             self.put_participant(with_assigned_role(participant));
+        }
+        let is_series = self.meeting(meeting).is_some_and(|one| one.meeting_type == MeetingType::Recurring);
+        if is_series && self.cluster_version() >= 3 {
+            let is_guest_co_host = |one: &&Participant| one.role == Role::CoHost && one.user.is_none() && one.email.is_none();
+            let guests: Vec<Participant> = self.participants(meeting).filter(is_guest_co_host).cloned().collect();
+            for guest in guests {
+                self.put_participant(Participant { role: Role::Attendee, ..guest });
+            }
         }
     }
 

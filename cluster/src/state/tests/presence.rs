@@ -106,6 +106,21 @@ fn only_a_long_interruption_is_an_absence() {
 }
 
 #[test]
+fn a_guest_is_co_host_for_one_occurrence() {
+    let mut log = Log::recurring_call();
+    log.run(Command::SetClusterVersion { version: 3 });
+    log.run(join(1, 3, None, Role::Attendee));
+    log.come(3);
+    for p in [2, 3] {
+        let set = Command::SetRole { meeting: meeting(1), participant: person(p), role: Role::CoHost };
+        assert_eq!(log.run(set), Applied::RoleSet { before: Role::Attendee });
+    }
+    log.run(Command::EndMeeting { meeting: meeting(1) });
+    let roles = [2, 3].map(|p| log.state.participant(meeting(1), person(p)).expect("known").role);
+    assert_eq!(roles, [Role::CoHost, Role::Attendee]);
+}
+
+#[test]
 fn nobody_is_in_two_rooms() {
     let mut log = Log::call();
     breakouts::visit_room(&mut log, 1, 2, "Poets");
