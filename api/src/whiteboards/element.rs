@@ -194,7 +194,8 @@ mod tests {
     fn whoever_changes_a_text_is_an_editor_and_whoever_moves_it_is_not() {
         let person = |number| ParticipantId::from_uuid(Uuid::from_u128(number));
         let drawn = |by, x: u32, text: &str| {
-            let element = json!({"id": "a", "type": "text", "version": 1, "versionNonce": 1, "x": x, "text": text, "name": x});
+            let element =
+                json!({"id": "a", "type": "text", "version": 1, "versionNonce": 1, "x": x, "text": text, "name": x});
             Element::read(element.as_object().expect("an object").clone(), person(by), "").expect("complete")
         };
         let mut known = drawn(1, 0, "Ideas");

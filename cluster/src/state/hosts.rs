@@ -116,7 +116,8 @@ impl State {
         }
         let is_series = self.meeting(meeting).is_some_and(|one| one.meeting_type == MeetingType::Recurring);
         if is_series && self.cluster_version() >= 3 {
-            let is_guest_co_host = |one: &&Participant| one.role == Role::CoHost && one.user.is_none() && one.email.is_none();
+            let is_guest_co_host =
+                |one: &&Participant| one.role == Role::CoHost && one.user.is_none() && one.email.is_none();
             let guests: Vec<Participant> = self.participants(meeting).filter(is_guest_co_host).cloned().collect();
             for guest in guests {
                 self.put_participant(Participant { role: Role::Attendee, ..guest });
