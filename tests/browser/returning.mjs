@@ -108,12 +108,20 @@ test('a new tab asks who is there, and a host without an account gets their meet
   await other.getByTestId('tile').filter({ hasText: 'Kim' }).getByText('Host').waitFor();
   await leave(kim);
   await kim.getByTestId('forget-me').click();
+  await kim.getByTestId('forget-confirm').click();
   await kim.getByTestId('create').waitFor();
+
+  const undecided = await openTab(`${url}/recordings`, other);
+  await undecided.getByTestId('someone-else').click();
+  await undecided.getByTestId('sign-in').waitFor();
+  await undecided.getByRole('button', { name: 'Continue as Bob' }).click();
+  await undecided.getByRole('heading', { name: 'Recordings' }).waitFor();
 
   const last = await openTab(url, other);
   await last.getByTestId('someone-else').waitFor();
   assert.deepEqual(await last.getByTestId('continue-as').allTextContents(), ['Continue as Bob']);
   await last.getByRole('button', { name: 'Forget Bob in this browser' }).click();
+  await last.getByTestId('forget-confirm').click();
   await last.getByTestId('join').waitFor();
   assert.doesNotMatch(await last.evaluate(() => JSON.stringify([localStorage, sessionStorage])), /Bob|Kim|eyJ/u);
   await other.context().close();

@@ -3,6 +3,7 @@
   import { loadPrefs } from '../devices/prefs';
   import type { Entry } from '../rest/entry.svelte';
   import { text } from '../text';
+  import ConfirmButton from '../ui/ConfirmButton.svelte';
   import Message from './Message.svelte';
 
   /** `otherLabel` is for the button with which they continue as none of them. */
@@ -20,7 +21,7 @@
       {/each}
       <button class="button plain" data-testid="someone-else" onclick={() => void entry.choose(null)}>{loadPrefs().account === '' ? otherLabel : words.withAccount}</button>
       {#each entry.people as person (person.participant)}
-        <button class="forget" data-testid="forget" onclick={() => void entry.forget(person)}>{words.forget(person.name)}</button>
+        <ConfirmButton label={words.forget(person.name)} question={words.forgetQuestion} confirm={words.forgetConfirm} testid="forget" confirmtestid="forget-confirm" onconfirm={() => void entry.forget(person)} />
       {/each}
     </div>
   </Message>
@@ -32,14 +33,5 @@
     gap: 0.75rem;
     min-width: min(18rem, 100%);
     overflow-wrap: anywhere;
-  }
-
-  .forget {
-    min-height: 40px;
-    border: 0;
-    background: none;
-    color: var(--quiet);
-    text-decoration: underline;
-    cursor: pointer;
   }
 </style>

@@ -10,6 +10,7 @@
   import { errorMessage } from '../rest/errors';
   import { invitationIn, linkTo, ROOT, userTokenIn } from '../rest/link';
   import { text } from '../text';
+  import ConfirmButton from '../ui/ConfirmButton.svelte';
   import CallView from './CallView.svelte';
   import ChoosePerson from './ChoosePerson.svelte';
   import Message from './Message.svelte';
@@ -73,7 +74,10 @@
 {#snippet waysOn()}
   {#if call.recordings.wasRecorded || entry.hasRecordings}<a class="button plain" href={call.recordings.pageOf()} data-testid="recordings" onclick={() => call.recordings.keepAccess()}>{text.recordings.title}</a>{/if}
   <a class="button plain" href={ROOT}>{text.call.home}</a>
-  {#if api.person}<button class="button plain" data-testid="forget-me" onclick={() => void forgetMe()}>{text.returning.forgetMe}</button>{/if}
+  {#if api.person}
+    {@const words = text.returning}
+    <ConfirmButton label={words.forgetMe} question={words.forgetQuestion} confirm={words.forgetConfirm} testid="forget-me" confirmtestid="forget-confirm" onconfirm={() => void forgetMe()} />
+  {/if}
 {/snippet}
 
 {#if call.phase === 'live' || call.phase === 'reconnecting'}

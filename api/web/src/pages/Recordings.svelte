@@ -6,6 +6,7 @@
   import { Entry } from '../rest/entry.svelte';
   import { errorMessage } from '../rest/errors';
   import { linkTo, ROOT } from '../rest/link';
+  import { rememberedPeople } from '../rest/remembered';
   import { text } from '../text';
   import RecordingList from '../ui/player/RecordingList.svelte';
   import RecordingPage from '../ui/player/RecordingPage.svelte';
@@ -51,6 +52,11 @@
 {:else if needsAccount || failure !== undefined}
   <Message title={needsAccount ? words.signIn : errorMessage(failure)} details={needsAccount ? words.signInHint : ''}>
     {#if needsAccount}<a class="button" href="{ROOT}login" data-testid="sign-in" onclick={() => saveReturnPath(location.pathname)}>{text.landing.signIn}</a>{/if}
+    {#if needsAccount && !entry.isKnown}
+      {#each rememberedPeople(meeting) as person (person.participant)}
+        <button class="button plain" data-testid="continue-as" onclick={() => void entry.choose(person)}>{text.returning.continueAs(person.name)}</button>
+      {/each}
+    {/if}
     <button type="button" class="button plain" onclick={() => location.reload()}>{words.tryAgain}</button>
     {#if entry.hasEnded}<a class="button plain" href={ROOT}>{text.app.home}</a>{:else}<a class="button plain" href={back.meeting}>{words.backToMeeting}</a>{/if}
   </Message>

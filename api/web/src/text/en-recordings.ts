@@ -10,7 +10,7 @@ export const recording = {
   indicator: { active: 'Recording', paused: 'Recording paused' },
   withoutYou: 'without you',
   /** What the indicator opens, for screen readers. */
-  details: (state: string) => `${state}. Show details`,
+  details: (state: string) => `${state.replace(/\.$/u, '')}. Show details`,
 
   /** Notices, when the recording of the room changes. */
   changes: {

@@ -89,6 +89,8 @@ export const en = {
     withAccount: 'Use your account',
     forget: (name: string) => `Forget ${name} in this browser`,
     forgetMe: 'Forget me in this browser',
+    forgetQuestion: 'Without an account, this browser is the only way back to the role and the recordings.',
+    forgetConfirm: 'Forget',
   },
 
   prejoin: {
