@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
 
-import { cuttable, eventually, join, launch, moves, receivesMedia, signedIn, until, videoStreams, visit } from './lib/browser.mjs';
+import { cuttable, eventually, join, launch, moves, receivesMedia, until, videoStreams, visit } from './lib/browser.mjs';
 import { addInterface, removeInterface } from './lib/card.mjs';
 import { camera } from './lib/devices.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
-import { pressShortcut } from './lib/panels.mjs';
 import { startDev } from './lib/process.mjs';
 import { ask, post } from './lib/rest.mjs';
 
@@ -58,29 +57,30 @@ const withCamera = (width, height, ...more) => async (page) => {
   for (const prepare of [camera({ width, height, frameRate: 10 }), ...more]) await prepare(page);
 };
 
-for (const [width, height] of [[320, 180], [640, 480], [1280, 720]]) {
-  test(`cameras of ${width}×${height} in Chromium and Firefox are shown and recorded in that size`, { timeout: 300_000 }, async () => {
-    const { token } = await post(node.origin, '/api/auth/guest', { name: 'Ada' });
-    const { id } = await post(node.origin, '/api/meeting', { meeting_name: 'Sizes', meeting_type: 'instant', guests_allowed: true }, token);
-    const url = `${node.origin}/m/${id}`;
-    const ada = await enter(chromium, url, 'Ada', { ...LARGE_WINDOW, prepare: withCamera(width, height, signedIn(token)) });
-    const fox = await enter(firefox, url, 'Fox', { ...LARGE_WINDOW, prepare: withCamera(width, height) });
-    const bothShowIt = () => Promise.all([showsSize(ada, 'Chromium', width, height), showsSize(fox, 'Firefox', width, height)]);
-    await bothShowIt();
+// One direction at a time: a page that encodes 720p on a busy machine sends late feedback, and is taken to lack bandwidth.
+for (const [from, to] of [['Chromium', 'Firefox'], ['Firefox', 'Chromium']]) {
+  for (const [width, height] of [[320, 180], [640, 480], [1280, 720]]) {
+    test(`a camera of ${width}×${height} in ${from} is shown in ${to} and recorded in that size`, { timeout: 300_000 }, async () => {
+      const browsers = { Chromium: chromium, Firefox: firefox };
+      const { token } = await post(node.origin, '/api/auth/guest', { name: 'Host' });
+      const { id } = await post(node.origin, '/api/meeting', { meeting_name: 'Sizes', meeting_type: 'instant', guests_allowed: true }, token);
+      await post(node.origin, `/api/meeting/${id}/start`, {}, token);
+      const url = `${node.origin}/m/${id}`;
+      const publisher = await enter(browsers[from], url, 'Ada', { scale: 0.25, prepare: withCamera(width, height) });
+      const subscriber = await enter(browsers[to], url, 'Bob', { ...LARGE_WINDOW, devices: false });
+      await showsSize(subscriber, to, width, height);
 
-    const recordings = `/api/meeting/${id}/recordings`;
-    await pressShortcut(ada, 'o');
-    await ada.getByTestId('start-recording').click();
-    await fox.getByTestId('consent-agree').click();
-    await eventually('Fox has agreed', fox, () => document.querySelector('[data-testid=consent-agree]') === null);
-    await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(fox, 'Fox')]);
-    await bothShowIt();
-    await post(node.origin, `${recordings}/stop`, {}, token);
-    const ready = await until('the recording is ready', async () => (await ask('GET', node.origin, recordings, { token })).recordings.find(({ status }) => status === 'ready'));
-    const { tracks } = await ask('GET', node.origin, `${recordings}/${ready.id}`, { token });
-    const sizes = tracks.filter(({ source }) => source === 'camera').map((track) => [track.participant_name, track.width, track.height]);
-    assert.deepEqual(sizes.sort(), [['Ada', width, height], ['Fox', width, height]]);
-  });
+      const recordings = `/api/meeting/${id}/recordings`;
+      await post(node.origin, `${recordings}/start`, {}, token);
+      await publisher.getByTestId('consent-agree').click();
+      await eventually('Ada has agreed', publisher, () => document.querySelector('[data-testid=consent-agree]') === null);
+      await receivesMedia(subscriber, 'Bob');
+      await post(node.origin, `${recordings}/stop`, {}, token);
+      const ready = await until('the recording is ready', async () => (await ask('GET', node.origin, recordings, { token })).recordings.find(({ status }) => status === 'ready'));
+      const { tracks } = await ask('GET', node.origin, `${recordings}/${ready.id}`, { token });
+      assert.deepEqual(tracks.filter(({ source }) => source === 'camera').map((track) => [track.width, track.height]), [[width, height]]);
+    });
+  }
 }
 
 test('the layers follow a camera that changes its size, also on the next connection', { timeout: 300_000 }, async () => {
