@@ -1,7 +1,7 @@
 //! The encoding of a stored record: the version of the format, a checksum, and the encoded value.
 //!
 //! ```text
-//! | version: u8 | crc32 of the rest: u32 LE | value (see `format`) |
+//! | version: u8 | crc32: u32 LE | value (see `format`) |
 //! ```
 
 use crate::format::{Decoder, Encoder, FormatError, Layout};
@@ -42,10 +42,20 @@ pub(crate) fn encode<T: Layout>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(INITIAL_CAPACITY);
     bytes.resize(HEADER_LEN, 0);
     let version = Encoder::append(&mut bytes, value);
-    let crc = crc32fast::hash(&bytes[HEADER_LEN..]);
+    let crc = checksum(version, &bytes[HEADER_LEN..]);
     bytes[0] = version;
     bytes[1..HEADER_LEN].copy_from_slice(&crc.to_le_bytes());
     bytes
+}
+
+/// The checksum of a value. From version 3 on it covers the version, too, since one flipped bit turns 3 into 1 or 2.
+fn checksum(version: u8, value: &[u8]) -> u32 {
+    let mut hasher = crc32fast::Hasher::new();
+    if version >= 3 {
+        hasher.update(&[version]);
+    }
+    hasher.update(value);
+    hasher.finalize()
 }
 
 /// Encodes a value that is stored under one key: at most [`VALUE_MAX`] bytes.
@@ -81,7 +91,7 @@ pub(crate) fn decode<T: Layout>(bytes: &[u8]) -> Result<T, RecordError> {
     if !(1..=FORMAT).contains(&version) {
         return Err(RecordError::Version(version));
     }
-    if crc32fast::hash(body).to_le_bytes() != crc {
+    if checksum(version, body).to_le_bytes() != crc {
         return Err(RecordError::Checksum);
     }
     Ok(Decoder::read(body, version)?)
