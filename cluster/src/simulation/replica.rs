@@ -72,6 +72,7 @@ impl Rows {
 
 /// The content of an entry.
 #[derive(Debug, Clone, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "nearly all entries are proposals")]
 pub enum Payload {
     /// The empty first entry of a new leader.
     Blank,
