@@ -9,6 +9,7 @@ import { everyone, menu, people, permissions, waiting } from './en-people.ts';
 import { callErrors, errors, removedBecause, unknownError } from './en-errors.ts';
 import { files } from './en-files.ts';
 import { captions, recording, recordings } from './en-recordings.ts';
+import { returning } from './en-returning.ts';
 import { webhooks } from './en-webhooks.ts';
 import { whiteboards } from './en-whiteboards.ts';
 import { formatterFor } from './format.ts';
@@ -79,19 +80,7 @@ export const en = {
     guest: 'Guest',
   },
 
-  /** For a browser in which people have joined the meeting before. */
-  returning: {
-    title: 'Have you been here before?',
-    hint: 'This meeting was joined in this browser. Continue to keep your role, votes, messages and recordings.',
-    continueAs: (name: string) => `Continue as ${name}`,
-    joinAsOther: 'Join as someone else',
-    other: "I'm someone else",
-    withAccount: 'Use your account',
-    forget: (name: string) => `Forget ${name} in this browser`,
-    forgetMe: 'Forget me in this browser',
-    forgetQuestion: 'Without an account, this browser is the only way back to the role and the recordings.',
-    forgetConfirm: 'Forget',
-  },
+  returning,
 
   prejoin: {
     title: 'Ready to join?',
