@@ -114,7 +114,8 @@ export async function visit(browser, url, { prepare, devices = true, viewport = 
     });
   }
   await page.goto(url);
-  await (devices ? page.locator('[data-testid=meter]') : page.getByRole('button', { name: 'Join to listen' })).waitFor();
+  if (devices) await page.locator('[data-testid=meter]').waitFor();
+  else await eventually('the page offers to listen', page, () => document.querySelector('[data-testid=join]')?.textContent.includes('Join to listen'));
   return page;
 }
 
