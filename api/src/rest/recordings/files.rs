@@ -11,6 +11,7 @@ use plenary_recording::webvtt::{self, Cue};
 use plenary_recording::{RecordingIndex, Span};
 use serde_json::json;
 
+use super::gaps::timeline;
 use crate::activities::{Viewer, past_poll_info, past_question_info};
 use crate::captions::{Line, Words, recorded_captions, transcript};
 use crate::namesakes::{Namesakes, recorded_people};
@@ -226,13 +227,14 @@ impl Records<'_> {
         parts(webvtt::write(cues))
     }
 
-    /// With the times that the player on the page of the recording shows.
+    /// With times since the first recorded media.
     fn transcript_text(&self) -> Parts {
+        let (whole, _) = timeline(self.state, self.recording, self.index);
         let namesakes = self.namesakes();
         parts(self.lines(&Words::default(), move |line, caption| {
             let name = namesakes.display_name(caption.participant, &caption.name);
             let name = if name.is_empty() { UNKNOWN_SPEAKER } else { &name };
-            let at = time(line.said.start_ms);
+            let at = time(line.said.start_ms.saturating_sub(whole.start_ms));
             Some(format!("[{at}] {name}: {}\n", indented(&caption.text)))
         }))
     }
