@@ -251,11 +251,13 @@ async fn layout_is_raised_before_newer_records_are_written() {
     let mut store = fill(folder.path(), 1).await;
     let schema = || fs::read_to_string(folder.path().join("schema")).expect("written");
     assert_eq!(schema(), "2");
-    let id = ProposalId { proposer: NodeId::new(1), epoch: 0, sequence: 1 };
-    let command = Command::SetClusterVersion { version: 2 };
-    let proposal = Proposal { id, time: Timestamp::from_millis(0), command, author: None };
-    store.log.blocking_append([Entry::new_normal(log_id(2), proposal)]).await.expect("appended");
-    assert_eq!(schema(), "3");
+    for (version, layout) in [(2, "3"), (3, "4")] {
+        let id = ProposalId { proposer: NodeId::new(1), epoch: 0, sequence: version.into() };
+        let command = Command::SetClusterVersion { version };
+        let proposal = Proposal { id, time: Timestamp::from_millis(0), command, author: None };
+        store.log.blocking_append([Entry::new_normal(log_id(version.into()), proposal)]).await.expect("appended");
+        assert_eq!(schema(), layout);
+    }
 }
 
 #[test]

@@ -18,6 +18,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::Duration;
 
+use openraft::EntryPayload;
 use openraft::vote::RaftLeaderId;
 use parking_lot::Mutex;
 use raft_log::api::raft_log_writer::RaftLogWriter;
@@ -33,6 +34,7 @@ use super::mark::VoteMark;
 use crate::model::NodeId;
 use crate::raft::types::{Entry, LogId, TypeConfig, Vote};
 use crate::record::{VALUE_MAX, decode, encode_value, version_of};
+use crate::state::{Command, Proposal};
 
 /// Bytes of a chunk. A purge removes only whole chunks, so up to this much stays on disk in addition to the entries
 /// that are kept. Tests use small chunks, so that there are many.
@@ -105,7 +107,7 @@ impl Wal {
         let (mut records, mut written, mut version) = (Vec::new(), Vec::new(), 1);
         for entry in entries {
             let record = encode_value(&entry)?;
-            version = version.max(version_of(&record));
+            version = version.max(version_of(&record)).max(cluster_version_set_by(&entry));
             written.push((entry.clone(), record.len()));
             records.push((WalLogId::from(&entry.log_id), Payload(record)));
         }
@@ -228,6 +230,16 @@ impl Log {
         let begun = self.disk.save_user_data(truncations)?;
         while self.disk.save_user_data(truncations)?.offset < begun.offset + CHUNK_BYTES as u64 {}
         Ok(())
+    }
+}
+
+/// The cluster version that an entry sets, else 1. Older programs can read this command, but would apply the following ones
+/// differently.
+const fn cluster_version_set_by(entry: &Entry) -> u8 {
+    if let EntryPayload::Normal(Proposal { command: Command::SetClusterVersion { version }, .. }) = &entry.payload {
+        *version
+    } else {
+        1
     }
 }
 
