@@ -179,6 +179,8 @@ macro_rules! for_each_table {
             60 since 2: webhooks: Table<(TenantId, WebhookId), Arc<Webhook>> => kept,
             /// Webhook deliveries, in the order of their events.
             61 since 2: deliveries: Table<(WebhookId, DeliveryId), Arc<Delivery>> => kept,
+            /// The times of restores from a backup, by log index; see [`State::restored_at`].
+            85 since 3: restores: Table<u64, Timestamp> => kept,
         }
     };
 }

@@ -4,9 +4,11 @@
 //! Each node compares these records with its disk. It deletes unlisted objects, and replicates objects with too few
 //! copies.
 
+use std::ops::Bound;
 use std::sync::Arc;
 
 use super::index::Index;
+use super::tables::Table;
 use super::{Applied, EventKind, Properties, Rejection, State};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
@@ -36,7 +38,7 @@ pub(crate) enum ContentOf {
     Recording,
 }
 
-/// A command about the copies of a stored object.
+/// A command about the locations of stored objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ObjectCommand {
     /// Records that a node has an additional copy.
@@ -50,6 +52,12 @@ pub enum ObjectCommand {
         /// Whether the copy was lost. An intact copy is removed only if enough other copies exist.
         is_lost: bool,
     },
+    /// Records that the bucket has an object that was on the nodes' disks. The nodes then delete their copies.
+    MoveToBucket { meeting: MeetingId, file: FileId, object: ObjectId },
+    /// Records that this state was restored from a backup. See [`State::restored_at`].
+    MarkRestored { at: Timestamp },
+    /// Records that the operator has deleted the objects that were kept because of a restore.
+    UnmarkRestored,
 }
 
 enum_layout!(ObjectPlace { 0 since 2: Nodes(nodes), 1 since 2: Bucket });
@@ -58,13 +66,18 @@ struct_layout!(StorageQuota { per_meeting, per_tenant });
 enum_layout!(ObjectCommand {
     0 since 2: AddCopy { meeting, file, object, node },
     1 since 2: RemoveCopy { meeting, file, object, node, is_lost },
+    2 since 3: MoveToBucket { meeting, file, object },
+    3 since 3: MarkRestored { at },
+    4 since 3: UnmarkRestored,
 });
 
 impl ObjectCommand {
     pub(crate) fn properties(&self) -> Properties<'_> {
         match self {
-            Self::AddCopy { .. } => Properties::default(),
-            Self::RemoveCopy { .. } => Properties::default().frees_space(),
+            Self::AddCopy { .. } | Self::MarkRestored { .. } => Properties::default(),
+            Self::RemoveCopy { .. } | Self::MoveToBucket { .. } | Self::UnmarkRestored => {
+                Properties::default().frees_space()
+            }
         }
     }
 }
@@ -86,6 +99,22 @@ impl State {
     /// The objects of all meetings, each with its meeting and file id.
     pub fn objects(&self) -> impl Iterator<Item = (MeetingId, FileId, &StoredObject)> {
         self.objects.iter().map(|((meeting, file), object)| (*meeting, *file, &**object))
+    }
+
+    /// The part of [`Self::objects`] that follows a key. A long pass continues with this in a later state.
+    pub fn objects_after(
+        &self,
+        key: Option<(MeetingId, FileId)>,
+    ) -> impl Iterator<Item = (MeetingId, FileId, &StoredObject)> {
+        let range = (key.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
+        self.objects.range(range).map(|((meeting, file), object)| (*meeting, *file, &**object))
+    }
+
+    /// When this state was last restored from a backup. The bucket can have objects from before that time which the
+    /// backup does not know. They are kept until the operator deletes them.
+    #[must_use]
+    pub fn restored_at(&self) -> Option<Timestamp> {
+        self.restores.values().copied().max()
     }
 
     /// The objects that were changed or deleted since an older state, with their old records.
@@ -178,6 +207,20 @@ impl State {
                     let is_needed = !is_lost && nodes.iter().filter(is_up).count() < OBJECT_COPIES;
                     if is_needed { Err(Rejection::CopyNeeded) } else { Ok(()) }
                 })
+            }
+            ObjectCommand::MoveToBucket { meeting, file, object } => {
+                let stored = self.object(*meeting, *file).filter(|stored| stored.id == *object);
+                let moved = StoredObject { place: ObjectPlace::Bucket, ..*stored.ok_or(Rejection::ObjectNotFound)? };
+                self.objects.insert((*meeting, *file), Arc::new(moved));
+                Ok(Applied::Done)
+            }
+            ObjectCommand::MarkRestored { at } => {
+                self.restores.insert(self.revision, *at);
+                Ok(Applied::Done)
+            }
+            ObjectCommand::UnmarkRestored => {
+                self.restores = Table::default();
+                Ok(Applied::Done)
             }
         }
     }

@@ -260,6 +260,13 @@ fn copies_are_removed_only_while_there_are_enough_others() {
     assert_eq!(log.run(remove(three, true)), Applied::Done);
     assert_eq!(copies(&log), [one]);
     assert_eq!(log.run(add(object(8, 1, &[]).id, three)), refused(Rejection::ObjectNotFound), "it is another object");
+
+    let moved = |object| Command::Object(ObjectCommand::MoveToBucket { meeting, file, object });
+    log.run(Command::SetClusterVersion { version: 3 });
+    assert_eq!(log.run(moved(object(8, 1, &[]).id)), refused(Rejection::ObjectNotFound));
+    assert_eq!([log.run(moved(id)), log.run(moved(id))], [Applied::Done, Applied::Done], "two nodes can both move it");
+    assert_eq!(log.state.object(meeting, file).map(|object| &object.place), Some(&ObjectPlace::Bucket));
+    assert_eq!(log.run(add(id, two)), refused(Rejection::ObjectNotFound), "a late copy is not recorded");
 }
 
 #[test]
