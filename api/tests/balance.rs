@@ -6,7 +6,8 @@ use plenary_api::balance::{Load, LoadReport};
 use plenary_api::ports::media::Media as _;
 use plenary_api::settings::{Limits, Settings};
 use plenary_directory::directory::Directory as _;
-use plenary_directory::model::{MeetingId, NodeId, ParticipantId, SessionId};
+use plenary_directory::model::{DiskStatus, MeetingId, NodeId, ParticipantId, SessionId};
+use plenary_directory::state::Command;
 use plenary_protocol::MoveReason;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -36,6 +37,28 @@ async fn join_as_guest(world: &World, meeting: &str) -> Answer {
 
 fn join(meeting: &str, token: &str, redirect: bool) -> Value {
     json!({"type": "join", "token": token, "meeting": meeting, "redirect": redirect})
+}
+
+#[tokio::test]
+async fn a_node_with_a_nearly_full_disk_gets_no_new_clients() {
+    let open = LiveServer::new().await;
+    let meeting = guest_meeting(&open.world).await;
+    let (this, (other, _)) = (open.world.media.node().0, open.world.add_node().await);
+    let token = open.world.room_token(&meeting, "bob").await;
+    let fill = async |node| {
+        let report = Command::ReportDisk { node, disk: DiskStatus::NearlyFull };
+        open.world.directory.propose(None, report).await.expect("reported");
+    };
+
+    fill(this).await;
+    report(&open.world, other, 10);
+    let reply = open.connect().await.ask(join(&meeting, &token, true)).await;
+    assert_eq!((&reply["code"], &reply["to"]["node"]), (&json!("NODE_FULL"), &json!(other.number())), "{reply}");
+
+    fill(other).await;
+    report(&open.world, other, 10);
+    let mut bob = open.connect().await;
+    assert_eq!(bob.ask(join(&meeting, &token, true)).await["type"], "joined", "the other one is no better");
 }
 
 #[tokio::test]

@@ -10,9 +10,9 @@ use openraft::raft::{
 use plenary_directory::format::examples::{Lines, add};
 use plenary_directory::model::versions::{FORMAT, RELEASED_FORMAT};
 use plenary_directory::model::{
-    CaptionSource, Completeness, Composition, ConsentAnswer, ConsentSource, MailKind, MailStatus, MeetingStatus,
-    MeetingType, NodeId, NodeStatus, ParticipantStatus, PollKind, PollStatus, QuestionStatus, RecordingStatus,
-    ResultsFor, Role, Source, WebhookProblem,
+    CaptionSource, Completeness, Composition, ConsentAnswer, ConsentSource, DiskStatus, MailKind, MailStatus,
+    MeetingStatus, MeetingType, NodeId, NodeStatus, ParticipantStatus, PollKind, PollStatus, QuestionStatus,
+    RecordingStatus, ResultsFor, Role, Source, WebhookProblem,
 };
 use plenary_directory::state::{
     AccountCommand, Applied, AttemptResult, BreakoutCommand, CaptionCommand, Command, ConsentCommand, Digest,
@@ -64,6 +64,9 @@ fn all(version: u8) -> Lines {
     add::<MeetingStatus, _>(to, "meeting status", version);
     add::<MeetingType, _>(to, "meeting type", version);
     add::<NodeStatus, _>(to, "node status", version);
+    if version >= 3 {
+        add::<DiskStatus, _>(to, "disk status", version);
+    }
     add::<ParticipantStatus, _>(to, "participant status", version);
     add::<PollKind, _>(to, "poll kind", version);
     add::<PollStatus, _>(to, "poll status", version);

@@ -1,11 +1,13 @@
 //! The Raft group: openraft behind the [`plenary_directory::directory::Directory`] interface.
 //!
 //! [`RaftNode`] is one member. It proposes commands (`propose`), responds to the other members (`serve`), calls them
-//! (`network`) and detects their failures (`probe`). The leader also maintains the membership (`maintenance`). If the
-//! majority is permanently lost, `recovery` continues with one survivor. openraft's types never leave this crate.
+//! (`network`) and detects their failures (`probe`). The leader also maintains the membership (`maintenance`), and
+//! `disks` keeps the group working around a full disk. If the majority is permanently lost, `recovery` continues with
+//! one survivor. openraft's types never leave this crate.
 
 mod compare;
 pub(crate) mod config;
+mod disks;
 mod forward;
 #[doc(hidden)]
 pub mod fuzzing;

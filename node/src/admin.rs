@@ -5,6 +5,7 @@
 //! Then the connection closes.
 
 pub(crate) mod server;
+mod warnings;
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::SocketAddr;
@@ -17,6 +18,8 @@ use plenary_directory::directory::RaftStatus;
 use plenary_directory::model::{Node, NodeId, TenantId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+
+pub use warnings::{NodeWarning, WarningKind};
 
 use crate::data_folder;
 use crate::link::LinkStats;
@@ -149,6 +152,9 @@ pub struct Status {
     /// The nodes whose clocks are wrong, as far as this node knows.
     #[serde(default)]
     pub wrong_clocks: Vec<WrongClock>,
+    /// Problems of single nodes that the operator should fix.
+    #[serde(default)]
+    pub warnings: Vec<NodeWarning>,
     /// This node's media workers.
     pub workers: Vec<Worker>,
     /// This node's media links.

@@ -11,6 +11,7 @@ mod names;
 mod read;
 mod scalar;
 mod sections;
+mod shared;
 mod source;
 #[cfg(test)]
 mod tests;

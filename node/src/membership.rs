@@ -10,3 +10,4 @@ pub(crate) mod recovery;
 pub(crate) mod registrar;
 pub(crate) mod removal;
 pub mod renewal;
+pub(crate) mod settings;

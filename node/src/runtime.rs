@@ -63,6 +63,7 @@ impl Node {
         parts.start_discovery(&mut tasks);
         parts.start_admin(&mut tasks);
         parts.register(&mut tasks).await?;
+        parts.start_settings_check(&mut tasks).await;
         parts.start_media(&mut tasks);
         parts.start_notifications(&mut tasks)?;
         let storage = parts.start_storage(&mut tasks, state_at_start)?;

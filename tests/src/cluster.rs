@@ -12,7 +12,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::{FaultControl, HostOptions, Lan, Node, PreloadLibrary, Rest, error_lines, until};
+use crate::{FaultControl, HostOptions, Lan, Node, PreloadLibrary, Rest, Volume, error_lines, until};
 
 /// A meeting that was created and started.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -124,6 +124,22 @@ impl Cluster {
             controls.push(control);
         }
         Ok((Self::create(folder, nodes).await?, controls))
+    }
+
+    /// Starts `count` nodes, each with its data folder on a volume of `mib` MiB in memory.
+    ///
+    /// # Errors
+    /// As [`Cluster::start`], and when a volume can't be mounted.
+    pub async fn start_on_volumes(count: usize, mib: u64) -> Result<(Self, Vec<Volume>)> {
+        let folder = Self::folder()?;
+        let (mut nodes, mut volumes) = (Vec::new(), Vec::new());
+        for number in 1..=count {
+            let node = Node::new(Self::node_folder(&folder, number), 1, "", HostOptions::default())?;
+            std::fs::create_dir(node.data_dir())?;
+            volumes.push(Volume::in_memory(&node.data_dir(), mib)?);
+            nodes.push(node);
+        }
+        Ok((Self::create(folder, nodes).await?, volumes))
     }
 
     /// A folder for a cluster; its name has the id of this process.

@@ -101,16 +101,24 @@ impl Volume {
         self.mounted.join("ballast")
     }
 
+    /// Fills the volume until only `mib` MiB are free.
+    ///
+    /// # Errors
+    /// When the free space can't be determined.
+    pub fn fill_except(&self, mib: u64) -> Result<()> {
+        let free = run(Command::new("df").args(["--output=avail", "-B1"]).arg(&self.mounted))?;
+        let free: u64 = free.lines().last().unwrap_or_default().trim().parse().context("df")?;
+        let most = free.saturating_sub(mib << 20).max(1);
+        run(Command::new("fallocate").arg("-l").arg(most.to_string()).arg(self.filler())).map(drop)
+    }
+
     /// Fills the volume completely.
     ///
     /// # Errors
     /// When the free space can't be determined.
     pub fn fill(&self) -> Result<()> {
-        let free = run(Command::new("df").args(["--output=avail", "-B1"]).arg(&self.mounted))?;
-        let free: u64 = free.lines().last().unwrap_or_default().trim().parse().context("df")?;
         // `fallocate` can't use the file system's reserved blocks; `dd` fills the rest block by block.
-        let most = free.saturating_sub(1 << 20).max(1);
-        run(Command::new("fallocate").arg("-l").arg(most.to_string()).arg(self.filler()))?;
+        self.fill_except(1)?;
         let rest = Command::new("dd")
             .args(["if=/dev/zero", "oflag=append", "conv=notrunc", "bs=4k", "status=none"])
             .arg(format!("of={}", self.filler().display()))

@@ -30,13 +30,10 @@ pub enum ProposeError {
     /// No leader with a quorum responded in time. The proposal may still be applied.
     #[error("no quorum answered in time")]
     Unavailable { retry_after: Duration },
-    /// A node that must store the proposal has a nearly full disk. Reads, votes and media are not affected.
-    #[error("the disk of node {node} is nearly full: free space on the disk with its folder {folder}")]
-    StorageFull {
-        node: NodeId,
-        /// The path of the data folder on the full disk.
-        folder: String,
-    },
+    /// A node that must store the proposal has a nearly full disk. Reads, votes and media are not affected. Clients see
+    /// this text, so only the node's log names the folder.
+    #[error("the disk of node {node} is nearly full: the operator must free space on it")]
+    StorageFull { node: NodeId },
 }
 
 /// Why a read failed.
@@ -63,6 +60,9 @@ pub struct RaftStatus {
     /// Whether this node believes that a quorum is available. A follower only needs to know a leader; the leader needs
     /// recent responses from a quorum.
     pub quorum: bool,
+    /// This node if its disk is nearly full, or else the node whose disk makes the cluster refuse changes.
+    #[serde(default)]
+    pub full_disk: Option<NodeId>,
 }
 
 /// Access to the replicated state. Each node implements it.

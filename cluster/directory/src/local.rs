@@ -148,7 +148,8 @@ impl Directory for Local {
     }
 
     fn status(&self) -> RaftStatus {
-        let revision = self.state.load().revision();
+        let state = self.state.load();
+        let revision = state.revision();
         let quorum = self.is_available();
         RaftStatus {
             node: self.node,
@@ -159,6 +160,7 @@ impl Directory for Local {
             voters: vec![self.node],
             learners: Vec::new(),
             quorum,
+            full_disk: state.node(self.node).filter(|node| !node.disk.has_space()).map(|node| node.id),
         }
     }
 }

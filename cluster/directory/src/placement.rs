@@ -30,7 +30,7 @@ pub fn standbys(session: SessionId, nodes: impl IntoIterator<Item = NodeId>) -> 
     ranked
 }
 
-/// Ranks nodes for storing copies of an object. Available nodes (up and not draining) come first, and among those,
+/// Ranks nodes for storing copies of an object. Available nodes ([`Node::is_available`]) come first, and among those,
 /// nodes in zones without a copy. `taken` lists the zones that already have a copy.
 #[must_use]
 pub fn for_object<'n>(object: ObjectId, nodes: impl IntoIterator<Item = &'n Node>, taken: &[&str]) -> Vec<&'n Node> {

@@ -47,6 +47,7 @@ pub use features::moderation::LISTED_PARTICIPANTS_MAX;
 pub use features::moderation::spotlight::SPOTLIGHTS_MAX;
 pub use features::moderation::waiting_room::WaitingRoomMessage;
 pub use features::nodes::MembershipStatus;
+pub use features::nodes::settings::{RECORDING_RETENTION_KEY, SettingDifferences, is_retention_key};
 pub use features::participants::attributes::ATTRIBUTES_BYTES_MAX;
 pub use features::participants::presence::Stay;
 pub use features::participants::roster::RosterEntry;
@@ -76,8 +77,8 @@ use crate::model::{
     Absence, Account, ApiKey, AuditEntry, Breakouts, Caption, Consent, DeliveryId, ElementId, File, FileId, Invitation,
     InvitationId, KeyId, LiveCaptions, Mail, MailCount, MailId, MailPause, Meeting, MeetingId, Message,
     MessageReactions, Node, NodeId, Participant, ParticipantId, Person, Poll, PollId, ProofOfConsent, Question,
-    QuestionId, RecordedPart, Recording, RecordingId, Room, RoomId, RoomVisit, StoredObject, SubjectId, TenantId,
-    Timestamp, UserId, WebhookId, Whiteboard, WhiteboardElement, WhiteboardId,
+    QuestionId, RecordedPart, Recording, RecordingId, Room, RoomId, RoomVisit, SharedSettings, StoredObject, SubjectId,
+    TenantId, Timestamp, UserId, WebhookId, Whiteboard, WhiteboardElement, WhiteboardId,
 };
 use deduplication::Proposer;
 use features::analytics::screen_sharing::SharingTime;
@@ -179,6 +180,8 @@ macro_rules! for_each_table {
             60 since 2: webhooks: Table<(TenantId, WebhookId), Arc<Webhook>> => kept,
             /// Webhook deliveries, in the order of their events.
             61 since 2: deliveries: Table<(WebhookId, DeliveryId), Arc<Delivery>> => kept,
+            /// Digests of each node's shared settings.
+            82 since 3: shared_settings: Table<NodeId, Arc<SharedSettings>> => kept,
             /// The times of restores from a backup, by log index; see [`State::restored_at`].
             85 since 3: restores: Table<u64, Timestamp> => kept,
         }

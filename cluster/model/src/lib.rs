@@ -39,7 +39,7 @@ pub use mail::{Mail, MailCount, MailKind, MailPause, MailQuota, MailStatus, Webh
 pub use meetings::{
     Features, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission, RecordingConfig, Recurrence, Room,
 };
-pub use nodes::{Drain, Node, NodeAddresses, NodeNames, NodeStatus};
+pub use nodes::{DiskStatus, Drain, Node, NodeAddresses, NodeNames, NodeStatus, SharedSettings};
 pub use objects::{ObjectPlace, StorageQuota, StoredObject};
 pub use participants::{
     Absence, Activity, Device, LostSession, Participant, ParticipantStatus, Role, Session, Succession, WaitingClient,

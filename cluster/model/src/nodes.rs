@@ -1,5 +1,6 @@
 //! Cluster nodes.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,37 @@ pub enum NodeStatus {
     Up,
     /// Declared down in its current epoch, which closed its sessions. The node is up again once it re-registers.
     Down,
+}
+
+/// How much free space a node has on the disk with its log.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DiskStatus {
+    #[default]
+    Normal,
+    /// The node takes no new work, and leads only if no other node can.
+    NearlyFull,
+    /// The node is using up its reserve as well. It stops when the reserve is gone.
+    Full,
+}
+
+impl DiskStatus {
+    #[must_use]
+    pub const fn has_space(self) -> bool {
+        matches!(self, Self::Normal)
+    }
+}
+
+/// Digests of the settings that must be the same on every node. They are keyed with the cluster's secret, so that they
+/// don't help to guess a password.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SharedSettings {
+    /// The epoch of the node that reported the settings. They may have changed in a later epoch.
+    pub epoch: u64,
+    /// Identifies the secret. Digests that were made with different secrets can't be compared.
+    pub secret_id: [u8; 16],
+    /// The digest of each value, by its configuration key.
+    pub digests: BTreeMap<String, [u8; 16]>,
 }
 
 /// A request to move all clients from a node to other nodes, so that it can be stopped.
@@ -82,13 +114,16 @@ pub struct Node {
     /// The node's host names, in addition to [`Node::addresses`].
     #[serde(default)]
     pub names: NodeNames,
+    /// What the node last reported about its disk. Nodes report it from cluster version 3 on.
+    #[serde(default)]
+    pub disk: DiskStatus,
 }
 
 impl Node {
-    /// Whether the node can take new work: it is up and not draining.
+    /// Whether the node can take new work: it is up, is not draining, and has disk space.
     #[must_use]
     pub const fn is_available(&self) -> bool {
-        matches!(self.status, NodeStatus::Up) && self.drain.is_none()
+        matches!(self.status, NodeStatus::Up) && self.drain.is_none() && self.disk.has_space()
     }
 
     /// The host and port at which clients reach the node's HTTP server.

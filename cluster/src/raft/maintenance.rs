@@ -16,6 +16,7 @@ use plenary_directory::model::{MeetingId, NodeId, NodeStatus, Timestamp};
 use plenary_directory::state::{BreakoutCommand, Command, FileCommand, PollCommand, State};
 
 use super::config::{ENTRIES_KEPT, snapshot_is_due};
+use super::disks::DiskTimers;
 use super::node::RaftNode;
 use super::voters::{self, Availability, Candidate};
 use crate::health::failure_detector::max_simultaneous_failures;
@@ -82,6 +83,7 @@ struct Liveness {
     /// When this leader learned that each node is down.
     down: BTreeMap<NodeId, Instant>,
     erasure: ErasureProgress,
+    disk: DiskTimers,
 }
 
 /// Progress in removing the data of erased people from this node's disk.
@@ -155,7 +157,8 @@ impl RaftNode {
         let leads = liveness.record_tick(at, metrics.state.is_leader()).is_some();
         self.check_clocks(&state, leads).await;
         liveness.record_down(at, &state);
-        if !leads {
+        let hands_over = self.act_on_disk(&mut liveness.disk, &state).await;
+        if !leads || hands_over {
             return;
         }
         if state.is_removed(self.id) {
@@ -293,6 +296,7 @@ fn next_membership_change(
             zone: state.node(*id).map_or("", |node| node.zone.as_str()),
             votes: voters.contains(id),
             drains: state.node(*id).is_some_and(|node| node.drain.is_some()),
+            lacks_space: state.node(*id).is_some_and(|node| !node.disk.has_space()),
             availability: availability(*id, metrics, state, liveness),
         })
         .collect();
@@ -319,6 +323,7 @@ impl RaftNode {
                 zone: "",
                 votes: voters.contains(id),
                 drains: false,
+                lacks_space: false,
                 availability: availability(*id, &metrics, &state, &liveness),
             })
             .collect();

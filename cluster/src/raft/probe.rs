@@ -259,11 +259,16 @@ impl RaftNode {
         lease && self.with_metrics(|metrics| metrics.vote) == vote
     }
 
-    /// This voter's place in the staggered election order, counting only voters that are up; `None` if this node is not
-    /// a voter.
+    /// This voter's place in the staggered election order, counting only voters that are up and have disk space; `None`
+    /// if this node is not one of them.
     fn election_rank(&self, leader: NodeId, dead: &Epochs) -> Option<u32> {
         let voters: BTreeSet<NodeId> = self.with_metrics(|metrics| metrics.membership_config.voter_ids().collect());
-        let alive = voters.iter().filter(|voter| **voter != leader && !dead.contains_key(voter));
+        let state = self.read_state();
+        let has_space = |voter: &&NodeId| {
+            let own = (**voter == self.id).then(|| self.space.status());
+            own.or_else(|| Some(state.node(**voter)?.disk)).unwrap_or_default().has_space()
+        };
+        let alive = voters.iter().filter(|voter| **voter != leader && !dead.contains_key(voter)).filter(has_space);
         let rank = alive.into_iter().position(|voter| *voter == self.id)?;
         u32::try_from(rank).ok()
     }

@@ -60,9 +60,6 @@ impl RaftNode {
         if needs_newer_version && version > state.supported_version() {
             return Err(ProposeError::Rejected(Rejection::NotSupportedYet));
         }
-        if let Some(ProposeReply::StorageFull { node, folder }) = self.check_space(&proposal.command) {
-            return Err(ProposeError::StorageFull { node, folder });
-        }
         let deadline = self.deadline();
         if needs_newer_version {
             // Right after a start, all nodes may support the needed version before the leader has raised the cluster
@@ -112,18 +109,12 @@ impl RaftNode {
             };
             match reply {
                 ProposeReply::Written { revision, applied } => return Ok((revision, applied)),
-                ProposeReply::StorageFull { node, folder } => return Err(ProposeError::StorageFull { node, folder }),
+                ProposeReply::StorageFull { node, .. } => return Err(ProposeError::StorageFull { node }),
                 ProposeReply::NotLeader { leader: Some(next) } if Some(next) != leader => hint = Some(next),
                 ProposeReply::NotLeader { .. } | ProposeReply::Unavailable => self.wait_before_retry(deadline).await,
             }
         }
         Err(UNAVAILABLE)
-    }
-
-    /// The error for a command that needs disk space, if the disk is nearly full.
-    fn check_space(&self, command: &Command) -> Option<ProposeReply> {
-        let folder = if command.properties().frees_space { None } else { self.space.last_known_full() };
-        folder.map(|folder| ProposeReply::StorageFull { node: self.id, folder: folder.display().to_string() })
     }
 
     /// If this node is the leader, stamps a proposal with its time and appends it to the log.

@@ -119,7 +119,7 @@ impl Directory for RaftNode {
     }
 
     fn status(&self) -> RaftStatus {
-        let quorum = self.has_contact();
+        let (quorum, full_disk) = (self.has_contact(), self.full_disk());
         self.with_metrics(|metrics| {
             let membership = metrics.membership_config.membership();
             RaftStatus {
@@ -131,6 +131,7 @@ impl Directory for RaftNode {
                 voters: membership.voter_ids().collect(),
                 learners: membership.learner_ids().collect(),
                 quorum: quorum && metrics.current_leader.is_some(),
+                full_disk,
             }
         })
     }

@@ -78,21 +78,30 @@ struct Cluster {
 impl Cluster {
     /// One initialized and registered node.
     async fn with_one_node() -> Self {
+        Self::with_one_node_in(tempfile::tempdir().expect("a folder")).await
+    }
+
+    async fn with_one_node_in(folder: TempDir) -> Self {
         let mesh = Mesh::default();
-        let folder = tempfile::tempdir().expect("a folder");
         let node = start(&mesh, 1, &folder).await;
         node.initialize().await.expect("founds");
         register(&node).await;
         Self { mesh, members: vec![Member { node, folder }] }
     }
 
-    /// A cluster of three voters. It waits until all of them know that the membership change is complete, because until
-    /// then no election can succeed without the first node.
+    /// A cluster of three voters.
     async fn with_three_nodes() -> Self {
         let mut cluster = Self::with_one_node().await;
         cluster.add_node().await;
         cluster.add_node().await;
-        for member in &cluster.members {
+        cluster.until_three_voters().await;
+        cluster
+    }
+
+    /// Waits until all members know that the membership change is complete, because until then no election can succeed
+    /// without the first node.
+    async fn until_three_voters(&self) {
+        for member in &self.members {
             let settled = || {
                 member.node.with_metrics(|metrics| {
                     let committed = metrics.committed_membership_config.membership();
@@ -101,18 +110,20 @@ impl Cluster {
             };
             wait_until("three voters", settled).await;
         }
-        cluster
     }
 
     /// Admits another node, which starts with an empty store and registers. Returns its index among the members.
     async fn add_node(&mut self) -> usize {
+        self.add_node_in(tempfile::tempdir().expect("a folder")).await
+    }
+
+    async fn add_node_in(&mut self, folder: TempDir) -> usize {
         let place = self.members.len();
         let token = u128::try_from(place).expect("small");
         let control = address(100 + u64::try_from(place).expect("small"));
         let admit = Command::AdmitNode { token, expires: Timestamp::from_millis(i64::MAX), control };
         let admitted = self.members[0].node.propose(None, admit).await.expect("admits").applied;
         let Applied::Admitted { node: id } = admitted else { panic!("not admitted: {admitted:?}") };
-        let folder = tempfile::tempdir().expect("a folder");
         let node = start(&self.mesh, id.number(), &folder).await;
         register(&node).await;
         self.members.push(Member { node, folder });

@@ -85,13 +85,16 @@ impl RaftNode {
     }
 }
 
-/// The next leader: `to` if given, otherwise the non-draining voter with the most complete log.
+/// The next leader: `to` if given, otherwise the voter with the most complete log, preferably an available one.
 fn choose_successor(metrics: &RaftMetrics<TypeConfig>, state: &State, to: Option<NodeId>) -> Result<NodeId, String> {
     let voters: Vec<NodeId> = metrics.membership_config.voter_ids().filter(|id| *id != metrics.id).collect();
     let ready = |id: &NodeId| is_ready(*id, metrics, state);
     match to {
         Some(to) if !voters.contains(&to) => Err(format!("node {to} does not vote, so it can't lead")),
         Some(to) if !ready(&to) => Err(format!("node {to} is not ready: it is down, silent or behind")),
+        Some(to) if state.node(to).is_some_and(|node| !node.disk.has_space()) => {
+            Err(format!("the disk of node {to} is nearly full: free space on it first"))
+        }
         Some(to) => Ok(to),
         None => {
             let matched = |id: &NodeId| metrics.replication.as_ref().and_then(|all| all.get(id)).copied().flatten();

@@ -1,7 +1,8 @@
 //! Chooses the voters from the leader's view of the members, without I/O.
 //!
-//! It picks enough voters to tolerate failures, spread over zones. A ready learner replaces a voter that has failed or
-//! is draining. Without one, that voter stays, because a smaller group would not tolerate more failures.
+//! It picks enough voters to tolerate failures, spread over zones. A ready learner replaces a voter that has failed, is
+//! draining or lacks disk space. Without one, that voter stays, because a smaller group would not tolerate more
+//! failures.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,22 +29,35 @@ pub(super) struct Candidate<'a> {
     pub(super) votes: bool,
     /// Whether the member is draining.
     pub(super) drains: bool,
+    /// Whether the member's disk is nearly full.
+    pub(super) lacks_space: bool,
     pub(super) availability: Availability,
 }
 
-/// The nodes that should be voters. The leader stays a voter unless it was removed. Returns `None` (no change) if no
-/// possible voter set would have a majority that is ready.
+impl Candidate<'_> {
+    fn should_be_replaced(&self) -> bool {
+        self.availability == Availability::Lost || self.drains || self.lacks_space
+    }
+}
+
+/// The nodes that should be voters. The leader stays a voter unless it was removed, or it lacks disk space and only a
+/// learner could take over. Returns `None` (no change) if no possible voter set would have a majority that is ready.
 pub(super) fn choose(members: &[Candidate<'_>], leader: NodeId) -> Option<BTreeSet<NodeId>> {
     let staying = members.iter().filter(|member| member.availability != Availability::Removed).count();
     let mut candidates: Vec<&Candidate<'_>> = members.iter().filter(|member| is_eligible(member)).collect();
     let wanted = voter_count(staying, candidates.len());
+    let successors =
+        || members.iter().filter(|one| one.availability == Availability::Ready && !one.should_be_replaced());
+    let has_successor = successors().next().is_some();
+    let has_voting_successor = successors().any(|member| member.votes);
     let mut zones: BTreeMap<&str, usize> = BTreeMap::new();
     let mut chosen = Vec::new();
     while chosen.len() < wanted {
         let rank = |member: &&Candidate<'_>| {
-            let leaves = member.availability == Availability::Lost || member.drains;
+            let gives_way = member.lacks_space && has_successor && !(member.votes && has_voting_successor);
+            let keeps_vote = member.id == leader && !gives_way;
             let in_zone = zones.get(member.zone).copied().unwrap_or(0);
-            (member.id != leader, leaves, in_zone, !member.votes, member.id)
+            (!keeps_vote, member.should_be_replaced(), in_zone, !member.votes, member.id)
         };
         let best = candidates.iter().enumerate().min_by_key(|(_, member)| rank(member))?.0;
         let member = candidates.swap_remove(best);
@@ -89,13 +103,14 @@ mod tests {
     use super::*;
 
     /// Chooses voters among members 1, 2, …, each given as (zone, is voter, availability). Node 1 is the leader. A `!`
-    /// before the zone marks a node that is about to be stopped.
+    /// before the zone marks a node that is about to be stopped, and a `%` one whose disk is nearly full.
     fn chosen<const N: usize>(members: [(&'static str, bool, Availability); N]) -> Option<Vec<u64>> {
         let numbered = (1..).zip(members);
         let members: Vec<Candidate<'_>> = numbered
             .map(|(id, (zone, votes, availability))| {
                 let (drains, zone) = zone.strip_prefix('!').map_or((false, zone), |zone| (true, zone));
-                Candidate { id: NodeId::new(id), zone, votes, drains, availability }
+                let (lacks_space, zone) = zone.strip_prefix('%').map_or((false, zone), |zone| (true, zone));
+                Candidate { id: NodeId::new(id), zone, votes, drains, lacks_space, availability }
             })
             .collect();
         choose(&members, NodeId::new(1)).map(|ids| ids.iter().map(|id| id.number()).collect())
@@ -131,6 +146,17 @@ mod tests {
         assert_eq!(chosen([VOTER, stopping, VOTER, LEARNER]), Some(vec![1, 3, 4]));
         assert_eq!(chosen([VOTER, stopping, VOTER, ("", false, Waiting)]), Some(vec![1, 2, 3]));
         assert_eq!(chosen([VOTER, stopping, VOTER]), Some(vec![1, 2, 3]));
+    }
+
+    #[test]
+    fn a_learner_with_disk_space_replaces_a_voter_without() {
+        let (full, full_learner) = (("%", true, Ready), ("%", false, Ready));
+        assert_eq!(chosen([VOTER, full, VOTER, LEARNER]), Some(vec![1, 3, 4]));
+        assert_eq!(chosen([VOTER, full, VOTER]), Some(vec![1, 2, 3]));
+        assert_eq!(chosen([full, VOTER, VOTER, LEARNER]), Some(vec![1, 2, 3]), "the leader hands over first");
+        assert_eq!(chosen([full, LEARNER]), Some(vec![2]), "only the learner can lead");
+        assert_eq!(chosen([full_learner, VOTER]), Some(vec![2]), "the leader stays a learner until it has handed over");
+        assert_eq!(chosen([full, full_learner]), Some(vec![1]));
     }
 
     #[test]

@@ -115,7 +115,7 @@ pub(crate) enum ProposeReply {
     NotLeader { leader: Option<NodeId> },
     /// There was no result in time; the proposal may still be applied.
     Unavailable,
-    /// The leader's disk is nearly full.
+    /// The disk of the leader, or of a voter that the quorum needs, is nearly full. Only older releases read `folder`.
     StorageFull { node: NodeId, folder: String },
 }
 

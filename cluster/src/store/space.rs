@@ -2,23 +2,24 @@
 //!
 //! ```text
 //! free ≥ low              normal operation
-//! free < low              new proposals are refused; votes, committed entries, snapshots and purges continue
-//! free < critical         the reserve file is truncated, so that there is space for these
-//! free well above again   the reserve is allocated again, and proposals are accepted
+//! free < low              nearly full: the node takes no new work; votes, entries, snapshots and purges continue
+//! free < critical         full: the reserve file is truncated, so that there is space for these
+//! free well above again   the reserve is allocated again, and operation is normal
 //! ```
 //!
-//! A failed write to the log stops the node, so the node must refuse proposals before that happens, with a clear error.
+//! A failed write to the log stops the node, so `raft/disks.rs` acts before that happens.
 
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
+use plenary_directory::model::DiskStatus;
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 
 const MIB: u64 = if cfg!(test) { 64 * 1024 } else { 1024 * 1024 };
 
-/// Proposals are refused when free space falls below this many bytes. Work that is already in flight (thousands of
+/// The disk is nearly full when free space falls below this many bytes. Work that is already in flight (thousands of
 /// small entries and a snapshot) needs much less.
 const LOW: u64 = 64 * MIB;
 
@@ -67,11 +68,13 @@ impl DiskSpace {
         Self(None)
     }
 
-    /// The data folder, if its disk was nearly full at the last check. The disk is checked at every sync, and
-    /// periodically when idle.
-    pub(crate) fn last_known_full(&self) -> Option<&Path> {
-        let disk = self.0.as_ref()?;
-        disk.state.lock().full.then_some(&*disk.folder)
+    /// The result of the last check. The disk is checked at every sync, and periodically when idle.
+    pub(crate) fn status(&self) -> DiskStatus {
+        match self.0.as_ref().map(|disk| *disk.state.lock()) {
+            None | Some(Status { full: false, .. }) => DiskStatus::Normal,
+            Some(Status { reserved: true, .. }) => DiskStatus::NearlyFull,
+            Some(Status { reserved: false, .. }) => DiskStatus::Full,
+        }
     }
 
     /// Checks the disk. Returns the data folder if its disk is nearly full.
@@ -105,10 +108,12 @@ impl Disk {
         }
         // Hysteresis: use a higher limit while the disk is full, so that the state does not flap.
         let full = !state.reserved || free < if state.full { low + low / 4 } else { low };
+        metrics::gauge!("plenary_disk_free_bytes").set(free as f64);
+        metrics::gauge!("plenary_disk_nearly_full").set(u8::from(full));
         if full != state.full {
             state.full = full;
             if full {
-                tracing::warn!(folder = %self.folder.display(), free, "the disk is nearly full; proposals are refused");
+                tracing::warn!(folder = %self.folder.display(), free, "the disk is nearly full: free space on it");
             } else {
                 tracing::info!(folder = %self.folder.display(), free, "there is free space on the disk again");
             }

@@ -22,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     Drained, Failure, Invited, Leader, Minted, NodeLoad, REQUEST_TIMEOUT, Removed, Renewed, Request, Status, Worker,
-    WrongClock,
+    WrongClock, warnings,
 };
 use crate::data_folder;
 use crate::link::{Identity, JoinToken, MediaLink};
@@ -227,10 +227,12 @@ impl AdminServer {
         let state = self.directory.read_local();
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let loads = self.loads.reports().into_iter();
+        let raft = self.directory.status();
         Status {
             node,
             epoch,
-            raft: self.directory.status(),
+            warnings: warnings::collect(&state, &raft),
+            raft,
             cluster_version: state.cluster_version(),
             nodes: state.nodes().cloned().collect(),
             problem: self.connectivity.problem(),

@@ -144,6 +144,9 @@ fn table(status: &Status) -> Result<String, std::fmt::Error> {
         // Add new columns at the end, since scripts may select columns by position.
         writeln!(text, "{id:>6}  {role:<8} {state:<8} {http:<22} {control:<22} {version:<14} {host:<12} {load}")?;
     }
+    for warning in &status.warnings {
+        writeln!(text, "warning: node {}: {}", warning.node, warning.message)?;
+    }
     for clock in &status.wrong_clocks {
         let (direction, error) =
             if clock.ahead_ms > 0 { ("ahead", clock.ahead_ms) } else { ("behind", -clock.ahead_ms) };

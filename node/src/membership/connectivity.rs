@@ -134,6 +134,7 @@ mod tests {
             voters,
             learners,
             quorum: false,
+            full_disk: None,
         };
         let text = describe(&raft, &[silent(2, 5), silent(3, 1), silent(4, 0)]);
         assert!(text.contains("node 2 and node 3 do not respond since ") && !text.contains("192.0.2"), "{text}");

@@ -28,6 +28,7 @@ use crate::link::StreamKind;
 use crate::link::room_bus::NoticeSender;
 use crate::membership::registrar::Registrar;
 use crate::membership::renewal::Renewal;
+use crate::membership::settings::SettingsCheck;
 use crate::membership::{identity, last_quorum};
 use crate::storage::{self, Backend, ObjectStorage, Replicator};
 use crate::workers::media_guard::MediaGuard;
@@ -107,6 +108,14 @@ impl Parts {
         let data_dir = config.data_dir.clone();
         tasks.spawn("last quorum", |cancelled| last_quorum::record(self.directory(), data_dir, cancelled));
         Ok(())
+    }
+
+    /// Compares the shared settings with those of the other nodes. The first check completes here, because retention
+    /// waits for this node's report.
+    pub(super) async fn start_settings_check(&self, tasks: &mut Tasks) {
+        let mut check = SettingsCheck::new(Arc::clone(&self.raft), Arc::clone(&self.identity), &self.config);
+        check.check().await;
+        tasks.spawn("settings check", |cancelled| check.run(cancelled));
     }
 
     /// Keeps the media workers in line with the directory.

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::app::App;
 use crate::http::problem::{Code, Problem};
 
-/// The `Retry-After` time if there is no quorum.
+/// The `Retry-After` time of a node that is not ready.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// `GET /livez`: the process is running.
@@ -19,7 +19,7 @@ pub(crate) async fn live() -> Json<Value> {
 }
 
 /// `GET /readyz`: meetings can be created and joined here. The cluster has a quorum, considers this node to be up, and
-/// is not draining it.
+/// is not draining it. This node has disk space, and so has the cluster.
 pub(crate) async fn ready(app: App) -> Result<Json<Value>, Problem> {
     if app.clients.is_draining() {
         let message =
@@ -29,6 +29,11 @@ pub(crate) async fn ready(app: App) -> Result<Json<Value>, Problem> {
     let status = app.directory().status();
     let problem = (app.services.problem)();
     if status.quorum && problem.is_none() {
+        if let Some(node) = status.full_disk {
+            let effect = if node == status.node { "use another node" } else { "the cluster refuses changes" };
+            let message = format!("the disk of node {node} is nearly full: {effect} until the operator frees space");
+            return Err(Problem { retry_after: Some(RETRY_AFTER), ..Problem::new(Code::NodeFull, message) });
+        }
         return Ok(Json(json!({"status": "ready", "node": status.node, "applied": status.applied})));
     }
     let reason = problem.unwrap_or_else(|| "this node has no connection to a quorum of the cluster".to_owned());

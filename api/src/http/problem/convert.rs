@@ -81,10 +81,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_disk_error_names_the_node_and_folder() {
-        let full = ProposeError::StorageFull { node: NodeId::new(2), folder: "/var/lib/plenary/raft".to_owned() };
+    fn a_full_disk_error_names_the_node_and_who_can_help() {
+        let full = ProposeError::StorageFull { node: NodeId::new(2) };
         let problem = Problem::from(full);
         assert_eq!((problem.code.status().as_u16(), problem.code.as_str()), (507, "INSUFFICIENT_STORAGE"));
-        assert!(problem.message.contains("node 2") && problem.message.contains("/var/lib/plenary/raft"));
+        assert!(problem.message.contains("node 2") && problem.message.contains("operator"));
     }
 }

@@ -210,14 +210,15 @@ impl SocketIo {
         }
     }
 
-    /// The node that should take a new client if this one is draining or full.
+    /// The node that should take a new client if this one is draining, full or short of disk space.
     fn node_for_new(&self) -> Option<NodeId> {
         let (app, (this, _)) = (&self.app, self.app.media().node());
         let loads = &app.services.loads;
-        if !app.clients.is_draining() && !app.clients.is_closed() && !loads.is_full(this) {
+        let state = app.directory().read_local();
+        let has_space = state.node(this).is_none_or(|node| node.disk.has_space());
+        if !app.clients.is_draining() && !app.clients.is_closed() && !loads.is_full(this) && has_space {
             return None;
         }
-        let state = app.directory().read_local();
         let has_room = |node| !loads.is_full(node);
         // Use a fresh session id, so that each client gets a different choice of node and the load is spread.
         let mut others = state.standbys(SessionId::from_uuid(Uuid::now_v7()), this, has_room);

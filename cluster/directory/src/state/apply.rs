@@ -57,6 +57,8 @@ impl State {
                 self.register_node(*node, registration, addresses, *workers, zone, version)
             }
             Command::NameNode { node, host, url } => self.name_node(*node, host, url),
+            Command::ReportDisk { node, disk } => self.report_disk(*node, *disk),
+            Command::ReportSettings { node, settings } => self.report_settings(*node, settings),
             Command::DrainNode { node, time_ms, rate } => self.drain_node(*node, *time_ms, *rate),
             Command::UndrainNode { node } => self.undrain_node(*node),
             Command::MoveNode { node, addresses, names } => self.move_node(*node, addresses, names),

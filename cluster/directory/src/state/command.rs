@@ -16,9 +16,9 @@ use super::{
 };
 use crate::format::enum_layout;
 use crate::model::{
-    ApiKey, ChatScope, Device, FileId, KeyId, MailId, MailPause, MailQuota, MailStatus, MeetingId, Mentions, MessageId,
-    NodeAddresses, NodeId, NodeNames, ParticipantId, Person, Pseudonym, PublishedTrack, Role, RoomId, SessionId,
-    Source, TenantId, Timestamp, UserId,
+    ApiKey, ChatScope, Device, DiskStatus, FileId, KeyId, MailId, MailPause, MailQuota, MailStatus, MeetingId,
+    Mentions, MessageId, NodeAddresses, NodeId, NodeNames, ParticipantId, Person, Pseudonym, PublishedTrack, Role,
+    RoomId, SessionId, SharedSettings, Source, TenantId, Timestamp, UserId,
 };
 
 /// A change to the replicated state.
@@ -49,6 +49,16 @@ pub enum Command {
         host: String,
         /// See [`crate::model::Node::url`].
         url: String,
+    },
+    /// Records how much disk space a node has.
+    ReportDisk {
+        node: NodeId,
+        disk: DiskStatus,
+    },
+    /// Records the digests of a node's shared settings.
+    ReportSettings {
+        node: NodeId,
+        settings: Arc<SharedSettings>,
     },
     /// Starts moving all clients from a node to other nodes, or changes the parameters of a running drain. Rejected if
     /// no other node is available.
@@ -494,4 +504,6 @@ enum_layout!(Command {
     59 since 2: Caption(command),
     60 since 2: Webhook(command),
     61 since 3: RejoinAsGuest { meeting, participant, name, device, waits },
+    76 since 3: ReportDisk { node, disk },
+    77 since 3: ReportSettings { node, settings },
 });

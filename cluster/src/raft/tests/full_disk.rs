@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command as Process;
 
 use plenary_directory::directory::ProposeError;
+use plenary_directory::model::DiskStatus;
 
 use super::*;
 
@@ -78,12 +79,9 @@ async fn full_disk_refuses_changes_until_there_is_space() {
     // Nearly full: the reserve is kept, changes are refused, reads continue.
     let full = place.join("filler");
     fill_except(&full, 2 * 1024 * 1024);
-    wait_until("the node has checked its disk", || node.space.last_known_full().is_some()).await;
+    wait_until("the node has checked its disk", || !node.space.status().has_space()).await;
     let refused = node.propose(Some(meeting(2)), create(2)).await.expect_err("there is no room");
-    let ProposeError::StorageFull { node: who, folder: named } = &refused else {
-        panic!("refused otherwise: {refused}")
-    };
-    assert_eq!((*who, Path::new(named)), (node.id(), &*folder));
+    assert_eq!(refused, ProposeError::StorageFull { node: node.id() });
     assert_eq!(reserved(), whole);
     assert!(node.read_linearizable().await.expect("reads go on").meeting(meeting(1)).is_some());
 
@@ -114,6 +112,98 @@ async fn full_disk_refuses_changes_until_there_is_space() {
     assert_eq!(reserved(), whole);
     assert!(node.read_local().meeting(meeting(2)).is_none() && node.read_local().meeting(meeting(4)).is_some());
     node.shutdown().await;
+}
+
+/// A cluster of `count` members, each on a disk of its own. The first one leads.
+async fn cluster_on_own_disks(count: usize) -> Cluster {
+    let folder = || {
+        let folder = tempfile::tempdir().expect("a folder");
+        let mounted =
+            Process::new("mount").args(["-t", "tmpfs", "-o", "size=32m", "tmpfs"]).arg(folder.path()).status();
+        assert!(mounted.expect("mount runs").success());
+        folder
+    };
+    let mut cluster = Cluster::with_one_node_in(folder()).await;
+    for _ in 1..count {
+        cluster.add_node_in(folder()).await;
+    }
+    if count == 3 {
+        cluster.until_three_voters().await;
+    }
+    wait_until("the cluster version is raised", || cluster.node(0).read_local().cluster_version() == FORMAT).await;
+    cluster
+}
+
+impl Cluster {
+    /// Fills or frees the disk of a member, and waits until all members know its status.
+    async fn set_disk(&self, place: usize, disk: DiskStatus) {
+        let files = ["filler", "more"].map(|name| self.members[place].folder.path().join(name));
+        match disk {
+            DiskStatus::Normal => {
+                files.iter().filter(|file| file.exists()).for_each(|file| fs::remove_file(file).expect("removed"))
+            }
+            DiskStatus::NearlyFull => fill_except(&files[0], 2 * 1024 * 1024),
+            DiskStatus::Full => fill_except(&files[1], 768 * 1024),
+        }
+        let id = self.node(place).id();
+        let knows = |member: &Member| member.node.read_local().node(id).is_some_and(|node| node.disk == disk);
+        wait_until("all members know the status of the disk", || self.members.iter().all(knows)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leadership_goes_to_a_member_with_space_until_the_quorum_is_at_risk() {
+    let Some(_) = on_separate_disk("leadership_goes_to_a_member_with_space_until_the_quorum_is_at_risk") else {
+        return;
+    };
+    let cluster = cluster_on_own_disks(3).await;
+    cluster.set_disk(0, DiskStatus::NearlyFull).await;
+    cluster.set_disk(1, DiskStatus::NearlyFull).await;
+    let [first, second, third] = [0, 1, 2].map(|place| cluster.node(place));
+    wait_until("the member with space leads", || first.status().leader == Some(third.id())).await;
+    retry(|| first.propose(Some(meeting(1)), create(1))).await;
+    assert_eq!([first, second, third].map(|node| node.status().full_disk), [Some(first.id()), Some(second.id()), None]);
+    let refused = third.transfer_leadership(Some(first.id())).await.expect_err("it has no space");
+    assert!(refused.to_string().contains("nearly full"), "{refused}");
+
+    // One voter may run out of space, but not two.
+    cluster.set_disk(0, DiskStatus::Full).await;
+    retry(|| third.propose(Some(meeting(2)), create(2))).await;
+    cluster.set_disk(1, DiskStatus::Full).await;
+    assert_eq!(third.propose(Some(meeting(3)), create(3)).await, Err(ProposeError::StorageFull { node: first.id() }));
+    assert_eq!(third.status().full_disk, Some(first.id()));
+
+    cluster.set_disk(0, DiskStatus::Normal).await;
+    retry(|| second.propose(Some(meeting(3)), create(3))).await;
+    assert_eq!(first.status().full_disk, None);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_without_space_does_not_succeed_a_failed_leader() {
+    let Some(_) = on_separate_disk("a_member_without_space_does_not_succeed_a_failed_leader") else { return };
+    let mut cluster = cluster_on_own_disks(3).await;
+    // This member has the lower id of the two followers, so it would normally stand for election first.
+    cluster.set_disk(1, DiskStatus::NearlyFull).await;
+    let _kept = cluster.kill(0).await;
+    let (full, other) = (cluster.node(0), cluster.node(1));
+    wait_until("the member with space leads", || {
+        assert_ne!(full.status().leader, Some(full.id()));
+        full.status().leader == Some(other.id())
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_learner_takes_over_from_the_only_voter() {
+    let Some(_) = on_separate_disk("the_learner_takes_over_from_the_only_voter") else { return };
+    let cluster = cluster_on_own_disks(2).await;
+    cluster.set_disk(0, DiskStatus::NearlyFull).await;
+    let (first, second) = (cluster.node(0), cluster.node(1));
+    wait_until("the former learner leads", || first.status().leader == Some(second.id())).await;
+    retry(|| first.propose(Some(meeting(1)), create(1))).await;
+
+    cluster.set_disk(1, DiskStatus::NearlyFull).await;
+    assert_eq!(first.propose(Some(meeting(2)), create(2)).await, Err(ProposeError::StorageFull { node: second.id() }));
 }
 
 /// This test puts the rows on a separate disk, so that only row writes fail.

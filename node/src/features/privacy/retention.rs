@@ -37,6 +37,9 @@ async fn delete_expired(directory: &dyn Directory, clock: &Clock, retention: Dur
     let due: Vec<MeetingId> =
         state.expired_meetings(clock.now(), retention).map(|meeting| meeting.id).take(BATCH_SIZE).collect();
     for meeting in due {
+        if !directory.read_local().agrees_on_retention() {
+            return tracing::warn!("retention deletes nothing until all nodes report the same retention settings");
+        }
         // The meeting may have been changed or postponed in the meantime.
         if !directory.read_local().is_meeting_expired(meeting, clock.now(), retention) {
             continue;

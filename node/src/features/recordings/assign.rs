@@ -23,7 +23,7 @@ impl Recorder {
 
     async fn assign(&self, state: &State) {
         let has_expired = state.recordings_expired_at(self.clock.now()).next().is_some();
-        let expired = has_expired.then_some(RecordingCommand::DeleteExpired);
+        let expired = (has_expired && state.agrees_on_retention()).then_some(RecordingCommand::DeleteExpired);
         for command in assignments(state).into_iter().chain(compositions(state)).chain(expired) {
             match self.directory.propose(None, Command::Recording(command)).await {
                 // A rejection means that the state has changed in the meantime.
@@ -110,11 +110,14 @@ mod tests {
     use plenary_directory::directory::Directory;
     use plenary_directory::local::Local;
     use plenary_directory::model::{
-        FileId, MeetingId, NodeAddresses, ObjectId, ObjectPlace, RecordingId, RoomId, StoredObject, Timestamp,
+        FileId, MeetingId, NodeAddresses, ObjectId, ObjectPlace, RecordingId, RoomId, SharedSettings, StoredObject,
+        Timestamp,
     };
-    use plenary_directory::state::{Applied, NewMeeting};
+    use plenary_directory::state::{Applied, NewMeeting, RECORDING_RETENTION_KEY};
     use uuid::Uuid;
 
+    use super::super::testing::{MEETING, RECORDING, World};
+    use super::super::{Settings, Task};
     use super::*;
 
     async fn run(directory: &Local, command: Command) {
@@ -181,6 +184,36 @@ mod tests {
             run(directory, Command::Recording(command)).await;
         }
         assigned
+    }
+
+    #[tokio::test]
+    async fn recordings_do_not_expire_while_nodes_disagree_about_the_period() {
+        let (world, epoch) = World::recording(&[]).await;
+        let (first, second) = (NodeId::new(1), add_node(&world.directory, 2).await);
+        let report = async |node, days| {
+            let epoch = world.directory.read_local().node(node).expect("registered").epoch;
+            let digests = [(RECORDING_RETENTION_KEY.to_owned(), [days; 16])].into();
+            let settings = Arc::new(SharedSettings { epoch, secret_id: [0; 16], digests });
+            run(&world.directory, Command::ReportSettings { node, settings }).await;
+        };
+        let (meeting, recording, problem) = (MEETING, RECORDING, "broken".to_owned());
+        world.change(RecordingCommand::Stop { meeting, recording }).await;
+        world.change(RecordingCommand::Fail { meeting, recording, epoch, problem, kept_days: Some(1) }).await;
+        let mut recorder = world.recorder(Settings { kept_days: Some(1), ..world.settings() });
+        recorder.clock = Clock::from_fn(|| Timestamp::from_millis(i64::MAX));
+        let task = Task { recording, meeting, epoch };
+        // The directory's own clock is not ahead, so it deletes nothing. Check for the proposal instead.
+        let proposes = async || {
+            let before = world.directory.read_local();
+            recorder.assign(&before).await;
+            world.directory.read_local().revision() > before.revision()
+        };
+
+        report(first, 1).await;
+        report(second, 30).await;
+        assert_eq!((proposes().await, recorder.kept_days(task)), (false, None));
+        report(second, 1).await;
+        assert_eq!((proposes().await, recorder.kept_days(task)), (true, Some(1)));
     }
 
     #[tokio::test]

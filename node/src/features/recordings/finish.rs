@@ -11,7 +11,7 @@ use plenary_api::ports::storage::StorageError;
 use plenary_directory::model::{
     FileId, ObjectPlace, ParticipantId, RecordedPart, Recording, RecordingStatus, StoredObject,
 };
-use plenary_directory::state::{RecordingCommand, Rejection, State};
+use plenary_directory::state::{RECORDING_RETENTION_KEY, RecordingCommand, Rejection, State};
 use plenary_recording::{IndexError, PartIndex, RecordingIndex, without_participant};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
@@ -136,10 +136,22 @@ impl Recorder {
             duration_ms,
             erased,
             composes: self.settings.composes,
-            kept_days: self.settings.kept_days,
+            kept_days: self.kept_days(task),
             missing,
         };
         self.propose(task, command).await.map_err(FinishError::Rejected)
+    }
+
+    /// The retention period for a recording that ends now. A period that most nodes don't share is not used, because
+    /// the deletion date would remain after the setting is corrected.
+    pub(super) fn kept_days(&self, task: Task) -> Option<u32> {
+        let days = self.settings.kept_days?;
+        if self.directory.read_local().minority_settings(self.node).contains_key(RECORDING_RETENTION_KEY) {
+            let recording = task.recording;
+            tracing::warn!(%recording, "`recording.keep_days` differs between nodes and is not applied to a recording");
+            return None;
+        }
+        Some(days)
     }
 
     /// Sets or clears the message that tells hosts why the recording is not playable yet.
@@ -154,7 +166,7 @@ impl Recorder {
 
     async fn fail(&self, task: Task, problem: &str) {
         let Task { meeting, recording, epoch } = task;
-        let (kept_days, problem) = (self.settings.kept_days, problem.to_owned());
+        let (kept_days, problem) = (self.kept_days(task), problem.to_owned());
         let command = RecordingCommand::Fail { meeting, recording, epoch, problem, kept_days };
         if let Err(rejection) = self.propose(task, command).await {
             tracing::info!(%rejection, %recording, "could not finish a recording");

@@ -140,6 +140,8 @@ impl Command {
             Self::SetAudience { size: 0, .. }
             | Self::RegisterNode { .. }
             | Self::MoveNode { .. }
+            | Self::ReportDisk { .. }
+            | Self::ReportSettings { .. }
             | Self::NodeDown { .. }
             | Self::RemoveNode { .. }
             | Self::CloseSession { .. }

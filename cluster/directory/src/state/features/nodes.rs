@@ -1,5 +1,6 @@
 //! Commands that admit, register and remove nodes, or mark them as down.
 
+pub(crate) mod settings;
 #[cfg(test)]
 mod tests;
 
@@ -10,7 +11,8 @@ use uuid::Uuid;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::versions::FORMAT;
 use crate::model::{
-    Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, ParticipantId, RoomId, SessionId, Timestamp,
+    DiskStatus, Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, ParticipantId, RoomId, SessionId,
+    Timestamp,
 };
 use crate::placement;
 use crate::state::{Applied, EventKind, Rejection, State};
@@ -39,7 +41,8 @@ pub enum MembershipStatus {
 struct_layout!(NodeAddresses { http, control, media_link });
 struct_layout!(NodeNames { http, control, media_link });
 enum_layout!(NodeStatus { 0: Up, 1: Down });
-struct_layout!(Node { id, epoch, addresses, workers, zone, version, status, registered_at } since 2 { host, url, drain, names });
+struct_layout!(Node { id, epoch, addresses, workers, zone, version, status, registered_at } since 2 { host, url, drain, names } since 3 { disk });
+enum_layout!(DiskStatus { 0: Normal, 1 since 3: NearlyFull, 2 since 3: Full });
 struct_layout!(Drain { since, until, rate });
 
 impl State {
@@ -130,11 +133,11 @@ impl State {
             return Err(Rejection::TooLarge);
         }
         let epoch = self.revision;
-        // Keep the host, URL and names. The node announces them again if they have changed.
-        let (host, url, names) = self
+        // Keep the host, URL, names and disk status. The node announces them again if they have changed.
+        let (host, url, names, disk) = self
             .nodes
             .get(&id)
-            .map(|node| (node.host.clone(), node.url.clone(), node.names.clone()))
+            .map(|node| (node.host.clone(), node.url.clone(), node.names.clone(), node.disk))
             .unwrap_or_default();
         self.nodes.insert(
             id,
@@ -151,6 +154,7 @@ impl State {
                 url,
                 drain: None,
                 names,
+                disk,
             },
         );
         self.begin_epoch(id, epoch, registration);
@@ -172,6 +176,14 @@ impl State {
         if is_moved {
             self.emit(EventKind::NodeChanged { node: id });
         }
+        Ok(Applied::Done)
+    }
+
+    pub(crate) fn report_disk(&mut self, id: NodeId, disk: DiskStatus) -> Result<Applied, Rejection> {
+        let node = self.nodes.get(&id).ok_or(Rejection::NodeNotCurrent)?;
+        let node = Node { disk, ..node.clone() };
+        self.nodes.insert(id, node);
+        self.emit(EventKind::NodeChanged { node: id });
         Ok(Applied::Done)
     }
 
@@ -246,6 +258,7 @@ impl State {
         }
         self.nodes.remove(&id);
         self.admitted.remove(&id);
+        self.shared_settings.remove(&id);
         self.removed.insert(id, self.now);
         self.remove_proposer(id);
         self.lose_sessions_on(id);
@@ -316,8 +329,8 @@ impl State {
         participants + waiting + viewers.map(|size| usize::try_from(size).unwrap_or(usize::MAX)).sum::<usize>()
     }
 
-    /// The home node that placement currently selects for a room. A draining node is selected only if there is no
-    /// other.
+    /// The home node that placement currently selects for a room. A node that is draining or short of disk space is
+    /// selected only if there is no other.
     pub(crate) fn home_for(&self, room: RoomId) -> Option<NodeId> {
         let up = || self.nodes.values().filter(|node| node.status == NodeStatus::Up);
         placement::home(room, up().filter(|node| node.is_available()).map(|node| node.id))

@@ -1,0 +1,48 @@
+//! The warnings about single nodes in `plenary cluster status`.
+
+use plenary_directory::directory::RaftStatus;
+use plenary_directory::model::{DiskStatus, Node, NodeId};
+use plenary_directory::state::State;
+use serde::{Deserialize, Serialize};
+
+use crate::membership::settings;
+
+/// A problem of one node that the operator should fix.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct NodeWarning {
+    pub node: NodeId,
+    pub kind: WarningKind,
+    /// The cause and the fix.
+    pub message: String,
+}
+
+/// What a warning is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum WarningKind {
+    Disk,
+    Settings,
+}
+
+/// The warnings about all nodes, by node.
+pub(super) fn collect(state: &State, raft: &RaftStatus) -> Vec<NodeWarning> {
+    let mut warnings = Vec::new();
+    for node in state.nodes() {
+        let mut add = |kind, message: Option<String>| {
+            warnings.extend(message.map(|message| NodeWarning { node: node.id, kind, message }));
+        };
+        add(WarningKind::Disk, disk(node, raft));
+        add(WarningKind::Settings, settings::describe(&state.minority_settings(node.id)));
+    }
+    warnings
+}
+
+fn disk(node: &Node, raft: &RaftStatus) -> Option<String> {
+    let problem = match node.disk {
+        // This node knows about its own disk even if it can't report it to the cluster.
+        DiskStatus::Normal if raft.full_disk != Some(node.id) => return None,
+        DiskStatus::Normal | DiskStatus::NearlyFull => "nearly full",
+        DiskStatus::Full => "full, and the node may stop soon",
+    };
+    Some(format!("its disk is {problem}: free space on the disk with its `data_dir`"))
+}

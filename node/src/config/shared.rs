@@ -1,0 +1,111 @@
+//! The list of the settings that must be the same on every node. The docs mark them with **=**.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::{Claims, Config, Issuer};
+
+/// Lists keys with their values. A key is the path of its field; `=> value` replaces the field's value.
+macro_rules! settings {
+    ($config:ident: $($first:ident $(.$rest:ident)* $(=> $value:expr)?,)+) => {
+        BTreeMap::from([$((
+            concat!(stringify!($first) $(, ".", stringify!($rest))*),
+            settings!(@value $config.$first$(.$rest)* $(, $value)?),
+        ),)+])
+    };
+    (@value $field:expr) => { json!($field) };
+    (@value $field:expr, $value:expr) => { json!($value) };
+}
+
+impl Config {
+    /// The shared settings by key, including secrets. Different spellings of a value give the same result. Releases
+    /// compare these values with each other, so the form of a value must not change.
+    pub(crate) fn shared_settings(&self) -> BTreeMap<&'static str, Value> {
+        let (config, bucket) = (self, &self.storage.bucket);
+        settings! { config:
+            http.url => config.http.address(),
+            auth.guest_users,
+            auth.issuers => config.auth.issuers.iter().map(issuer).collect::<BTreeSet<_>>(),
+            retention.meeting_days,
+            storage.file_mb,
+            storage.meeting_mb,
+            storage.tenant_mb,
+            storage.bucket.name,
+            storage.bucket.endpoint => bucket.request_endpoint(),
+            storage.bucket.region => if bucket.region.is_empty() { "us-east-1" } else { bucket.region.as_str() },
+            storage.bucket.virtual_hosted,
+            storage.bucket.prefix,
+            recording.camera_height,
+            recording.compose,
+            recording.keep_days,
+            recording.wait_seconds,
+            speech.model,
+            speech.threads,
+            mail.smtp => config.mail.smtp.0,
+            mail.from,
+            mail.remind_minutes,
+            mail.daily_per_user,
+            mail.daily_per_tenant,
+            mail.oauth.token_url,
+            mail.oauth.client_id,
+            mail.oauth.secret => config.mail.oauth.secret.0,
+            mail.oauth.scope,
+            webhooks.private_networks => unordered(&config.webhooks.private_networks),
+            webhooks.allow_http,
+            webhooks.retry_ms,
+            webhooks.retry_days,
+        }
+    }
+}
+
+fn issuer(issuer: &Issuer) -> String {
+    let Issuer { algorithm, secret, jwks, issuer, audience, tenant, claims, admins, trust_emails } = issuer;
+    let Claims { user, tenant: tenant_claim, name, email, user_type } = claims;
+    let claims = [user, tenant_claim, name, email, user_type];
+    json!([algorithm, secret.0, jwks, issuer, audience, tenant, claims, unordered(admins), trust_emails]).to_string()
+}
+
+fn unordered(list: &[impl ToString]) -> BTreeSet<String> {
+    list.iter().map(ToString::to_string).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::tests::load;
+
+    /// The keys that the configuration page marks with **=**.
+    fn documented() -> BTreeSet<String> {
+        let (mut keys, mut section) = (BTreeSet::new(), String::new());
+        for line in include_str!("../../../docs/operators/configuration.md").lines() {
+            if line.starts_with("##") {
+                section = line.split(['[', ']']).nth(1).map(|name| format!("{name}.")).unwrap_or_default();
+            } else if let Some((names, _)) = line.strip_prefix("| ").and_then(|row| row.split_once("**=**")) {
+                keys.extend(names.split('`').skip(1).step_by(2).map(|name| format!("{section}{name}")));
+            }
+        }
+        keys
+    }
+
+    #[test]
+    fn the_keys_that_the_docs_mark_as_shared_are_compared() {
+        let compared: BTreeSet<String> = Config::default().shared_settings().into_keys().map(str::to_owned).collect();
+        let documented = documented();
+        let unmatched: Vec<&String> = compared.symmetric_difference(&documented).collect();
+        assert!(unmatched.is_empty(), "list {unmatched:?} both in `Config::shared_settings` and in configuration.md");
+    }
+
+    #[test]
+    fn values_are_compared_and_not_their_spelling() {
+        let shared = |text: &str| load(text).expect("a good file").shared_settings();
+        let issuer = |secret: &str| format!("[[auth.issuers]]\nsecret = \"{}\"\n", secret.repeat(32));
+        let one = "zone = 'a'\nhttp.url = 'https://example.org'\nretention.meeting_days = 14\n\
+                   webhooks.private_networks = ['10.0.0.0/8', 'fd00::/8']\n";
+        let other = "zone = 'b'\nhttp.url = 'https://example.org/'\nretention.meeting_days = '2 weeks'\n\
+                     webhooks.private_networks = 'fd00::/8, 10.0.0.0/8'\n";
+        let (a, b) = (issuer("a"), issuer("b"));
+        assert_eq!(shared(&format!("{one}{a}{b}")), shared(&format!("{other}{b}{a}")));
+        assert_ne!(shared(&a), shared(&b));
+    }
+}

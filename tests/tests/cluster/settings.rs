@@ -1,0 +1,56 @@
+//! Nodes that disagree about the settings that must be the same on every node.
+
+use std::fs::OpenOptions;
+use std::io::Write;
+
+use anyhow::{Context, Result, ensure};
+use plenary_tests::{Cluster, until};
+use serde_json::json;
+
+const DAY_MS: i64 = 86_400_000;
+
+const SECRET: &str = "a secret that only the operator may know";
+
+/// Restarts a node with a retention period of one day and with an issuer.
+async fn reconfigure(cluster: &mut Cluster, number: usize) -> Result<()> {
+    let mut file = OpenOptions::new().append(true).open(cluster.node(number).folder().join("node.toml"))?;
+    writeln!(file, "[retention]\nmeeting_days = 1\n[[auth.issuers]]\nsecret = {SECRET:?}")?;
+    cluster.restart_with(number, &[]).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn differing_settings_are_reported_and_stop_retention() -> Result<()> {
+    // Node 1 is the only voter, so it leads and applies retention as soon as it has started.
+    let (mut cluster, controls) = Cluster::start_with_fault_controls(2).await?;
+    let path = format!("/api/meeting/{}", cluster.create_live_meeting().await?.id);
+    cluster.host(1)?.post(&format!("{path}/end"), json!({})).await?.success()?;
+    let token = cluster.node(1).command(&["token", "user", "--user", "host", "--minutes", "10000"]).await?;
+    controls.iter().try_for_each(|control| control.set_clock_offset_ms(2 * DAY_MS))?;
+
+    reconfigure(&mut cluster, 1).await?;
+    let (node, other) = (cluster.node(1), cluster.node(2).ports().node);
+    let difference = format!("`auth.issuers`, `retention.meeting_days` differ from node {other}");
+    ensure!(node.log().lines().any(|line| line.contains("WARN") && line.contains(&difference)), "{}", node.tail());
+    let (text, status) = (node.command(&["cluster", "status"]).await?, node.status().await?);
+    ensure!(
+        text.contains(&format!("warning: node 1: {difference}")) && text.contains("retention deletes nothing"),
+        "{text}"
+    );
+    let warning = status["warnings"].get(0).context("a warning")?;
+    ensure!(warning["node"] == 1 && warning["kind"] == "settings", "{warning}");
+    let metrics = node.rest()?.text("/metrics").await?;
+    ensure!(metrics.contains("plenary_settings_differing 2") && metrics.contains("plenary_retention_paused 1"));
+    ensure!(![node.log(), text, status.to_string(), metrics].concat().contains(SECRET));
+    let has_refused = async || Ok(node.log().contains("until all nodes report the same retention").then_some(()));
+    until("retention has found the meeting and kept it", has_refused).await?;
+    node.rest()?.with_token(&token).get(&path).await?.success()?;
+
+    reconfigure(&mut cluster, 2).await?;
+    until("the settings match", async || Ok(cluster.node(1).log().contains("match again").then_some(()))).await?;
+    ensure!(cluster.node(1).status().await?["warnings"] == json!([]));
+    // Restart the leader, because its next pass is ten minutes away. Node 2 must not register again meanwhile.
+    cluster.kill(2);
+    cluster.restart_with(1, &[]).await?;
+    let host = cluster.node(1).rest()?.with_token(token);
+    until("the meeting is deleted", async || Ok((host.get(&path).await?.status == 404).then_some(()))).await
+}
