@@ -29,7 +29,7 @@ pub(crate) mod wire;
 #[cfg(test)]
 mod tests;
 
-pub use crate::store::StoreError;
+pub use crate::store::{StoreError, create_store, read_state, write_state};
 pub use node::{InitializeError, Options, RaftNode, Registration, StartError};
 pub use plenary_directory::record::RecordError;
 pub use recovery::{Answer, LogPosition, OtherNode, RecoveryError, Survivor};

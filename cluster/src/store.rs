@@ -20,6 +20,7 @@
 //! - **Invariant:** the rows on disk are never ahead of the log on disk.
 //! - **Invariant:** no value of the state is larger than 32 KiB. Snapshots are plain files.
 
+mod backup;
 mod check;
 mod copy;
 mod entry_cache;
@@ -48,6 +49,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+pub use backup::{create_store, read_state, write_state};
 pub(crate) use copy::copy_log;
 pub(crate) use fingerprint::Fingerprints;
 pub(crate) use log::LogStore;

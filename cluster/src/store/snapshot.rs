@@ -102,24 +102,7 @@ impl Snapshots {
     /// Writes a snapshot of a state and makes it the current one.
     pub(super) fn write(&self, meta: &SnapshotMeta, state: &State) -> Result<SnapshotFile, StorageFault> {
         let mut writer = self.create()?;
-        writer.file.write_all(MAGIC)?;
-        write_frame(&mut writer.file, &encode(meta))?;
-        let mut rows: Vec<Row> = Vec::new();
-        let mut size = 0;
-        for change in state.changes_since(&State::default()) {
-            let Change { key, after: Some(value), .. } = change? else { continue };
-            size += key.len() + value.len();
-            rows.push((key, value));
-            if size >= FRAME_SIZE {
-                write_frame(&mut writer.file, &encode(&rows))?;
-                rows.clear();
-                size = 0;
-            }
-        }
-        if !rows.is_empty() {
-            write_frame(&mut writer.file, &encode(&rows))?;
-        }
-        write_frame(&mut writer.file, &encode(&Vec::<Row>::new()))?;
+        write_snapshot(&mut writer.file, meta, state)?;
         let file = writer.finish(meta)?;
         self.set_current(meta, &file)?;
         Ok(file)
@@ -161,6 +144,29 @@ impl Snapshots {
         }
         Ok(())
     }
+}
+
+/// Writes the content of a snapshot.
+pub(super) fn write_snapshot(to: &mut impl Write, meta: &SnapshotMeta, state: &State) -> Result<(), StorageFault> {
+    to.write_all(MAGIC)?;
+    write_frame(to, &encode(meta))?;
+    let mut rows: Vec<Row> = Vec::new();
+    let mut size = 0;
+    for change in state.changes_since(&State::default()) {
+        let Change { key, after: Some(value), .. } = change? else { continue };
+        size += key.len() + value.len();
+        rows.push((key, value));
+        if size >= FRAME_SIZE {
+            write_frame(to, &encode(&rows))?;
+            rows.clear();
+            size = 0;
+        }
+    }
+    if !rows.is_empty() {
+        write_frame(to, &encode(&rows))?;
+    }
+    write_frame(to, &encode(&Vec::<Row>::new()))?;
+    Ok(())
 }
 
 /// The log index at which a finished snapshot ends, from its name.
@@ -210,15 +216,20 @@ impl Drop for SnapshotWriter {
     }
 }
 
-/// Reads a snapshot file.
-pub(super) struct SnapshotReader {
-    file: BufReader<File>,
+/// Reads a snapshot.
+pub(super) struct SnapshotReader<R = BufReader<File>> {
+    file: R,
     pub(super) meta: SnapshotMeta,
 }
 
 impl SnapshotReader {
     pub(super) fn open(path: &Path) -> Result<Self, StorageFault> {
-        let mut file = BufReader::new(File::open(path)?);
+        Self::new(BufReader::new(File::open(path)?))
+    }
+}
+
+impl<R: Read> SnapshotReader<R> {
+    pub(super) fn new(mut file: R) -> Result<Self, StorageFault> {
         let mut magic = [0; MAGIC.len()];
         file.read_exact(&mut magic)?;
         if magic != *MAGIC {
