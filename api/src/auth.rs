@@ -43,6 +43,6 @@ pub use renewal::Renewal;
 pub(crate) use renewal::new_account_id;
 pub use ticket::Ticket;
 pub(crate) use token::{AccountToken, DEFAULT_TENANT, VerifiedToken};
-pub use token::{Grant, Owner, TokenError, Tokens};
+pub use token::{Grant, Owner, TokenError, TokenKeys, Tokens};
 pub(crate) use user::GUEST;
 pub use user::{ADMIN, User};

@@ -8,9 +8,10 @@ use std::time::Duration;
 use axum::http::HeaderValue;
 use ipnet::IpNet;
 use plenary_directory::model::{MailQuota, StorageQuota};
+use tokio::sync::watch;
 
 pub use crate::auth::turn::Turn;
-use crate::auth::{Issuer, Keyring};
+use crate::auth::{Issuer, Keyring, TokenKeys};
 pub use crate::client_address::parse_proxy;
 pub use crate::limits::rate::Limits;
 pub use webhooks::ReceiverRules;
@@ -18,8 +19,10 @@ pub use webhooks::ReceiverRules;
 /// Settings of the HTTP server and of signalling.
 #[derive(Clone)]
 pub struct Settings {
-    /// The secret that signs tokens. It must be the same on all nodes of the cluster.
+    /// The secret of stored hashes, such as pseudonyms. It must be the same on all nodes, and must never change.
     pub secret: Vec<u8>,
+    /// The keys of this cluster's tokens. When they change, connected clients get new tokens.
+    pub token_keys: watch::Receiver<TokenKeys>,
     /// Whether `POST /api/auth/guest` gives everyone a user token. Meant for development.
     pub guest_tokens: bool,
     /// The lifetime of these guest tokens.
@@ -69,6 +72,7 @@ impl Settings {
     pub fn new(secret: Vec<u8>, keyring: Arc<Keyring>) -> Self {
         let guest_lifetime = Duration::from_hours(12);
         Self {
+            token_keys: TokenKeys::fixed(&secret),
             secret,
             guest_tokens: false,
             guest_lifetime,

@@ -24,6 +24,7 @@ pub use warnings::{NodeWarning, WarningKind};
 use crate::data_folder;
 use crate::link::LinkStats;
 use crate::membership::connectivity::Unreachable;
+use crate::membership::key_replacement::Order;
 
 /// How long one request may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -68,6 +69,10 @@ pub enum Request {
     People { node: NodeId },
     /// Replaces this node's certificate. Returns [`Renewed`].
     Rotate,
+    /// Returns a list of all members, with the keys that they present.
+    MemberKeys,
+    /// Makes all members take a step in the replacement of the cluster's keys. Returns `null`.
+    ReplaceKeys(Box<Order>),
     /// Returns a list of audit trail entries.
     Audit {
         /// The sequence number of the first entry.

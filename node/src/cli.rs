@@ -10,6 +10,7 @@ mod init;
 mod load;
 mod node;
 mod recover;
+mod replace_keys;
 mod token;
 
 use std::io::{self, ErrorKind, Write};

@@ -6,6 +6,7 @@
 //! **Invitation tokens** (audience `plenary-invited`) are part of the links in emails and name the invited email
 //! address. No type of token is accepted in place of another.
 
+mod keys;
 mod room;
 
 use std::borrow::Cow;
@@ -13,13 +14,15 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use jsonwebtoken::errors::ErrorKind;
-use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation, decode, encode, get_current_timestamp};
+use jsonwebtoken::{Algorithm, Header, Validation, decode, encode, get_current_timestamp};
 use plenary_directory::clock::Clock;
 use plenary_directory::model::{MeetingId, TenantId, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
 
 use super::issuer::Issuer;
 use super::user::User;
+pub use keys::TokenKeys;
 pub(super) use room::RoomClaims;
 pub use room::{Grant, Owner};
 
@@ -106,7 +109,7 @@ pub(crate) struct AccountToken {
 
 /// Verifies one type of token that this cluster issues.
 pub(super) struct Verifier {
-    key: DecodingKey,
+    keys: watch::Receiver<TokenKeys>,
     /// The accepted algorithm and audience.
     validation: Validation,
     clock: Clock,
@@ -114,7 +117,7 @@ pub(super) struct Verifier {
 
 /// Issues and verifies tokens.
 pub struct Tokens {
-    signing: EncodingKey,
+    keys: watch::Receiver<TokenKeys>,
     user: Verifier,
     room: Verifier,
     pub(super) ticket: Verifier,
@@ -170,16 +173,19 @@ impl Tokens {
     /// Creates the token issuer and verifiers from the cluster's secret.
     #[must_use]
     pub fn new(secret: &[u8]) -> Self {
-        let verifier = |audience| Verifier {
-            key: DecodingKey::from_secret(secret),
-            validation: hs256_validation(audience),
-            clock: Clock::system(),
-        };
+        Self::with_keys(&TokenKeys::fixed(secret))
+    }
+
+    /// Creates the token issuer and verifiers from keys that can be replaced at any time.
+    #[must_use]
+    pub fn with_keys(keys: &watch::Receiver<TokenKeys>) -> Self {
+        let verifier =
+            |audience| Verifier { keys: keys.clone(), validation: hs256_validation(audience), clock: Clock::system() };
         let mut invited = verifier(INVITED_AUDIENCE);
         // Invitation tokens have no expiry time. They stay valid while the invitation exists in the directory.
         invited.validation.set_required_spec_claims(&["aud"]);
         Self {
-            signing: EncodingKey::from_secret(secret),
+            keys: keys.clone(),
             user: verifier(USER_AUDIENCE),
             room: verifier(ROOM_AUDIENCE),
             ticket: verifier(TICKET_AUDIENCE),
@@ -189,6 +195,13 @@ impl Tokens {
             invited,
             issuers: Vec::new(),
         }
+    }
+
+    /// Notifies of changes to the keys from now on.
+    pub(crate) fn key_changes(&self) -> watch::Receiver<TokenKeys> {
+        let mut changes = self.keys.clone();
+        changes.mark_unchanged();
+        changes
     }
 
     /// Also accepts user tokens of these issuers.
@@ -307,7 +320,7 @@ impl Tokens {
     }
 
     pub(super) fn sign(&self, claims: &impl Serialize) -> Result<String, TokenError> {
-        encode(&Header::new(Algorithm::HS256), claims, &self.signing).map_err(|_| TokenError::Invalid)
+        encode(&Header::new(Algorithm::HS256), claims, &self.keys.borrow().signing).map_err(|_| TokenError::Invalid)
     }
 }
 
@@ -316,11 +329,15 @@ impl Verifier {
         if token.len() > MAX_TOKEN_BYTES {
             return Err(TokenError::Invalid);
         }
-        match decode::<C>(token, &self.key, &self.validation_now()) {
-            Ok(data) => Ok(data.claims),
-            Err(error) if matches!(error.kind(), ErrorKind::ExpiredSignature) => Err(TokenError::Expired),
-            Err(_) => Err(TokenError::Invalid),
+        let validation = self.validation_now();
+        for key in &self.keys.borrow().accepted {
+            match decode::<C>(token, key, &validation) {
+                Ok(data) => return Ok(data.claims),
+                Err(error) if matches!(error.kind(), ErrorKind::ExpiredSignature) => return Err(TokenError::Expired),
+                Err(_) => {}
+            }
         }
+        Err(TokenError::Invalid)
     }
 
     /// The validation rules, adjusted to the configured clock. `jsonwebtoken` always reads the system clock, so the
@@ -379,6 +396,7 @@ pub(super) fn expiry(now: Timestamp, lifetime: Duration) -> i64 {
 
 #[cfg(test)]
 mod tests {
+    use jsonwebtoken::EncodingKey;
     use plenary_directory::model::{ParticipantId, Role, RoomId};
 
     use super::*;

@@ -27,6 +27,7 @@ use super::{
 use crate::data_folder;
 use crate::link::{Identity, JoinToken, MediaLink};
 use crate::membership::connectivity::Connectivity;
+use crate::membership::key_replacement::{self, KeyReplacement};
 use crate::membership::renewal::Renewal;
 use crate::workers::media_adapter::MediaAdapter;
 
@@ -36,7 +37,8 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 /// How long a removal is retried. It may have to wait for an election.
 const REMOVE_TIMEOUT: Duration = Duration::from_secs(6);
 
-const MAX_REQUEST_BYTES: u64 = 1024;
+/// The maximum size of a request. The largest has new keys and about 130 bytes for each node.
+const MAX_REQUEST_BYTES: u64 = 1 << 20;
 
 /// The parts of the node that operators can inspect and control.
 pub(crate) struct AdminServer {
@@ -44,6 +46,7 @@ pub(crate) struct AdminServer {
     /// This node's identity, for join tokens.
     pub(crate) identity: Arc<Identity>,
     pub(crate) renewal: Arc<Renewal>,
+    pub(crate) key_replacement: Arc<KeyReplacement>,
     pub(crate) media: Arc<MediaAdapter>,
     pub(crate) links: Arc<MediaLink>,
     /// The addresses that each worker announces to clients.
@@ -131,6 +134,8 @@ impl AdminServer {
                 self.renewal.renew().map_err(|error| format!("could not renew the certificate: {error}"))?;
                 json(Renewed { node: self.identity.node() })
             }
+            Request::MemberKeys => json(self.key_replacement.members().await?),
+            Request::ReplaceKeys(order) => self.key_replacement.take_everywhere(*order).await.map(|()| Value::Null),
             Request::Audit { from, most } => {
                 let state = self.directory.read_linearizable().await.map_err(|error| error.to_string())?;
                 json(state.audit(from).take(usize::try_from(most).unwrap_or(usize::MAX)).collect::<Vec<&AuditEntry>>())
@@ -228,10 +233,15 @@ impl AdminServer {
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let loads = self.loads.reports().into_iter();
         let raft = self.directory.status();
+        let mut warnings = warnings::collect(&state, &raft);
+        if self.identity.keys().is_being_replaced() {
+            let message = key_replacement::UNFINISHED.to_owned();
+            warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::Keys, message });
+        }
         Status {
             node,
             epoch,
-            warnings: warnings::collect(&state, &raft),
+            warnings,
             raft,
             cluster_version: state.cluster_version(),
             nodes: state.nodes().cloned().collect(),

@@ -22,6 +22,8 @@ pub struct NodeWarning {
 pub enum WarningKind {
     Disk,
     Settings,
+    /// Only the node itself reports this.
+    Keys,
 }
 
 /// The warnings about all nodes, by node.

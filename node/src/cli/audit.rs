@@ -50,9 +50,21 @@ impl Audit {
             AuditCommand::Verify { file: Some(file) } => {
                 let text =
                     std::fs::read_to_string(file).map_err(|error| anyhow::anyhow!("{}: {error}", file.display()))?;
-                summary(&trail::read(&text, &self.secret()?)?)
+                self.verify(&text)
             }
         }
+    }
+
+    /// Verifies an exported trail, which may be older than the cluster's keys.
+    fn verify(&self, text: &str) -> anyhow::Result<()> {
+        let keys = identity::load(&self.folder.path()?)?.keys();
+        let error = match trail::read(text, &keys.secret().hmac_key()) {
+            Ok(entries) => return summary(&entries),
+            Err(error) => error,
+        };
+        let replaced = keys.replaced_secrets().find_map(|secret| trail::read(text, &secret.hmac_key()).ok());
+        summary(&replaced.ok_or(error)?)?;
+        say("the file was sealed with keys that have been replaced: anyone who has those keys could have written it")
     }
 
     fn fetch_entries(&self) -> anyhow::Result<Vec<AuditEntry>> {

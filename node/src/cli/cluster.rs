@@ -11,8 +11,10 @@ use serde::de::DeserializeOwned;
 
 use super::folder::Folder;
 use super::recover::Recover;
+use super::replace_keys::ReplaceKeys;
 use super::{say, span};
 use crate::admin::{self, Leader, Minted, Removed, Renewed, Request, Status};
+use crate::membership::identity;
 
 /// Show the state of the cluster and manage its nodes, through the node on this machine.
 #[derive(Debug, Args)]
@@ -59,6 +61,10 @@ enum Question {
     Recover(Recover),
     /// Renew this node's certificate now. Nodes also renew it automatically, long before it expires.
     Rotate,
+    /// Print the fingerprint of this node's own key, for `replace-keys`.
+    Fingerprint,
+    /// Replace the keys of the cluster while calls continue, such as after a machine was lost. Users must sign in again.
+    ReplaceKeys(ReplaceKeys),
 }
 
 impl Cluster {
@@ -76,6 +82,11 @@ impl Cluster {
                 format!("node {} is the leader", done.leader)
             }),
             Question::Recover(recover) => recover.run(&self.folder.path()?, self.json),
+            Question::Fingerprint => {
+                let key = identity::load(&self.folder.path()?)?.key();
+                say(&if self.json { serde_json::json!({ "fingerprint": key }).to_string() } else { key.to_string() })
+            }
+            Question::ReplaceKeys(replace) => replace.run(&self.folder.path()?, self.json),
             Question::Rotate => {
                 self.ask(&Request::Rotate, |done: &Renewed| format!("node {} has a new certificate", done.node))
             }

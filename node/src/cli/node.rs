@@ -111,7 +111,7 @@ fn check_cluster(data_dir: &Path, token: Option<&str>) -> anyhow::Result<()> {
     let Some(token) = token.filter(|token| !token.trim().is_empty()) else { return Ok(()) };
     let (identity, token) = (identity::load(data_dir)?, join_token(Some(token))?);
     anyhow::ensure!(
-        token.fingerprint() == identity.ca().fingerprint(),
+        identity.keys().has_had(token.fingerprint()),
         "{} already holds node {} of another cluster, not the token's cluster; start it without --join, or use another \
          `data_dir`; to leave the old cluster, add --replace-data",
         data_dir.display(),

@@ -124,7 +124,7 @@ impl Mailer {
     /// Creates the mailer, if the configuration names a mail server.
     pub(crate) fn from_config(
         config: &Config,
-        secret: &[u8],
+        tokens: Tokens,
         directory: Arc<dyn Directory>,
         clock: Clock,
     ) -> anyhow::Result<Option<Self>> {
@@ -139,7 +139,7 @@ impl Mailer {
             pause: None,
             follows: false,
             sender: sender(&config.mail).map_err(|problem| anyhow::anyhow!("`mail.from` {problem}"))?,
-            tokens: Tokens::new(secret),
+            tokens,
             address: config.http.url.clone(),
             remind_before: Duration::from_mins(config.mail.remind_minutes.into()),
         }))

@@ -10,7 +10,7 @@ use rustls::pki_types::CertificateDer;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use uuid::Uuid;
 
-use super::pki::{NodeRole, PeerIdentity, PkiError};
+use super::pki::{Fingerprint, NodeRole, PeerIdentity, PkiError};
 use super::refusal::{Refusal, Refusals};
 use super::roster::Roster;
 use super::socket::MAX_HANDSHAKES;
@@ -156,6 +156,14 @@ impl Acceptor {
 
 /// The identity in the peer's verified certificate; `None` when it sent no certificate.
 pub(crate) fn peer_identity(connection: &Connection) -> Option<Result<PeerIdentity, PkiError>> {
-    let chain = connection.peer_identity()?.downcast::<Vec<CertificateDer<'static>>>().ok()?;
-    chain.first().map(PeerIdentity::from_certificate)
+    peer_certificate(connection).as_ref().map(PeerIdentity::from_certificate)
+}
+
+/// The fingerprint of the key that the peer has proved to hold.
+pub(crate) fn peer_key(connection: &Connection) -> Option<Fingerprint> {
+    Fingerprint::of_key_in(&peer_certificate(connection)?)
+}
+
+pub(crate) fn peer_certificate(connection: &Connection) -> Option<CertificateDer<'static>> {
+    connection.peer_identity()?.downcast::<Vec<CertificateDer<'static>>>().ok()?.into_iter().next()
 }

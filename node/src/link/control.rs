@@ -10,6 +10,7 @@
 
 mod ask;
 mod dial;
+mod pinned;
 mod probe;
 mod streams;
 mod wire;
@@ -203,6 +204,15 @@ impl ControlLink {
     /// The source addresses of a node's open connections.
     pub(crate) fn seen_at(&self, node: NodeId) -> Vec<SocketAddr> {
         self.accepted.addresses(node)
+    }
+
+    /// The connections with other nodes, in both directions. Some may be closed already.
+    pub(super) fn connections(&self) -> Vec<Connection> {
+        let mut all: Vec<Connection> = self.accepted.0.lock().iter().map(|(_, one)| one.clone()).collect();
+        for targets in [&self.targets, &self.client_streams.targets, &self.object_streams.targets] {
+            all.extend(targets.lock().values().filter_map(|target| Some(target.current()?.1)));
+        }
+        all
     }
 
     /// Closes all connections with a removed node and refuses further calls to it.

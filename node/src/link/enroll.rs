@@ -4,9 +4,12 @@
 //! The joining node trusts a server whose certificate chain ends in the CA that the token names. The member accepts a
 //! token if this cluster created it, it has not expired, and the replicated state does not list it as used. The wire
 //! format is one stream with the framing of the control link. A body is `version u16` followed by a bincode value.
+//! If the cluster has ever replaced its keys, the list of the replaced keys follows the reply. Such a cluster admits no
+//! node that is too old to read the list.
 
 use std::collections::VecDeque;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -23,7 +26,8 @@ use uuid::Uuid;
 
 use super::accept::peer_identity;
 use super::control::{Handler, WireError, read_answer, read_body, write_answer, write_body};
-use super::identity::{ClusterSecret, Identity};
+use super::identity::Identity;
+use super::keys::{ClusterKeys, ClusterSecret, ReplacedKeys};
 use super::pki::{ClusterCa, NodeKey, PkiError, check_request};
 use super::refusal::Refusal;
 use super::token::{JoinToken, TokenError};
@@ -96,6 +100,12 @@ pub enum EnrollError {
         /// The address that the member announces.
         control: SocketAddr,
     },
+    /// The joining node would miss a step of the replacement.
+    #[error(
+        "cluster: its keys are being replaced; wait for `plenary cluster replace-keys` or run it again, then create a \
+         new token"
+    )]
+    ReplacingKeys,
 }
 
 impl From<TokenError> for EnrollError {
@@ -137,7 +147,8 @@ pub enum JoinError {
     },
     /// The node at the address belongs to a different cluster than the token.
     #[error(
-        "join: the token is for another cluster than the node at {address}; create a token on a node of that cluster"
+        "join: the token is for another cluster than the node at {address}, or that cluster has replaced its keys; \
+         create a token on a node of that cluster"
     )]
     WrongCluster { address: SocketAddr },
     /// The member refused the request.
@@ -181,6 +192,8 @@ struct ReplyBody {
     ca_key: String,
     secret: [u8; 32],
     cluster: u128,
+    #[serde(skip)]
+    replaced: Vec<ReplacedKeys>,
 }
 
 /// Asks the member at `address` to admit this node. This node's control endpoint will listen at `listen`, and other
@@ -234,8 +247,8 @@ async fn ask(
     if ca.fingerprint() != token.fingerprint() {
         return Err(JoinError::WrongCluster { address });
     }
-    let secret = ClusterSecret::from_bytes(reply.secret);
-    let identity = Identity::from_parts(ca, secret, CertificateDer::from(reply.certificate), key)?;
+    let keys = ClusterKeys::new(ca, ClusterSecret::from_bytes(reply.secret), reply.replaced);
+    let identity = Identity::from_parts(keys, CertificateDer::from(reply.certificate), key)?;
     Ok(Joined { identity, introducer })
 }
 
@@ -258,6 +271,9 @@ async fn exchange(
     let answer = read_answer(&mut recv).await.map_err(|error| malformed(&error))?;
     let answer = answer.map_err(|reason| malformed(&reason))?;
     let version = version(&answer).ok_or_else(|| malformed(&"version"))?;
+    if let Ok((reply, replaced)) = decode::<(Result<ReplyBody, EnrollError>, _)>(&answer, version) {
+        return Ok((introducer, reply.map(|reply| ReplyBody { replaced, ..reply })));
+    }
     Ok((introducer, decode(&answer, version).map_err(|what| malformed(&what))?))
 }
 
@@ -366,7 +382,11 @@ async fn serve(
     };
     // Respond in the version of the request, so that the joining node can decode it.
     let version = version(&body).filter(|version| *version <= ENROLMENT).unwrap_or(1);
-    write_answer(&mut send, Ok(encode(version, &reply))).await?;
+    let answer = match &reply {
+        Ok(ReplyBody { replaced, .. }) if !replaced.is_empty() => encode(version, &(&reply, replaced)),
+        Ok(_) | Err(_) => encode(version, &reply),
+    };
+    write_answer(&mut send, Ok(answer)).await?;
     // Wait for the acknowledgement: dropping the connection earlier would discard the response.
     let _ = send.stopped().await;
     Ok(outcome)
@@ -377,6 +397,8 @@ struct VerifiedRequest {
     enroll: EnrollRequest,
     signing_request: Vec<u8>,
     token: JoinToken,
+    /// The keys that signed the token. The node gets only these, even if they are replaced while it is being admitted.
+    keys: Arc<ClusterKeys>,
     /// Whether the joining node responds to the reachability check.
     answers: bool,
 }
@@ -387,32 +409,37 @@ fn verify(identity: &Identity, body: &[u8]) -> Result<VerifiedRequest, EnrollErr
         _ => decode(body, ENROLMENT).map_err(malformed)?,
     };
     let token: JoinToken = request.token.parse()?;
-    token.verify(identity.secret(), identity.now())?;
+    let keys = identity.keys();
+    token.verify(keys.secret(), identity.now())?;
+    if keys.is_being_replaced() {
+        return Err(EnrollError::ReplacingKeys);
+    }
     // Check the signing request first, so that an invalid one does not use up the token.
     check_request(&request.signing_request).map_err(|_| malformed("key"))?;
     let enroll = EnrollRequest { token: token.id(), expires: token.expires(), control: request.control, format };
     // Nodes of the first release don't respond to the reachability check.
     let answers = version(body) != Some(1);
-    Ok(VerifiedRequest { enroll, signing_request: request.signing_request, token, answers })
+    Ok(VerifiedRequest { enroll, signing_request: request.signing_request, token, keys, answers })
 }
 
 async fn decide(
     identity: &Identity,
     handler: &dyn Handler,
-    VerifiedRequest { enroll, signing_request, token, answers }: VerifiedRequest,
+    VerifiedRequest { enroll, signing_request, token, keys, answers }: VerifiedRequest,
 ) -> Result<(NodeId, ReplyBody), EnrollError> {
     if answers && !reach::is_reached(enroll.control, &token).await {
         return Err(EnrollError::Unreachable { control: enroll.control });
     }
     let node = handler.enroll(enroll).await?.node;
-    let ca = identity.ca();
+    let ca = keys.ca();
     let certificate = ca.issue(node, &signing_request, identity.now()).map_err(|_| malformed("key"))?;
     let reply = ReplyBody {
         certificate: certificate.to_vec(),
         ca_certificate: ca.certificate().to_vec(),
         ca_key: ca.key_pem(),
-        secret: *identity.secret().as_bytes(),
+        secret: *keys.secret().as_bytes(),
         cluster: identity.cluster().as_u128(),
+        replaced: keys.replaced().to_vec(),
     };
     Ok((node, reply))
 }

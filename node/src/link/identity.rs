@@ -4,10 +4,10 @@
 //! |---|---|
 //! | `cluster.id` | the cluster's UUID |
 //! | `cluster-ca.pem`, `cluster-ca.key` | the certificate authority |
-//! | `cluster.secret` | 32 random bytes in hexadecimal; signs join tokens |
+//! | `cluster.secret` | 32 random bytes in hexadecimal; signs tokens |
+//! | `cluster.keys` | takes the place of the three files above once a replacement of the keys has begun; one JSON file, so that each step is atomic |
 //! | `node.pem` | this node's certificate and key, in one file so that a renewal replaces both or neither; written last, so that its presence means the identity is complete |
 
-use std::fmt;
 use std::fs;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -16,74 +16,26 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use aws_lc_rs::hmac;
+use plenary_api::auth::TokenKeys;
 use plenary_directory::clock::Clock;
 use plenary_directory::model::{NodeId, Timestamp};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::time_provider::TimeProvider;
+use tokio::sync::watch;
 use uuid::Uuid;
 
+use super::keys::{ClusterKeys, ClusterSecret, KeySet, Step};
 use super::pki::{
-    ClusterCa, NodeKey, NodeRole, PeerIdentity, PkiError, certificate_from_pem, certificate_to_pem, renewal_time,
+    ClusterCa, Fingerprint, NodeKey, NodeRole, PeerIdentity, PkiError, certificate_from_pem, certificate_to_pem,
+    renewal_time,
 };
 
 const CLUSTER_ID: &str = "cluster.id";
 const CA_CERTIFICATE: &str = "cluster-ca.pem";
 const CA_KEY: &str = "cluster-ca.key";
 const SECRET: &str = "cluster.secret";
+const KEYS: &str = "cluster.keys";
 const NODE_CERTIFICATE: &str = "node.pem";
-
-/// A secret shared by all nodes of the cluster. Join tokens are signed with it.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ClusterSecret([u8; 32]);
-
-impl ClusterSecret {
-    /// Generates a new secret.
-    ///
-    /// # Errors
-    /// When the system provides no random numbers.
-    pub fn generate() -> Result<Self, PkiError> {
-        let mut bytes = [0; 32];
-        aws_lc_rs::rand::fill(&mut bytes).map_err(|_| rcgen::Error::RingUnspecified)?;
-        Ok(Self(bytes))
-    }
-
-    pub(crate) const fn from_bytes(bytes: [u8; 32]) -> Self {
-        Self(bytes)
-    }
-
-    pub(crate) const fn as_bytes(&self) -> &[u8; 32] {
-        &self.0
-    }
-
-    pub(crate) fn hmac_key(&self) -> hmac::Key {
-        hmac::Key::new(hmac::HMAC_SHA256, &self.0)
-    }
-
-    fn to_hex(&self) -> String {
-        format!("{:032x}{:032x}", be_u128(&self.0, 0), be_u128(&self.0, 16))
-    }
-
-    fn from_hex(text: &str) -> Option<Self> {
-        if text.len() != 64 || !text.is_ascii() {
-            return None;
-        }
-        let mut bytes = [0; 32];
-        bytes[..16].copy_from_slice(&u128::from_str_radix(&text[..32], 16).ok()?.to_be_bytes());
-        bytes[16..].copy_from_slice(&u128::from_str_radix(&text[32..], 16).ok()?.to_be_bytes());
-        Some(Self(bytes))
-    }
-}
-
-fn be_u128(bytes: &[u8; 32], from: usize) -> u128 {
-    bytes[from..from + 16].iter().fold(0, |number, byte| number << 8 | u128::from(*byte))
-}
-
-impl fmt::Debug for ClusterSecret {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("ClusterSecret(..)")
-    }
-}
 
 /// The certificate that this node presents at the moment, with its key.
 #[derive(Debug)]
@@ -122,9 +74,10 @@ const ISSUED: &str = "issued ";
 #[derive(Debug)]
 pub struct Identity {
     peer: PeerIdentity,
-    ca: ClusterCa,
+    keys: ArcSwap<ClusterKeys>,
+    /// Follows `keys`.
+    token_keys: watch::Sender<TokenKeys>,
     credentials: ArcSwap<Credentials>,
-    secret: ClusterSecret,
     clock: IdentityClock,
 }
 
@@ -160,31 +113,67 @@ impl Identity {
     /// When the system provides no random numbers.
     pub fn issued_by(ca: ClusterCa, secret: ClusterSecret, node: NodeId, now: Timestamp) -> Result<Self, PkiError> {
         let credentials = issue(&ca, node, now)?;
-        Self::from_credentials(ca, secret, credentials)
+        Self::from_credentials(ClusterKeys::new(ca, secret, Vec::new()), credentials)
+    }
+
+    /// Creates the identity of the first node of a restored cluster. It gets a new CA, so that the former nodes can't
+    /// connect. The secrets stay the same.
+    ///
+    /// # Errors
+    /// When the system provides no random numbers.
+    pub fn for_restored(keys: &ClusterKeys, node: NodeId, now: Timestamp) -> Result<Self, PkiError> {
+        let ca = ClusterCa::generate(keys.ca().cluster(), now)?;
+        let credentials = issue(&ca, node, now)?;
+        Self::from_credentials(ClusterKeys::new(ca, keys.secret().clone(), keys.replaced().to_vec()), credentials)
     }
 
     /// Builds an identity from its parts. The certificate contains the node's id.
     ///
     /// # Errors
     /// When the certificate is not for a node of the CA's cluster.
-    pub fn from_parts(
-        ca: ClusterCa,
-        secret: ClusterSecret,
+    pub(crate) fn from_parts(
+        keys: ClusterKeys,
         certificate: CertificateDer<'static>,
         key: NodeKey,
     ) -> Result<Self, PkiError> {
-        Self::from_credentials(ca, secret, Credentials { certificate, key, issued: None })
+        Self::from_credentials(keys, Credentials { certificate, key, issued: None })
     }
 
-    fn from_credentials(ca: ClusterCa, secret: ClusterSecret, credentials: Credentials) -> Result<Self, PkiError> {
+    fn from_credentials(keys: ClusterKeys, credentials: Credentials) -> Result<Self, PkiError> {
         let peer = PeerIdentity::from_certificate(&credentials.certificate)?;
-        if peer.cluster != ca.cluster() {
+        if peer.cluster != keys.ca().cluster() {
             return Err(PkiError::NotANode("it belongs to another cluster"));
         }
         if peer.role != NodeRole::Node {
             return Err(PkiError::NotANode("it is for another role"));
         }
-        Ok(Self { peer, ca, credentials: ArcSwap::from_pointee(credentials), secret, clock: IdentityClock::default() })
+        Ok(Self {
+            peer,
+            token_keys: watch::Sender::new(keys.token_keys()),
+            keys: ArcSwap::from_pointee(keys),
+            credentials: ArcSwap::from_pointee(credentials),
+            clock: IdentityClock::default(),
+        })
+    }
+
+    /// Takes a step towards the keys `new`, on disk and then in memory. Endpoints follow after they reload the identity.
+    /// This must not run concurrently with itself or with [`Identity::renew`].
+    ///
+    /// # Errors
+    /// When `new` does not replace this node's keys, or `dir` can't be written.
+    pub(crate) fn replace_keys(&self, dir: &Path, step: Step, new: &KeySet) -> Result<(), PkiError> {
+        let keys = Arc::new(self.keys().after(step, new)?);
+        store_keys(dir, &keys)?;
+        self.keys.store(Arc::clone(&keys));
+        self.token_keys.send_replace(keys.token_keys());
+        if step == Step::Use {
+            // The node keeps its own key, since the operator has confirmed that key for all steps. After a crash at this
+            // point it presents its old certificate, which stays valid: no node revokes before all have taken this step.
+            let (key, now) = (NodeKey::from_pem(&self.credentials().key.to_pem())?, self.now());
+            let certificate = keys.ca().issue(self.peer.node, &key.request()?, now)?;
+            self.present(dir, Credentials { certificate, key, issued: Some(now) })?;
+        }
+        Ok(())
     }
 
     /// Replaces the key and the certificate, on disk and then in memory. Every node has the CA's key, so no other node
@@ -193,7 +182,10 @@ impl Identity {
     /// # Errors
     /// When the system provides no random numbers or `dir` can't be written.
     pub fn renew(&self, dir: &Path, now: Timestamp) -> Result<(), PkiError> {
-        let credentials = issue(&self.ca, self.peer.node, now)?;
+        self.present(dir, issue(&self.ca(), self.peer.node, now)?)
+    }
+
+    fn present(&self, dir: &Path, credentials: Credentials) -> Result<(), PkiError> {
         write(dir, NODE_CERTIFICATE, &credentials.to_pem())?;
         self.credentials.store(Arc::new(credentials));
         Ok(())
@@ -232,14 +224,31 @@ impl Identity {
         self.peer.cluster
     }
 
+    /// The current CA.
     #[must_use]
-    pub const fn ca(&self) -> &ClusterCa {
-        &self.ca
+    pub fn ca(&self) -> Arc<ClusterCa> {
+        Arc::clone(self.keys.load().ca())
     }
 
+    /// The current secret.
     #[must_use]
-    pub const fn secret(&self) -> &ClusterSecret {
-        &self.secret
+    pub fn secret(&self) -> ClusterSecret {
+        self.keys.load().secret().clone()
+    }
+
+    /// All of the cluster's keys at this moment.
+    pub(crate) fn keys(&self) -> Arc<ClusterKeys> {
+        self.keys.load_full()
+    }
+
+    /// The keys for the tokens of clients, now and after any replacement.
+    pub(crate) fn token_keys(&self) -> watch::Receiver<TokenKeys> {
+        self.token_keys.subscribe()
+    }
+
+    /// The fingerprint of this node's own key, which no other node has.
+    pub(crate) fn key(&self) -> Fingerprint {
+        Fingerprint::of_key_in(&self.credentials.load().certificate).expect("the certificate was parsed before")
     }
 
     /// The TLS server name of another node of this cluster.
@@ -254,7 +263,7 @@ impl Identity {
 
     /// The certificate in `credentials`, followed by the CA's.
     pub(crate) fn chain(&self, credentials: &Credentials) -> Vec<CertificateDer<'static>> {
-        vec![credentials.certificate.clone(), self.ca.certificate().clone()]
+        vec![credentials.certificate.clone(), self.ca().certificate().clone()]
     }
 
     /// Loads the identity from `dir`; `None` when there is none yet.
@@ -263,16 +272,11 @@ impl Identity {
     /// When a file can't be read or is damaged. The error names the file.
     pub fn load(dir: &Path) -> Result<Option<Self>, PkiError> {
         let Some(certificate) = read(dir, NODE_CERTIFICATE)? else { return Ok(None) };
-        let cluster = required(dir, CLUSTER_ID, "a UUID", |text| Uuid::try_parse(text.trim()).ok())?;
-        let ca_certificate = required(dir, CA_CERTIFICATE, "a PEM certificate", certificate_from_pem)?;
-        let ca = required(dir, CA_KEY, "the PEM key of the cluster's authority", |pem| {
-            ClusterCa::from_parts(cluster, ca_certificate.clone(), pem).ok()
-        })?;
-        let secret = required(dir, SECRET, "64 hexadecimal digits", |text| ClusterSecret::from_hex(text.trim()))?;
+        let keys = load_keys(dir)?;
         let damaged = |what| PkiError::Damaged { path: dir.join(NODE_CERTIFICATE), what };
         let credentials =
             Credentials::from_pem(&certificate).ok_or_else(|| damaged("a PEM certificate and its key"))?;
-        Self::from_credentials(ca, secret, credentials)
+        Self::from_credentials(keys, credentials)
             .map(Some)
             .map_err(|_| damaged("the certificate of a node of this cluster"))
     }
@@ -284,10 +288,42 @@ impl Identity {
     pub fn store(&self, dir: &Path) -> Result<(), PkiError> {
         fs::create_dir_all(dir).map_err(|source| PkiError::File { path: dir.to_owned(), source })?;
         write(dir, CLUSTER_ID, &self.cluster().to_string())?;
-        write(dir, CA_CERTIFICATE, &certificate_to_pem(self.ca.certificate()))?;
-        write(dir, CA_KEY, &self.ca.key_pem())?;
-        write(dir, SECRET, &self.secret.to_hex())?;
+        store_keys(dir, &self.keys())?;
         write(dir, NODE_CERTIFICATE, &self.credentials.load().to_pem())
+    }
+}
+
+fn load_keys(dir: &Path) -> Result<ClusterKeys, PkiError> {
+    let cluster = required(dir, CLUSTER_ID, "a UUID", |text| Uuid::try_parse(text.trim()).ok())?;
+    if let Some(text) = read(dir, KEYS)? {
+        let damaged = || PkiError::Damaged { path: dir.join(KEYS), what: "the cluster's keys as JSON" };
+        return ClusterKeys::from_json(cluster, &text).ok_or_else(damaged);
+    }
+    let ca_certificate = required(dir, CA_CERTIFICATE, "a PEM certificate", certificate_from_pem)?;
+    let ca = required(dir, CA_KEY, "the PEM key of the cluster's authority", |pem| {
+        ClusterCa::from_parts(cluster, ca_certificate.clone(), pem).ok()
+    })?;
+    let secret = required(dir, SECRET, "64 hexadecimal digits", |text| ClusterSecret::from_hex(text.trim()))?;
+    Ok(ClusterKeys::new(ca, secret, Vec::new()))
+}
+
+/// Writes a cluster's first keys to the files that earlier releases read, and all later keys to one file.
+fn store_keys(dir: &Path, keys: &ClusterKeys) -> Result<(), PkiError> {
+    if keys.replaced().is_empty() && !keys.is_being_replaced() {
+        write(dir, CA_CERTIFICATE, &certificate_to_pem(keys.ca().certificate()))?;
+        write(dir, CA_KEY, &keys.ca().key_pem())?;
+        write(dir, SECRET, &keys.secret().to_hex())?;
+        return remove(dir, KEYS);
+    }
+    write(dir, KEYS, &keys.to_json())?;
+    [CA_CERTIFICATE, CA_KEY, SECRET].into_iter().try_for_each(|name| remove(dir, name))
+}
+
+fn remove(dir: &Path, name: &str) -> Result<(), PkiError> {
+    let path = dir.join(name);
+    match fs::remove_file(&path) {
+        Err(source) if source.kind() != io::ErrorKind::NotFound => Err(PkiError::File { path, source }),
+        Ok(()) | Err(_) => Ok(()),
     }
 }
 
@@ -355,6 +391,24 @@ mod tests {
         }
         let key = NodeKey::generate().unwrap().request().unwrap();
         assert!(back.ca().issue(NodeId::new(4), &key, NOW).is_ok(), "the stored authority still issues");
+    }
+
+    #[test]
+    fn each_step_of_a_replacement_survives_its_files_and_a_restore() {
+        let dir = tempfile::tempdir().unwrap();
+        let identity = Identity::for_new_cluster(Uuid::from_u128(9), NodeId::new(3), NOW).unwrap();
+        identity.store(dir.path()).unwrap();
+        let (first, key, new) = (identity.secret(), identity.key(), identity.keys().successor(NOW).unwrap());
+        for step in [Step::Accept, Step::Use, Step::Revoke] {
+            identity.replace_keys(dir.path(), step, &new).unwrap();
+            let back = Identity::load(dir.path()).unwrap().unwrap();
+            assert_eq!((back.keys().to_json(), back.key()), (identity.keys().to_json(), key), "{step:?}");
+            assert_eq!(back.credentials().certificate, identity.credentials().certificate);
+        }
+        Identity::for_restored(&identity.keys(), NodeId::new(8), NOW).unwrap().store(dir.path()).unwrap();
+        let restored = Identity::load(dir.path()).unwrap().unwrap();
+        assert_eq!((restored.secret(), restored.keys().first_secret()), (identity.secret(), &first));
+        assert_ne!(restored.ca().fingerprint(), identity.ca().fingerprint());
     }
 
     #[test]

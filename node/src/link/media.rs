@@ -24,7 +24,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use plenary_directory::model::NodeId;
-use quinn::{ConnectionError, Endpoint, TransportConfig, VarInt};
+use quinn::{Connection, ConnectionError, Endpoint, TransportConfig, VarInt};
 use tokio::sync::{mpsc, watch};
 
 pub use self::stats::LinkStats;
@@ -194,6 +194,12 @@ impl MediaLink {
             let address = desired.get(&peer.node).copied();
             peer.desired.send_if_modified(|current| std::mem::replace(current, address) != address);
         }
+    }
+
+    /// The connections of the links that are up.
+    pub(super) fn connections(&self) -> Vec<Connection> {
+        let peers = self.shared.peers.load();
+        peers.values().filter_map(|peer| Some(peer.sender.load_full()?.connection.clone())).collect()
     }
 
     /// Closes the link to a removed node, even if the link is needed. That node's next handshake is refused.

@@ -5,6 +5,7 @@
 //! [`PeerIdentity`] reads.
 
 use std::fmt;
+use std::str::FromStr;
 
 use aws_lc_rs::digest;
 use chrono::{DateTime, Datelike, Utc};
@@ -15,9 +16,10 @@ use rcgen::{
 };
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateSigningRequestDer, PrivateKeyDer, PrivatePkcs8KeyDer};
+use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-/// Validity of the CA certificate. The CA can't be replaced, so it has to outlive the cluster's hardware.
+/// Validity of the CA certificate. The CA is not renewed automatically, so it has to outlive the cluster's hardware.
 const AUTHORITY_DAYS: i64 = 3650;
 /// Validity of a node certificate. It is short, so that a stolen certificate soon expires. Nodes renew early.
 const NODE_DAYS: i64 = 30;
@@ -47,6 +49,9 @@ pub enum PkiError {
     /// A certificate is not for a node of a cluster.
     #[error("not a valid node certificate: {0}")]
     NotANode(&'static str),
+    /// A step of a replacement does not fit the keys that the node uses.
+    #[error("it uses other keys, so another replacement has reached it")]
+    OtherKeys,
     /// A certificate or key could not be created or parsed.
     #[error("certificate operation failed")]
     Certificate(#[from] rcgen::Error),
@@ -84,16 +89,26 @@ impl NodeRole {
     }
 }
 
-/// SHA-256 of a certificate in DER form.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+/// SHA-256 of a certificate or a public key in DER form.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
 pub struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
     /// Computes the fingerprint of a certificate.
     #[must_use]
     pub fn of(certificate: &CertificateDer<'_>) -> Self {
+        Self::of_der(certificate)
+    }
+
+    /// Computes the fingerprint of the public key in a certificate; `None` if the certificate does not parse.
+    pub(crate) fn of_key_in(certificate: &CertificateDer<'_>) -> Option<Self> {
+        Some(Self::of_der(&webpki::EndEntityCert::try_from(certificate).ok()?.subject_public_key_info()))
+    }
+
+    fn of_der(der: &[u8]) -> Self {
         let mut bytes = [0; 32];
-        bytes.copy_from_slice(digest::digest(&digest::SHA256, certificate).as_ref());
+        bytes.copy_from_slice(digest::digest(&digest::SHA256, der).as_ref());
         Self(bytes)
     }
 
@@ -110,6 +125,39 @@ impl fmt::Display for Fingerprint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
     }
+}
+
+impl FromStr for Fingerprint {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        from_hex(text.trim()).map(Self).ok_or("expected the 64 hexadecimal digits of `plenary cluster fingerprint`")
+    }
+}
+
+impl TryFrom<String> for Fingerprint {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        text.parse()
+    }
+}
+
+impl From<Fingerprint> for String {
+    fn from(fingerprint: Fingerprint) -> Self {
+        fingerprint.to_string()
+    }
+}
+
+/// Parses 64 hexadecimal digits.
+pub(super) fn from_hex(text: &str) -> Option<[u8; 32]> {
+    if text.len() != 64 || !text.is_ascii() {
+        return None;
+    }
+    let mut bytes = [0; 32];
+    bytes[..16].copy_from_slice(&u128::from_str_radix(&text[..32], 16).ok()?.to_be_bytes());
+    bytes[16..].copy_from_slice(&u128::from_str_radix(&text[32..], 16).ok()?.to_be_bytes());
+    Some(bytes)
 }
 
 impl fmt::Debug for Fingerprint {

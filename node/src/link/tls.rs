@@ -84,7 +84,7 @@ pub(crate) fn client(identity: &Identity, alpn: Alpn) -> Result<QuicClientConfig
 /// Client configuration that accepts any node of the cluster.
 pub(crate) fn client_of_any(identity: &Identity) -> Result<QuicClientConfig, PkiError> {
     let (own, provider) = (identity.credentials(), provider());
-    let pinned = identity.ca().fingerprint();
+    let pinned = identity.keys().authorities().map(Fingerprint::of).collect();
     let mut config = rustls::ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .dangerous()
@@ -100,7 +100,7 @@ pub(crate) fn newcomer(pinned: Fingerprint) -> Result<QuicClientConfig, PkiError
     let mut config = rustls::ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(PinnedAuthority { pinned, provider }))
+        .with_custom_certificate_verifier(Arc::new(PinnedAuthority { pinned: vec![pinned], provider }))
         .with_no_client_auth();
     config.alpn_protocols = vec![Alpn::Join.wire()];
     quic_client(config)
@@ -166,15 +166,27 @@ fn provider() -> Arc<CryptoProvider> {
 
 fn roots(identity: &Identity) -> Result<RootCertStore, PkiError> {
     let mut roots = RootCertStore::empty();
-    roots.add(identity.ca().certificate().clone())?;
+    for authority in identity.keys().authorities() {
+        roots.add(authority.clone())?;
+    }
     Ok(roots)
 }
 
-/// Accepts a server whose certificate chain ends in the CA with the pinned fingerprint. The server name does not
+/// Whether a handshake would accept this node certificate now.
+pub(crate) fn accepts(identity: &Identity, certificate: &CertificateDer<'_>) -> bool {
+    let now = identity.time_provider().current_time();
+    let (Ok(roots), Ok(parsed), Some(now)) = (roots(identity), ParsedCertificate::try_from(certificate), now) else {
+        return false;
+    };
+    let algorithms = provider().signature_verification_algorithms.all;
+    verify_server_cert_signed_by_trust_anchor(&parsed, &roots, &[], now, algorithms).is_ok()
+}
+
+/// Accepts a server whose certificate chain ends in a CA with a pinned fingerprint. The server name does not
 /// matter, because any node may admit a new one.
 #[derive(Debug)]
 struct PinnedAuthority {
-    pinned: Fingerprint,
+    pinned: Vec<Fingerprint>,
     provider: Arc<CryptoProvider>,
 }
 
@@ -189,7 +201,7 @@ impl ServerCertVerifier for PinnedAuthority {
     ) -> Result<ServerCertVerified, rustls::Error> {
         let authority = intermediates
             .iter()
-            .find(|certificate| Fingerprint::of(certificate) == self.pinned)
+            .find(|certificate| self.pinned.contains(&Fingerprint::of(certificate)))
             .ok_or(CertificateError::UnknownIssuer)?;
         let mut roots = RootCertStore::empty();
         roots.add(authority.clone().into_owned())?;

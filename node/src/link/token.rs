@@ -13,7 +13,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plenary_directory::model::Timestamp;
 
-use super::identity::{ClusterSecret, Identity};
+use super::identity::Identity;
+use super::keys::ClusterSecret;
 use super::pki::Fingerprint;
 
 const PREFIX: &str = "plenary-join_";
@@ -54,8 +55,9 @@ impl JoinToken {
     /// `id`.
     #[must_use]
     pub fn mint(identity: &Identity, id: u128, expires: Timestamp) -> Self {
-        let mut token = Self { fingerprint: identity.ca().fingerprint(), id, expires, mac: [0; 32] };
-        let mac = hmac::sign(&identity.secret().hmac_key(), &token.signed());
+        let keys = identity.keys();
+        let mut token = Self { fingerprint: keys.ca().fingerprint(), id, expires, mac: [0; 32] };
+        let mac = hmac::sign(&keys.secret().hmac_key(), &token.signed());
         token.mac.copy_from_slice(mac.as_ref());
         token
     }
@@ -162,14 +164,14 @@ mod tests {
         let token = JoinToken::mint(&identity, 77, LATER);
         let back: JoinToken = token.to_string().parse().unwrap();
         assert_eq!(back, token);
-        assert_eq!(back.verify(identity.secret(), NOW), Ok(()));
-        assert_eq!(back.verify(identity.secret(), LATER), Err(TokenError::Expired { at: LATER }));
+        assert_eq!(back.verify(&identity.secret(), NOW), Ok(()));
+        assert_eq!(back.verify(&identity.secret(), LATER), Err(TokenError::Expired { at: LATER }));
     }
 
     #[test]
     fn a_token_of_another_cluster_is_refused() {
         let token = JoinToken::mint(&identity(), 77, LATER);
-        assert_eq!(token.verify(identity().secret(), NOW), Err(TokenError::Forged));
+        assert_eq!(token.verify(&identity().secret(), NOW), Err(TokenError::Forged));
     }
 
     #[test]
@@ -181,7 +183,7 @@ mod tests {
             let mut changed = bytes.clone();
             changed[at] ^= 1;
             let text = format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(changed));
-            let outcome = text.parse::<JoinToken>().and_then(|token| token.verify(identity.secret(), NOW));
+            let outcome = text.parse::<JoinToken>().and_then(|token| token.verify(&identity.secret(), NOW));
             assert!(matches!(outcome, Err(TokenError::Forged | TokenError::Version)), "byte {at}: {outcome:?}");
         }
     }

@@ -27,7 +27,9 @@ impl Parts {
         for source in key_sources {
             tasks.spawn("issuer keys", |cancelled| accounts::refresh_keys(source, cancelled));
         }
-        let defaults = Settings { issuers, ..Settings::new(self.identity.secret().as_bytes().to_vec(), keyring) };
+        let (secret, token_keys) =
+            (self.identity.keys().first_secret().as_bytes().to_vec(), self.identity.token_keys());
+        let defaults = Settings { issuers, token_keys, ..Settings::new(secret, keyring) };
         let (metrics, connectivity) = (self.metrics.clone(), Arc::clone(&self.connectivity));
         let services = Services {
             directory: self.directory(),

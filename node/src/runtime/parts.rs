@@ -100,6 +100,7 @@ impl Parts {
             media: OnceLock::new(),
             forwarded: OnceLock::new(),
             storage: OnceLock::new(),
+            key_replacement: OnceLock::new(),
         });
         control_link.serve(Arc::clone(&peer_requests) as _);
 

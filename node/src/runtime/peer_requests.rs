@@ -18,6 +18,7 @@ use crate::balance::load;
 use crate::features::audit::keyring::KeyringFile;
 use crate::features::whiteboards;
 use crate::link::{EnrollError, EnrollReply, EnrollRequest, Handler, StreamKind, reach, request_tag, room_bus};
+use crate::membership::key_replacement::KeyReplacement;
 use crate::membership::locator::Locator;
 use crate::storage::ObjectStorage;
 use crate::workers::media_adapter::MediaAdapter;
@@ -37,6 +38,8 @@ pub(super) struct PeerRequests {
     pub(super) forwarded: OnceLock<ForwardedRequests>,
     /// Empty until this node has registered.
     pub(super) storage: OnceLock<ObjectStorage>,
+    /// Empty until the admin socket is open.
+    pub(super) key_replacement: OnceLock<Arc<KeyReplacement>>,
 }
 
 impl PeerRequests {
@@ -69,6 +72,10 @@ impl Handler for PeerRequests {
     fn handle(&self, from: NodeId, request: Bytes) -> BoxFuture<'_, Result<Bytes, String>> {
         let response = match request.first() {
             Some(&request_tag::STATS) => return Box::pin(self.stats(request)),
+            Some(&request_tag::KEYS) => match self.key_replacement.get() {
+                Some(replacement) => return Box::pin(replacement.answer(request)),
+                None => Err("this node is starting".to_owned()),
+            },
             Some(&request_tag::KEYRING) => self.keyring.export(),
             Some(&request_tag::ADDRESSES) => self.locator.answer(from, &request),
             Some(&request_tag::LOAD) => load::answer(&self.loads, from, &request),

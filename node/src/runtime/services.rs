@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use parking_lot::Mutex;
 use plenary_api::Server;
-use plenary_api::auth::Keyring;
+use plenary_api::auth::{Keyring, Tokens};
 use plenary_cluster::raft::Registration;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::versions::FORMAT;
@@ -26,6 +26,7 @@ use crate::features::webhooks::WebhookSender;
 use crate::features::whiteboards;
 use crate::link::StreamKind;
 use crate::link::room_bus::NoticeSender;
+use crate::membership::key_replacement::KeyReplacement;
 use crate::membership::registrar::Registrar;
 use crate::membership::renewal::Renewal;
 use crate::membership::settings::SettingsCheck;
@@ -54,10 +55,14 @@ impl Parts {
             media: Arc::clone(&self.media_link),
             renewing: Mutex::default(),
         });
+        let key_replacement = Arc::new(KeyReplacement::new(self.directory(), Arc::clone(&renewal)));
+        self.peer_requests.key_replacement.get_or_init(|| Arc::clone(&key_replacement));
+        tasks.spawn("key replacement", |cancelled| Arc::clone(&key_replacement).run(cancelled));
         let admin = AdminServer {
             directory: Arc::clone(&self.raft),
             identity: Arc::clone(&self.identity),
             renewal: Arc::clone(&renewal),
+            key_replacement,
             media: Arc::clone(&self.media),
             links: Arc::clone(&self.media_link),
             addresses: self.workers.addresses().to_vec(),
@@ -130,8 +135,8 @@ impl Parts {
 
     /// Sends email and webhook events while this node is the leader.
     pub(super) fn start_notifications(&self, tasks: &mut Tasks) -> anyhow::Result<()> {
-        let (secret, clock) = (self.identity.secret().as_bytes(), self.raft.agreed_clock());
-        if let Some(mailer) = Mailer::from_config(&self.config, secret, self.directory(), clock.clone())? {
+        let (tokens, clock) = (Tokens::with_keys(&self.identity.token_keys()), self.raft.agreed_clock());
+        if let Some(mailer) = Mailer::from_config(&self.config, tokens, self.directory(), clock.clone())? {
             tasks.spawn("mail", |cancelled| mailer.run(cancelled));
         }
         let sender = WebhookSender::new(&self.config.webhooks, self.directory(), clock);

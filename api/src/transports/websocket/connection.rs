@@ -38,7 +38,7 @@ use super::pace::Pace;
 use super::prepared::PreparedSession;
 use super::session::Session;
 use crate::app::App;
-use crate::auth::{Grant, Ticket};
+use crate::auth::{Grant, Ticket, TokenKeys};
 use crate::balance::clients::Presence;
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::Viewer;
@@ -120,6 +120,8 @@ pub(super) struct Connection<Tx, Rx> {
     prepared: Option<PreparedSession>,
     /// Notifies of changes to the nodes of the cluster.
     node_changes: watch::Receiver<u64>,
+    /// Notifies of each step in a replacement of the cluster's keys.
+    key_changes: watch::Receiver<TokenKeys>,
     /// The standby nodes that the client was last told about.
     standbys: Vec<StandbyNode>,
     /// Cancelled once the session is registered in the directory.
@@ -164,6 +166,7 @@ where
         Self {
             turn_credentials_at: app.services.clock.now(),
             node_changes: app.hub.node_changes(),
+            key_changes: app.tokens.key_changes(),
             app,
             address,
             permits,
@@ -227,6 +230,7 @@ where
                 order = ordered(&mut self.presence), if self.presence.is_some() => Wake::Ordered(order),
                 () = join_overdue(&self.session, self.join_by) => Wake::JoinDeadline,
                 Ok(()) = self.node_changes.changed() => Wake::NodesChanged,
+                Ok(()) = self.key_changes.changed() => Wake::KeysChanged,
                 () = deadline(self.superseded_until), if self.superseded_until.is_some() => Wake::SupersededDeadline,
                 () = viewer_replaced(&self.viewer), if self.viewer.is_some() => Wake::ViewerReplaced,
             };
@@ -269,6 +273,7 @@ where
                 self.check_standby();
                 self.refresh_standbys();
             }
+            Wake::KeysChanged => self.refresh_token_and_ticket(),
             Wake::SupersededDeadline => self.session.handle_continued(),
             Wake::JoinDeadline => self.session.handle_join_deadline(),
             Wake::Shutdown => self.session.handle_shutdown(),
@@ -375,9 +380,8 @@ where
             // Repeat the status, because clients reconnect if they receive nothing for a long time.
             self.tell_waiting();
         }
-        if let Some((grant, _)) = self.granted.take_if(|(_, since)| since.elapsed() > TOKEN_REFRESH_INTERVAL) {
-            self.refresh_token(grant);
-            self.renew_resumption();
+        if self.granted.as_ref().is_some_and(|(_, since)| since.elapsed() > TOKEN_REFRESH_INTERVAL) {
+            self.refresh_token_and_ticket();
         }
         if self.asked_to_move_at.take_if(|at| at.elapsed() > TIME_TO_MOVE).is_some() {
             self.session.handle_stay();

@@ -65,7 +65,7 @@ impl StreamKind {
 pub(super) struct StreamConnections {
     kind: StreamKind,
     dialler: Arc<Dialler>,
-    targets: Mutex<BTreeMap<NodeId, Arc<Target>>>,
+    pub(super) targets: Mutex<BTreeMap<NodeId, Arc<Target>>>,
 }
 
 impl StreamConnections {

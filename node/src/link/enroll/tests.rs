@@ -1,11 +1,13 @@
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
+use plenary_api::ports::peers::PeerStream;
 use plenary_cluster::raft::Rpc as _;
 
 use super::*;
 use crate::link::refusal::Refusal as Reason;
 use crate::link::testing::{ANY_PORT, Cluster, Echo, eventually, now};
-use crate::link::{ControlLink, Roster};
+use crate::link::{ControlLink, Roster, Step, StreamKind};
 
 const CONTROL: SocketAddr = ANY_PORT;
 
@@ -50,6 +52,48 @@ async fn a_newcomer_with_a_token_becomes_a_member_that_others_accept() {
     assert_eq!(answer, Ok(Bytes::from("41:hi")));
     let answer = link.call(NodeId::new(41), at_newcomer, Bytes::from("hi"), deadline).await;
     assert_eq!(answer, Ok(Bytes::from("1:hi")));
+}
+
+/// Replaces the member's keys while it admits a node.
+struct ReplacingMeanwhile(Arc<Identity>);
+
+impl Handler for ReplacingMeanwhile {
+    fn handle(&self, _: NodeId, _: Bytes) -> BoxFuture<'_, Result<Bytes, String>> {
+        unreachable!("the test sends no requests")
+    }
+
+    fn serve_stream(&self, _: StreamKind, _: PeerStream) -> BoxFuture<'_, ()> {
+        unreachable!("the test opens no streams")
+    }
+
+    fn enroll(&self, _: EnrollRequest) -> BoxFuture<'_, Result<EnrollReply, EnrollError>> {
+        let (dir, new) = (tempfile::tempdir().unwrap(), self.0.keys().successor(now()).unwrap());
+        for step in [Step::Accept, Step::Use, Step::Revoke] {
+            self.0.replace_keys(dir.path(), step, &new).unwrap();
+        }
+        Box::pin(async { Ok(EnrollReply { node: NodeId::new(41) }) })
+    }
+}
+
+#[tokio::test]
+async fn a_token_yields_only_the_keys_that_signed_it() {
+    let identity = Cluster::new().node(1);
+    let link = ControlLink::bind(ANY_PORT, Arc::clone(&identity), Roster::default()).unwrap();
+    link.serve(Arc::new(ReplacingMeanwhile(Arc::clone(&identity))));
+    let (address, first) = (link.local_address().unwrap(), identity.secret());
+    let joined = join(address, &JoinToken::mint(&identity, 5, in_seconds(60)), CONTROL).await.unwrap().identity;
+    assert!(joined.secret() == first && identity.secret() != first);
+
+    // The fingerprint of the new CA is public, so a holder of the old secret can put it into a token.
+    link.reload().unwrap();
+    let ca = ClusterCa::from_parts(identity.cluster(), identity.ca().certificate().clone(), &joined.ca().key_pem());
+    let thief = Identity::issued_by(ca.unwrap(), first.clone(), NodeId::new(41), now()).unwrap();
+    let outcome = join(address, &JoinToken::mint(&thief, 6, in_seconds(60)), CONTROL).await;
+    assert!(matches!(outcome, Err(JoinError::Refused(EnrollError::Forged))), "{outcome:?}");
+
+    let second = identity.secret();
+    let joined = join(address, &JoinToken::mint(&identity, 7, in_seconds(60)), CONTROL).await.unwrap().identity;
+    assert_eq!((joined.secret(), joined.keys().first_secret()), (second, &first));
 }
 
 #[tokio::test]

@@ -35,6 +35,14 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         self.granted = Some((next.unwrap_or(grant), now()));
     }
 
+    /// Sends a new room token and a new ticket to a client that has joined or is waiting.
+    pub(super) fn refresh_token_and_ticket(&mut self) {
+        if let Some((grant, _)) = self.granted.take() {
+            self.refresh_token(grant);
+            self.renew_resumption();
+        }
+    }
+
     /// Sends new TURN credentials to the client well before the old ones expire.
     pub(super) fn refresh_turn_credentials(&mut self) {
         let Some((_, participant, _)) = self.opened else { return };

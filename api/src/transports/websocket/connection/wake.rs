@@ -34,6 +34,7 @@ pub(super) enum Wake {
     Ordered(Order),
     JoinDeadline,
     NodesChanged,
+    KeysChanged,
     SupersededDeadline,
     Shutdown,
     ViewerReplaced,

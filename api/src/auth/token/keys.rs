@@ -1,0 +1,32 @@
+//! The keys of the tokens that this cluster issues.
+
+use jsonwebtoken::{DecodingKey, EncodingKey};
+use tokio::sync::watch;
+
+/// The key that signs new tokens, and the keys whose tokens are accepted.
+pub struct TokenKeys {
+    pub(super) signing: EncodingKey,
+    /// Begins with the signing key. There are others only while the cluster replaces its keys.
+    pub(super) accepted: Vec<DecodingKey>,
+}
+
+impl TokenKeys {
+    /// Keys that sign with `secret`, and also accept tokens that were signed with one of `others`.
+    #[must_use]
+    pub fn new<'a>(secret: &'a [u8], others: impl IntoIterator<Item = &'a [u8]>) -> Self {
+        let accepted = std::iter::once(secret).chain(others).map(DecodingKey::from_secret).collect();
+        Self { signing: EncodingKey::from_secret(secret), accepted }
+    }
+
+    /// Keys that are never replaced.
+    #[must_use]
+    pub fn fixed(secret: &[u8]) -> watch::Receiver<Self> {
+        watch::channel(Self::new(secret, [])).1
+    }
+}
+
+impl std::fmt::Debug for TokenKeys {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("TokenKeys(..)")
+    }
+}
