@@ -45,6 +45,7 @@ use uuid::Uuid;
 use self::bucket::unavailable;
 pub(crate) use backend::{Backend, check_room};
 pub(crate) use replicator::Replicator;
+pub(crate) use throttle::Throttle;
 
 /// The maximum number of concurrent reads that this node forwards to other nodes. Each takes up to 256 KiB.
 const MAX_FORWARDED: usize = 1_000;

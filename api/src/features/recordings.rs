@@ -8,5 +8,6 @@ pub(crate) mod media;
 pub(crate) mod routes;
 mod saved_name;
 pub(crate) mod summary;
+mod track;
 pub(crate) mod view;
-pub use media::read_track;
+pub use track::read_track;

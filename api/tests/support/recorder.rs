@@ -90,7 +90,7 @@ impl<'w> Recorder<'w> {
         let (part, index) = writer.finish(start_ms + LENGTH_MS);
         let size = part.len() as u64;
         let (file, object) = self.store(part).await;
-        let part = RecordedPart { file, start_ms, end_ms: start_ms + LENGTH_MS, size };
+        let part = RecordedPart { file, start_ms, end_ms: start_ms + LENGTH_MS, size, offset: None };
         let quota = StorageQuota::default();
         self.propose(RecordingCommand::AddPart { meeting, recording, epoch, part, object: object.into(), quota }).await;
         (number, size, index)

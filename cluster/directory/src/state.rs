@@ -57,7 +57,7 @@ pub use features::privacy::holds::{Coverage, Recorded};
 pub use features::questions::{QUESTIONS_CAP, QuestionCommand};
 pub use features::reactions::{REACTING_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, Reaction};
 pub use features::recordings::consents::ConsentCommand;
-pub use features::recordings::{RECORDINGS_MAX, RecordingCommand, RecordingPatch};
+pub use features::recordings::{JoinedParts, RECORDINGS_MAX, RecordingCommand, RecordingPatch};
 pub use features::webhooks::{
     AttemptResult, Delivery, DeliveryAttempt, DeliveryStatus, DisabledBy, EventContent, RESPONSE_TEXT_MAX,
     ReplaySelection, StoredDeliveries, WEBHOOKS_MAX, Webhook, WebhookCommand, WebhookEvent, WebhookPatch,

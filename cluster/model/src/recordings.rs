@@ -1,5 +1,7 @@
 //! Recordings, and consent to being recorded.
 
+use std::ops::Range;
+
 use super::{FileId, MeetingId, NodeId, ParticipantId, RecordingId, RoomId, Timestamp};
 
 /// A recording of one room of a meeting. Its media is in [`RecordedPart`]s.
@@ -50,6 +52,8 @@ pub struct Recording {
     /// Whether the recording has a [`ProofOfConsent`] for each participant who answered the consent prompt. False for
     /// recordings from before cluster version 3.
     pub has_proofs: bool,
+    /// Whether all parts that can be read are ranges of joined objects; see [`RecordedPart::offset`].
+    pub is_joined: bool,
 }
 
 impl Recording {
@@ -61,6 +65,13 @@ impl Recording {
             RecordingStatus::Ready => matches!(self.completeness, Completeness::Completing),
             RecordingStatus::Active | RecordingStatus::Paused | RecordingStatus::Failed => false,
         }
+    }
+
+    /// Whether a node must still join the recording's parts. Nodes begin when the cluster version is 3.
+    #[must_use]
+    pub const fn needs_joining(&self) -> bool {
+        let is_finished = matches!(self.status, RecordingStatus::Ready | RecordingStatus::Failed);
+        is_finished && matches!(self.completeness, Completeness::Complete) && self.size > 0 && !self.is_joined
     }
 
     /// Whether a node must create the recording's composite.
@@ -151,7 +162,7 @@ pub struct FormerComposition {
     pub index: FileId,
 }
 
-/// A few seconds of all tracks of a recording. The content is the [`StoredObject`](super::StoredObject) of `file`.
+/// A few seconds of all tracks of a recording. The content is in the [`StoredObject`](super::StoredObject) of `file`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RecordedPart {
     pub file: FileId,
@@ -160,6 +171,18 @@ pub struct RecordedPart {
     pub end_ms: u64,
     /// The size in bytes.
     pub size: u64,
+    /// The position in bytes within a joined object, which contains many parts. `None` if the part is an object of its
+    /// own.
+    pub offset: Option<u64>,
+}
+
+impl RecordedPart {
+    /// Converts a byte range of the part to a range of its object.
+    #[must_use]
+    pub fn in_object(&self, range: Range<u64>) -> Range<u64> {
+        let offset = self.offset.unwrap_or(0);
+        offset + range.start..offset + range.end
+    }
 }
 
 /// A participant's answer to the request for consent to being recorded.

@@ -7,6 +7,7 @@
 //! capture   tap ─► frames ─► a part every few seconds ─► parts: into the storage, then into the directory
 //! finish    after the end: removes erased people and joins the indexes of the parts; then the recording is playable
 //! complete  when the nodes with missing parts are back: has the recording finished again
+//! join      when it is complete: copies the parts into one object, so that their records leave memory
 //! compose   later, on a lightly loaded node: creates the composite video
 //! ```
 //!
@@ -19,6 +20,7 @@ mod capture;
 mod complete;
 mod compose;
 mod finish;
+mod join;
 mod parts;
 #[cfg(test)]
 mod testing;
@@ -66,6 +68,8 @@ pub(crate) struct Settings {
     /// How many days recordings are kept, unless their meeting overrides it; `None` for as long as the meeting.
     pub(crate) kept_days: Option<u32>,
     pub(crate) quota: StorageQuota,
+    /// The maximum rate at which parts are copied into a joined object, in bytes per second.
+    pub(crate) copy_rate: u64,
     /// The ffmpeg executable.
     pub(crate) ffmpeg: &'static str,
     /// A scratch folder for composite videos. Nothing else may use it.
@@ -81,6 +85,7 @@ impl Settings {
             composes: compose,
             kept_days: (keep_days > 0).then_some(keep_days),
             quota: config.storage.quota(),
+            copy_rate: config.storage.copy_bytes_per_second(),
             ffmpeg: "ffmpeg",
             folder: config.storage_parent().join("compositions"),
         }
@@ -97,7 +102,7 @@ pub(crate) struct Recorder {
     pub(crate) settings: Settings,
     /// Limits the memory of parts that are waiting to be stored.
     waiting: Arc<Semaphore>,
-    /// Limits how many recordings are finished concurrently.
+    /// Limits how many recordings are finished or joined concurrently.
     finishing: Semaphore,
 }
 
@@ -129,6 +134,7 @@ impl Recorder {
             this.record(&cancelled),
             cancelled.run_until_cancelled(this.lead()),
             cancelled.run_until_cancelled(this.complete_recordings()),
+            cancelled.run_until_cancelled(this.join_recordings()),
             cancelled.run_until_cancelled(this.compose_recordings()),
         );
     }
@@ -179,12 +185,17 @@ impl Recorder {
 
     /// Proposes a command until the cluster accepts or rejects it.
     async fn propose(&self, task: Task, command: RecordingCommand) -> Result<(), Rejection> {
+        self.propose_about(task.meeting, command).await
+    }
+
+    /// Like `propose`, for work that has no assignment.
+    async fn propose_about(&self, meeting: MeetingId, command: RecordingCommand) -> Result<(), Rejection> {
         loop {
-            match self.directory.propose(Some(task.meeting), Command::Recording(command.clone())).await {
+            match self.directory.propose(Some(meeting), Command::Recording(command.clone())).await {
                 Ok(_) => return Ok(()),
                 Err(ProposeError::Rejected(rejection)) => return Err(rejection),
                 Err(error @ (ProposeError::Unavailable { .. } | ProposeError::StorageFull { .. })) => {
-                    tracing::debug!(%error, recording = %task.recording, "could not commit a change to a recording; trying again");
+                    tracing::debug!(%error, %meeting, "could not commit a change to a recording; trying again");
                     sleep(RETRY).await;
                 }
             }

@@ -7,19 +7,19 @@ use tokio::time::{Instant, sleep_until};
 
 /// A limit in bytes per second, shared by all copies that this node makes.
 #[derive(Debug)]
-pub(super) struct Throttle {
+pub(crate) struct Throttle {
     bytes_per_second: u64,
     /// When the next part may be written.
     next: Mutex<Instant>,
 }
 
 impl Throttle {
-    pub(super) fn new(bytes_per_second: u64) -> Self {
+    pub(crate) fn new(bytes_per_second: u64) -> Self {
         Self { bytes_per_second: bytes_per_second.max(1), next: Mutex::new(Instant::now()) }
     }
 
     /// Waits until `bytes` more may be written.
-    pub(super) async fn wait(&self, bytes: usize) {
+    pub(crate) async fn wait(&self, bytes: usize) {
         sleep_until(self.reserve(bytes, Instant::now())).await;
     }
 

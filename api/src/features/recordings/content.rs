@@ -12,9 +12,10 @@ use plenary_directory::model::{MeetingId, Recording, RecordingId};
 use plenary_directory::state::{Rejection, State};
 
 use super::files::{FileSources, Subject};
-use super::media::{composed_index_of, index_of, read_track};
+use super::media::{composed_index_of, index_of};
 use super::saved_name::{SavedFile, saved_name};
 use super::summary::composed_file;
+use super::track::read_track;
 use crate::app::App;
 use crate::auth::RecordingLink;
 use crate::auth::recordings::Watcher;
@@ -111,7 +112,7 @@ pub(crate) async fn read(
     let storage = &app.services.storage;
     if let Some(track) = index.tracks().iter().find(|track| track.file_name() == request.file) {
         let tag = format!("{}-{}", recording.index.map(|index| index.to_string()).unwrap_or_default(), request.file);
-        let read = |range| ready(read_track(storage, &state, &recording, track, range));
+        let read = |range| ready(read_track(storage, &app.services.directory, &state, &recording, track, range));
         let response = wanted.respond(&tag, track.file().len(), read).await?;
         let name = saved_name(&state, &recording, &index, &SavedFile::Track(track));
         return Ok(finish(response, &name, track.media_type()));

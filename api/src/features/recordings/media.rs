@@ -1,22 +1,17 @@
-//! Reads the media of recordings from storage.
-//!
-//! A track is not stored as a file. Its header is generated on request, and its media consists of byte ranges of the
-//! parts that the recorder stored.
+//! Reads and caches the indexes of recordings.
 
 use std::collections::VecDeque;
-use std::io;
-use std::ops::Range;
 use std::sync::Arc;
 
 use axum::body::Bytes;
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::TryStreamExt;
 use parking_lot::Mutex;
-use plenary_directory::model::{FileId, Recording, RecordingStatus, StoredObject};
+use plenary_directory::model::{FileId, Recording, RecordingStatus};
 use plenary_directory::state::State;
-use plenary_recording::{Piece, RecordingIndex, Track};
+use plenary_recording::RecordingIndex;
 
 use crate::app::App;
-use crate::ports::storage::{Content, Storage, StorageError};
+use crate::ports::storage::{Storage, StorageError};
 
 /// The maximum number of cached indexes. Caching helps because players read a track in many requests.
 const MAX_CACHED: usize = 16;
@@ -26,12 +21,6 @@ const MAX_CACHED: usize = 16;
 pub(crate) struct IndexCache {
     /// The indexes, keyed by file id. The id changes with the content. The most recently used entry is last.
     entries: Mutex<VecDeque<(FileId, Arc<RecordingIndex>)>>,
-}
-
-/// The source of one piece of a track's file.
-enum Source {
-    Bytes(Bytes),
-    Object(StoredObject, Range<u64>),
 }
 
 impl IndexCache {
@@ -94,41 +83,6 @@ pub(crate) async fn composed_index_of(
     app.feature::<IndexCache>().index(&*app.services.storage, state, recording, index).await
 }
 
-/// Reads a byte range of a track's file, or of an excerpt ([`Track::during`]).
-///
-/// # Errors
-/// If the recording was deleted in the meantime.
-pub fn read_track(
-    storage: &Arc<dyn Storage>,
-    state: &State,
-    recording: &Recording,
-    track: &Track,
-    range: Range<u64>,
-) -> Result<Content, StorageError> {
-    let source = |piece| -> Result<Source, StorageError> {
-        match piece {
-            Piece::Bytes(bytes) => Ok(Source::Bytes(bytes.into())),
-            Piece::Part { number, range } => {
-                let part = state.part(recording, number).ok_or_else(deleted)?;
-                let object = state.object(recording.meeting, part.file).ok_or_else(deleted)?;
-                Ok(Source::Object(object.clone(), range))
-            }
-        }
-    };
-    let sources: Vec<Source> = track.file().read(range).into_iter().map(source).collect::<Result<_, _>>()?;
-    let storage = Arc::clone(storage);
-    let contents = stream::iter(sources).then(move |source| {
-        let storage = Arc::clone(&storage);
-        async move {
-            match source {
-                Source::Bytes(bytes) => Ok(stream::once(async move { Ok(bytes) }).boxed()),
-                Source::Object(object, range) => storage.read(object, range).await.map_err(io::Error::other),
-            }
-        }
-    });
-    Ok(contents.try_flatten().boxed())
-}
-
-fn deleted() -> StorageError {
+pub(super) fn deleted() -> StorageError {
     StorageError::Unavailable("a part of the recording was deleted".to_owned())
 }

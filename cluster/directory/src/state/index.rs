@@ -71,6 +71,8 @@ pub(crate) struct Index {
     pub(crate) recordings_to_process: Set<(RecordingId, MeetingId)>,
     /// Playable recordings that need a composite.
     pub(crate) recordings_to_compose: Set<(RecordingId, MeetingId)>,
+    /// Finished recordings whose parts are not joined yet.
+    pub(crate) recordings_to_join: Set<(RecordingId, MeetingId)>,
     /// Playable recordings with missing parts.
     pub(crate) incomplete_recordings: Set<(RecordingId, MeetingId)>,
     /// Recordings by deletion time.

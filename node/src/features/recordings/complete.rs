@@ -93,121 +93,14 @@ impl Recorder {
 
 #[cfg(test)]
 mod tests {
-    use std::ops::Range;
-    use std::sync::Arc;
-
-    use bytes::Bytes;
-    use plenary_api::ports::storage::Storage;
-    use plenary_codec::packet::{Codec, Packet};
-    use plenary_codec::temporal::Temporal;
     use plenary_directory::directory::Directory;
-    use plenary_directory::model::{
-        FileId, ObjectId, ObjectPlace, RecordedPart, RecordingStatus, SessionId, Source, StorageQuota, StoredObject,
-    };
-    use plenary_recorder::Depacketizer;
-    use plenary_recording::{PartIndex, PartWriter, RecordingIndex, TrackInfo};
-    use tokio_util::sync::CancellationToken;
+    use plenary_directory::model::{ObjectPlace, RecordingStatus};
+    use plenary_recording::PartIndex;
     use uuid::Uuid;
 
     use super::*;
-    use crate::features::recordings::testing::{MEETING, World, participant};
+    use crate::features::recordings::testing::{DEADLINE, MEETING, World, participant};
     use crate::features::recordings::{MAX_CONCURRENT_FINISHES, Settings};
-
-    const DEADLINE: Duration = Duration::from_secs(20);
-
-    /// Twenty milliseconds of speech.
-    fn speech(number: u64, start: std::time::Instant) -> Packet {
-        Packet {
-            sequence: number,
-            rtp_time: number * 960,
-            capture: start + Duration::from_millis(number * 20),
-            origin_capture: 0,
-            marker: false,
-            codec: Codec::Opus,
-            keyframe: true,
-            temporal: Temporal::default(),
-            down_switch: false,
-            audio_level: Some(30),
-            voice: Some(true),
-            payload: [0xf8, 0xff, 0xfe].into(),
-        }
-    }
-
-    /// The content of a part in which these people speak.
-    fn part(times: &Range<u64>, speakers: &[u128]) -> Vec<u8> {
-        let (mut writer, start) = (PartWriter::new(times.start), Instant::now().into_std());
-        for speaker in speakers {
-            let track = TrackInfo { participant: participant(*speaker), source: Source::Microphone };
-            let mut depacketizer = Depacketizer::new(start);
-            for number in times.start / 20..times.end / 20 {
-                depacketizer.push(&speech(number, start)).iter().for_each(|frame| writer.push(track, frame));
-            }
-        }
-        writer.finish(times.end).0
-    }
-
-    impl World {
-        /// The recording that was started last.
-        fn latest(&self) -> RecordingId {
-            self.directory.read_local().recordings(MEETING).next_back().expect("there is one").id
-        }
-
-        /// Adds a part to the running recording. Without a `place`, the storage chooses one.
-        async fn add(&self, epoch: u64, times: Range<u64>, speakers: &[u128], place: Option<ObjectPlace>) -> ObjectId {
-            let content = Bytes::from(part(&times, speakers));
-            let (file, size) = (FileId::from_uuid(Uuid::now_v7()), content.len() as u64);
-            let stored = self.storage.write(stream::once(async { Ok(content) }).boxed(), None).await.expect("stored");
-            let object = Arc::new(StoredObject { place: place.unwrap_or(ObjectPlace::Bucket), ..stored });
-            let (meeting, recording, quota, id) = (MEETING, self.latest(), StorageQuota::default(), object.id);
-            let part = RecordedPart { file, start_ms: times.start, end_ms: times.end, size };
-            self.change(RecordingCommand::AddPart { meeting, recording, epoch, part, object, quota }).await;
-            id
-        }
-
-        /// Adds a participant to the meeting, so that they can be recorded.
-        async fn enter(&self, number: u128) {
-            let (meeting, participant, node) = (MEETING, participant(number), NodeId::new(1));
-            let node_epoch = self.directory.read_local().node(node).expect("it exists").epoch;
-            let session = SessionId::from_uuid(Uuid::from_u128(number));
-            let open = Command::OpenSession { meeting, participant, session, node, node_epoch, worker: 0 };
-            self.directory.propose(None, open).await.expect("possible");
-        }
-
-        async fn stop(&self) {
-            self.change(RecordingCommand::Stop { meeting: MEETING, recording: self.latest() }).await;
-        }
-
-        async fn until(&self, what: &str, is_so: impl Fn(&Recording) -> bool) {
-            let mut revisions = self.directory.revisions();
-            let waited = timeout(DEADLINE, async {
-                while !is_so(&self.recorded()) {
-                    revisions.changed().await.expect("the directory exists");
-                }
-            });
-            assert!(waited.await.is_ok(), "{what}: {:?}", self.recorded());
-        }
-
-        /// The speakers in the recording, each with their start in seconds.
-        fn heard(&self) -> Vec<(u128, u64)> {
-            let (state, recording) = (self.directory.read_local(), self.recorded());
-            let object = state.object(MEETING, recording.index.expect("it is ready")).expect("on record");
-            let index = RecordingIndex::decode(&self.storage.content(object.id)).expect("an index");
-            let heard = |track: &plenary_recording::Track| {
-                (track.info.participant.uuid().as_u128(), track.span.start_ms / 1_000)
-            };
-            index.tracks().iter().map(heard).collect()
-        }
-
-        /// Runs the recorder of the node during a test.
-        async fn run_during(&self, settings: Settings, test: impl Future<Output = ()>) {
-            let (recorder, cancelled) = (self.recorder(settings), CancellationToken::new());
-            let test = async {
-                test.await;
-                cancelled.cancel();
-            };
-            tokio::join!(test, recorder.run(cancelled.clone()));
-        }
-    }
 
     fn is_ready(recording: &Recording) -> bool {
         recording.status == RecordingStatus::Ready
@@ -314,11 +207,11 @@ mod tests {
             assert_eq!(world.heard(), [(1, 0)]);
         };
         world.run_during(settings, test).await;
-        let (state, recording) = (world.directory.read_local(), world.recorded());
-        let stored: Vec<_> = state.parts(&recording).map(|(_, part)| state.object(MEETING, part.file)).collect();
+        let state = world.directory.read_local();
+        let stored = world.stored_parts();
         assert_eq!(stored.len(), 2, "nobody else has lost anything");
-        for object in stored.into_iter().flatten() {
-            let index = PartIndex::decode(&world.storage.content(object.id)).expect("an index");
+        for part in stored {
+            let index = PartIndex::decode(&part).expect("an index");
             assert!(index.tracks().all(|track| track.participant == participant(1)));
         }
         assert!(state.objects().all(|(_, _, object)| object.id != offline), "its copies are deleted");

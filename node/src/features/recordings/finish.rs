@@ -203,12 +203,12 @@ impl Recorder {
 
     /// Reads the index of a part.
     async fn read_index(&self, number: u32, part: RecordedPart, object: &StoredObject) -> Result<Part, StorageError> {
-        let mut length = INDEX_BYTES.min(object.size);
+        let mut length = INDEX_BYTES.min(part.size);
         loop {
-            let end = self.read(object, object.size - length..object.size).await?;
+            let end = self.read(object, part.in_object(part.size - length..part.size)).await?;
             match PartIndex::decode(&end) {
                 Ok(index) => return Ok(Part::Intact((number, part.size, index))),
-                Err(IndexError::Incomplete { needed }) if needed > length && needed <= object.size => length = needed,
+                Err(IndexError::Incomplete { needed }) if needed > length && needed <= part.size => length = needed,
                 Err(error) => {
                     tracing::warn!(%error, object = %object.id, "a part of a recording can't be used");
                     return Ok(Part::Damaged);
@@ -256,13 +256,9 @@ impl Recorder {
                 // This part is already playable, so it contains no erased people.
                 continue;
             }
-            let Some(object) = state.object(task.meeting, part.file) else { continue };
-            let content = match self.read(object, 0..object.size).await {
-                Err(_) if dispensable.contains(&number) => {
-                    missing.insert(number);
-                    continue;
-                }
-                read => read?,
+            let Some(content) = self.read_part(state, recording, part, dispensable.contains(&number)).await? else {
+                missing.insert(number);
+                continue;
             };
             let people = people.to_vec();
             let left = spawn_blocking(move || erased(content, &people)).await;
@@ -273,17 +269,58 @@ impl Recorder {
                 Ok(Err(_)) => Bytes::new(),
                 Err(_) => return Err(FinishError::Stopped),
             };
-            let new = if left.is_empty() {
-                None
-            } else {
-                let file = FileId::from_uuid(Uuid::now_v7());
-                Some((RecordedPart { file, size: left.len() as u64, ..*part }, self.store(left).await?))
-            };
-            let Task { meeting, recording, epoch } = task;
-            let command = RecordingCommand::ReplacePart { meeting, recording, epoch, number, part: new };
-            self.propose(task, command).await.map_err(FinishError::Rejected)?;
+            self.replace_part(task, number, part, left).await?;
+        }
+        // A joined object keeps the erased media until all of its parts have been replaced.
+        let state = self.directory.read_local();
+        let remaining: Vec<(u32, &RecordedPart)> = state.parts_beside_erased_media(recording).collect();
+        for (number, part) in remaining {
+            if missing.contains(&number) {
+                // This part was not checked for erased people, so it stays unplayable.
+                continue;
+            }
+            match self.read_part(&state, recording, part, dispensable.contains(&number)).await? {
+                Some(content) => self.replace_part(task, number, part, content).await?,
+                None => {
+                    missing.insert(number);
+                }
+            }
         }
         Ok(missing)
+    }
+
+    /// Reads a part into memory. `None` if it is unreadable and may be left out.
+    async fn read_part(
+        &self,
+        state: &State,
+        recording: &Recording,
+        part: &RecordedPart,
+        is_dispensable: bool,
+    ) -> Result<Option<Bytes>, StorageError> {
+        let Some(object) = state.object(recording.meeting, part.file) else { return Ok(None) };
+        match self.read(object, part.in_object(0..part.size)).await {
+            Err(_) if is_dispensable => Ok(None),
+            read => read.map(Some),
+        }
+    }
+
+    /// Replaces a part with an object of its own, or deletes the part if `content` is empty.
+    async fn replace_part(
+        &self,
+        task: Task,
+        number: u32,
+        old: &RecordedPart,
+        content: Bytes,
+    ) -> Result<(), FinishError> {
+        let part = if content.is_empty() {
+            None
+        } else {
+            let (file, size) = (FileId::from_uuid(Uuid::now_v7()), content.len() as u64);
+            Some((RecordedPart { file, size, offset: None, ..*old }, self.store(content).await?))
+        };
+        let Task { meeting, recording, epoch } = task;
+        let command = RecordingCommand::ReplacePart { meeting, recording, epoch, number, part };
+        self.propose(task, command).await.map_err(FinishError::Rejected)
     }
 }
 

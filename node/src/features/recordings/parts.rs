@@ -79,7 +79,7 @@ impl Recorder {
                 continue;
             };
             let (bytes, file) = (Bytes::from(bytes), FileId::from_uuid(Uuid::now_v7()));
-            let part = RecordedPart { file, start_ms, end_ms, size: bytes.len() as u64 };
+            let part = RecordedPart { file, start_ms, end_ms, size: bytes.len() as u64, offset: None };
             let mut stored = None;
             loop {
                 let failure = match self.store_part(task, part, &bytes, &mut stored).await {

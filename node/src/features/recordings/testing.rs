@@ -11,16 +11,23 @@ use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 use plenary_api::ports::storage::{Content, Storage, StorageError};
+use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::temporal::Temporal;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::local::Local;
 use plenary_directory::model::{
-    ConsentAnswer, ConsentSource, Device, MeetingId, NodeId, ObjectId, ObjectPlace, ParticipantId, Recording,
-    RecordingId, Role, RoomId, StorageQuota, StoredObject,
+    ConsentAnswer, ConsentSource, Device, FileId, MeetingId, NodeId, ObjectId, ObjectPlace, ParticipantId,
+    RecordedPart, Recording, RecordingId, Role, RoomId, SessionId, Source, StorageQuota, StoredObject,
 };
-use plenary_directory::state::{Command, ConsentCommand, NewMeeting, RecordingCommand};
+use plenary_directory::state::{Command, ConsentCommand, NewMeeting, RecordingCommand, State};
+use plenary_recorder::Depacketizer;
+use plenary_recording::{PartWriter, RecordingIndex, TrackInfo};
 use tempfile::TempDir;
+use tokio::sync::Notify;
 use tokio::task::yield_now;
+use tokio::time::{Instant, timeout};
+use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use super::{Recorder, Settings};
@@ -39,6 +46,10 @@ pub(super) struct Memory {
     hanging: Mutex<Option<ObjectId>>,
     /// The current and the maximum number of concurrent reads.
     reading: Mutex<(usize, usize)>,
+    /// The size of the largest object that fits, if the storage is nearly full.
+    room: Mutex<Option<u64>>,
+    /// Notified when an object does not fit.
+    refused: Notify,
 }
 
 /// A node whose directory has a recording.
@@ -61,6 +72,20 @@ impl Memory {
         *self.hanging.lock() = Some(object);
     }
 
+    pub(super) fn set_room(&self, room: Option<u64>) {
+        *self.room.lock() = room;
+    }
+
+    /// Waits until an object has not fitted.
+    pub(super) async fn until_refused(&self) {
+        timeout(DEADLINE, self.refused.notified()).await.expect("an object is too large");
+    }
+
+    /// Deletes the objects without a record, as nodes do.
+    pub(super) fn keep_only(&self, state: &State) {
+        self.objects.lock().retain(|id, _| state.objects().any(|(_, _, object)| object.id == *id));
+    }
+
     /// The maximum number of concurrent reads so far.
     pub(super) fn most_read(&self) -> usize {
         self.reading.lock().1
@@ -73,8 +98,12 @@ impl Memory {
 }
 
 impl Storage for Memory {
-    fn write(&self, content: Content, _: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>> {
+    fn write(&self, content: Content, size: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>> {
         async move {
+            if self.room.lock().is_some_and(|room| size > Some(room)) {
+                self.refused.notify_one();
+                return Err(StorageError::Full("the disk of node 1 is nearly full".to_owned()));
+            }
             let content = content.try_collect::<Vec<Bytes>>().await.map_err(StorageError::Interrupted)?.concat();
             let (id, size) = (ObjectId::from_uuid(Uuid::now_v7()), content.len() as u64);
             self.objects.lock().insert(id, content.into());
@@ -87,11 +116,11 @@ impl Storage for Memory {
         let [start, end] = [range.start, range.end].map(|at| usize::try_from(at).expect("small"));
         let is_offline = self.offline.lock().contains(&object.id);
         let hangs = *self.hanging.lock() == Some(object.id);
-        let content = self.content(object.id).slice(start..end);
+        let content = self.objects.lock().get(&object.id).map(|content| content.slice(start..end));
         async move {
-            if is_offline {
+            let Some(content) = content.filter(|_| !is_offline) else {
                 return Err(StorageError::Unavailable("no node that has it responds".to_owned()));
-            }
+            };
             if hangs {
                 return pending().await;
             }
@@ -157,6 +186,17 @@ impl World {
         self.directory.read_local().recording(MEETING, RECORDING).expect("it exists").clone()
     }
 
+    /// The content of each part of the recording.
+    pub(super) fn stored_parts(&self) -> Vec<Bytes> {
+        let (state, recording) = (self.directory.read_local(), self.recorded());
+        let content = |part: &RecordedPart| {
+            let range = part.in_object(0..part.size);
+            let [start, end] = [range.start, range.end].map(|at| usize::try_from(at).expect("small"));
+            self.storage.content(state.object(MEETING, part.file).expect("on record").id).slice(start..end)
+        };
+        state.parts(&recording).map(|(_, part)| content(part)).collect()
+    }
+
     pub(super) fn settings(&self) -> Settings {
         Settings {
             height: 720,
@@ -164,6 +204,7 @@ impl World {
             composes: true,
             kept_days: None,
             quota: StorageQuota::default(),
+            copy_rate: 100_000_000,
             ffmpeg: "ffmpeg",
             folder: self.folder.path().join("compositions"),
         }
@@ -172,5 +213,106 @@ impl World {
     pub(super) fn recorder(&self, settings: Settings) -> Recorder {
         let (directory, storage) = (Arc::clone(&self.directory) as _, Arc::clone(&self.storage) as _);
         Recorder::new(NodeId::new(1), directory, Clock::system(), Taps::new(&[]), storage, settings)
+    }
+}
+
+pub(super) const DEADLINE: Duration = Duration::from_secs(20);
+
+/// Twenty milliseconds of speech.
+fn speech(number: u64, start: std::time::Instant) -> Packet {
+    Packet {
+        sequence: number,
+        rtp_time: number * 960,
+        capture: start + Duration::from_millis(number * 20),
+        origin_capture: 0,
+        marker: false,
+        codec: Codec::Opus,
+        keyframe: true,
+        temporal: Temporal::default(),
+        down_switch: false,
+        audio_level: Some(30),
+        voice: Some(true),
+        payload: [0xf8, 0xff, 0xfe].into(),
+    }
+}
+
+/// The content of a part in which these people speak.
+fn part(times: &Range<u64>, speakers: &[u128]) -> Vec<u8> {
+    let (mut writer, start) = (PartWriter::new(times.start), Instant::now().into_std());
+    for speaker in speakers {
+        let track = TrackInfo { participant: participant(*speaker), source: Source::Microphone };
+        let mut depacketizer = Depacketizer::new(start);
+        for number in times.start / 20..times.end / 20 {
+            depacketizer.push(&speech(number, start)).iter().for_each(|frame| writer.push(track, frame));
+        }
+    }
+    writer.finish(times.end).0
+}
+
+impl World {
+    /// The recording that was started last.
+    fn latest(&self) -> RecordingId {
+        self.directory.read_local().recordings(MEETING).next_back().expect("there is one").id
+    }
+
+    /// Adds a part to the running recording. Without a `place`, the storage chooses one.
+    pub(super) async fn add(
+        &self,
+        epoch: u64,
+        times: Range<u64>,
+        speakers: &[u128],
+        place: Option<ObjectPlace>,
+    ) -> ObjectId {
+        let content = Bytes::from(part(&times, speakers));
+        let (file, size) = (FileId::from_uuid(Uuid::now_v7()), content.len() as u64);
+        let stored = self.storage.write(stream::once(async { Ok(content) }).boxed(), None).await.expect("stored");
+        let object = Arc::new(StoredObject { place: place.unwrap_or(ObjectPlace::Bucket), ..stored });
+        let (meeting, recording, quota, id) = (MEETING, self.latest(), StorageQuota::default(), object.id);
+        let part = RecordedPart { file, start_ms: times.start, end_ms: times.end, size, offset: None };
+        self.change(RecordingCommand::AddPart { meeting, recording, epoch, part, object, quota }).await;
+        id
+    }
+
+    /// Adds a participant to the meeting, so that they can be recorded.
+    pub(super) async fn enter(&self, number: u128) {
+        let (meeting, participant, node) = (MEETING, participant(number), NodeId::new(1));
+        let node_epoch = self.directory.read_local().node(node).expect("it exists").epoch;
+        let session = SessionId::from_uuid(Uuid::from_u128(number));
+        let open = Command::OpenSession { meeting, participant, session, node, node_epoch, worker: 0 };
+        self.directory.propose(None, open).await.expect("possible");
+    }
+
+    pub(super) async fn stop(&self) {
+        self.change(RecordingCommand::Stop { meeting: MEETING, recording: self.latest() }).await;
+    }
+
+    pub(super) async fn until(&self, what: &str, is_so: impl Fn(&Recording) -> bool) {
+        let mut revisions = self.directory.revisions();
+        let waited = timeout(DEADLINE, async {
+            while !is_so(&self.recorded()) {
+                revisions.changed().await.expect("the directory exists");
+            }
+        });
+        assert!(waited.await.is_ok(), "{what}: {:?}", self.recorded());
+    }
+
+    /// The speakers in the recording, each with their start in seconds.
+    pub(super) fn heard(&self) -> Vec<(u128, u64)> {
+        let (state, recording) = (self.directory.read_local(), self.recorded());
+        let object = state.object(MEETING, recording.index.expect("it is ready")).expect("on record");
+        let index = RecordingIndex::decode(&self.storage.content(object.id)).expect("an index");
+        let heard =
+            |track: &plenary_recording::Track| (track.info.participant.uuid().as_u128(), track.span.start_ms / 1_000);
+        index.tracks().iter().map(heard).collect()
+    }
+
+    /// Runs the recorder of the node during a test.
+    pub(super) async fn run_during(&self, settings: Settings, test: impl Future<Output = ()>) {
+        let (recorder, cancelled) = (self.recorder(settings), CancellationToken::new());
+        let test = async {
+            test.await;
+            cancelled.cancel();
+        };
+        tokio::join!(test, recorder.run(cancelled.clone()));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Hosts start and stop recordings. Each recording is assigned to a node ([`Assignment`]), and reassigned if that node
 //! fails. The node stores the media in parts, and processes them for playback when the recording ends ([`parts`]).
-//! Parts on offline nodes are added later ([`missing`]).
+//! Parts on offline nodes are added later ([`missing`]). Finally the parts are copied into one object ([`joining`]).
 //!
 //! A recording is deleted with its meeting, when it expires, or at a host's request, but never while it is held.
 //! Individual participants can be erased from it ([`erasure`]).
@@ -13,6 +13,7 @@ pub(crate) mod consents;
 mod erasure;
 mod index;
 mod invariant;
+mod joining;
 mod layouts;
 mod missing;
 mod parts;
@@ -23,6 +24,7 @@ pub(crate) mod tests;
 use std::sync::Arc;
 
 pub use command::{RecordingCommand, RecordingPatch};
+pub use joining::JoinedParts;
 
 use crate::model::{
     Assignment, Completeness, Composition, MeetingId, MeetingStatus, NodeId, NodeStatus, ParticipantId, Pause,
@@ -165,6 +167,10 @@ impl State {
                 let recording = self.existing_recording(*meeting, *recording)?;
                 self.complete_recording(recording)
             }
+            RecordingCommand::JoinParts { meeting, recording, joined } => {
+                self.join_parts(*meeting, *recording, joined.as_ref());
+                Ok(Applied::Done)
+            }
             RecordingCommand::Fail { meeting, recording, epoch, problem, kept_days } => {
                 let recording = self.processed_recording(*meeting, *recording, *epoch)?;
                 self.fail_recording(recording, problem, *kept_days);
@@ -298,6 +304,7 @@ impl State {
             completeness: Completeness::Complete,
             former: None,
             has_proofs: self.cluster_version() >= 3,
+            is_joined: false,
         };
         self.copy_consents(&recording);
         self.totals.recordings += 1;

@@ -198,7 +198,7 @@ fn step() -> impl Strategy<Value = Step> {
     ];
     let who = (0..3_u128, 0..3_u128, 0..5_u128);
     let recorded = prop_oneof![
-        3 => (who, 0..25_u8, any::<bool>())
+        3 => (who, 0..26_u8, any::<bool>())
             .prop_map(|((m, n, p), what, yes)| recordings::any_command(m, n, p, what, yes)),
         1 => (0..3_u128, 0..5_u128, 0..8_u8, any::<bool>())
             .prop_map(|(m, p, what, yes)| captions::any_command(m, p, what, yes)),

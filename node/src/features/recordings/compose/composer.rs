@@ -235,8 +235,9 @@ impl<'r> Composer<'r> {
             }
         };
         // Read the state again, since objects may have moved to other nodes during composing.
-        let state = self.recorder.directory.read_local();
-        let mut content = read_track(&self.recorder.storage, &state, &self.recording, track, 0..u64::MAX)?;
+        let (storage, directory) = (&self.recorder.storage, &self.recorder.directory);
+        let state = directory.read_local();
+        let mut content = read_track(storage, directory, &state, &self.recording, track, 0..u64::MAX)?;
         drop(state);
         while let Some(bytes) = content.next().await {
             if pipe.write_all(&bytes.map_err(StorageError::Interrupted)?).await.is_err() {

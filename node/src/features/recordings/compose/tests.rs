@@ -115,7 +115,7 @@ impl World {
         let (meeting, recording) = (MEETING, RECORDING);
         for (times, content) in parts.iter().zip(record(parts, sent)) {
             let (file, size) = (FileId::from_uuid(Uuid::now_v7()), content.len() as u64);
-            let part = RecordedPart { file, start_ms: times.start, end_ms: times.end, size };
+            let part = RecordedPart { file, start_ms: times.start, end_ms: times.end, size, offset: None };
             let content = stream::once(async { Ok(Bytes::from(content)) }).boxed();
             let object = Arc::new(world.storage.write(content, None).await.expect("stored"));
             let quota = StorageQuota::default();

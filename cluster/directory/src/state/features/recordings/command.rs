@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::JoinedParts;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     Composition, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, RoomId, StorageQuota,
@@ -130,6 +131,14 @@ pub enum RecordingCommand {
         meeting: MeetingId,
         recording: RecordingId,
     },
+    /// Makes parts of a finished recording ranges of one object, and deletes their own objects. If the parts have
+    /// changed since they were copied, it deletes the new object instead.
+    JoinParts {
+        meeting: MeetingId,
+        recording: RecordingId,
+        /// `None` if all remaining parts are lost.
+        joined: Option<JoinedParts>,
+    },
 }
 
 /// Changes to a recording. Fields with `None` stay as they are.
@@ -144,6 +153,7 @@ pub struct RecordingPatch {
 }
 
 struct_layout!(RecordingPatch { is_held, delete_at, composes });
+struct_layout!(JoinedParts { first, last, file, object });
 enum_layout!(RecordingCommand {
     0 since 2: Start { meeting, recording, room, participant },
     1 since 2: Pause { meeting, recording },
@@ -161,6 +171,7 @@ enum_layout!(RecordingCommand {
     13 since 2: Delete { meeting, recording },
     14 since 2: DeleteExpired,
     15 since 2: Complete { meeting, recording },
+    16 since 3: JoinParts { meeting, recording, joined },
 });
 
 impl RecordingCommand {
@@ -192,6 +203,7 @@ impl RecordingCommand {
             | Self::Fail { .. }
             | Self::SetComposition { .. }
             | Self::Complete { .. }
+            | Self::JoinParts { .. }
             | Self::DeleteExpired => Properties::default().frees_space(),
         }
     }

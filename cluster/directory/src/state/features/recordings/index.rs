@@ -16,6 +16,7 @@ impl Index {
             self.running_recordings.remove(&(old.meeting, old.id));
             self.recordings_to_process.remove(&(old.id, old.meeting));
             self.recordings_to_compose.remove(&(old.id, old.meeting));
+            self.recordings_to_join.remove(&(old.id, old.meeting));
             self.incomplete_recordings.remove(&(old.id, old.meeting));
             expiry(old).iter().for_each(|entry| self.expiring_recordings.remove(entry));
         }
@@ -31,6 +32,9 @@ impl Index {
         }
         if new.needs_composition() {
             self.recordings_to_compose.insert((new.id, new.meeting));
+        }
+        if new.needs_joining() {
+            self.recordings_to_join.insert((new.id, new.meeting));
         }
         if new.status == RecordingStatus::Ready && new.completeness == Completeness::Incomplete {
             self.incomplete_recordings.insert((new.id, new.meeting));

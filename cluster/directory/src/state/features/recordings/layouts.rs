@@ -40,10 +40,10 @@ struct_layout!(Recording {
     revision,
     completeness,
     former,
-} since 3 { has_proofs });
+} since 3 { has_proofs, is_joined });
 enum_layout!(Completeness { 0 since 2: Complete, 1 since 2: Incomplete, 2 since 2: Completing });
 struct_layout!(FormerComposition { file, index });
-struct_layout!(RecordedPart { file, start_ms, end_ms, size });
+struct_layout!(RecordedPart { file, start_ms, end_ms, size } since 3 { offset });
 enum_layout!(ConsentAnswer { 0 since 2: Agreed, 1 since 2: Declined });
 enum_layout!(ConsentSource { 0 since 2: Person, 1 since 2: Program });
 struct_layout!(Consent { answer, at, given_by, occurrence });

@@ -51,7 +51,7 @@ impl State {
         self.recorded_parts.insert(((recording.meeting, recording.id), number), part);
         let (duration_ms, size) = (recording.duration_ms.max(part.end_ms), recording.size + part.size);
         // Emit no event: clients don't need to hear every few seconds that the recording has grown.
-        self.store_recording(Recording { duration_ms, size, ..recording });
+        self.store_recording(Recording { duration_ms, size, is_joined: false, ..recording });
         Ok(Applied::Done)
     }
 
@@ -74,12 +74,16 @@ impl State {
         let was_missing = self.missing_parts.contains_key(&key);
         if let Some((part, object)) = new {
             self.put_recorded_object(&recording, part.file, object)?;
-            self.recorded_parts.insert(key, RecordedPart { size: object.size, ..*part });
+            self.recorded_parts.insert(key, RecordedPart { size: object.size, offset: None, ..*part });
+            recording.is_joined = false;
         } else {
             self.recorded_parts.remove(&key);
             self.missing_parts.remove(&key);
         }
-        self.remove_object(recording.meeting, old.file, ContentOf::Recording);
+        // A joined object is deleted when its last part is replaced.
+        if old.offset.is_none() || self.parts(&recording).all(|(_, part)| part.file != old.file) {
+            self.remove_object(recording.meeting, old.file, ContentOf::Recording);
+        }
         recording.size = recording.size - old.size + new.map_or(0, |(_, object)| object.size);
         // Delete the composites, which still contain the erased media.
         self.remove_former_composition(&mut recording);
@@ -96,7 +100,8 @@ impl State {
         mut recording: Recording,
         Processed { index, object, erased, missing, composes, kept_days }: Processed<'_>,
     ) -> Result<Applied, Rejection> {
-        let is_left = self.erasures(&recording).any(|who| !erased.contains(&who));
+        let is_left =
+            self.erasures(&recording).any(|who| !erased.contains(&who)) || self.keeps_erased_media(&recording, missing);
         if is_left && !recording.is_held {
             return Err(Rejection::RecordChanged);
         }

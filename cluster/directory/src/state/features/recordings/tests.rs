@@ -1,5 +1,6 @@
 //! Recordings and consent.
 
+mod joining;
 mod missing;
 mod webhook_events;
 
@@ -57,7 +58,7 @@ pub(crate) fn erase(m: u128, p: u128) -> Command {
 /// A six-second part; `n` is both its part number and its file number.
 fn part(n: u128) -> RecordedPart {
     let start_ms = u64::try_from(n).expect("small") * 6_000;
-    RecordedPart { file: file(n), start_ms, end_ms: start_ms + 6_000, size: 0 }
+    RecordedPart { file: file(n), start_ms, end_ms: start_ms + 6_000, size: 0, offset: None }
 }
 
 pub(crate) fn answer(m: u128, p: u128, agrees: bool) -> Command {
@@ -107,6 +108,11 @@ pub(crate) fn any_command(m: u128, n: u128, p: u128, what: u8, yes: bool) -> Com
         21 => RecordingCommand::DeleteExpired,
         22 => return Command::PauseMeeting { meeting, paused: yes },
         23 => RecordingCommand::Complete { meeting, recording },
+        24 => {
+            let joined =
+                Some(crate::state::JoinedParts { first: 0, last: u32::from(yes), file: file(number + 300), object });
+            RecordingCommand::JoinParts { meeting, recording, joined }
+        }
         _ => return answer(m, p, yes),
     })
 }

@@ -1,0 +1,143 @@
+//! Reads the tracks of recordings from storage.
+//!
+//! A track is not stored as a file. Its header is generated on request, and its media consists of byte ranges of the
+//! parts that the recorder stored. When the parts are joined during a download, the download continues from the joined
+//! object.
+
+use std::collections::VecDeque;
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+
+use axum::body::Bytes;
+use futures_util::{StreamExt, stream};
+use plenary_directory::directory::Directory;
+use plenary_directory::model::{MeetingId, RecordedPart, Recording, RecordingId, StoredObject};
+use plenary_directory::state::State;
+use plenary_recording::{Piece, Track};
+
+use super::media::deleted;
+use crate::ports::storage::{Content, Storage, StorageError};
+
+/// The source of one piece of a track's file.
+enum Source {
+    Bytes(Bytes),
+    Part(PartRange),
+}
+
+/// A byte range of a part, and the object that contains the part.
+struct PartRange {
+    number: u32,
+    part: RecordedPart,
+    object: StoredObject,
+    /// The bytes of the part that are still to be read.
+    left: Range<u64>,
+}
+
+/// A read of a range of a track's file.
+struct Download {
+    storage: Arc<dyn Storage>,
+    directory: Arc<dyn Directory>,
+    meeting: MeetingId,
+    recording: RecordingId,
+    /// The pieces that are still to be read.
+    sources: VecDeque<Source>,
+    /// The content of the first source, once it has been requested.
+    open: Option<Content>,
+}
+
+/// Reads a byte range of a track's file, or of an excerpt ([`Track::during`]).
+///
+/// # Errors
+/// If the recording was deleted in the meantime.
+pub fn read_track(
+    storage: &Arc<dyn Storage>,
+    directory: &Arc<dyn Directory>,
+    state: &State,
+    recording: &Recording,
+    track: &Track,
+    range: Range<u64>,
+) -> Result<Content, StorageError> {
+    let source = |piece| match piece {
+        Piece::Bytes(bytes) => Some(Source::Bytes(bytes.into())),
+        Piece::Part { number, range } => PartRange::find(state, recording, number, range).map(Source::Part),
+    };
+    let download = Download {
+        storage: Arc::clone(storage),
+        directory: Arc::clone(directory),
+        meeting: recording.meeting,
+        recording: recording.id,
+        sources: track.file().read(range).into_iter().map(source).collect::<Option<_>>().ok_or_else(deleted)?,
+        open: None,
+    };
+    let chunks = stream::try_unfold(download, |mut download| async move {
+        Ok(download.next_chunk().await?.map(|chunk| (chunk, download)))
+    });
+    Ok(chunks.boxed())
+}
+
+impl PartRange {
+    fn find(state: &State, recording: &Recording, number: u32, left: Range<u64>) -> Option<Self> {
+        let part = *state.part(recording, number)?;
+        Some(Self { number, part, object: state.object(recording.meeting, part.file)?.clone(), left })
+    }
+}
+
+impl Download {
+    async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
+        loop {
+            match self.try_next_chunk().await {
+                Err(_) if self.follow_parts().await => {}
+                read => return read,
+            }
+        }
+    }
+
+    async fn try_next_chunk(&mut self) -> io::Result<Option<Bytes>> {
+        loop {
+            let source = match self.sources.front_mut() {
+                None => return Ok(None),
+                Some(Source::Bytes(bytes)) => {
+                    let bytes = std::mem::take(bytes);
+                    self.sources.pop_front();
+                    return Ok(Some(bytes));
+                }
+                Some(Source::Part(source)) => source,
+            };
+            let mut content = match self.open.take() {
+                Some(content) => content,
+                // Don't ask for an object that is known to be deleted, because the storage would log a warning.
+                None if self.directory.read_local().object(self.meeting, source.part.file).is_none() => {
+                    return Err(io::Error::other(deleted()));
+                }
+                None => {
+                    let range = source.part.in_object(source.left.clone());
+                    self.storage.read(source.object.clone(), range).await.map_err(io::Error::other)?
+                }
+            };
+            if let Some(chunk) = content.next().await.transpose()? {
+                source.left.start += chunk.len() as u64;
+                self.open = Some(content);
+                return Ok(Some(chunk));
+            }
+            self.sources.pop_front();
+        }
+    }
+
+    /// Looks up the remaining parts in the latest state. Returns whether the next one has moved to another object.
+    async fn follow_parts(&mut self) -> bool {
+        // Another node may have deleted the object before this node has learnt why.
+        let Ok(state) = self.directory.read_linearizable().await else { return false };
+        let Some(recording) = state.recording(self.meeting, self.recording) else { return false };
+        let mut has_moved = None;
+        for source in &mut self.sources {
+            let Source::Part(old) = source else { continue };
+            // An erasure makes a part smaller, and the ranges of the old index don't fit it.
+            let new = PartRange::find(&state, recording, old.number, old.left.clone());
+            let Some(new) = new.filter(|new| new.part.size == old.part.size) else { return false };
+            has_moved.get_or_insert(new.part.file != old.part.file);
+            *old = new;
+        }
+        has_moved == Some(true)
+    }
+}
