@@ -13,5 +13,6 @@ pub(crate) mod polls;
 mod privacy;
 mod questions;
 mod recordings;
+mod refusals;
 mod webhooks;
 mod whiteboards;

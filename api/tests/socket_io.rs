@@ -69,7 +69,7 @@ impl Client {
     }
 
     /// Sends an event and returns its acknowledgement.
-    async fn emit(&mut self, event: &str, data: Value) -> Value {
+    pub(crate) async fn emit(&mut self, event: &str, data: Value) -> Value {
         self.emit_packet(&json!([event, data]).to_string()).await
     }
 

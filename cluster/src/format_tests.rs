@@ -16,8 +16,9 @@ use plenary_directory::model::{
 };
 use plenary_directory::state::{
     AccountCommand, Applied, AttemptResult, BreakoutCommand, CaptionCommand, Command, ConsentCommand, Digest,
-    EventContent, EventKind, FileCommand, MeetingList, MeetingPatch, ObjectCommand, Outcome, PollCommand, Proposal,
-    QuestionCommand, RecordingCommand, Rejection, WebhookCommand, WebhookEvent, WhiteboardCommand, examples_of_tables,
+    EventContent, EventKind, FileCommand, MeetingList, MeetingPatch, MemoryPressure, ObjectCommand, Outcome,
+    PollCommand, Proposal, QuestionCommand, Quota, QuotaCommand, RecordingCommand, Rejection, WebhookCommand,
+    WebhookEvent, WhiteboardCommand, examples_of_tables,
 };
 
 use crate::raft::wire::{ObserverReport, examples_of_messages};
@@ -42,6 +43,9 @@ fn all(version: u8) -> Lines {
     add::<ConsentCommand, _>(to, "command about consents", version);
     add::<CaptionCommand, _>(to, "command about captions", version);
     add::<WebhookCommand, _>(to, "command about webhooks", version);
+    add::<QuotaCommand, _>(to, "command about quotas", version);
+    add::<Quota, _>(to, "quota", version);
+    add::<MemoryPressure, _>(to, "memory pressure", version);
     add::<MeetingPatch, _>(to, "meeting patch", version);
     add::<EventKind, _>(to, "event", version);
     add::<MeetingList, _>(to, "list of a meeting", version);

@@ -30,6 +30,7 @@ pub use sections::bucket::{Bucket, Role, RoleSource};
 pub use sections::features::{Mail, OAuth, Recording, Retention, Speech, Webhooks};
 pub use sections::media::{Media, Turn};
 pub use sections::network::{CONTROL_PORT, Control, DEFAULT_HTTP_PORT, Http, Link, origin};
+pub use sections::quotas::Quotas;
 pub use sections::storage::Storage;
 pub use sections::{Log, LogFormat, Secret};
 pub use validation::ConfigError;
@@ -68,6 +69,8 @@ pub struct Config {
     pub retention: Retention,
     /// Shared files and other stored objects.
     pub storage: Storage,
+    /// Limits on what meetings store.
+    pub quotas: Quotas,
     /// Recordings of meetings.
     pub recording: Recording,
     /// Live captions.
@@ -98,6 +101,7 @@ impl Default for Config {
             auth: Auth::default(),
             retention: Retention::default(),
             storage: Storage::default(),
+            quotas: Quotas::default(),
             recording: Recording::default(),
             speech: Speech::default(),
             mail: Mail::default(),

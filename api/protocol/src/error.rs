@@ -81,6 +81,10 @@ pub enum ErrorCode {
     NoQuorum,
     /// The disk of a node is nearly full. Requests that store nothing still work.
     InsufficientStorage,
+    /// A quota of the meeting, its creator, its tenant or the cluster is used up. Content can still be deleted.
+    QuotaReached,
+    /// A node is close to its memory limit. Requests that add no content still work.
+    MemoryLow,
     /// The whiteboard does not exist or was deleted.
     WhiteboardNotFound,
     /// The whiteboard is full. Elements can still be deleted.

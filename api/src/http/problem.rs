@@ -2,6 +2,7 @@
 
 mod code;
 mod convert;
+mod quotas;
 mod rejection;
 
 use std::time::Duration;

@@ -381,6 +381,8 @@ fn to_problem(fault: ProtocolError) -> Problem {
         ErrorCode::NoQuorum => Code::NoQuorum,
         ErrorCode::NodeFull => Code::NodeFull,
         ErrorCode::InsufficientStorage => Code::InsufficientStorage,
+        ErrorCode::QuotaReached => Code::QuotaReached,
+        ErrorCode::MemoryLow => Code::MemoryLow,
         ErrorCode::MalformedSdp | ErrorCode::InvalidField => return invalid_offer(&fault.message),
         ErrorCode::MalformedMessage
         | ErrorCode::UnsupportedVersion

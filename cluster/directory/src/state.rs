@@ -55,6 +55,7 @@ pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
 pub use features::privacy::erasure::PersonIdentity;
 pub use features::privacy::holds::{Coverage, Recorded};
 pub use features::questions::{QUESTIONS_CAP, QuestionCommand};
+pub use features::quotas::{MemoryPressure, Quota, QuotaCommand, QuotaSetting, Usage};
 pub use features::reactions::{REACTING_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, Reaction};
 pub use features::recordings::consents::ConsentCommand;
 pub use features::recordings::{JoinedParts, RECORDINGS_MAX, RecordingCommand, RecordingPatch};
@@ -83,6 +84,8 @@ use crate::model::{
 use deduplication::Proposer;
 use features::analytics::screen_sharing::SharingTime;
 use features::audit::SubjectLink;
+use features::quotas::StoredQuota;
+use features::quotas::ledger::Ledger;
 use idempotency::CompletedRequest;
 use index::Index;
 use tables::Table;
@@ -180,6 +183,10 @@ macro_rules! for_each_table {
             60 since 2: webhooks: Table<(TenantId, WebhookId), Arc<Webhook>> => kept,
             /// Webhook deliveries, in the order of their events.
             61 since 2: deliveries: Table<(WebhookId, DeliveryId), Arc<Delivery>> => kept,
+            /// The quotas, by the number of their [`Quota`].
+            75 since 3: quotas: Table<u32, StoredQuota> => kept,
+            /// The memory pressure that nodes have reported, with their epoch; never normal.
+            76 since 3: memory_pressures: Table<NodeId, (u64, MemoryPressure)> => kept,
             /// Digests of each node's shared settings.
             82 since 3: shared_settings: Table<NodeId, Arc<SharedSettings>> => kept,
             /// The times of restores from a backup, by log index; see [`State::restored_at`].
@@ -210,6 +217,8 @@ macro_rules! define_state {
             trimmed: u64,
             /// Data derived from the tables.
             index: Index,
+            /// The usage counters, which are also derived from the tables.
+            ledger: Ledger,
         }
 
         impl State {

@@ -5,6 +5,7 @@ pub(super) mod bucket;
 pub(super) mod features;
 pub(super) mod media;
 pub(super) mod network;
+pub(super) mod quotas;
 pub(super) mod storage;
 
 use serde::Deserialize;

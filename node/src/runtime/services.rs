@@ -21,6 +21,7 @@ use crate::balance::load::LoadExchange;
 use crate::features::captions::{Captioner, Model};
 use crate::features::mail::Mailer;
 use crate::features::privacy::retention;
+use crate::features::quotas;
 use crate::features::recordings::{self, Recorder};
 use crate::features::webhooks::WebhookSender;
 use crate::features::whiteboards;
@@ -194,6 +195,7 @@ impl Parts {
     /// Maintains the metrics and deletes expired meetings.
     pub(super) fn start_housekeeping(&self, tasks: &mut Tasks) {
         tasks.spawn("metrics", |cancelled| telemetry::maintain_metrics(self.metrics.clone(), cancelled));
+        tasks.spawn("quotas", |cancelled| quotas::run(self.directory(), self.config.quotas.clone(), cancelled));
         if let Some(period) = self.config.retention.meeting_period() {
             let clock = self.raft.agreed_clock();
             tasks.spawn("retention", |cancelled| retention::run(self.directory(), clock, period, cancelled));

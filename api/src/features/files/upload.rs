@@ -183,6 +183,7 @@ impl ParticipantRequest {
             return Err(self.too_large());
         }
         let state = self.app.directory().read_local();
+        state.check_new_content(self.id)?;
         Ok(state.check_storage(self.id, size, settings.storage_quota)?)
     }
 

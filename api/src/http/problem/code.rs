@@ -127,6 +127,10 @@ codes! {
     RoomChanged = CONFLICT, "ROOM_CHANGED", "You are in another room now";
     /// The meeting or its tenant has reached its file storage limit.
     StorageLimitReached = CONFLICT, "STORAGE_LIMIT_REACHED", "The file storage limit has been reached";
+    /// A quota of the meeting, its creator, its tenant or the cluster is used up.
+    QuotaReached = CONFLICT, "QUOTA_REACHED", "A quota has been reached";
+    /// A node is close to its memory limit, so the cluster stores no new content.
+    MemoryLow = INSUFFICIENT_STORAGE, "MEMORY_LOW", "The cluster is low on memory";
     /// None of the nodes that store the content is responding.
     StorageUnavailable = SERVICE_UNAVAILABLE, "STORAGE_UNAVAILABLE", "The storage is not available";
     /// The disk of a node is nearly full.

@@ -8,7 +8,7 @@ use plenary_directory::state::{
 };
 use plenary_protocol::ErrorCode;
 
-use super::{Code, Problem, shown_size};
+use super::{Code, Problem, quotas, shown_size};
 
 /// The retry delay for invitations while the mail server has a long backlog.
 const MAILS_RETRY_AFTER: Duration = Duration::from_mins(30);
@@ -253,6 +253,9 @@ impl From<Rejection> for Problem {
                     shown_size(limit)
                 ),
             ),
+            Rejection::QuotaReached { quota, limit } => quotas::quota_reached(quota, limit),
+            Rejection::MemoryLow { level } => quotas::memory_low(level),
+            Rejection::TooManyGuests { limit } => quotas::too_many_guests(limit),
             Rejection::WhiteboardNotFound => Self::new(
                 Code::WhiteboardNotFound,
                 "there is no whiteboard with this id: take the `id` from GET /api/meeting/:id/whiteboards",

@@ -16,6 +16,11 @@ it('shows the details of an error that it does not know', () => {
   expect(errorMessage(new Error('no session description'))).toContain('no session description');
 });
 
+it.each(['QUOTA_REACHED', 'MEMORY_LOW'])("shows the server's message for %s", (code) => {
+  const error = new ApiError(409, code, 'ask the operator to raise `quotas.user_mb`');
+  expect(callErrorMessage(error)).toBe('A limit was reached (ask the operator to raise quotas.user_mb).');
+});
+
 it('does not speak of joining to somebody who is in the meeting', () => {
   const error = new ApiError(403, 'ACCESS_DENIED', 'nobody else can remove the creator of a meeting');
   expect([errorMessage(error), callErrorMessage(error)]).toEqual([

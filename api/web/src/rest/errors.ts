@@ -10,11 +10,15 @@ interface Coded {
 /** The prefix of the server's message when a host gave a reason for a removal. */
 const REMOVED_BECAUSE = 'a host removed you from the meeting: ';
 
+/** The codes for which only the server's message says which limit was reached and who can raise it. */
+const LIMITS = ['MEMORY_LOW', 'QUOTA_REACHED'];
+
 /** The message for an error. If its code has no text, shows the server's or browser's message. */
 export function errorMessage(error: unknown): string {
   const { code = '', message } = error as Coded;
   if (code === 'removed' && message.startsWith(REMOVED_BECAUSE))
     return text.removedBecause(message.slice(REMOVED_BECAUSE.length));
+  if (LIMITS.includes(code)) return text.limitReached(message);
   return (text.errors as Partial<Record<string, string>>)[code] ?? text.unknownError(message);
 }
 

@@ -48,5 +48,8 @@ export const callErrors = {
 
 export const removedBecause = (reason: string): string => `The host removed you from the meeting: ${reason}`;
 
+/** `details` is the server's message, which is always in English. */
+export const limitReached = (details: string): string => `A limit was reached (${details.replaceAll('`', '')}).`;
+
 /** The fallback message. `details` is technical text and always in English. */
 export const unknownError = (details: string): string => `Something went wrong. Try again. (${details})`;

@@ -17,7 +17,7 @@ import { hands, reactions } from '../features/reactions/en.ts';
 import { recording, recordings } from '../features/recordings/en.ts';
 import { webhooks } from '../features/webhooks/en.ts';
 import { whiteboards } from '../features/whiteboards/en.ts';
-import { callErrors, errors, removedBecause, unknownError } from './en-errors.ts';
+import { callErrors, errors, limitReached, removedBecause, unknownError } from './en-errors.ts';
 import { formatterFor } from './format.ts';
 
 const { number, list } = formatterFor('en');
@@ -132,6 +132,7 @@ export const en = {
   connection,
   errors,
   callErrors,
+  limitReached,
   removedBecause,
   unknownError,
 };

@@ -22,6 +22,7 @@ impl State {
         let applied = self
             .result_of_repeated_request(proposal.author.as_deref())
             .unwrap_or_else(|| self.execute_and_record(proposal));
+        self.settle_usage(&proposal.command);
         self.store_outcome(proposal.id, &applied);
         self.trim_outbox();
         if cfg!(debug_assertions) {
@@ -33,7 +34,8 @@ impl State {
     /// Executes a proposal. If it succeeds, records it in the audit trail and stores the result for its idempotency
     /// key.
     fn execute_and_record(&mut self, proposal: &Proposal) -> Applied {
-        let applied = self.execute(proposal).unwrap_or_else(Applied::Rejected);
+        let result = self.check_quotas(&proposal.command).and_then(|()| self.execute(proposal));
+        let applied = result.unwrap_or_else(Applied::Rejected);
         if let (Some(author), false) = (&proposal.author, matches!(applied, Applied::Rejected(_))) {
             self.append_audit_entry(author, &proposal.command, &applied);
             if let Some(request) = &author.request {
@@ -182,6 +184,7 @@ impl State {
             Command::UndoJoins { before } => Ok(self.undo_joins(*before)),
             Command::PromoteSuccessor { meeting, participant } => self.promote_successor(*meeting, *participant),
             Command::SetTimeBack { to } => Ok(self.set_time_back(*to)),
+            Command::Quota(command) => self.execute_quota_command(command),
             Command::Poll(command) => self.execute_poll_command(command, proposal.user()),
             Command::Question(command) => self.execute_question_command(command),
             Command::File(command) => self.execute_file_command(command),

@@ -12,7 +12,8 @@ use std::sync::Arc;
 
 use super::{
     AccountCommand, BreakoutCommand, CaptionCommand, ConsentCommand, FileCommand, Invitee, MeetingPatch, NewMeeting,
-    ObjectCommand, PollCommand, QuestionCommand, Reaction, RecordingCommand, WebhookCommand, WhiteboardCommand,
+    ObjectCommand, PollCommand, QuestionCommand, QuotaCommand, Reaction, RecordingCommand, WebhookCommand,
+    WhiteboardCommand,
 };
 use crate::format::enum_layout;
 use crate::model::{
@@ -429,6 +430,7 @@ pub enum Command {
     SetTimeBack {
         to: Timestamp,
     },
+    Quota(QuotaCommand),
     Poll(PollCommand),
     Question(QuestionCommand),
     File(FileCommand),
@@ -504,6 +506,7 @@ enum_layout!(Command {
     59 since 2: Caption(command),
     60 since 2: Webhook(command),
     61 since 3: RejoinAsGuest { meeting, participant, name, device, waits },
+    72 since 3: Quota(command),
     76 since 3: ReportDisk { node, disk },
     77 since 3: ReportSettings { node, settings },
 });

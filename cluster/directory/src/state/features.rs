@@ -15,6 +15,7 @@ pub(crate) mod participants;
 pub(crate) mod polls;
 pub(crate) mod privacy;
 pub(crate) mod questions;
+pub(crate) mod quotas;
 pub(crate) mod reactions;
 pub(crate) mod recordings;
 pub(crate) mod webhooks;

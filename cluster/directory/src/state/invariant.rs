@@ -29,6 +29,7 @@ impl State {
     /// # Errors
     /// A description of the violated invariant.
     pub fn check(&self) -> Result<(), String> {
+        self.check_ledger()?;
         self.check_with(|index| self.with_rebuilt_shares(index))
     }
 

@@ -1,5 +1,6 @@
 //! Reasons for rejecting a command.
 
+use super::{MemoryPressure, Quota};
 use crate::format::enum_layout;
 use crate::model::Permission;
 
@@ -187,6 +188,15 @@ pub enum Rejection {
     MeetingStorageFull { limit: u64 },
     #[error("storage of the tenant is limited to {limit} bytes")]
     TenantStorageFull { limit: u64 },
+    /// A quota is used up. The limit is in bytes or meetings.
+    #[error("`{}` is used up", quota.key())]
+    QuotaReached { quota: Quota, limit: u64 },
+    /// A node is close to its memory limit.
+    #[error("cluster is low on memory")]
+    MemoryLow { level: MemoryPressure },
+    /// Too many guests from one network address have joined and left in this occurrence.
+    #[error("{limit} guests from this address have left the meeting")]
+    TooManyGuests { limit: u32 },
     #[error("whiteboard not found")]
     WhiteboardNotFound,
     #[error("whiteboards are off in this meeting")]
@@ -329,4 +339,7 @@ enum_layout!(Rejection {
     91 since 2: TooManyWebhooks,
     92 since 2: WebhookDisabled,
     93 since 2: DeliveryNotFound,
+    145 since 3: QuotaReached { quota, limit },
+    146 since 3: MemoryLow { level },
+    147 since 3: TooManyGuests { limit },
 });

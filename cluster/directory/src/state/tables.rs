@@ -325,6 +325,16 @@ impl<K: SortKey + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 'stati
         })
     }
 
+    /// Like `diff`, but with the original keys.
+    pub(crate) fn changes<'t>(&'t self, old: &'t Self) -> impl Iterator<Item = (&'t K, Option<&'t V>, Option<&'t V>)> {
+        let (key, value) = (|entry: &'t Entry| &entry.pair::<K, V>().0, |entry: &'t Entry| &entry.pair::<K, V>().1);
+        old.entries.diff(&self.entries).map(move |item| match item {
+            DiffItem::Add(_, new) => (key(new), None, Some(value(new))),
+            DiffItem::Update { old: (_, old), new: (_, new) } => (key(new), Some(value(old)), Some(value(new))),
+            DiffItem::Remove(_, old) => (key(old), Some(value(old)), None),
+        })
+    }
+
     /// The entries that were replaced or removed since `old`, with their old values.
     pub(crate) fn changed_since<'t>(&'t self, old: &'t Self) -> impl Iterator<Item = (&'t K, &'t V)> {
         let before = old.entries.diff(&self.entries).filter_map(|item| match item {

@@ -78,12 +78,12 @@ impl Captioner {
     }
 
     /// Stores finished lines. Drafts, and lines of speakers who have not consented to recording, are shown but not
-    /// stored.
+    /// stored. The same applies while the cluster refuses new content.
     async fn publish(&self, task: Task, job: &Job<ParticipantId>, lines: Vec<Line>) {
         let state = self.directory.read_local();
         let main = state.meeting(task.meeting).map(|meeting| meeting.room);
         let room = Some(task.room).filter(|room| Some(*room) != main);
-        let may_store = state.may_record(task.meeting, job.speaker);
+        let may_store = state.may_record(task.meeting, job.speaker) && state.check_new_content(task.meeting).is_ok();
         if job.is_complete {
             metrics::counter!("plenary_captions_total").increment(lines.len() as u64);
         }

@@ -64,7 +64,15 @@ const OTHERS_AFTER_MS = 300;
 const OTHERS_WITHIN_MS = 1_500;
 
 /** Permanent error codes, which are not retried. All other failures are temporary. */
-const REFUSALS = ['ACCESS_DENIED', 'INVALID_FIELD', 'MALFORMED_MESSAGE', 'WHITEBOARD_FULL', 'WHITEBOARD_NOT_FOUND'];
+const REFUSALS = [
+  'ACCESS_DENIED',
+  'INVALID_FIELD',
+  'MALFORMED_MESSAGE',
+  'MEMORY_LOW',
+  'QUOTA_REACHED',
+  'WHITEBOARD_FULL',
+  'WHITEBOARD_NOT_FOUND',
+];
 const INTERRUPTIONS = ['CONNECTION_LOST', 'NOT_JOINED'];
 
 export class OpenWhiteboard extends Emitter<OpenWhiteboardEvents> {

@@ -126,6 +126,7 @@ impl Command {
             Self::UndrainNode { .. } => Properties::audited("node.undrain").frees_space(),
             Self::RetryMails { .. } => Properties::audited("mail.retry"),
             Self::Account(command) => command.properties(),
+            Self::Quota(command) => command.properties(),
             Self::Poll(command) => command.properties(),
             Self::Question(command) => command.properties(),
             Self::File(command) => command.properties(),

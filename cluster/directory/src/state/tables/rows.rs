@@ -222,6 +222,7 @@ impl State {
             state.insert_row(&key, &value)?;
         }
         state.index = state.with_rebuilt_shares(state.rebuilt_index(state.rebuilt_references()));
+        state.count_changes();
         Ok(state)
     }
 

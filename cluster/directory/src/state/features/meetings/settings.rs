@@ -183,7 +183,7 @@ struct_layout!(MeetingPatch {
 } since 2 { removed, long, permissions });
 enum_layout!(OptionalField { 0: StartTime, 1: EndTime, 2: Recurrence });
 
-pub(super) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
+pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
     let MeetingPatch {
         name,
         description,

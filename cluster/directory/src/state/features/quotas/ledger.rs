@@ -1,0 +1,292 @@
+//! The usage counters. No feature reports what it stores: after each command, the ledger compares the tables with the
+//! version that it counted last, and charges every changed row to its meeting.
+//!
+//! The comparison skips what both versions share, so it costs as much as the command changed. Loading a state compares
+//! it with the empty state. The counters therefore depend only on the rows, and are never stored or sent.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use super::Usage;
+use super::guests::FormerGuests;
+use crate::format::Layout;
+use crate::record::measure;
+use crate::state::invariant::ensure;
+use crate::state::tables::{Key, Set, SortKey};
+// The list of tables needs all types that the state imports.
+use crate::state::*;
+
+/// The bytes that are charged for a row in addition to its key and value. They stand for its entries in the table and
+/// in the indexes, so that many small rows are not cheaper than a few large ones.
+const ROW_BYTES: u64 = 256;
+
+/// The counters, and what is needed to update them. Empty values are omitted, so that equal rows give equal ledgers.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub(crate) struct Ledger {
+    pub(super) counted: Counted,
+    /// The meeting of each poll, question and whiteboard, because votes and elements don't name their meeting.
+    parents: Table<Parent, MeetingId>,
+    /// The size of each meeting's rows in memory, and of its files.
+    sizes: Table<MeetingId, Size>,
+    pub(super) users: Table<(TenantId, UserId), Usage>,
+    /// The users by [`Usage::memory_bytes`].
+    by_memory: Set<(u64, TenantId, UserId)>,
+    pub(super) tenants: Table<TenantId, Usage>,
+    pub(super) total: Usage,
+    pub(super) guests: FormerGuests,
+}
+
+/// A size in bytes, or the change of one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+struct Size {
+    rows: i64,
+    files: i64,
+}
+
+/// The usage of one meeting, and who pays for it.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Charge<'l> {
+    pub(super) tenant: &'l TenantId,
+    pub(super) user: &'l UserId,
+    pub(super) usage: Usage,
+}
+
+/// The kind and the id of a record to which the rows of another table belong.
+type Parent = (u32, u128);
+
+/// What a row belongs to.
+pub(super) enum Owner {
+    Meeting(MeetingId),
+    Parent(Parent),
+    /// The row is not counted.
+    Nobody,
+}
+
+/// A key whose first component says what the row belongs to.
+pub(super) trait OwnedKey {
+    fn owner(&self) -> Owner;
+}
+
+impl OwnedKey for MeetingId {
+    fn owner(&self) -> Owner {
+        Owner::Meeting(*self)
+    }
+}
+
+impl<A: OwnedKey, B> OwnedKey for (A, B) {
+    fn owner(&self) -> Owner {
+        self.0.owner()
+    }
+}
+
+macro_rules! owned_keys {
+    ($($id:ty => |$key:pat_param| $owner:expr,)+) => {$(
+        impl OwnedKey for $id {
+            fn owner(&self) -> Owner {
+                let $key = self;
+                $owner
+            }
+        }
+    )+};
+}
+
+owned_keys! {
+    PollId => |id| Owner::Parent((0, id.uuid().as_u128())),
+    QuestionId => |id| Owner::Parent((1, id.uuid().as_u128())),
+    WhiteboardId => |id| Owner::Parent((2, id.uuid().as_u128())),
+    // A meeting has one small row for its room, and one for its audience on each node.
+    RoomId => |_| Owner::Nobody,
+    NodeId => |_| Owner::Nobody,
+    // The mail queue has limits of its own.
+    MailId => |_| Owner::Nobody,
+}
+
+/// Expands to the code only for tables whose rows belong to a meeting.
+macro_rules! unless_kept {
+    (kept, $code:expr) => {};
+    ($fate:ident, $code:expr) => {
+        $code
+    };
+}
+
+macro_rules! counted_tables {
+    ($($(#[$doc:meta])* $number:literal $(since $since:literal)?: $table:ident: $type:ty
+        => $fate:ident $(($($argument:ident),+))?,)+) => {
+        /// The version of the tables that the counters describe. It shares its rows with the state.
+        #[derive(Clone, Default)]
+        #[expect(dead_code, reason = "the tables that belong to no meeting stay empty")]
+        pub(super) struct Counted {
+            $(pub(super) $table: $type,)+
+        }
+
+        impl Counted {
+            fn of(state: &State) -> Self {
+                let mut counted = Self::default();
+                $(unless_kept!($fate, counted.$table = state.$table.clone());)+
+                counted
+            }
+        }
+
+        impl Ledger {
+            fn add_changed_rows(&self, new: &Counted, changes: &mut BTreeMap<MeetingId, Size>) {
+                $(unless_kept!($fate, self.add_changes_of(&self.counted.$table, &new.$table, changes));)+
+            }
+        }
+    };
+}
+
+for_each_table!(counted_tables);
+
+/// The counted tables are copies of the state's tables, which the state compares and prints itself.
+impl PartialEq for Counted {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl fmt::Debug for Counted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Counted").finish_non_exhaustive()
+    }
+}
+
+/// The bytes that are charged for a row.
+fn row_bytes<K: SortKey, V: Layout>(key: &K, value: &V) -> u64 {
+    ROW_BYTES + (Key::of(key).bytes().len() + measure(value).0) as u64
+}
+
+impl Ledger {
+    /// The usage of a meeting; `None` if the meeting does not exist.
+    pub(super) fn charge_for(&self, meeting: MeetingId) -> Option<Charge<'_>> {
+        let record = self.counted.meetings.get(&meeting)?;
+        let Size { rows, files } = self.sizes.get(&meeting).copied().unwrap_or_default();
+        let (memory_bytes, file_bytes) = (rows.cast_unsigned(), files.cast_unsigned());
+        let usage = Usage { meetings: 1, bytes: memory_bytes, memory_bytes, file_bytes };
+        Some(Charge { tenant: &record.tenant, user: &record.creator, usage })
+    }
+
+    /// The usage of every meeting.
+    pub(super) fn charges(&self) -> impl Iterator<Item = (MeetingId, Charge<'_>)> {
+        self.counted.meetings.keys().filter_map(|meeting| Some((*meeting, self.charge_for(*meeting)?)))
+    }
+
+    /// The highest [`Usage::memory_bytes`] of any user.
+    pub(super) fn largest_user_memory(&self) -> u64 {
+        self.by_memory.iter().next_back().map_or(0, |(bytes, _, _)| *bytes)
+    }
+
+    pub(super) fn meeting_of(&self, key: &impl OwnedKey) -> Option<MeetingId> {
+        match key.owner() {
+            Owner::Meeting(meeting) => Some(meeting),
+            Owner::Parent(parent) => self.parents.get(&parent).copied(),
+            Owner::Nobody => None,
+        }
+    }
+
+    fn update(&mut self, new: Counted) {
+        // New parents are needed to count their first rows, and deleted ones to subtract their last rows.
+        let parents = self.changed_parents(&new);
+        for (parent, meeting) in &parents {
+            if let Some(meeting) = meeting {
+                self.parents.insert(*parent, *meeting);
+            }
+        }
+        let changes = self.changed_sizes(&new);
+        self.update_guests(&new);
+        for (parent, _) in parents.iter().filter(|(_, meeting)| meeting.is_none()) {
+            self.parents.remove(parent);
+        }
+        // Each meeting is subtracted and added as a whole, because an erasure changes who pays for it.
+        changes.keys().for_each(|meeting| self.book(*meeting, |total, usage| total.replace(usage, Usage::default())));
+        self.counted = new;
+        for (meeting, change) in changes {
+            let old = self.sizes.get(&meeting).copied().unwrap_or_default();
+            set(&mut self.sizes, meeting, Size { rows: old.rows + change.rows, files: old.files + change.files });
+            self.book(meeting, |total, usage| total.replace(Usage::default(), usage));
+        }
+    }
+
+    /// The parents that were written, with their meeting, and those that were deleted.
+    fn changed_parents(&self, new: &Counted) -> Vec<(Parent, Option<MeetingId>)> {
+        let mut parents = Vec::new();
+        let mut add = |owner: Owner, meeting: MeetingId, exists: bool| {
+            if let Owner::Parent(parent) = owner {
+                parents.push((parent, exists.then_some(meeting)));
+            }
+        };
+        let old = &self.counted;
+        new.polls.changes(&old.polls).for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
+        new.questions.changes(&old.questions).for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
+        new.whiteboards.changes(&old.whiteboards).for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
+        parents
+    }
+
+    fn changed_sizes(&self, new: &Counted) -> BTreeMap<MeetingId, Size> {
+        let mut changes = BTreeMap::new();
+        self.add_changed_rows(new, &mut changes);
+        for ((meeting, _), before, now) in new.objects.changes(&self.counted.objects) {
+            let [before, now] = [before, now].map(|object| object.map_or(0, |object| object.size.cast_signed()));
+            changes.entry(*meeting).or_default().files += now - before;
+        }
+        changes
+    }
+
+    fn add_changes_of<K, V>(&self, old: &Table<K, V>, new: &Table<K, V>, changes: &mut BTreeMap<MeetingId, Size>)
+    where
+        K: OwnedKey + SortKey + Clone + Send + Sync + 'static,
+        V: Layout + Clone + Send + Sync + 'static,
+    {
+        for (key, before, now) in new.changes(old) {
+            if let Some(meeting) = self.meeting_of(key) {
+                let bytes = |value: Option<&V>| value.map_or(0, |value| row_bytes(key, value).cast_signed());
+                changes.entry(meeting).or_default().rows += bytes(now) - bytes(before);
+            }
+        }
+    }
+
+    /// Combines the usage of a meeting with the totals of its creator, its tenant and the cluster.
+    fn book(&mut self, meeting: MeetingId, combine: fn(Usage, Usage) -> Usage) {
+        let Some(Charge { tenant, user, usage }) = self.charge_for(meeting) else { return };
+        let (tenant, user) = (tenant.clone(), user.clone());
+        self.total = combine(self.total, usage);
+        let of_tenant = combine(self.tenants.get(&tenant).copied().unwrap_or_default(), usage);
+        set(&mut self.tenants, tenant.clone(), of_tenant);
+        let payer = (tenant.clone(), user.clone());
+        let before = self.users.get(&payer).copied().unwrap_or_default();
+        let now = combine(before, usage);
+        set(&mut self.users, payer, now);
+        self.by_memory.remove(&(before.memory_bytes, tenant.clone(), user.clone()));
+        if now.memory_bytes > 0 {
+            self.by_memory.insert((now.memory_bytes, tenant, user));
+        }
+    }
+}
+
+/// Sets a counter, or removes it if it is zero.
+pub(super) fn set<K, V>(table: &mut Table<K, V>, key: K, value: V)
+where
+    K: SortKey + Clone + Send + Sync + 'static,
+    V: Default + PartialEq + Clone + Send + Sync + 'static,
+{
+    if value == V::default() {
+        table.remove(&key);
+    } else {
+        table.insert(key, value);
+    }
+}
+
+impl State {
+    /// Brings the counters up to date with the tables.
+    pub(crate) fn count_changes(&mut self) {
+        let tables = Counted::of(self);
+        self.ledger.update(tables);
+    }
+
+    /// Checks that updating the counters gives the same result as counting all rows.
+    pub(crate) fn check_ledger(&self) -> Result<(), String> {
+        let (mut updated, mut rebuilt) = (self.ledger.clone(), Ledger::default());
+        updated.update(Counted::of(self));
+        rebuilt.update(Counted::of(self));
+        ensure(updated == rebuilt, || "the usage counters match the records".to_owned())
+    }
+}
