@@ -2,6 +2,7 @@
 
 mod api;
 mod audit;
+mod backup;
 mod cluster;
 mod dev;
 mod drain;
@@ -11,6 +12,8 @@ mod load;
 mod node;
 mod recover;
 mod replace_keys;
+mod repository;
+mod restore;
 mod token;
 
 use std::io::{self, ErrorKind, Write};
@@ -43,6 +46,10 @@ enum Subcommands {
     Cluster(cluster::Cluster),
     /// Export the audit trail, or verify that no entry was changed or removed.
     Audit(audit::Audit),
+    /// Back up the cluster while meetings run, or list, verify and prune backups.
+    Backup(backup::Backup),
+    /// Restore a backup into an empty data folder, as the first node of the cluster.
+    Restore(restore::Restore),
     /// Run a load test: simulated participants join meetings, and the result is PASS or FAIL.
     Load(load::Load),
 }
@@ -58,6 +65,11 @@ pub fn run(cli: Cli) -> ExitCode {
         Subcommands::Api(api) => api.run(),
         Subcommands::Cluster(cluster) => cluster.run(),
         Subcommands::Audit(audit) => audit.run(),
+        Subcommands::Backup(backup) => match backup.run() {
+            Ok(code) => return code,
+            Err(error) => Err(error),
+        },
+        Subcommands::Restore(restore) => restore.run(),
         Subcommands::Load(load) => match load.run() {
             Ok(true) => Ok(()),
             Ok(false) => return ExitCode::FAILURE,

@@ -5,6 +5,7 @@
 //!
 //! Sections only need to derive `Deserialize`: `read.rs` accepts the usual spellings of each type's values.
 
+mod bucket_file;
 pub mod host_address;
 mod loading;
 mod names;

@@ -2,6 +2,7 @@
 //! them in line with the replicated state. Decisions are made in the state machines of the other crates.
 
 pub mod admin;
+mod backup;
 mod balance;
 pub mod cli;
 mod clock;

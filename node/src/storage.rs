@@ -44,6 +44,7 @@ use uuid::Uuid;
 
 use self::bucket::unavailable;
 pub(crate) use backend::{Backend, check_room};
+pub(crate) use bucket::{Clients as BucketClients, describe};
 pub(crate) use replicator::Replicator;
 pub(crate) use throttle::Throttle;
 

@@ -18,6 +18,7 @@ mod index;
 mod invariant;
 mod objects;
 mod rejection;
+mod restore;
 mod tables;
 mod time_correction;
 

@@ -15,6 +15,7 @@ use plenary_directory::state::State;
 use super::parts::Parts;
 use super::tasks::Tasks;
 use crate::admin::server::AdminServer;
+use crate::backup::server::BackupServer;
 use crate::balance::drain::Drainer;
 use crate::balance::load::LoadExchange;
 #[cfg(feature = "speech")]
@@ -190,6 +191,18 @@ impl Parts {
         let keyring = file.obtain(self.media.others()).await?;
         tasks.spawn("keyring", |cancelled| async move { file.forget_people(directory, cancelled).await });
         Ok(keyring)
+    }
+
+    /// Opens the socket through which `plenary backup` reads the cluster's data.
+    pub(super) fn start_backups(&self, tasks: &mut Tasks, storage: &ObjectStorage, keyring: &Arc<Keyring>) {
+        let server = BackupServer {
+            directory: self.directory(),
+            storage: Arc::new(storage.clone()),
+            identity: Arc::clone(&self.identity),
+            keyring: Arc::clone(keyring),
+            clock: self.raft.agreed_clock(),
+        };
+        tasks.spawn("backup socket", |cancelled| server.run(self.config.data_dir.clone(), cancelled));
     }
 
     /// Maintains the metrics and deletes expired meetings.

@@ -159,7 +159,7 @@ impl Backend {
     }
 
     /// Starts writing an object. `size` is its size, if known.
-    pub(super) fn write(&self, id: ObjectId, size: Option<u64>) -> Result<BackendWriter, Fault> {
+    pub(crate) fn write(&self, id: ObjectId, size: Option<u64>) -> Result<BackendWriter, Fault> {
         self.check_room(size.unwrap_or(0))?;
         let writer = BufWriter::with_capacity(Arc::clone(&self.uploads), self.key(id), self.part);
         let writer = writer.with_max_concurrency(MAX_CONCURRENT_PARTS);
@@ -167,7 +167,7 @@ impl Backend {
     }
 
     /// Reads a range of an object.
-    pub(super) async fn read(&self, id: ObjectId, range: Range<u64>) -> Result<Content, Fault> {
+    pub(crate) async fn read(&self, id: ObjectId, range: Range<u64>) -> Result<Content, Fault> {
         let wanted = (!range.is_empty()).then(|| GetRange::Bounded(range.clone()));
         let options = GetOptions { range: wanted, head: range.is_empty(), ..GetOptions::default() };
         let found = self.store.get_opts(&self.key(id), options).await.map_err(fault)?;
@@ -207,7 +207,7 @@ impl Backend {
 
 /// Writes an object. The object does not exist until [`BackendWriter::finish`] has completed.
 #[derive(Debug)]
-pub(super) struct BackendWriter {
+pub(crate) struct BackendWriter {
     backend: Backend,
     /// `None` once the object is complete.
     writer: Option<BufWriter>,
@@ -216,7 +216,7 @@ pub(super) struct BackendWriter {
 }
 
 impl BackendWriter {
-    pub(super) async fn write(&mut self, part: &Bytes) -> Result<(), Fault> {
+    pub(crate) async fn write(&mut self, part: &Bytes) -> Result<(), Fault> {
         self.unchecked += part.len() as u64;
         if self.unchecked >= CHECK_INTERVAL {
             self.unchecked = 0;
@@ -227,7 +227,7 @@ impl BackendWriter {
         written.map_err(|error| self.fault(&error))
     }
 
-    pub(super) async fn finish(mut self) -> Result<(), Fault> {
+    pub(crate) async fn finish(mut self) -> Result<(), Fault> {
         let mut writer = self.writer.take().expect("nothing else takes it");
         let written = writer.shutdown().await;
         written.map_err(|error| self.fault(&error))

@@ -26,15 +26,15 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_mins(5);
 const CONFIDENTIAL: [&str; 3] = ["Token-0", "CanonicalRequest", "CanonicalRequestBytes"];
 
 /// The clients for one bucket. They differ in their timeouts, and share their credentials.
-pub(super) struct Clients {
-    pub(super) uploads: AmazonS3,
+pub(crate) struct Clients {
+    pub(crate) uploads: AmazonS3,
     /// For all requests except uploads.
-    pub(super) requests: AmazonS3,
+    pub(crate) requests: AmazonS3,
 }
 
 impl Clients {
     /// Creates the clients, without sending any request.
-    pub(super) fn new(config: &Bucket) -> anyhow::Result<Self> {
+    pub(crate) fn new(config: &Bucket) -> anyhow::Result<Self> {
         Self::with_options(config, ClientOptions::new().with_read_timeout(READ_TIMEOUT))
     }
 
@@ -91,7 +91,7 @@ fn with_credentials(builder: AmazonS3Builder, config: &Bucket) -> anyhow::Result
 }
 
 /// An error with all its causes, for the operator: in one line, and without secrets.
-pub(super) fn describe(error: &dyn Error) -> String {
+pub(crate) fn describe(error: &dyn Error) -> String {
     let (mut text, mut cause) = (error.to_string(), error.source());
     while let Some(error) = cause {
         let more = error.to_string();

@@ -105,7 +105,7 @@ impl KeyringFile {
     }
 
     /// Replaces the file. The old contents are overwritten with zeros, so that deleted keys can't be recovered.
-    fn write(&self, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) fn write(&self, bytes: &[u8]) -> io::Result<()> {
         let next = self.next();
         let mut file = OpenOptions::new().create(true).truncate(true).write(true).mode(0o600).open(&next)?;
         file.write_all(bytes)?;
