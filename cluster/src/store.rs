@@ -26,6 +26,7 @@ mod copy;
 mod entry_cache;
 mod erasure;
 mod fingerprint;
+mod growth;
 mod layout;
 mod log;
 mod machine;
@@ -168,7 +169,7 @@ impl Store {
         let mut machine = open_machine(&folder.join("raft.sled"), &wal, &snapshots).map_err(refused)?;
         let sync = Syncer::start(wal.clone(), mark, found, Arc::clone(&space)).map_err(unusable)?;
         machine.attach(sync.durable(), space, Arc::clone(&layout)).map_err(unusable)?;
-        wal.attach(snapshots.erasure_index(), layout);
+        wal.attach(snapshots.erasure_index(), snapshots.growth(), layout);
         Ok(Self { log: LogStore::new(wal, sync), machine })
     }
 }

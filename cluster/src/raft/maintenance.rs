@@ -15,7 +15,7 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, NodeId, NodeStatus, Timestamp};
 use plenary_directory::state::{BreakoutCommand, Command, FileCommand, PollCommand, State};
 
-use super::config::{ENTRIES_KEPT, snapshot_is_due};
+use super::config::{ENTRIES_KEPT, log_is_large, snapshot_is_due};
 use super::disks::DiskTimers;
 use super::node::RaftNode;
 use super::voters::{self, Availability, Candidate};
@@ -210,7 +210,8 @@ impl RaftNode {
         let entries = applied.saturating_sub(snapshot);
         // On a full disk, no new entries arrive to trigger a snapshot. Write one anyway, since purging frees space.
         let disk_full = entries > ENTRIES_KEPT && self.space.check_full().is_some();
-        if (disk_full || snapshot_is_due(entries, self.read_state().records()))
+        let is_large = entries > 0 && log_is_large(self.snapshots.log_bytes_since(), || self.snapshots.current_bytes());
+        if (disk_full || is_large || snapshot_is_due(entries, self.read_state().records()))
             && let Err(error) = self.raft.trigger().snapshot().await
         {
             tracing::debug!(%error, "a snapshot could not be created");

@@ -6,6 +6,7 @@ mod lost_majority;
 mod mesh;
 mod proposals;
 mod recovery;
+mod snapshots;
 
 use std::future::Future;
 use std::net::{Ipv4Addr, SocketAddr};

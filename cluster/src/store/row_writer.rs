@@ -53,7 +53,7 @@ pub(super) struct AppliedState {
 #[derive(Debug)]
 pub(super) struct RowWriter {
     rows: Arc<dyn Rows>,
-    /// The state that the rows contain when the thread starts.
+    /// The state that the rows contain. The thread takes it when it starts, so that it does not stay in memory.
     written: Arc<State>,
     /// Tracks how much of the log is durable. Row writes wait for it, so that the state on disk is never ahead of the
     /// log on disk. If `None`, the caller writes the rows immediately.
@@ -93,7 +93,8 @@ impl RowWriter {
             Some(worker) => worker,
             none => {
                 let shared = Arc::new(Shared { fault: self.fault.clone(), ..Shared::default() });
-                let (own, rows, written) = (Arc::clone(&shared), Arc::clone(&self.rows), Arc::clone(&self.written));
+                let (own, rows, written) =
+                    (Arc::clone(&shared), Arc::clone(&self.rows), std::mem::take(&mut self.written));
                 let durable = durable.clone();
                 let thread = thread::Builder::new().name("rows".to_owned());
                 none.insert((shared, thread.spawn(move || own.run(&*rows, written, &durable))?))
@@ -325,6 +326,17 @@ mod tests {
         until("rows are written in a quiet period", || !rows.batches.lock().is_empty());
         drop(writer);
         assert_eq!(*rows.batches.lock(), [50]);
+    }
+
+    #[test]
+    fn the_state_from_the_start_is_released() {
+        let (rows, at_start) = (Arc::new(RecordedRows::default()), Arc::<State>::default());
+        let (set_durable, durable) = Durable::of(u64::MAX);
+        set_durable(u64::MAX);
+        let mut writer = writer(&rows, durable);
+        writer.restart(Arc::clone(&at_start));
+        writer.submit(state_at(1)).expect("taken");
+        until("only this test refers to it", || Arc::strong_count(&at_start) == 1);
     }
 
     #[test]

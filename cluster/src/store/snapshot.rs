@@ -16,6 +16,7 @@ use plenary_directory::state::{Change, Row, State};
 
 use super::StorageFault;
 use super::erasure::ErasureIndex;
+use super::growth::LogGrowth;
 use crate::types::{LogId, SnapshotMeta};
 
 const MAGIC: &[u8; 8] = b"PLENARY\x01";
@@ -43,6 +44,7 @@ pub(crate) struct Snapshots {
     /// Counter for the names of unfinished files.
     unfinished: AtomicU64,
     erasure_index: ErasureIndex,
+    growth: LogGrowth,
 }
 
 impl Snapshots {
@@ -77,6 +79,7 @@ impl Snapshots {
             current: Mutex::new(current),
             unfinished: AtomicU64::new(0),
             erasure_index: ErasureIndex::default(),
+            growth: LogGrowth::default(),
         })
     }
 
@@ -88,6 +91,21 @@ impl Snapshots {
     /// The log index up to which snapshots may contain data of erased people.
     pub(super) fn erasure_index(&self) -> ErasureIndex {
         self.erasure_index.clone()
+    }
+
+    /// The counter to which the log adds what it appends.
+    pub(super) fn growth(&self) -> LogGrowth {
+        self.growth.clone()
+    }
+
+    /// The bytes that were appended to the log since the newest snapshot was finished.
+    pub(crate) fn log_bytes_since(&self) -> u64 {
+        self.growth.get()
+    }
+
+    /// The size of the newest snapshot in bytes; 0 if there is none.
+    pub(crate) fn current_bytes(&self) -> u64 {
+        self.current().and_then(|(_, file)| fs::metadata(file.path).ok()).map_or(0, |file| file.len())
     }
 
     /// Ignores the newest snapshot if it ends before `purged`, because the log does not continue from there. openraft
@@ -129,6 +147,7 @@ impl Snapshots {
         let mut current = self.current.lock();
         if current.as_ref().is_none_or(|(newest, _)| newest.last_log_id <= meta.last_log_id) {
             *current = Some((meta.clone(), file.clone()));
+            self.growth.reset();
         }
         drop(current);
         let mut finished: Vec<PathBuf> = fs::read_dir(&self.folder)?

@@ -33,6 +33,7 @@ use plenary_directory::state::{Command, Proposal};
 use super::StorageFault;
 use super::entry_cache::EntryCache;
 use super::erasure::ErasureIndex;
+use super::growth::LogGrowth;
 use super::layout::LayoutFile;
 use super::mark::VoteMark;
 use crate::types::{Entry, LogId, TypeConfig, Vote};
@@ -60,6 +61,7 @@ struct Log {
     erasure_index: ErasureIndex,
     /// The erasure index that last caused a chunk to be closed.
     last_closed_for: u64,
+    growth: LogGrowth,
     layout: Option<Arc<LayoutFile>>,
 }
 
@@ -81,6 +83,7 @@ impl Wal {
             cache: EntryCache::default(),
             erasure_index: ErasureIndex::default(),
             last_closed_for: 0,
+            growth: LogGrowth::default(),
             layout: None,
         })));
         wal.sync()?;
@@ -88,9 +91,13 @@ impl Wal {
     }
 
     /// Connects the log to the erasure index, so that purges remove erased people's data from disk immediately, and to
-    /// the layout file, so that the schema number covers the format versions of the entries.
-    pub(super) fn attach(&self, erasure_index: ErasureIndex, layout: Arc<LayoutFile>) {
+    /// the layout file, so that the schema number covers the format versions of the entries. Appended entries are
+    /// added to `growth`.
+    pub(super) fn attach(&self, erasure_index: ErasureIndex, growth: LogGrowth, layout: Arc<LayoutFile>) {
         let mut log = self.0.lock();
+        // The existing log counts too. Otherwise a node that restarts often would never reach the size for a snapshot.
+        growth.add(log.disk.on_disk_size());
+        log.growth = growth;
         log.erasure_index = erasure_index;
         log.layout = Some(layout);
     }
@@ -118,6 +125,7 @@ impl Wal {
             layout.raise_to(version)?;
         }
         log.disk.append(records)?;
+        log.growth.add(written.iter().map(|(_, bytes)| *bytes as u64).sum());
         written.into_iter().for_each(|(entry, bytes)| log.cache.push(entry, bytes));
         Ok(last)
     }
