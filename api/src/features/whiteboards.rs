@@ -9,8 +9,9 @@
 //! Each node has a copy of the whiteboards that its clients have open ([`live`]), and merges the updates from both
 //! paths. The room bus is fast but can lose messages; lost updates arrive through the directory a second later. Without
 //! a quorum, people can keep drawing, and their node stores the elements when the quorum returns. After a partition,
-//! nodes exchange their differences as soon as they reconnect ([`exchange`]).
+//! nodes exchange their differences as soon as they reconnect ([`exchange`]). The copies share a memory [`budget`].
 
+mod budget;
 mod client;
 mod element;
 mod exchange;
@@ -34,6 +35,7 @@ use tokio::time::Instant;
 
 use crate::limits::background::Background;
 use crate::room_bus::{Element, NoticeContent, RoomBus, RoomNotice};
+use budget::{Budget, Owner};
 pub(crate) use client::{OPEN_MAX, OpenWhiteboards};
 pub use exchange::MissedDrawing;
 pub(crate) use live::DrawError;
@@ -51,6 +53,8 @@ pub struct Whiteboards(Arc<Inner>);
 struct Inner {
     bus: RoomBus,
     open: Mutex<BTreeMap<WhiteboardId, Open>>,
+    /// Lock it after `open`.
+    budget: Mutex<Budget>,
     /// The key for the next client.
     next_client: AtomicU64,
 }
@@ -58,6 +62,7 @@ struct Inner {
 #[derive(Debug)]
 struct Open {
     live: LiveWhiteboard,
+    owner: Owner,
     /// The clients that have the whiteboard open, each with the handle that wakes it.
     clients: BTreeMap<u64, Arc<Notify>>,
     /// Cloned into each [`Held`], so its reference count shows whether the whiteboard is in use.
@@ -67,6 +72,10 @@ struct Open {
 }
 
 impl Open {
+    fn new(live: LiveWhiteboard, owner: Owner) -> Self {
+        Self { live, owner, clients: BTreeMap::new(), held: Arc::default(), is_storing: false }
+    }
+
     fn wake_clients(&self) {
         self.clients.values().for_each(|client| client.notify_one());
     }
@@ -78,7 +87,12 @@ impl Open {
     /// Whether the whiteboard is in use or has unstored elements.
     fn is_needed(&self) -> bool {
         let is_held = Arc::strong_count(&self.held) > 1;
-        is_held || !self.clients.is_empty() || self.is_storing || self.live.has_unstored()
+        is_held || !self.clients.is_empty() || !self.is_stored()
+    }
+
+    /// Whether the directory has all of its elements.
+    fn is_stored(&self) -> bool {
+        !self.is_storing && !self.live.has_unstored()
     }
 }
 
@@ -96,6 +110,8 @@ pub(crate) enum OpenError {
     NoQuorum,
     /// The node is stopping.
     Interrupted,
+    /// The open whiteboards of the meeting's creator have used up their share of the memory.
+    NoMemory,
 }
 
 impl Whiteboards {
@@ -103,6 +119,11 @@ impl Whiteboards {
     #[must_use]
     pub fn new(bus: RoomBus) -> Self {
         Self(Arc::new(Inner { bus, ..Inner::default() }))
+    }
+
+    /// Sets how many bytes the open whiteboards may take together. Until then there is no limit.
+    pub fn limit_memory(&self, bytes: usize) {
+        self.0.budget.lock().limit = bytes;
     }
 
     /// Creates the state for a new client.
@@ -124,11 +145,13 @@ impl Whiteboards {
             // Retry with a linearizable read, because another node may have just created the whiteboard.
             state = directory.read_linearizable().await.map_err(|_| OpenError::NoQuorum)?;
         }
-        if state.whiteboard(meeting, id).is_none() {
-            return Err(OpenError::NotFound);
-        }
+        let record = state.whiteboard(meeting, id).and_then(|_| state.meeting(meeting)).ok_or(OpenError::NotFound)?;
         if let Some(open) = self.0.open.lock().get(&id) {
             return Ok(open.hold());
+        }
+        let owner = (record.tenant.clone(), record.creator.clone());
+        if !self.0.budget.lock().has_room(&owner) {
+            return Err(OpenError::NoMemory);
         }
         let is_small = state.whiteboard_size(id).bytes <= SMALL_BYTES;
         let load = move || LiveWhiteboard::load(&state, meeting, id, now());
@@ -137,9 +160,16 @@ impl Whiteboards {
         } else {
             queue.run_for(meeting.to_string(), load).await.map_err(|_| OpenError::Interrupted)?
         };
-        let new = Open { live, clients: BTreeMap::new(), held: Arc::default(), is_storing: false };
         let mut open = self.0.open.lock();
-        let open = open.entry(id).or_insert(new);
+        if !open.contains_key(&id) {
+            // Check again, because other whiteboards may have been loaded meanwhile.
+            let mut budget = self.0.budget.lock();
+            if !budget.has_room(&owner) {
+                return Err(OpenError::NoMemory);
+            }
+            budget.add(&owner, live.memory());
+        }
+        let open = open.entry(id).or_insert_with(|| Open::new(live, owner));
         // Catch up with changes made during loading, because the directory only notifies of later ones.
         if open.live.follow(&directory.read_local(), now()) {
             open.wake_clients();
@@ -162,7 +192,16 @@ impl Whiteboards {
             let mut open = self.0.open.lock();
             // If the whiteboard is not open any more, it has just been deleted, so there is nothing to draw on.
             let Some(open) = open.get_mut(&whiteboard) else { return Ok(()) };
+            if open.live.grows_by(&elements) {
+                // Refuse here, because clients see an element a second before it reaches the directory.
+                state.check_new_content(meeting).map_err(DrawError::Rejected)?;
+                if !self.0.budget.lock().has_room(&open.owner) {
+                    return Err(DrawError::NoMemory);
+                }
+            }
+            let before = open.live.memory();
             let drawn = open.live.draw(state, elements, client, now)?;
+            self.0.budget.lock().add(&open.owner, open.live.memory().saturating_sub(before));
             open.wake_clients();
             drawn
         };

@@ -392,3 +392,29 @@ async fn applications_send_each_other_messages() {
     let accepted = ids.iter().position(|id| refused["re"] == *id).expect("one of them");
     assert!(accepted >= 40 && refused["retry_after_ms"].as_u64().is_some(), "{accepted}: {refused}");
 }
+
+#[tokio::test]
+async fn one_users_open_whiteboards_leave_memory_for_those_of_others() {
+    let open = LiveServer::new().await;
+    open.world.whiteboards.limit_memory(300_000);
+    let large = |id: &str| json!([{"id": id, "version": 1, "versionNonce": 7, "text": "x".repeat(100_000)}]);
+    let meeting = meeting(&open).await;
+    let (mut host, _) = open.joined(&meeting, "host").await;
+    let (first, second) = (create(&open.world, &meeting, "host").await, create(&open.world, &meeting, "host").await);
+    open_board(&mut host, &first).await;
+    for id in ["a", "b"] {
+        assert_eq!(draw(&mut host, &first, large(id)).await["type"], "ok");
+    }
+    assert_eq!(draw(&mut host, &first, large("c")).await["code"], "WHITEBOARD_FULL");
+    let opening = json!({"type": "open_whiteboard", "whiteboard": second});
+    assert_eq!(host.ask(opening).await["code"], "WHITEBOARD_FULL");
+
+    let new = json!({"meeting_name": "Other", "meeting_type": "instant", "features": {"whiteboard_enabled": true}});
+    let other = open.world.meeting(&open.world.token("ada"), &new).await;
+    let (mut ada, _) = open.joined(&other, "ada").await;
+    let board = create(&open.world, &other, "ada").await;
+    assert_eq!(draw(&mut ada, &board, json!([rectangle("a", 1)])).await["type"], "ok");
+
+    let deleted = json!([{"id": "a", "version": 2, "versionNonce": 1, "isDeleted": true}]);
+    assert_eq!(draw(&mut host, &first, deleted).await["type"], "ok", "erasing is always possible");
+}

@@ -98,7 +98,7 @@ mod tests {
     fn node(state: &State) -> Whiteboards {
         let whiteboards = Whiteboards::new(RoomBus::default());
         let live = LiveWhiteboard::load(state, MEETING, WHITEBOARD, now());
-        let open = Open { live, clients: BTreeMap::new(), held: Arc::default(), is_storing: false };
+        let open = Open::new(live, ("campus".parse().expect("a tenant"), "ada".parse().expect("a user")));
         whiteboards.0.open.lock().insert(WHITEBOARD, open);
         whiteboards
     }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plenary_directory::model::{ElementId, MeetingId, WhiteboardId};
-use plenary_directory::state::{DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, State, WHITEBOARD_ELEMENTS_MAX};
+use plenary_directory::state::{DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, Rejection, State, WHITEBOARD_ELEMENTS_MAX};
 use tokio::time::Instant;
 
 use crate::room_bus::Element;
@@ -29,13 +29,20 @@ const VERSION_STEP_MAX: u64 = 1_000_000;
 /// How long this node waits for the author's node to store an element, before storing the element itself.
 const TAKEOVER_DELAY: Duration = Duration::from_millis(1500);
 
+/// The memory that an element takes in addition to its JSON, in bytes: its id in three places, and the maps' entries.
+const ELEMENT_MEMORY: usize = 400;
+
 /// Why a client's elements were rejected.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) enum DrawError {
     /// There are too many elements, or they are too large.
     Full,
     /// The element at this position in the request has a version far above the previous one.
     Version(usize),
+    /// The open whiteboards of the meeting's creator have used up their share of the memory.
+    NoMemory,
+    /// The directory takes no new content for this meeting.
+    Rejected(Rejection),
 }
 
 /// Where an element comes from.
@@ -143,6 +150,17 @@ impl LiveWhiteboard {
             self.elements.remove(&id);
             self.changes.remove(&change);
         }
+    }
+
+    /// The approximate memory that this copy takes, in bytes.
+    pub(super) fn memory(&self) -> usize {
+        self.bytes + self.elements.len() * ELEMENT_MEMORY
+    }
+
+    /// Whether one of these elements is new, or larger than its known version.
+    pub(super) fn grows_by(&self, elements: &[Element]) -> bool {
+        let size = |element: &Element| element.json.as_ref().map_or(0, |json| json.len());
+        elements.iter().any(|one| self.elements.get(&one.id).is_none_or(|known| size(one) > size(&known.element)))
     }
 
     /// Applies a client's elements, either all or none. Returns the ones that were newer than the known versions.

@@ -1,6 +1,7 @@
 //! Synchronises open whiteboards with the directory: stores local changes, and merges the changes that other nodes
 //! stored.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use plenary_directory::state::{Command, DrawnElement, State, WhiteboardCommand};
 use tokio::time::{MissedTickBehavior, interval, sleep_until};
 use tokio_util::sync::CancellationToken;
 
-use super::{Whiteboards, now};
+use super::{Open, Whiteboards, now};
 use crate::auth::pseudonyms;
 use crate::room_bus::Element;
 
@@ -92,6 +93,7 @@ impl Whiteboards {
     fn take_due(&self, state: &State) -> Vec<Due> {
         let (now, mut open) = (now(), self.0.open.lock());
         open.retain(|_, one| one.is_needed());
+        self.enforce_budget(&mut open);
         metrics::gauge!("plenary_whiteboards_open").set(u32::try_from(open.len()).unwrap_or(u32::MAX));
         let mut all = Vec::new();
         for (id, one) in open.iter_mut().filter(|(_, one)| !one.is_storing) {
@@ -103,6 +105,26 @@ impl Whiteboards {
             }
         }
         all
+    }
+
+    /// Counts the memory of the open whiteboards. They can exceed the budget only by what is drawn on other nodes, which
+    /// can't be refused here. The largest ones of the user who has most are then closed, and their clients get no more
+    /// updates until they open them again.
+    fn enforce_budget(&self, open: &mut BTreeMap<WhiteboardId, Open>) {
+        let mut budget = self.0.budget.lock();
+        loop {
+            budget.recount(open.values().map(|one| (&one.owner, one.live.memory())));
+            if !budget.is_exceeded() {
+                break;
+            }
+            // Consider only the user who has most, even if all of their whiteboards still have elements to store.
+            let most = open.values().map(|one| budget.used_by(&one.owner)).max();
+            let closable = open.iter().filter(|(_, one)| Some(budget.used_by(&one.owner)) == most && one.is_stored());
+            let Some((&whiteboard, _)) = closable.max_by_key(|(_, one)| one.live.memory()) else { break };
+            tracing::warn!(%whiteboard, "open whiteboards take too much memory; the largest one is closed");
+            open.remove(&whiteboard);
+        }
+        metrics::gauge!("plenary_whiteboards_open_bytes").set(u32::try_from(budget.total()).unwrap_or(u32::MAX));
     }
 
     /// Handles the result of a request. The `failed` elements are requeued.

@@ -128,7 +128,14 @@ fn unavailable(fault: OpenError) -> ProtocolError {
         OpenError::NotFound => whiteboard_not_found(),
         OpenError::NoQuorum => error(ErrorCode::NoQuorum, "the cluster has no quorum: try again"),
         OpenError::Interrupted => error(ErrorCode::Internal, "the node is stopping: try again"),
+        OpenError::NoMemory => no_memory(),
     }
+}
+
+fn no_memory() -> ProtocolError {
+    let message = "the open whiteboards of this meeting's creator take too much memory: close or delete some of them, \
+        or ask the operator to give the nodes more memory";
+    error(ErrorCode::WhiteboardFull, message)
 }
 
 fn refused(fault: DrawError) -> ProtocolError {
@@ -137,6 +144,8 @@ fn refused(fault: DrawError) -> ProtocolError {
             let message = "the whiteboard is full: delete something on it, or create another one";
             error(ErrorCode::WhiteboardFull, message)
         }
+        DrawError::NoMemory => no_memory(),
+        DrawError::Rejected(rejection) => rejected(rejection),
         DrawError::Version(index) => {
             let path = format!("elements.{index}.version");
             let message =
