@@ -18,6 +18,7 @@ pub(crate) mod participants;
 pub(crate) mod polls;
 pub(crate) mod privacy;
 pub(crate) mod questions;
+pub(crate) mod quotas;
 pub(crate) mod reactions;
 pub mod recordings;
 pub mod webhooks;
@@ -52,6 +53,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Polls", polls::routes::endpoints()),
         tagged("Privacy", privacy::routes::endpoints()),
         tagged("Questions", questions::routes::endpoints()),
+        tagged("Quotas", quotas::routes::endpoints()),
         tagged("Reactions", reactions::routes::endpoints()),
         tagged("Recordings", recordings::routes::endpoints()),
         tagged("Webhooks", webhooks::routes::endpoints()),

@@ -14,5 +14,6 @@ mod privacy;
 mod questions;
 mod recordings;
 mod refusals;
+mod usage;
 mod webhooks;
 mod whiteboards;

@@ -11,7 +11,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 /// The titles of the examples, in an order in which one meeting can be used for all.
-const ORDER: [&str; 21] = [
+const ORDER: [&str; 24] = [
     "Create Meeting",
     "Get All Meetings",
     "Update Meeting",
@@ -31,6 +31,9 @@ const ORDER: [&str; 21] = [
     "System Statistics",
     "Infrastructure Health",
     "WebRTC Service Health",
+    "Tenant Usage",
+    "Usage by User",
+    "Usage by Meeting",
     "End Meeting",
     "Delete Meeting",
 ];

@@ -20,7 +20,7 @@ impl<Id: FromStr> Page<Id> {
     pub(crate) fn read(fields: &mut Fields<'_>, default_limit: usize) -> Self {
         fields.about("cursor", "The `next_cursor` of the previous page.");
         fields.about("limit", "The maximum number of items.");
-        let cursor = fields.text("cursor", 1..=128);
+        let cursor = fields.text("cursor", 1..=1024);
         let after = cursor.as_ref().and_then(|text| text.parse().ok());
         if cursor.is_some() && after.is_none() {
             fields.add_error("cursor", "unknown_value", "`cursor` must be the `next_cursor` of a previous response");
@@ -32,6 +32,11 @@ impl<Id: FromStr> Page<Id> {
     /// Reads `limit` and `cursor`. Without `limit`, the page has all items.
     pub(crate) fn read_or_all(fields: &mut Fields<'_>) -> Self {
         Self::read(fields, usize::MAX)
+    }
+
+    /// The maximum number of items on the page.
+    pub(crate) const fn limit(&self) -> usize {
+        self.limit
     }
 
     /// The last item of the previous page. The list begins after it.

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_directory::directory::Written;
-use plenary_directory::model::{MeetingId, Participant, ParticipantStatus, Timestamp};
+use plenary_directory::model::{Meeting, MeetingId, Participant, ParticipantStatus, Timestamp};
 use plenary_directory::state::{Command, Rejection, State};
 
 use super::access::{
@@ -175,7 +175,8 @@ impl ParticipantRequest {
         find_state(&self.app, consistency, |state| self.check_in(state, action)).await
     }
 
-    fn check_in(&self, state: &State, action: Action) -> Result<(), Problem> {
+    /// Checks that the caller may perform `action`.
+    pub(crate) fn check_in(&self, state: &State, action: Action) -> Result<(), Problem> {
         match &self.token {
             ParticipantToken::User(user) => check_permission(state, self.id, user, action),
             ParticipantToken::Room(grant) => check_grant(state, grant, action),
@@ -230,10 +231,7 @@ impl ParticipantRequest {
     /// Classifies the caller for access to recordings. Administrators see all recordings of their tenant.
     fn watcher_in(&self, state: &State) -> Result<Watcher, Problem> {
         let meeting = state.meeting(self.id).ok_or_else(Problem::meeting_not_found)?;
-        if let ParticipantToken::User(user) = &self.token
-            && user.is_admin()
-            && user.tenant == meeting.tenant
-        {
+        if self.is_admin_of(meeting) {
             return Ok(Watcher::Administrator { account: self.password_revision(state) });
         }
         self.check_in(state, Action::ViewRecordings)?;
@@ -241,6 +239,11 @@ impl ParticipantRequest {
         let own = self.participant(state).map(|own| Watcher::Participant(own.id));
         let creator = || self.password_revision(state).map_or(Watcher::Creator, Watcher::CreatorWithAccount);
         Ok(own.unwrap_or_else(|| if is_creator { creator() } else { Watcher::Invited }))
+    }
+
+    /// Whether the caller has sent the user token of an administrator of the meeting's tenant.
+    pub(crate) fn is_admin_of(&self, meeting: &Meeting) -> bool {
+        matches!(&self.token, ParticipantToken::User(user) if user.is_admin() && user.tenant == meeting.tenant)
     }
 
     /// The caller's password revision, if they have an account on this cluster. Signed links use it to identify the

@@ -352,6 +352,8 @@ async fn hosts_delete_recordings_unless_an_administrator_holds_them() {
     assert_eq!(scene.ask("host", "PATCH", &path, json!({"hold": true})).await.status, StatusCode::FORBIDDEN);
     assert_eq!(scene.get("admin", "PATCH", &path, json!({"hold": true})).await["hold"], true);
     assert_eq!(scene.ask("host", "DELETE", &path, Value::Null).await.code(), "RECORDING_HELD");
+    scene.get("admin", "POST", "end", Value::Null).await;
+    assert_eq!(scene.ask("admin", "DELETE", "", Value::Null).await.code(), "RECORDING_HELD", "and so is its meeting");
     scene.get("admin", "PATCH", &path, json!({"hold": false})).await;
     assert_eq!(scene.ask("bob", "DELETE", &path, Value::Null).await.code(), "UNAUTHORIZED_RECORDING");
     for _ in 0..2 {

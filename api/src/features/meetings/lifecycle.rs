@@ -1,4 +1,6 @@
-//! `POST …/start`, `…/pause`, `…/resume`, `…/leave` and `…/end`. All of them are idempotent.
+//! `POST …/start`, `…/pause`, `…/resume`, `…/leave` and `…/end`. All of them are idempotent. Also `DELETE`.
+//!
+//! An administrator can end and delete any meeting of their tenant, but learns nothing about its content that way.
 
 use plenary_directory::model::ParticipantStatus;
 use plenary_directory::state::{Command, Rejection, State};
@@ -7,15 +9,18 @@ use super::view::{
     Departure, EndedMeeting, FinalStatistics, MeetingActivity, MeetingStatusChange, StartWebrtcConfig, StartedMeeting,
     duration_minutes, meeting_state,
 };
+use crate::app::App;
 use crate::auth::Action;
 use crate::features::analytics::routes::attendance;
 use crate::features::participants::webrtc::view::WebrtcConfig;
 use crate::features::recordings::view::latest_page_url;
+use crate::http::access::{check_permission, find_state};
+use crate::http::caller::{Caller, MeetingPath};
 use crate::http::origin::Site;
 use crate::http::participation::ParticipantRequest;
 use crate::http::problem::Problem;
-use crate::http::response::ApiResponse;
-use crate::http::revision::write;
+use crate::http::response::{ApiResponse, MessageResponse};
+use crate::http::revision::{Consistency, write};
 
 pub(crate) async fn start(request: ParticipantRequest) -> Result<ApiResponse<StartedMeeting>, Problem> {
     let ParticipantRequest { app, id, .. } = &request;
@@ -77,16 +82,37 @@ pub(crate) async fn leave(request: ParticipantRequest) -> Result<ApiResponse<Dep
 
 /// Ends the meeting for everyone.
 pub(crate) async fn end(request: ParticipantRequest, site: Site) -> Result<ApiResponse<EndedMeeting>, Problem> {
-    let ParticipantRequest { app, id, .. } = &request;
-    let (state, written) = request.write(Action::EndMeeting, Command::EndMeeting { meeting: *id }).await?;
+    let ParticipantRequest { app, id, requester, .. } = &request;
+    let may_end = |state: &State| match state.meeting(*id) {
+        Some(meeting) if request.is_admin_of(meeting) => Ok(()),
+        Some(_) | None => request.check_in(state, Action::EndMeeting),
+    };
+    let before = find_state(app, Consistency::Local, may_end).await?;
+    let (state, written) = write(app, requester, &before, *id, Command::EndMeeting { meeting: *id }).await?;
     let meeting = state.meeting(*id).ok_or_else(Problem::meeting_not_found)?;
     let now = app.services.clock.now();
-    let final_stats = FinalStatistics {
+    let final_stats = request.may(&before, Action::EndMeeting).then(|| FinalStatistics {
         duration_minutes: duration_minutes(meeting, now),
         max_participants: meeting.peak_participants,
         total_chat_messages: attendance(&state, meeting, now).messages,
         recording_url: latest_page_url(app, &site, &state, *id),
-    };
-    let data = EndedMeeting { id: *id, status: meeting_state(meeting.status), final_stats };
+    });
+    let data =
+        EndedMeeting { id: *id, status: meeting_state(meeting.status), final_stats: final_stats.unwrap_or_default() };
     Ok(ApiResponse::new(written.revision, data).with_message("Meeting ended successfully"))
+}
+
+/// Deletes the meeting permanently. A live meeting must be ended first.
+pub(crate) async fn delete(
+    app: App,
+    MeetingPath(id): MeetingPath,
+    Caller(user): Caller,
+) -> Result<MessageResponse, Problem> {
+    let may_delete = |state: &State| match state.meeting(id) {
+        Some(meeting) if user.is_admin() && user.tenant == meeting.tenant => Ok(()),
+        Some(_) | None => check_permission(state, id, &user, Action::DeleteMeeting),
+    };
+    find_state(&app, Consistency::Local, may_delete).await?;
+    let written = app.propose(user.audit_context(), Some(id), Command::DeleteMeeting { meeting: id }).await?;
+    Ok(MessageResponse::new(written.revision, "Meeting deleted successfully"))
 }

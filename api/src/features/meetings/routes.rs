@@ -16,15 +16,15 @@ use crate::app::App;
 use crate::auth::Action;
 use crate::client_address::ClientAddress;
 use crate::features::analytics::quality::Quality;
-use crate::http::access::{check, check_read};
+use crate::http::access::check_read;
 use crate::http::body::JsonObject;
-use crate::http::caller::{Caller, MeetingPath};
+use crate::http::caller::MeetingPath;
 use crate::http::endpoint::{Access, Endpoint, LimitedAction};
 use crate::http::entity_tag::Condition;
 use crate::http::fields::Fields;
 use crate::http::participation::{Member, ParticipantRequest};
 use crate::http::problem::{Code, Problem};
-use crate::http::response::{ApiResponse, Conditional, MessageResponse};
+use crate::http::response::{ApiResponse, Conditional};
 use crate::http::revision::{Consistency, IfMatch, tag, write};
 
 /// A response with an `ETag` header.
@@ -52,7 +52,10 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(MEETING, "Get a meeting", Access::Member(Action::ViewMeeting), read),
         Endpoint::put(MEETING, "Update a meeting", Access::Member(Action::UpdateMeeting), update).body(draft),
         Endpoint::patch(MEETING, "Update a meeting", Access::Member(Action::UpdateMeeting), update).body(draft),
-        Endpoint::delete(MEETING, "Delete a meeting", Access::Member(Action::DeleteMeeting), delete),
+        Endpoint::delete(MEETING, "Delete a meeting", Access::Member(Action::DeleteMeeting), lifecycle::delete)
+            .description(
+                "Administrators can delete any meeting of their tenant, unless one of its recordings is on hold.",
+            ),
         Endpoint::post(
             "/api/meeting/{meeting_id}/start",
             "Start a meeting",
@@ -64,6 +67,10 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             "End a meeting",
             Access::Member(Action::EndMeeting),
             lifecycle::end,
+        )
+        .description(
+            "Administrators can end any meeting of their tenant. Unless they are its host or co-host, their \
+            `final_stats` are empty: all numbers are 0, and there is no `recording_url`.",
         ),
         Endpoint::post(
             "/api/meeting/{meeting_id}/pause",
@@ -227,13 +234,6 @@ async fn try_update(
     })?;
     let (tag, response) = respond(app, &after, written.revision, id, request.is_user()).await?;
     Ok((tag, response.with_message("Meeting updated successfully")))
-}
-
-/// `DELETE`: deletes the meeting permanently. A live meeting must be ended first.
-async fn delete(app: App, MeetingPath(id): MeetingPath, Caller(user): Caller) -> Result<MessageResponse, Problem> {
-    check(&app, id, &user, Action::DeleteMeeting).await?;
-    let written = app.propose(user.audit_context(), Some(id), Command::DeleteMeeting { meeting: id }).await?;
-    Ok(MessageResponse::new(written.revision, "Meeting deleted successfully"))
 }
 
 /// Responds with the meeting and its live statistics. Only callers with a user token see the invited people.

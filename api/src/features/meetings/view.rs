@@ -308,7 +308,7 @@ pub(crate) struct EndedMeeting {
     pub(crate) final_stats: FinalStatistics,
 }
 
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub(crate) struct FinalStatistics {
     pub(crate) duration_minutes: u64,
     /// The highest number of simultaneously connected participants.
