@@ -21,6 +21,7 @@ mod http;
 mod journal;
 mod media;
 mod profile;
+mod quotas;
 mod recording;
 mod report;
 mod votes;
@@ -59,6 +60,8 @@ enum Command {
     Votes(votes::Votes),
     /// Whiteboard consistency after a network partition, and after a node is killed.
     Whiteboards(whiteboards::Whiteboards),
+    /// Whether nodes with little memory survive an account that writes as much as it can.
+    Quotas(quotas::Quotas),
     /// The cost of recording for participants and node, and the data lost when a node fails.
     Recording(recording::Recording),
     /// Time to join a meeting.
@@ -98,6 +101,7 @@ fn main() -> ExitCode {
         Command::Chat(chat) => block_on(chat.run()),
         Command::Votes(votes) => block_on(votes.run()),
         Command::Whiteboards(whiteboards) => whiteboards.run(),
+        Command::Quotas(quotas) => block_on(quotas.run()),
         Command::Recording(recording) => recording.run(),
         Command::Join(join) => join.run(),
         Command::Memory(memory) => memory.run(),
