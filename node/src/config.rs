@@ -30,6 +30,7 @@ pub use sections::auth::{Auth, Claims, Issuer};
 pub use sections::bucket::{Bucket, Role, RoleSource};
 pub use sections::features::{Mail, OAuth, Recording, Retention, Speech, Webhooks};
 pub use sections::media::{Media, Turn};
+pub use sections::memory::Memory;
 pub use sections::network::{CONTROL_PORT, Control, DEFAULT_HTTP_PORT, Http, Link, origin};
 pub use sections::quotas::Quotas;
 pub use sections::storage::Storage;
@@ -56,6 +57,8 @@ pub struct Config {
     pub http: Http,
     /// Rate limits and concurrency limits.
     pub limits: Limits,
+    /// The memory guard.
+    pub memory: Memory,
     /// The endpoint for Raft, forwarded proposals and joining nodes.
     pub control: Control,
     /// The endpoint for media relayed between nodes.
@@ -95,6 +98,7 @@ impl Default for Config {
             max_cluster_version: None,
             http: Http::default(),
             limits: Limits::default(),
+            memory: Memory::default(),
             control: Control::default(),
             media_link: Link::default(),
             media: Media::default(),

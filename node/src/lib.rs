@@ -11,6 +11,7 @@ mod data_folder;
 pub mod features;
 pub mod link;
 pub mod membership;
+mod memory;
 pub mod runtime;
 mod storage;
 pub mod telemetry;

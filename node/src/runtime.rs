@@ -62,6 +62,7 @@ impl Node {
         let mut tasks = Tasks::default();
         parts.start_discovery(&mut tasks);
         parts.start_admin(&mut tasks);
+        parts.start_memory_guard(&mut tasks);
         parts.register(&mut tasks).await?;
         parts.start_settings_check(&mut tasks).await;
         parts.start_media(&mut tasks);

@@ -13,6 +13,7 @@ mod invalid_input;
 mod joins_and_leaves;
 mod limits;
 mod load;
+mod memory;
 mod mute;
 mod network;
 mod participants;

@@ -29,6 +29,7 @@ use crate::link::{Identity, JoinToken, MediaLink};
 use crate::membership::connectivity::Connectivity;
 use crate::membership::key_replacement::{self, KeyReplacement};
 use crate::membership::renewal::Renewal;
+use crate::memory::MemoryStatus;
 use crate::workers::media_adapter::MediaAdapter;
 
 /// The delay after a failed `accept`.
@@ -55,6 +56,7 @@ pub(crate) struct AdminServer {
     pub(crate) url: Option<String>,
     pub(crate) connectivity: Arc<Connectivity>,
     pub(crate) loads: Loads,
+    pub(crate) memory: MemoryStatus,
 }
 
 impl AdminServer {
@@ -233,7 +235,7 @@ impl AdminServer {
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let loads = self.loads.reports().into_iter();
         let raft = self.directory.status();
-        let mut warnings = warnings::collect(&state, &raft);
+        let mut warnings = warnings::collect(&state, &raft, &self.memory);
         if self.identity.keys().is_being_replaced() {
             let message = key_replacement::UNFINISHED.to_owned();
             warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::Keys, message });

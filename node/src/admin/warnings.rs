@@ -6,6 +6,7 @@ use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
 use crate::membership::settings;
+use crate::memory::{MemoryStatus, reported_warning};
 
 /// A problem of one node that the operator should fix.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -21,19 +22,24 @@ pub struct NodeWarning {
 #[serde(rename_all = "snake_case")]
 pub enum WarningKind {
     Disk,
+    Memory,
     Settings,
     /// Only the node itself reports this.
     Keys,
 }
 
 /// The warnings about all nodes, by node.
-pub(super) fn collect(state: &State, raft: &RaftStatus) -> Vec<NodeWarning> {
+pub(super) fn collect(state: &State, raft: &RaftStatus, memory: &MemoryStatus) -> Vec<NodeWarning> {
     let mut warnings = Vec::new();
     for node in state.nodes() {
         let mut add = |kind, message: Option<String>| {
             warnings.extend(message.map(|message| NodeWarning { node: node.id, kind, message }));
         };
         add(WarningKind::Disk, disk(node, raft));
+        add(
+            WarningKind::Memory,
+            if node.id == raft.node { memory.warning() } else { reported_warning(state, node.id) },
+        );
         add(WarningKind::Settings, settings::describe(&state.minority_settings(node.id)));
     }
     warnings

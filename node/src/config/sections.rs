@@ -4,6 +4,7 @@ pub(super) mod auth;
 pub(super) mod bucket;
 pub(super) mod features;
 pub(super) mod media;
+pub(super) mod memory;
 pub(super) mod network;
 pub(super) mod quotas;
 pub(super) mod storage;

@@ -26,6 +26,7 @@ use crate::membership::connectivity::Connectivity;
 use crate::membership::identity::{self, Origin};
 use crate::membership::locator::Locator;
 use crate::membership::removal::Removals;
+use crate::memory::MemoryStatus;
 use crate::telemetry;
 use crate::workers::driver::{NodeLinks, Workers};
 use crate::workers::media_adapter::MediaAdapter;
@@ -46,6 +47,7 @@ pub(super) struct Parts {
     pub(super) peer_requests: Arc<PeerRequests>,
     pub(super) workers: Workers,
     pub(super) media: Arc<MediaAdapter>,
+    pub(super) memory: MemoryStatus,
     pub(super) metrics: PrometheusHandle,
 }
 
@@ -122,6 +124,7 @@ impl Parts {
             peer_requests,
             workers,
             media,
+            memory: MemoryStatus::default(),
             metrics,
         };
         Ok((parts, state_at_start))

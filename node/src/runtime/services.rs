@@ -33,6 +33,7 @@ use crate::membership::registrar::Registrar;
 use crate::membership::renewal::Renewal;
 use crate::membership::settings::SettingsCheck;
 use crate::membership::{identity, last_quorum};
+use crate::memory::MemoryGuard;
 use crate::storage::{self, Backend, ObjectStorage, Replicator};
 use crate::workers::media_guard::MediaGuard;
 use crate::workers::reconciler::Reconciler;
@@ -71,6 +72,7 @@ impl Parts {
             url: self.config.http.address(),
             connectivity: Arc::clone(&self.connectivity),
             loads: self.peer_requests.loads.clone(),
+            memory: self.memory.clone(),
         };
         tasks.spawn("admin socket", |cancelled| admin.run(self.config.data_dir.clone(), cancelled));
         tasks.spawn("certificate renewal", |cancelled| async move { renewal.run(cancelled).await });
@@ -123,6 +125,17 @@ impl Parts {
         let mut check = SettingsCheck::new(Arc::clone(&self.raft), Arc::clone(&self.identity), &self.config);
         check.check().await;
         tasks.spawn("settings check", |cancelled| check.run(cancelled));
+    }
+
+    /// Measures this node's memory, and reports pressure to the cluster.
+    pub(super) fn start_memory_guard(&self, tasks: &mut Tasks) {
+        let guard = MemoryGuard {
+            directory: Arc::clone(&self.raft),
+            configured_limit: self.config.memory.limit_bytes(),
+            whiteboards: self.peer_requests.whiteboards.clone(),
+            status: self.memory.clone(),
+        };
+        tasks.spawn("memory guard", |cancelled| guard.run(cancelled));
     }
 
     /// Keeps the media workers in line with the directory.
