@@ -26,6 +26,7 @@ use crate::auth::{Passwords, Tokens};
 use crate::balance::clients::Clients;
 use crate::balance::load::{Loads, Placement};
 use crate::client_address::Proxies;
+use crate::history::History;
 use crate::hub::Hub;
 use crate::limits::background::Background;
 use crate::limits::concurrency::ConcurrencyLimit;
@@ -92,6 +93,8 @@ pub(crate) struct App(Arc<Inner>);
 pub(crate) struct Inner {
     pub(crate) settings: Settings,
     pub(crate) services: Services,
+    /// The directory, with archived meetings.
+    pub(crate) history: History,
     pub(crate) tokens: Tokens,
     pub(crate) passwords: Passwords,
     /// The queue for lists and indexed searches.
@@ -154,6 +157,7 @@ impl App {
         let proxies = Proxies::new(settings.proxies.clone());
         let path_prefix = settings.url.as_deref().map(path_of).unwrap_or_default().to_owned();
         Self(Arc::new(Inner {
+            history: History::new(Arc::clone(&services.directory), Arc::clone(&services.storage)),
             settings,
             services,
             tokens,
@@ -187,7 +191,7 @@ impl App {
     }
 
     pub(crate) fn directory(&self) -> &dyn Directory {
-        &*self.services.directory
+        &self.history
     }
 
     /// Proposes a command to the cluster and records its author in the audit trail.
@@ -212,12 +216,14 @@ impl App {
         self.services.loads.place_elsewhere(&self.directory().read_local(), self.media().node().0, meeting)
     }
 
-    /// Refreshes the search index periodically, so that outdated records don't stay in it for long.
-    pub(crate) async fn refresh_search(&self) {
+    /// Refreshes the search index and the cache of archives periodically, so that outdated records don't stay in them for
+    /// long.
+    pub(crate) async fn refresh_caches(&self) {
         let mut interval = tokio::time::interval(SEARCH_REFRESH);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             interval.tick().await;
+            self.history.expire_cache();
             if self.search.is_used() {
                 let (search, state) = (Arc::clone(&self.search), self.directory().read_local());
                 // This fails only when the node is shutting down.

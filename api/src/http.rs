@@ -13,6 +13,7 @@ pub(crate) mod entity_tag;
 pub(crate) mod envelope;
 pub(crate) mod fields;
 pub(crate) mod file;
+pub(crate) mod history;
 pub(crate) mod in_process;
 pub(crate) mod origin;
 pub(crate) mod page;

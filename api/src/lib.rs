@@ -7,6 +7,7 @@ mod client_address;
 pub mod features;
 #[doc(hidden)]
 pub mod fuzzing;
+mod history;
 mod http;
 mod hub;
 mod input;
@@ -20,6 +21,7 @@ pub mod settings;
 mod transports;
 
 pub use app::Services;
+pub use history::{History, SealError};
 pub use http::starting::{Reason, answer_while_starting};
 pub use server::Server;
 pub use transports::socket_io::ForwardedRequests;

@@ -10,7 +10,7 @@ use crate::app::App;
 use crate::features::accounts::guest;
 use crate::features::nodes::probes;
 use crate::http::cors::cors;
-use crate::http::{assets, body, endpoint, envelope};
+use crate::http::{assets, body, endpoint, envelope, history};
 use crate::{features, openapi};
 
 /// The routes under `/api` and the probes.
@@ -24,6 +24,7 @@ pub(crate) fn routes(app: &App) -> Router<App> {
     if !app.settings.guest_tokens {
         endpoints = endpoints.route(guest::PATH, any(async || guest::disabled()));
     }
+    let endpoints = endpoints.layer(from_fn_with_state(app.clone(), history::include_meeting));
     endpoints.layer(cors(app)).merge(probes).layer(DefaultBodyLimit::max(body::MAX_BODY_BYTES))
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use axum::extract::Request;
 use axum::http::Uri;
 use axum::http::uri::PathAndQuery;
+use axum::middleware::from_fn_with_state;
 use axum::routing::get;
 use axum::{Extension, Router};
 use futures_util::future::OptionFuture;
@@ -18,6 +19,7 @@ use crate::balance::clients::Clients;
 use crate::features::participants::audience::Audience;
 use crate::features::reactions::collector::Reactions;
 use crate::features::whiteboards::Whiteboards;
+use crate::http::history::include_meeting;
 use crate::http::in_process::InProcess;
 use crate::http::{accept, assets};
 use crate::input::path::tidy_uri;
@@ -99,7 +101,8 @@ impl Server {
     /// All routes. If the site has a path prefix, they work with and without it, because some proxies strip it.
     pub fn router(&self) -> Router {
         let signalling = Router::new().route("/ws", get(upgrade)).layer(Extension(self.rest.clone()));
-        let pages = assets::routes().merge(whip::routes());
+        let whip = whip::routes().layer(from_fn_with_state(self.app.clone(), include_meeting));
+        let pages = assets::routes().merge(whip);
         self.finish(routes::routes(&self.app).merge(pages).merge(signalling).merge(self.socket_io.routes()))
     }
 
@@ -131,7 +134,7 @@ impl Server {
         let serving = async {
             let audience = shutdown.run_until_cancelled(app.feature::<Audience>().run(app.directory(), app.media()));
             let reactions = app.feature::<Reactions>().run(app.directory(), shutdown.clone());
-            let search = shutdown.run_until_cancelled(app.refresh_search());
+            let search = shutdown.run_until_cancelled(app.refresh_caches());
             let serving_other = OptionFuture::from(serving_other);
             tokio::join!(serving, serving_other, hub.run(shutdown.clone()), audience, reactions, search);
             sessions.close();

@@ -15,8 +15,8 @@ use plenary_directory::model::{
     RecordingStatus, ResultsFor, Role, Source, WebhookProblem,
 };
 use plenary_directory::state::{
-    AccountCommand, Applied, AttemptResult, BreakoutCommand, CaptionCommand, Command, ConsentCommand, Digest,
-    EventContent, EventKind, FileCommand, MeetingList, MeetingPatch, MemoryPressure, ObjectCommand, Outcome,
+    AccountCommand, Applied, ArchiveCommand, AttemptResult, BreakoutCommand, CaptionCommand, Command, ConsentCommand,
+    Digest, EventContent, EventKind, FileCommand, MeetingList, MeetingPatch, MemoryPressure, ObjectCommand, Outcome,
     PollCommand, Proposal, QuestionCommand, Quota, QuotaCommand, RecordingCommand, Rejection, WebhookCommand,
     WebhookEvent, WhiteboardCommand, examples_of_tables,
 };
@@ -46,6 +46,7 @@ fn all(version: u8) -> Lines {
     add::<QuotaCommand, _>(to, "command about quotas", version);
     add::<Quota, _>(to, "quota", version);
     add::<MemoryPressure, _>(to, "memory pressure", version);
+    add::<ArchiveCommand, _>(to, "command about archives", version);
     add::<MeetingPatch, _>(to, "meeting patch", version);
     add::<EventKind, _>(to, "event", version);
     add::<MeetingList, _>(to, "list of a meeting", version);

@@ -4,6 +4,7 @@ pub(crate) mod accounts;
 pub(crate) mod audit;
 #[cfg(feature = "speech")]
 pub(crate) mod captions;
+pub(crate) mod history;
 pub(crate) mod mail;
 pub(crate) mod privacy;
 pub(crate) mod quotas;

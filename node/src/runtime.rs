@@ -66,8 +66,9 @@ impl Node {
         parts.register(&mut tasks).await?;
         parts.start_settings_check(&mut tasks).await;
         parts.start_media(&mut tasks);
-        parts.start_notifications(&mut tasks)?;
         let storage = parts.start_storage(&mut tasks, state_at_start)?;
+        let history = parts.start_history(&mut tasks, &storage);
+        parts.start_notifications(&mut tasks, &history)?;
         parts.start_recorder(&mut tasks, &storage);
         #[cfg(feature = "speech")]
         parts.start_captioner(&mut tasks);

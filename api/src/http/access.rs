@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_directory::model::{Meeting, MeetingId, Participant, ParticipantStatus, Role, Timestamp, UserId};
-use plenary_directory::state::{Rejection, State};
+use plenary_directory::state::{Rejection, Standing, State};
 
 use super::caller::{MeetingPath, SignedInUser};
 use super::participation::Member;
@@ -52,12 +52,26 @@ pub(crate) fn role_in(state: &State, meeting: &Meeting, user: &User) -> Option<R
     if meeting.creator == user.id && state.participant_of(meeting.id, &user.id).is_none() {
         return Some(Role::Host);
     }
-    let invited = || is_invited(meeting, user).then_some(Role::Attendee);
-    match record_of(state, meeting, user) {
-        // If the participant is waiting for admission or must rejoin after a removal, only an invitation gives access.
-        Some(record) if record.status == ParticipantStatus::Waiting || must_rejoin(record) => invited(),
-        Some(record) => (record.status != ParticipantStatus::Removed).then_some(record.role),
-        None => invited(),
+    match record_of(state, meeting, user).map(|record| (Standing::of(record), record.role)) {
+        Some((Standing::Member, role)) => Some(role),
+        Some((Standing::Removed, _)) => None,
+        Some((Standing::Unadmitted, _)) | None => is_invited(meeting, user).then_some(Role::Attendee),
+    }
+}
+
+/// Whether [`role_in`] would find a role. Unlike that function, this one also works while the meeting is archived.
+pub(crate) fn has_role_in(state: &State, meeting: &Meeting, user: &User) -> bool {
+    if state.archive(meeting.id).is_none() || meeting.tenant != user.tenant {
+        return role_in(state, meeting, user).is_some();
+    }
+    let [own, by_address] = state.archived_standings(meeting, &user.id, user.email.as_deref());
+    if meeting.creator == user.id && own.is_none() {
+        return true;
+    }
+    match own.filter(|own| *own != Standing::Removed).or(by_address).or(own) {
+        Some(Standing::Member) => true,
+        Some(Standing::Removed) => false,
+        Some(Standing::Unadmitted) | None => is_invited(meeting, user),
     }
 }
 

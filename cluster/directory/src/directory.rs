@@ -90,6 +90,12 @@ pub trait Directory: Send + Sync + 'static {
     /// A state that contains every write that was acknowledged before the call.
     fn read_linearizable(&self) -> BoxFuture<'_, Result<Arc<State>, ReadError>>;
 
+    /// Returns `state`, or a newer state, with the content of a meeting that may be archived. The result can lack the
+    /// content of other meetings. A directory without access to the object storage returns `state` unchanged.
+    fn with_meeting(&self, state: Arc<State>, _meeting: MeetingId) -> BoxFuture<'_, Result<Arc<State>, ProposeError>> {
+        Box::pin(std::future::ready(Ok(state)))
+    }
+
     /// Notifies the receiver of each applied revision. [`State::events_since`] returns the changes.
     fn revisions(&self) -> watch::Receiver<u64>;
 

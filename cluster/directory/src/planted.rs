@@ -81,6 +81,12 @@ bugs! {
     TimeGoesBack,
     /// The outbox is trimmed without recording the trimmed index.
     OutboxTrimmedInSilence,
+    /// A meeting is archived although it has changed since its archive was written.
+    SealStaleArchive,
+    /// A command about an archived meeting is applied without its rows.
+    LateWriteToArchive,
+    /// A deferred erasure is not applied to a restored meeting.
+    ArchiveNotErased,
     /// A leader answers linearizable reads without asking a quorum.
     StaleRead,
     /// A read at a given revision does not wait until that revision is applied.

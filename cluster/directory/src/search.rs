@@ -24,7 +24,7 @@ use meetings::{Meetings, Texts};
 use people::People;
 pub use people::{FoundPeople, PeopleFilter};
 
-use crate::model::{AuditEntry, Meeting, Person, TenantId};
+use crate::model::{AuditEntry, MeetingId, Person, TenantId};
 use crate::state::State;
 
 /// An index with at most this many outdated entries is never rebuilt.
@@ -103,6 +103,7 @@ impl Search {
 impl Indexes {
     /// Updates the indexes to `state`, unless they already reflect a newer state.
     fn follow(&mut self, state: &Arc<State>, folded: fn(&str) -> String) {
+        let state = state.whole();
         if state.revision() <= self.state.revision() {
             return;
         }
@@ -110,20 +111,20 @@ impl Indexes {
             *self = Self::default();
         }
         let old = mem::replace(&mut self.state, Arc::clone(state));
-        let mut created: HashMap<&TenantId, Vec<&Meeting>> = HashMap::new();
-        for (before, now) in state.meetings_since(&old) {
-            match (before, now) {
-                (None, Some(now)) => created.entry(&now.tenant).or_default().push(now),
-                (Some(before), Some(now)) if Texts::of(before) == Texts::of(now) => {}
+        let mut created: HashMap<TenantId, Vec<MeetingId>> = HashMap::new();
+        for id in state.meetings_changed_since(&old) {
+            match (old.listed_meeting(id), state.listed_meeting(id)) {
+                (None, Some(now)) => created.entry(now.tenant.clone()).or_default().push(id),
+                (Some(before), Some(now)) if Texts::of(&before) == Texts::of(&now) => {}
                 (Some(_), Some(now)) => {
                     self.outdated += 1;
-                    self.tenants.entry(now.tenant.clone()).or_default().meetings.change(now, folded);
+                    self.tenants.entry(now.tenant.clone()).or_default().meetings.change(&now, folded);
                 }
                 (_, None) => self.outdated += 1,
             }
         }
         for (tenant, created) in created {
-            let meetings = &mut self.tenants.entry(tenant.clone()).or_default().meetings;
+            let meetings = &mut self.tenants.entry(tenant).or_default().meetings;
             self.outdated += meetings.add(state, created, folded);
         }
         for (before, now) in state.people_since(&old) {

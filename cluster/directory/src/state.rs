@@ -13,6 +13,7 @@ mod event;
 mod event_log;
 mod eviction;
 mod features;
+mod history;
 mod idempotency;
 mod index;
 mod invariant;
@@ -69,6 +70,9 @@ pub use features::whiteboards::{
     DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, ELEMENT_BYTES_MAX, WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX,
     WhiteboardCommand, WhiteboardSize,
 };
+pub use history::content::Content;
+pub use history::people::Standing;
+pub use history::{ARCHIVE_FILE, Archive, ArchiveCommand, UNSENT_FILES_KEPT_MS};
 pub use idempotency::REQUESTS_CAP;
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
 pub use rejection::Rejection;
@@ -87,6 +91,7 @@ use features::analytics::screen_sharing::SharingTime;
 use features::audit::SubjectLink;
 use features::quotas::StoredQuota;
 use features::quotas::ledger::Ledger;
+use history::deferred::Deferred;
 use idempotency::CompletedRequest;
 use index::Index;
 use tables::Table;
@@ -101,6 +106,8 @@ use tables::Table;
 /// - `deleted_by(method)`: the method removes them, and can also update indexes and emit events.
 /// - `deleted_with(table)`: the method of the other table removes them.
 /// - `deleted_last`: only for the meeting's own record, which the methods still need.
+///
+/// A table with content of meetings is also listed in [`history::content`], so that its rows leave memory.
 macro_rules! for_each_table {
     ($each:ident) => {
         $each! {
@@ -184,6 +191,14 @@ macro_rules! for_each_table {
             60 since 2: webhooks: Table<(TenantId, WebhookId), Arc<Webhook>> => kept,
             /// Webhook deliveries, in the order of their events.
             61 since 2: deliveries: Table<(WebhookId, DeliveryId), Arc<Delivery>> => kept,
+            /// Meetings whose rows are in the object storage. Deleting a meeting removes its archive first.
+            70 since 3: archives: Table<MeetingId, Archive> => kept,
+            /// The people of archived meetings that don't fit into their [`Archive`].
+            71 since 3: archived_people: Table<(MeetingId, u32), Arc<[u64]>> => kept,
+            /// The chunks that have arrived of archives that are being restored.
+            72 since 3: restored_chunks: Table<(MeetingId, u32), Arc<[u8]>> => kept,
+            /// Work that is pending in archived meetings, by the log index and position of its cause.
+            73 since 3: deferred: Table<(u64, u64), Arc<Deferred>> => kept,
             /// The quotas, by the number of their [`Quota`].
             75 since 3: quotas: Table<u32, StoredQuota> => kept,
             /// The memory pressure that nodes have reported, with their epoch; never normal.
@@ -275,10 +290,10 @@ impl State {
         self.cluster_version.max(1)
     }
 
-    /// The total number of meetings, rooms and participants.
+    /// The total number of meetings, rooms, participants and archives.
     #[must_use]
     pub fn records(&self) -> usize {
-        self.meetings.len() + self.rooms.len() + self.participants.len()
+        self.meetings.len() + self.rooms.len() + self.participants.len() + self.archives.len()
     }
 
     #[must_use]

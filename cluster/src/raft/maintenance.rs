@@ -13,7 +13,7 @@ use openraft::raft::Precondition;
 use openraft::{ChangeMembers, Instant as _};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, NodeId, NodeStatus, Timestamp};
-use plenary_directory::state::{BreakoutCommand, Command, FileCommand, PollCommand, State};
+use plenary_directory::state::{BreakoutCommand, Command, FileCommand, PollCommand, State, UNSENT_FILES_KEPT_MS};
 
 use super::config::{ENTRIES_KEPT, log_is_large, snapshot_is_due};
 use super::disks::DiskTimers;
@@ -55,9 +55,6 @@ const MAX_ABANDONED_PER_TICK: usize = 32;
 
 /// How long a participant has to connect after joining. This equals the lifetime of the token that a join returns.
 const JOIN_TIMEOUT_MS: i64 = 10 * 60_000;
-
-/// Files that were uploaded and not sent with a message are deleted after this time.
-const UNSENT_FILES_KEPT_MS: i64 = 24 * 3_600_000;
 
 pub(super) async fn run(node: Weak<RaftNode>) {
     let mut liveness = Liveness::default();

@@ -217,7 +217,10 @@ impl Mailer {
             let Ok(state) = self.directory.read_linearizable().await else { return RETRY_INTERVAL };
             let Ok(mail) = self.is_due(&state) else { continue };
             let attempt = async {
-                let outcome = self.send(&state, mail).await;
+                let outcome = match self.directory.with_meeting(Arc::clone(&state), mail.meeting).await {
+                    Ok(state) => self.send(&state, mail).await,
+                    Err(_) => Outcome::Postponed("the archive of the meeting could not be read".to_owned()),
+                };
                 self.record_outcome(&state, mail, outcome).await;
             };
             let grace = async {

@@ -183,13 +183,15 @@ impl WebhookSender {
         (due.into_iter().map(|(_, webhook, delivery)| (webhook.clone(), delivery.clone())).collect(), wait)
     }
 
-    fn start(&mut self, state: &State, webhook: Webhook, delivery: Delivery) {
-        let body = payload(state, &delivery).to_string();
+    fn start(&mut self, state: &Arc<State>, webhook: Webhook, delivery: Delivery) {
+        let (directory, state) = (Arc::clone(&self.directory), Arc::clone(state));
         let (receivers, schedule, clock) = (Arc::clone(&self.receivers), self.schedule, self.clock.clone());
         let lane = (webhook.id, delivery.meeting);
         let task = self.running.spawn(async move {
-            let request = Request::new(&webhook, delivery.id, body, clock.now());
-            let outcome = receivers.send(request).await;
+            let outcome = match payload(&*directory, state, &delivery).await {
+                Ok(body) => receivers.send(Request::new(&webhook, delivery.id, body.to_string(), clock.now())).await,
+                Err(_) => Outcome::Unreachable("the archive of the meeting could not be read".to_owned()),
+            };
             attempt(&webhook, &delivery, outcome, schedule, clock.now())
         });
         self.lanes.insert(task.id(), lane);

@@ -2,11 +2,12 @@
 //! be wrong.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Context;
 use parking_lot::Mutex;
-use plenary_api::Server;
 use plenary_api::auth::{Keyring, Tokens};
+use plenary_api::{History, Server};
 use plenary_cluster::raft::Registration;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::versions::FORMAT;
@@ -20,6 +21,7 @@ use crate::balance::drain::Drainer;
 use crate::balance::load::LoadExchange;
 #[cfg(feature = "speech")]
 use crate::features::captions::{Captioner, Model};
+use crate::features::history::Archiver;
 use crate::features::mail::Mailer;
 use crate::features::privacy::retention;
 use crate::features::quotas;
@@ -148,13 +150,22 @@ impl Parts {
         tasks.spawn("reconciler", |cancelled| reconciler.run(cancelled));
     }
 
+    /// Archives meetings while this node is the leader. Returns the directory for tasks that need archived meetings.
+    pub(super) fn start_history(&self, tasks: &mut Tasks, storage: &ObjectStorage) -> Arc<dyn Directory> {
+        let history = Arc::new(History::new(self.directory(), Arc::new(storage.clone())));
+        let delay = Duration::from_secs(self.config.storage.archive_seconds.into());
+        let archiver = Archiver::new(Arc::clone(&history), self.raft.agreed_clock(), delay);
+        tasks.spawn("archiver", |cancelled| archiver.run(cancelled));
+        history
+    }
+
     /// Sends email and webhook events while this node is the leader.
-    pub(super) fn start_notifications(&self, tasks: &mut Tasks) -> anyhow::Result<()> {
+    pub(super) fn start_notifications(&self, tasks: &mut Tasks, history: &Arc<dyn Directory>) -> anyhow::Result<()> {
         let (tokens, clock) = (Tokens::with_keys(&self.identity.token_keys()), self.raft.agreed_clock());
-        if let Some(mailer) = Mailer::from_config(&self.config, tokens, self.directory(), clock.clone())? {
+        if let Some(mailer) = Mailer::from_config(&self.config, tokens, Arc::clone(history), clock.clone())? {
             tasks.spawn("mail", |cancelled| mailer.run(cancelled));
         }
-        let sender = WebhookSender::new(&self.config.webhooks, self.directory(), clock);
+        let sender = WebhookSender::new(&self.config.webhooks, Arc::clone(history), clock);
         tasks.spawn("webhooks", |cancelled| sender.run(cancelled));
         Ok(())
     }

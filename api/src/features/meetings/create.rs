@@ -43,9 +43,9 @@ pub(crate) async fn create(
     let written = write(&app, &user.requester, &before, id, command).await;
     let (state, written) = written.map_err(Problem::with_meeting_limit)?;
     let id = user.created_id(&state).map_or(id, MeetingId::from_uuid);
-    let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
+    let meeting = state.listed_meeting(id).ok_or_else(Problem::meeting_not_found)?;
     let message = format!("{kind} meeting created successfully");
-    Ok(Created(ApiResponse::new(written.revision, MeetingView::new(meeting)).with_message(message)))
+    Ok(Created(ApiResponse::new(written.revision, MeetingView::new(&meeting)).with_message(message)))
 }
 
 fn new_meeting(user: &User, name: String, draft: Draft, password_hash: Option<String>) -> NewMeeting {

@@ -1,5 +1,6 @@
 //! `GET /api/meeting`: lists meetings, newest first.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, Timestamp, folded};
@@ -9,7 +10,7 @@ use plenary_directory::state::State;
 use super::view::MeetingSummary;
 use crate::app::App;
 use crate::auth::User;
-use crate::http::access::role_in;
+use crate::http::access::has_role_in;
 use crate::http::caller::Caller;
 use crate::http::fields::Fields;
 use crate::http::page::Page;
@@ -117,11 +118,11 @@ impl Filter {
         }
         let filter = MeetingFilter { text: self.text.as_deref(), from: self.from, to: self.to };
         let found = search.meetings(state, &user.tenant, &filter);
-        let newest = || found.newest(self.page.after().copied()).filter_map(|id| state.meeting(id));
+        let newest = || found.newest(self.page.after().copied()).filter_map(|id| state.listed_meeting(id));
         match self.scope {
             Scope::All => self.page_of(state, newest()),
             Scope::Mine if found.len() <= MAX_CANDIDATES => {
-                self.page_of(state, newest().filter(|meeting| role_in(state, meeting, user).is_some()))
+                self.page_of(state, newest().filter(|meeting| has_role_in(state, meeting, user)))
             }
             Scope::Mine => {
                 self.page_of(state, self.meetings_of(state, user).filter(|meeting| found.contains(meeting.id)))
@@ -130,19 +131,23 @@ impl Filter {
     }
 
     /// The user's own meetings, newest first.
-    fn meetings_of<'s>(&self, state: &'s State, user: &User) -> impl Iterator<Item = &'s Meeting> {
+    fn meetings_of<'s>(&self, state: &'s State, user: &User) -> impl Iterator<Item = Cow<'s, Meeting>> {
         // An email address can be stored in several forms, so look up all of them, as `is_invited` does.
         let addresses = user.email.as_deref().map(address::forms).unwrap_or_default();
         let names = [Some(user.id.as_str()), user.email.as_deref()].into_iter().flatten();
         let names: Vec<&str> = names.chain(addresses.iter().map(String::as_str)).collect();
         let meetings = state.meetings_of(&user.tenant, &names, self.page.after().copied());
-        meetings.filter(|meeting| role_in(state, meeting, user).is_some())
+        meetings.filter(|meeting| has_role_in(state, meeting, user))
     }
 
-    fn page_of<'s>(&self, state: &State, meetings: impl Iterator<Item = &'s Meeting>) -> Paged<Vec<MeetingSummary>> {
+    fn page_of<'s>(
+        &self,
+        state: &State,
+        meetings: impl Iterator<Item = Cow<'s, Meeting>>,
+    ) -> Paged<Vec<MeetingSummary>> {
         let matching = meetings.filter(|meeting| self.matches(meeting));
         let (page, next) = self.page.take_from(matching, |meeting| meeting.id);
-        let data: Vec<_> = page.into_iter().map(MeetingSummary::new).collect();
+        let data: Vec<_> = page.iter().map(|meeting| MeetingSummary::new(meeting)).collect();
         ApiResponse::new(state.revision(), data).with_next_cursor(next)
     }
 

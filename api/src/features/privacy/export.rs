@@ -1,15 +1,18 @@
 //! The export of a person's data. It is streamed in chunks, so it can have any size.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
+use std::iter::once;
 use std::sync::Arc;
 
+use axum::BoxError;
 use axum::body::{Body, Bytes};
 use futures_util::stream::try_unfold;
+use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
     Caption, ConsentAnswer, KeyId, MailId, MeetingId, Message, Participant, ParticipantId, Question, RoomVisit,
     SubjectId, TenantId, UserId,
 };
-use plenary_directory::state::State;
+use plenary_directory::state::{PersonIdentity, State};
 use serde::Serialize;
 use serde_json::json;
 
@@ -40,29 +43,45 @@ enum Item {
     /// The name of the next list.
     List(&'static str),
     Action(u64),
-    /// A participant's visits to breakout rooms.
-    BreakoutRooms(MeetingId, ParticipantId),
-    /// A participant's captions.
-    Captions(MeetingId, ParticipantId),
-    /// A participant's answers to requests for recording consent.
-    Consent(MeetingId, ParticipantId),
-    /// A participant's whiteboard elements.
-    Drawings(MeetingId, ParticipantId),
-    /// The files that a participant has uploaded.
-    Files(MeetingId, ParticipantId),
     Key(KeyId),
     Mail(MailId),
     Meeting(MeetingId),
-    /// The messages of a participant.
-    Messages(MeetingId, ParticipantId),
-    /// The reactions of a participant to messages.
-    MessageReactions(MeetingId, ParticipantId),
-    Participation(MeetingId, ParticipantId),
-    /// The questions that a participant has asked or answered.
-    Questions(MeetingId, ParticipantId),
-    /// The votes of a participant in polls.
-    Votes(MeetingId, ParticipantId),
+    /// One kind of data of a participant.
+    Of(Kind, MeetingId, ParticipantId),
 }
+
+/// The kinds of data that a participant has in a meeting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    /// Visits to breakout rooms.
+    BreakoutRooms,
+    Captions,
+    /// Answers to requests for recording consent.
+    Consent,
+    /// Whiteboard elements.
+    Drawings,
+    Files,
+    MessageReactions,
+    Messages,
+    Participation,
+    /// The questions that they have asked or answered.
+    Questions,
+    /// Votes in polls.
+    Votes,
+}
+
+impl Kind {
+    /// The kinds of data that a participant may have.
+    fn of(state: &State, one: &Participant) -> impl Iterator<Item = Self> + use<> {
+        let always = [Self::Consent, Self::Files, Self::MessageReactions, Self::Participation];
+        let attended = [Self::BreakoutRooms, Self::Captions, Self::Drawings, Self::Questions, Self::Votes];
+        let attended = one.joined_at.map(|_| attended).into_iter().flatten();
+        always.into_iter().chain(attended).chain(state.may_have_written(one).then_some(Self::Messages))
+    }
+}
+
+/// Where a person has data, in the order of the export.
+type Found = BTreeSet<(Kind, MeetingId, ParticipantId)>;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Recipient {
@@ -75,9 +94,11 @@ pub(crate) enum Recipient {
 struct Export {
     app: App,
     recipient: Recipient,
-    /// One snapshot of the state, so that all chunks come from the same revision.
+    /// One snapshot of the state, so that all chunks about resident meetings come from the same revision.
     state: Arc<State>,
-    items: std::vec::IntoIter<Item>,
+    /// The archived meeting that was loaded last, and a state that contains it.
+    loaded: Option<(MeetingId, Arc<State>)>,
+    items: VecDeque<Item>,
     /// The JSON text after the lists.
     end: Option<String>,
     text: Vec<u8>,
@@ -93,13 +114,17 @@ pub(crate) async fn export(
     user: UserId,
     recipient: Recipient,
 ) -> Result<Streamed<ApiResponse<PersonalData>>, Problem> {
-    let (revision, shared, owner) = (state.revision(), app.clone(), tenant.to_string());
-    let export =
-        app.exports.run_for(owner.clone(), move || Export::new(shared, state, &tenant, &user, recipient)).await?;
+    let (revision, owner) = (state.revision(), tenant.to_string());
+    let (items, text) = (VecDeque::new(), Vec::new());
+    let export = Export { app: app.clone(), recipient, state, loaded: None, items, end: None, text, is_first: true };
+    let export = export.plan(&owner, tenant, user).await?;
     let chunks = try_unfold((export, owner), |(mut export, owner)| async move {
+        if let Some(meeting) = export.missing_meeting() {
+            export.load(meeting).await?;
+        }
         let (app, turn) = (export.app.clone(), owner.clone());
         let next = move || export.next_chunk().map(|chunk| (chunk, (export, owner)));
-        app.exports.run_for(turn, next).await
+        Ok::<_, BoxError>(app.exports.run_for(turn, next).await?)
     });
     Ok(json_response(revision, Body::from_stream(chunks)))
 }
@@ -111,70 +136,114 @@ impl From<Interrupted> for Problem {
 }
 
 impl Export {
-    fn new(app: App, state: Arc<State>, tenant: &TenantId, user: &UserId, recipient: Recipient) -> Self {
-        let identity = state.identity_of(tenant, user);
-        let user = identity.user();
-        let records: Vec<&Participant> = state.participants_of(&identity).collect();
-        let subjects: Vec<SubjectId> = state.subjects_of(&identity).collect();
-        let theirs = state.meetings_of(tenant, &[user.as_str()], None).filter(|meeting| meeting.creator == *user);
-        let mut created: Vec<Item> = theirs.map(|meeting| Item::Meeting(meeting.id)).collect();
-        created.reverse();
+    /// Finds the person's data. This reads each of their archives, so an unreadable one fails the request before the
+    /// response begins.
+    async fn plan(mut self, owner: &str, tenant: TenantId, user: UserId) -> Result<Self, Problem> {
+        let (app, state) = (self.app.clone(), Arc::clone(&self.state));
+        let in_memory = move || {
+            let identity = state.identity_of(&tenant, &user);
+            let kinds = |one: &Participant| {
+                let (meeting, id) = (one.meeting, one.id);
+                Kind::of(&state, one).map(move |kind| (kind, meeting, id))
+            };
+            let found: Found = state.participants_of(&identity).flat_map(kinds).collect();
+            let archives: BTreeSet<MeetingId> = state.archives_of(&identity).collect();
+            (identity, found, archives)
+        };
+        let (mut identity, mut found, archives) = app.exports.run_for(owner.to_owned(), in_memory).await?;
+        for meeting in archives {
+            self.load(meeting).await?;
+            let search = move || {
+                self.search_archive(meeting, &mut identity, &mut found);
+                (self, identity, found)
+            };
+            (self, identity, found) = app.exports.run_for(owner.to_owned(), search).await?;
+        }
+        Ok(app.exports.run_for(owner.to_owned(), move || self.with_items(&identity, &found)).await?)
+    }
 
-        let mut items = vec![Item::List("actions")];
+    /// Adds the person's data in the loaded archive to `found`. Kinds without data are left out, because the archive is
+    /// loaded again for each kind.
+    fn search_archive(&mut self, meeting: MeetingId, identity: &mut PersonIdentity, found: &mut Found) {
+        let state = self.state_for(meeting);
+        let records: Vec<Participant> =
+            state.participants_of(identity).filter(|one| one.meeting == meeting).cloned().collect();
+        identity.add_entered_addresses(&records);
+        for (kind, id) in records.iter().flat_map(|one| Kind::of(&state, one).map(|kind| (kind, one.id))) {
+            self.write_data(kind, meeting, id);
+            found.extend((!std::mem::take(&mut self.text).is_empty()).then_some((kind, meeting, id)));
+        }
+    }
+
+    fn with_items(mut self, identity: &PersonIdentity, found: &Found) -> Self {
+        let (state, items, tenant, user) = (&self.state, &mut self.items, identity.tenant(), identity.user());
+        let subjects: Vec<SubjectId> = state.subjects_of(identity).collect();
+        let theirs = state.meetings_of(tenant, &[user.as_str()], None).filter(|meeting| meeting.creator == *user);
+        let created: Vec<Item> = theirs.map(|meeting| Item::Meeting(meeting.id)).collect();
+        let list = |name, wanted: Kind| {
+            let of_kind = found.iter().filter(move |(kind, ..)| *kind == wanted);
+            once(Item::List(name)).chain(of_kind.map(|(kind, meeting, id)| Item::Of(*kind, *meeting, *id)))
+        };
+
+        items.push_back(Item::List("actions"));
         let actions = state.audit(0).filter(|entry| subjects.contains(&entry.subject));
         items.extend(actions.map(|entry| Item::Action(entry.sequence)));
-        let attended = || records.iter().filter(|one| one.joined_at.is_some());
-        items.push(Item::List("breakout_rooms"));
-        items.extend(attended().map(|one| Item::BreakoutRooms(one.meeting, one.id)));
-        items.push(Item::List("captions"));
-        items.extend(attended().map(|one| Item::Captions(one.meeting, one.id)));
-        items.push(Item::List("consents"));
-        items.extend(records.iter().map(|one| Item::Consent(one.meeting, one.id)));
-        items.push(Item::List("drawings"));
-        items.extend(attended().map(|one| Item::Drawings(one.meeting, one.id)));
-        items.push(Item::List("files"));
-        items.extend(records.iter().map(|one| Item::Files(one.meeting, one.id)));
-        items.push(Item::List("keys"));
+        items.extend(list("breakout_rooms", Kind::BreakoutRooms));
+        items.extend(list("captions", Kind::Captions));
+        items.extend(list("consents", Kind::Consent));
+        items.extend(list("drawings", Kind::Drawings));
+        items.extend(list("files", Kind::Files));
+        items.push_back(Item::List("keys"));
         items.extend(state.keys_of(tenant, user).map(|key| Item::Key(key.id)));
-        items.push(Item::List("mails"));
-        items.extend(state.mails_of(&identity).map(|mail| Item::Mail(mail.id)));
-        items.push(Item::List("meetings_created"));
-        items.extend(created);
-        items.push(Item::List("message_reactions"));
-        items.extend(records.iter().map(|one| Item::MessageReactions(one.meeting, one.id)));
-        items.push(Item::List("messages"));
-        let wrote = records.iter().filter(|one| state.may_have_written(one));
-        items.extend(wrote.map(|one| Item::Messages(one.meeting, one.id)));
-        items.push(Item::List("participations"));
-        items.extend(records.iter().map(|one| Item::Participation(one.meeting, one.id)));
-        items.push(Item::List("questions"));
-        items.extend(attended().map(|one| Item::Questions(one.meeting, one.id)));
-        items.push(Item::List("votes"));
-        items.extend(attended().map(|one| Item::Votes(one.meeting, one.id)));
+        items.push_back(Item::List("mails"));
+        items.extend(state.mails_of(identity).map(|mail| Item::Mail(mail.id)));
+        items.push_back(Item::List("meetings_created"));
+        items.extend(created.into_iter().rev());
+        items.extend(list("message_reactions", Kind::MessageReactions));
+        items.extend(list("messages", Kind::Messages));
+        items.extend(list("participations", Kind::Participation));
+        items.extend(list("questions", Kind::Questions));
+        items.extend(list("votes", Kind::Votes));
 
         let account = json!(state.account(tenant, user).map(AccountView::new));
         let person = json!(state.person(tenant, user).map(UserView::new));
-        let text = format!(r#"{{"data":{{"account":{account}"#).into_bytes();
-        let end = format!(r#"],"person":{person},"user_id":{}}},"success":true}}"#, json!(user));
-        Self { app, recipient, items: items.into_iter(), end: Some(end), text, is_first: true, state }
+        self.text = format!(r#"{{"data":{{"account":{account}"#).into_bytes();
+        self.end = Some(format!(r#"],"person":{person},"user_id":{}}},"success":true}}"#, json!(user)));
+        self
     }
 
-    /// Writes the next chunk. `None` at the end.
+    /// The archived meeting that must be loaded before the next item can be written.
+    fn missing_meeting(&self) -> Option<MeetingId> {
+        let Item::Of(_, meeting, _) = self.items.front()? else { return None };
+        let is_loaded = self.loaded.as_ref().is_some_and(|(loaded, _)| loaded == meeting);
+        (self.state.archive(*meeting).is_some() && !is_loaded).then_some(*meeting)
+    }
+
+    async fn load(&mut self, meeting: MeetingId) -> Result<(), ProposeError> {
+        self.loaded = Some((meeting, self.app.directory().with_meeting(Arc::clone(&self.state), meeting).await?));
+        Ok(())
+    }
+
+    fn state_for(&self, meeting: MeetingId) -> Arc<State> {
+        let loaded = self.loaded.as_ref().filter(|(loaded, _)| *loaded == meeting);
+        Arc::clone(loaded.map_or(&self.state, |(_, state)| state))
+    }
+
+    /// Writes the next chunk, which ends early if an archive has to be loaded. `None` at the end.
     fn next_chunk(&mut self) -> Option<Bytes> {
-        while self.text.len() < CHUNK_BYTES {
-            let Some(item) = self.items.next() else {
+        while self.text.len() < CHUNK_BYTES && self.missing_meeting().is_none() {
+            let Some(item) = self.items.pop_front() else {
                 self.text.extend(self.end.take().into_iter().flat_map(String::into_bytes));
                 break;
             };
             self.write(&item);
         }
         let chunk = std::mem::take(&mut self.text);
-        (!chunk.is_empty()).then(|| chunk.into())
+        (!chunk.is_empty() || self.end.is_some()).then(|| chunk.into())
     }
 
     fn write(&mut self, item: &Item) {
-        let (state, is_own) = (Arc::clone(&self.state), self.recipient == Recipient::ThePerson);
-        let is_shown = |message: &Message| is_own || message.to.is_none();
+        let state = Arc::clone(&self.state);
         match item {
             Item::List(name) => {
                 // Every list except the first must close the previous one.
@@ -186,10 +255,21 @@ impl Export {
                 let entry = state.audit(*sequence).next().map(|entry| AuditEntryView::new(&self.app, &state, entry));
                 self.write_value(entry);
             }
-            Item::BreakoutRooms(meeting, id) => {
-                for RoomVisit { room, name, entered_at, left_at } in state.room_visits_of(*meeting, *id).cloned() {
+            Item::Key(id) => self.write_value(state.key(*id).map(ApiKeyView::new)),
+            Item::Mail(id) => self.write_value(state.mail(*id).map(EmailView::new)),
+            Item::Meeting(id) => self.write_value(state.listed_meeting(*id).as_deref().map(MeetingView::new)),
+            Item::Of(kind, meeting, id) => self.write_data(*kind, *meeting, *id),
+        }
+    }
+
+    fn write_data(&mut self, kind: Kind, meeting: MeetingId, id: ParticipantId) {
+        let (state, is_own) = (self.state_for(meeting), self.recipient == Recipient::ThePerson);
+        let is_shown = |message: &Message| is_own || message.to.is_none();
+        match kind {
+            Kind::BreakoutRooms => {
+                for RoomVisit { room, name, entered_at, left_at } in state.room_visits_of(meeting, id).cloned() {
                     self.write_value(Some(ExportedVisit {
-                        meeting_id: *meeting,
+                        meeting_id: meeting,
                         room_id: room,
                         name,
                         entered_at,
@@ -197,87 +277,83 @@ impl Export {
                     }));
                 }
             }
-            Item::Captions(meeting, id) => {
+            Kind::Captions => {
                 for (_, caption) in
-                    state.captions(*meeting).filter(|(_, caption)| caption.participant.or(caption.writer) == Some(*id))
+                    state.captions(meeting).filter(|(_, caption)| caption.participant.or(caption.writer) == Some(id))
                 {
                     let Caption { text, start, end, language, .. } = caption.clone();
-                    self.write_value(Some(ExportedCaption { meeting_id: *meeting, text, start, end, language }));
+                    self.write_value(Some(ExportedCaption { meeting_id: meeting, text, start, end, language }));
                 }
             }
-            Item::Consent(meeting, id) => {
-                let proofs = state.recordings(*meeting).filter_map(|one| state.proof_of_consent(one, *id));
-                let answers = proofs.flat_map(|proof| &proof.answers).chain(state.last_consent(*meeting, *id));
+            Kind::Consent => {
+                let proofs = state.recordings(meeting).filter_map(|one| state.proof_of_consent(one, id));
+                let answers = proofs.flat_map(|proof| &proof.answers).chain(state.last_consent(meeting, id));
                 // Deduplicate, because one consent answer can apply to several recordings.
                 let answers: BTreeSet<_> = answers.map(|one| (one.at, one.answer == ConsentAnswer::Agreed)).collect();
                 for (at, agreed) in answers {
-                    self.write_value(Some(ExportedConsent { meeting_id: *meeting, agreed, answered_at: at }));
+                    self.write_value(Some(ExportedConsent { meeting_id: meeting, agreed, answered_at: at }));
                 }
             }
-            Item::Drawings(meeting, id) => {
-                for whiteboard in state.whiteboards(*meeting) {
-                    let theirs = state.elements(whiteboard.id).filter(|(_, one)| one.is_by(*id));
-                    let elements = theirs.filter_map(|(id, stored)| Element::from_stored(id, stored)?.json);
+            Kind::Drawings => {
+                for whiteboard in state.whiteboards(meeting) {
+                    let theirs = state.elements(whiteboard.id).filter(|(_, one)| one.is_by(id));
+                    let elements = theirs.filter_map(|(element, stored)| Element::from_stored(element, stored)?.json);
                     for element in elements.filter_map(|json| serde_json::from_str(&json).ok()) {
                         self.write_value(Some(ExportedDrawing {
-                            meeting_id: *meeting,
+                            meeting_id: meeting,
                             whiteboard_id: whiteboard.id,
                             element,
                         }));
                     }
                 }
             }
-            Item::Files(meeting, id) => {
-                let theirs = state.files(*meeting).filter(|file| file.participant == *id);
+            Kind::Files => {
+                let theirs = state.files(meeting).filter(|file| file.participant == id);
                 for file in theirs.filter(|file| is_own || state.is_file_visible_to(file, None, true)) {
-                    self.write_value(Some(Exported { meeting_id: *meeting, record: SharedFile::new(&state, file) }));
+                    self.write_value(Some(Exported { meeting_id: meeting, record: SharedFile::new(&state, file) }));
                 }
             }
-            Item::Key(id) => self.write_value(state.key(*id).map(ApiKeyView::new)),
-            Item::Mail(id) => self.write_value(state.mail(*id).map(EmailView::new)),
-            Item::Meeting(id) => self.write_value(state.meeting(*id).map(MeetingView::new)),
-            Item::Messages(meeting, id) => {
+            Kind::Messages => {
                 for (sequence, message) in
-                    state.messages(*meeting).filter(|(_, message)| message.participant == *id && is_shown(message))
+                    state.messages(meeting).filter(|(_, message)| message.participant == id && is_shown(message))
                 {
-                    let record = MessageView::new(&state, *meeting, sequence, message, Some(*id));
-                    self.write_value(Some(Exported { meeting_id: *meeting, record }));
+                    let record = MessageView::new(&state, meeting, sequence, message, Some(id));
+                    self.write_value(Some(Exported { meeting_id: meeting, record }));
                 }
             }
-            Item::MessageReactions(meeting, id) => {
-                for sequence in state.reacted_to(*meeting, *id) {
-                    let Some(message) = state.message_at(*meeting, sequence).filter(|one| is_shown(one)) else {
+            Kind::MessageReactions => {
+                for sequence in state.reacted_to(meeting, id) {
+                    let Some(message) = state.message_at(meeting, sequence).filter(|one| is_shown(one)) else {
                         continue;
                     };
-                    let reactions = state.reactions_by(*meeting, sequence, *id).to_vec();
+                    let reactions = state.reactions_by(meeting, sequence, id).to_vec();
                     self.write_value(Some(ExportedReactions {
-                        meeting_id: *meeting,
+                        meeting_id: meeting,
                         message_id: message.id,
                         reactions,
                     }));
                 }
             }
-            Item::Participation(meeting, id) => {
-                self.write_value(state.participant(*meeting, *id).map(|one| Participation::new(&state, one)));
+            Kind::Participation => {
+                self.write_value(state.participant(meeting, id).map(|one| Participation::new(&state, one)));
             }
-            Item::Questions(meeting, id) => {
-                let viewer = Viewer { meeting: *meeting, participant: Some(*id), is_host: true };
-                let is_theirs = |one: &&Question| [one.participant, one.answered_by].contains(&Some(*id));
-                for question in state.questions(*meeting).filter(is_theirs) {
+            Kind::Questions => {
+                let viewer = Viewer { meeting, participant: Some(id), is_host: true };
+                let is_theirs = |one: &&Question| [one.participant, one.answered_by].contains(&Some(id));
+                for question in state.questions(meeting).filter(is_theirs) {
                     let question = question_info(&state, question, viewer);
-                    self.write_value(question.map(|record| Exported { meeting_id: *meeting, record }));
+                    self.write_value(question.map(|record| Exported { meeting_id: meeting, record }));
                 }
             }
-            Item::Votes(meeting, id) => {
+            Kind::Votes => {
                 // Anonymous polls are omitted: together with the results, even the fact that a person voted could
                 // reveal their choice.
-                for (poll, choices) in state.polls(*meeting).filter_map(|poll| Some((poll, state.vote_of(poll, *id)?)))
-                {
+                for (poll, choices) in state.polls(meeting).filter_map(|poll| Some((poll, state.vote_of(poll, id)?))) {
                     let options = &poll.content.options;
                     let text = |choice: &u8| options.get(usize::from(*choice)).map(|option| option.text.clone());
                     let (question, choices) =
                         (poll.content.question.clone(), choices.iter().filter_map(text).collect());
-                    self.write_value(Some(ExportedVote { meeting_id: *meeting, poll_id: poll.id, question, choices }));
+                    self.write_value(Some(ExportedVote { meeting_id: meeting, poll_id: poll.id, question, choices }));
                 }
             }
         }

@@ -37,15 +37,16 @@ pub(crate) async fn preview(
         let (mut meetings, mut participants, mut messages) = (Vec::new(), 0, 0);
         for meeting in kept.into_iter().flat_map(|kept| state.expired_meetings(now, kept)) {
             if meeting.tenant == tenant {
-                participants += state.participants(meeting.id).count();
-                let chat = state.chat_size(meeting.id);
-                messages += chat.count - chat.private;
-                meetings.push(meeting);
+                let (chat, archive) = (state.chat_size(meeting.id), state.archive(meeting.id));
+                participants +=
+                    state.participants(meeting.id).count() + archive.map_or(0, |one| one.participants as usize);
+                messages += chat.count - chat.private + archive.map_or(0, |one| one.messages as usize);
+                meetings.push(meeting.id);
             }
         }
         let soon = now.millis().saturating_add(i64::try_from(ANNOUNCED.as_millis()).unwrap_or(i64::MAX));
         let recordings = state.recordings_expired_at(Timestamp::from_millis(soon)).filter_map(|recording| {
-            let meeting = state.meeting(recording.meeting).filter(|meeting| meeting.tenant == tenant)?;
+            let meeting = state.listed_meeting(recording.meeting).filter(|meeting| meeting.tenant == tenant)?;
             Some(ExpiringRecording {
                 id: recording.id,
                 meeting_id: meeting.id,
@@ -54,12 +55,12 @@ pub(crate) async fn preview(
             })
         });
         let recordings = recordings.take(MAX_LISTED).collect();
-        meetings.sort_unstable_by_key(|meeting| meeting.id);
-        let listed = meetings.iter().take(MAX_LISTED).map(|one| ExpiredMeeting {
-            id: one.id,
-            meeting_name: one.name.clone(),
-            over_since: one.over_since(),
-        });
+        meetings.sort_unstable();
+        let listed = meetings
+            .iter()
+            .take(MAX_LISTED)
+            .filter_map(|id| state.listed_meeting(*id))
+            .map(|one| ExpiredMeeting { id: one.id, meeting_name: one.name.clone(), over_since: one.over_since() });
         let data = RetentionPreview {
             configured_days: configured.map(in_days),
             days: kept.map(in_days),

@@ -1,6 +1,7 @@
 //! `/api/webhooks/:webhook_id/deliveries`: listing and replaying a webhook's deliveries.
 
 use std::mem::discriminant;
+use std::sync::Arc;
 
 use plenary_directory::model::{DeliveryId, Timestamp};
 use plenary_directory::state::{
@@ -78,7 +79,7 @@ pub(crate) async fn read(
     let state = consistency.state(&app).await?;
     let webhook = state.webhook(&user.tenant, parse(&webhook)?).ok_or(Rejection::WebhookNotFound)?;
     let delivery = state.delivery(webhook.id, parse_delivery(&delivery)?).ok_or(Rejection::DeliveryNotFound)?;
-    let payload = payload(&state, delivery);
+    let payload = payload(app.directory(), Arc::clone(&state), delivery).await?;
     let data = WebhookDeliveryDetails { delivery: WebhookDelivery::new(webhook, delivery), payload };
     Ok(ApiResponse::new(state.revision(), data))
 }

@@ -1,6 +1,9 @@
 //! The payload of a webhook request: the event's type, its time, and the affected records as the REST API returns them
 //! to hosts.
 
+use std::sync::Arc;
+
+use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::state::{Delivery, EventContent, State};
 use serde_json::{Value, json};
 
@@ -14,9 +17,16 @@ use crate::features::questions::view::question_info;
 use crate::features::recordings::view::RecordingRecord;
 
 /// The body of an event. Records that have been deleted since the event are `null`.
-#[must_use]
-pub fn payload(state: &State, delivery: &Delivery) -> Value {
-    json!({"type": delivery.event.name(), "timestamp": delivery.at, "data": data(state, delivery)})
+///
+/// # Errors
+/// When the event refers to the content of an archive that can't be read.
+pub async fn payload(directory: &dyn Directory, state: Arc<State>, delivery: &Delivery) -> Result<Value, ProposeError> {
+    let has_own_copy = matches!(delivery.content, EventContent::Meeting(_) | EventContent::Participant(_));
+    let state = match delivery.meeting.filter(|_| !has_own_copy) {
+        Some(meeting) => directory.with_meeting(state, meeting).await?,
+        None => state,
+    };
+    Ok(json!({"type": delivery.event.name(), "timestamp": delivery.at, "data": data(&state, delivery)}))
 }
 
 fn data(state: &State, delivery: &Delivery) -> Value {

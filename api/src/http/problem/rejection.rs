@@ -13,6 +13,9 @@ use super::{Code, Problem, quotas, shown_size};
 /// The retry delay for invitations while the mail server has a long backlog.
 const MAILS_RETRY_AFTER: Duration = Duration::from_mins(30);
 
+/// The retry delay while an archive can't be read.
+const ARCHIVE_RETRY_AFTER: Duration = Duration::from_secs(5);
+
 impl From<Rejection> for Problem {
     fn from(rejection: Rejection) -> Self {
         match rejection {
@@ -313,6 +316,12 @@ impl From<Rejection> for Problem {
                 .in_signalling(ErrorCode::SessionReplaced),
             Rejection::ProposalExpired => Self::new(Code::Conflict, "the change was not committed in time: try again")
                 .in_signalling(ErrorCode::NoQuorum),
+            Rejection::Archived => {
+                let message = "the history of this meeting can't be read at the moment, because the nodes or the \
+                    bucket that store it are not responding: try again after the time in `Retry-After`";
+                Self { retry_after: Some(ARCHIVE_RETRY_AFTER), ..Self::new(Code::StorageUnavailable, message) }
+                    .in_signalling(ErrorCode::NoQuorum)
+            }
             Rejection::AlreadyExists
             | Rejection::AssignmentNotCurrent
             | Rejection::ObjectNotFound

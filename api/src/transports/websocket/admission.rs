@@ -118,6 +118,10 @@ impl WaitingClient {
     /// Whether the client is still waiting for the same reason. Fails if it has joined again from another connection.
     pub(super) fn still_waits(&self, state: &State) -> Result<bool, ProtocolError> {
         let Self { grant, what, id } = self;
+        if state.archive(grant.meeting).is_some() {
+            // Viewers have no record, so they don't keep a meeting resident. Any change to it restores it first.
+            return Ok(grant.audience);
+        }
         let record = state.participant(grant.meeting, grant.participant);
         let last = record.and_then(|record| record.wait);
         if last.is_some_and(|last| last.id != *id) || record.is_some_and(|record| record.session.is_some()) {
@@ -131,6 +135,11 @@ impl WaitingClient {
 
 /// Opens a session for the holder of a room token or ticket, unless they have to wait.
 pub(super) async fn admit(app: &App, entry: Entry, address: ClientAddress) -> Result<Decision, ProtocolError> {
+    let meeting = entry.grant.meeting;
+    app.history.about(meeting, true, decide(app, entry, address)).await.map_err(|fault| propose_error(&fault))?
+}
+
+async fn decide(app: &App, entry: Entry, address: ClientAddress) -> Result<Decision, ProtocolError> {
     let state = find_state(app, &entry).await?;
     if entry.has_ticket && !entry.grant.audience {
         let entry = Entry { has_ticket: is_admitted(&state, &entry.grant)?, ..entry };

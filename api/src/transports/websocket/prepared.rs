@@ -99,12 +99,12 @@ impl Drop for PreparedSession {
 /// record is accepted, because the node may not have seen the join yet.
 fn room_to_continue(state: &State, grant: &Grant) -> Result<RoomId, ProtocolError> {
     let unknown = || error(ErrorCode::MeetingNotFound, "this node does not know the meeting");
-    let meeting = state.meeting(grant.meeting).ok_or_else(unknown)?;
+    let meeting = state.listed_meeting(grant.meeting).ok_or_else(unknown)?;
     if meeting.status == MeetingStatus::Ended {
         return Err(rejected(Rejection::MeetingEnded));
     }
     if grant.audience {
-        check_viewer(state, meeting, grant).map_err(rejected)?;
+        check_viewer(state, &meeting, grant).map_err(rejected)?;
     }
     let record = state.participant(grant.meeting, grant.participant);
     if record.is_some_and(|record| record.status == ParticipantStatus::Removed) {

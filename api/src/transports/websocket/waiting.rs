@@ -18,7 +18,7 @@ pub(super) fn describe(app: &App, WaitingClient { grant, what, id }: &WaitingCli
     let state = app.directory().read_local();
     Waiting {
         what: *what,
-        hosts: state.meeting(grant.meeting).map(|meeting| hosts_of(&state, meeting)).unwrap_or_default(),
+        hosts: state.listed_meeting(grant.meeting).map(|meeting| hosts_of(&state, &meeting)).unwrap_or_default(),
         message: message_in(&state, grant.meeting),
         standbys: standbys(app, *id, client),
     }

@@ -39,17 +39,17 @@ impl<'m> Texts<'m> {
 
 impl Meetings {
     /// Adds new meetings. Returns how many entries have become outdated.
-    pub(super) fn add(&mut self, state: &State, created: Vec<&Meeting>, folded: fn(&str) -> String) -> usize {
-        let first = created.iter().map(|meeting| meeting.id).min();
+    pub(super) fn add(&mut self, state: &State, created: Vec<MeetingId>, folded: fn(&str) -> String) -> usize {
+        let first = created.iter().copied().min();
         let ids = Arc::make_mut(&mut self.ids);
         // Ids are time-based and node clocks differ slightly, so the index may already contain a few larger ids.
         let later = ids.split_off(first.map_or(ids.len(), |first| ids.partition_point(|id| *id < first)));
         let mut added = created;
-        added.extend(later.iter().filter_map(|id| state.meeting(*id)));
-        added.sort_unstable_by_key(|meeting| meeting.id);
-        ids.extend(added.iter().map(|meeting| meeting.id));
-        for meeting in added {
-            self.change(meeting, folded);
+        added.extend(later.iter().filter(|id| state.has_meeting(**id)));
+        added.sort_unstable();
+        ids.extend(&added);
+        for meeting in added.into_iter().filter_map(|id| state.listed_meeting(id)) {
+            self.change(&meeting, folded);
         }
         later.len()
     }

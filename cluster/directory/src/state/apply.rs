@@ -52,7 +52,9 @@ impl State {
     }
 
     pub(crate) fn execute(&mut self, proposal: &Proposal) -> Result<Applied, Rejection> {
+        self.check_resident(proposal.command.meeting())?;
         match &proposal.command {
+            Command::Archive(command) => self.execute_archive_command(command),
             Command::AdmitNode { token, expires, control } => self.admit_node(*token, *expires, *control),
             Command::RegisterNode { node, addresses, workers, zone, version } => {
                 let registration = if proposal.id.epoch == 0 { proposal.id.sequence } else { 0 };

@@ -5,15 +5,16 @@
 pub(crate) mod applied;
 pub(crate) mod metadata;
 pub(crate) mod proposal;
+mod subject;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
 use super::{
-    AccountCommand, BreakoutCommand, CaptionCommand, ConsentCommand, FileCommand, Invitee, MeetingPatch, NewMeeting,
-    ObjectCommand, PollCommand, QuestionCommand, QuotaCommand, Reaction, RecordingCommand, WebhookCommand,
-    WhiteboardCommand,
+    AccountCommand, ArchiveCommand, BreakoutCommand, CaptionCommand, ConsentCommand, FileCommand, Invitee,
+    MeetingPatch, NewMeeting, ObjectCommand, PollCommand, QuestionCommand, QuotaCommand, Reaction, RecordingCommand,
+    WebhookCommand, WhiteboardCommand,
 };
 use crate::format::enum_layout;
 use crate::model::{
@@ -441,6 +442,7 @@ pub enum Command {
     Consent(ConsentCommand),
     Caption(CaptionCommand),
     Webhook(WebhookCommand),
+    Archive(ArchiveCommand),
 }
 
 enum_layout!(Command {
@@ -506,6 +508,7 @@ enum_layout!(Command {
     59 since 2: Caption(command),
     60 since 2: Webhook(command),
     61 since 3: RejoinAsGuest { meeting, participant, name, device, waits },
+    70 since 3: Archive(command),
     72 since 3: Quota(command),
     76 since 3: ReportDisk { node, disk },
     77 since 3: ReportSettings { node, settings },

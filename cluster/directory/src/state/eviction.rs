@@ -9,7 +9,7 @@ use std::fmt::Debug;
 
 use super::State;
 use super::index::Index;
-use super::tables::{KeyWriter, Set, SortKey, Table};
+use super::tables::{KeyWriter, Merge, Set, SortKey, Table};
 use crate::model::{MeetingId, Participant, ParticipantId, Pseudonym};
 
 /// A set of writers that eviction treats as a single writer.
@@ -156,6 +156,17 @@ impl<L: SortKey + Clone + Debug + Send + Sync + 'static> EvictionIndex<L> {
             self.rank_writer(list, Writer { group, ..writer }, Size::default());
             self.rank_writer(list, writer, share);
         }
+    }
+
+    /// Combines this index with one that has other lists.
+    pub(crate) fn merge(&mut self, other: &Self, merge: Merge) {
+        let Self { totals, entries, writers, ranked_writers, groups, ranked_groups } = other;
+        self.totals.merge(totals, merge);
+        self.entries.merge(entries, merge);
+        self.writers.merge(writers, merge);
+        self.ranked_writers.merge(ranked_writers, merge);
+        self.groups.merge(groups, merge);
+        self.ranked_groups.merge(ranked_groups, merge);
     }
 
     /// Removes all entries of a list.

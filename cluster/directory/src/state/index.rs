@@ -18,6 +18,7 @@ use super::features::participants::is_visible;
 use super::features::privacy::holds::Coverage;
 use super::features::webhooks::{StoredDeliveries, WebhookEvent};
 use super::features::whiteboards::WhiteboardSize;
+use super::history::lists::Lists;
 use super::objects::{ContentOf, StorageUse};
 use super::tables::{Set, SortKey, Table};
 use crate::model::{
@@ -34,6 +35,10 @@ use references::References;
 pub(crate) struct Index {
     /// Meetings and participants by the people that they refer to.
     pub(crate) references: References,
+    /// Archived meetings by person, tenant and status.
+    pub(crate) archived: Lists,
+    /// Set in a view of one archived meeting: the state that it was made from.
+    pub(crate) whole: Option<Arc<State>>,
     /// Accounts by lower-case email address. Stored keys always have a tenant; `None` is only used as a range bound.
     pub(crate) accounts: Table<(String, Option<TenantId>), UserId>,
     /// Users by lower-case email address, which may also be their user id. `None` is only used as a range bound.
@@ -387,7 +392,7 @@ impl State {
 
     /// Computes the indexes from the records, except for the references and the eviction indexes.
     pub(crate) fn rebuilt_index(&self, references: References) -> Index {
-        let mut index = Index { references, ..Index::default() };
+        let mut index = Index { references, archived: self.rebuilt_archive_lists(), ..Index::default() };
         for participant in self.participants.values() {
             index.change_participant(None, Some(participant));
         }
@@ -426,6 +431,8 @@ impl State {
                 let is_file = self.files.contains_key(&(*meeting, *file));
                 let of = if is_file { ContentOf::File } else { ContentOf::Recording };
                 index.count_object(*meeting, &record.tenant, object, of, true);
+            } else if let Some(archive) = self.archive(*meeting) {
+                index.count_for_tenant(&archive.meeting().tenant, object, true);
             }
         }
         for recording in self.recordings.values() {

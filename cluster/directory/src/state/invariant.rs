@@ -9,12 +9,17 @@ const CHECKED_UP_TO: usize = 2000;
 impl State {
     /// Panics if applying `proposal` has violated an invariant.
     pub(crate) fn check_after(&self, proposal: &Proposal) {
+        if self.index.whole.is_some() {
+            return;
+        }
         let activities =
             self.chat.len() + self.votes.len() + self.question_votes.len() + self.whiteboard_elements.len();
         let recorded = self.recorded_parts.len() + self.captions.len();
         // Count each delivery ten times, because checking it means encoding it to measure its size.
         let activities = activities + recorded + 10 * self.deliveries.len();
-        if self.participants.len() + self.meetings.len() + self.audit.len() + activities > CHECKED_UP_TO {
+        if self.participants.len() + self.meetings.len() + self.archives.len() + self.audit.len() + activities
+            > CHECKED_UP_TO
+        {
             return;
         }
         // Reuse the eviction indexes: rebuilding them would take longer than all other checks together.
@@ -37,6 +42,7 @@ impl State {
         self.meetings.values().try_for_each(|meeting| self.check_meeting(meeting))?;
         self.participants.values().try_for_each(|participant| self.check_participant(participant))?;
         self.check_rooms()?;
+        self.check_archives()?;
         self.check_audiences()?;
         ensure(self.index.accounts.len() == self.accounts.len(), || {
             "email addresses of accounts are unique in a tenant".to_owned()

@@ -7,12 +7,14 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
+use super::history::ARCHIVE_FILE;
 use super::index::Index;
 use super::tables::Table;
 use super::{Applied, EventKind, Properties, Rejection, State};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    FileId, MeetingId, NodeId, NodeStatus, ObjectId, ObjectPlace, StorageQuota, StoredObject, TenantId, Timestamp,
+    FileId, Meeting, MeetingId, NodeId, NodeStatus, ObjectId, ObjectPlace, StorageQuota, StoredObject, TenantId,
+    Timestamp,
 };
 
 /// The replication factor of objects on the nodes' disks, if the cluster has enough nodes.
@@ -90,15 +92,18 @@ pub struct StorageUse {
 }
 
 impl State {
-    /// The stored object that holds a file's content.
+    /// The stored object that holds a file's content, or a meeting's archive if `file` is [`ARCHIVE_FILE`].
     #[must_use]
     pub fn object(&self, meeting: MeetingId, file: FileId) -> Option<&StoredObject> {
+        if file == ARCHIVE_FILE {
+            return self.archive(meeting).map(|archive| &archive.object);
+        }
         self.objects.get(&(meeting, file)).map(|object| &**object)
     }
 
     /// The objects of all meetings, each with its meeting and file id.
     pub fn objects(&self) -> impl Iterator<Item = (MeetingId, FileId, &StoredObject)> {
-        self.objects.iter().map(|((meeting, file), object)| (*meeting, *file, &**object))
+        self.objects_after(None)
     }
 
     /// The part of [`Self::objects`] that follows a key. A long pass continues with this in a later state.
@@ -107,7 +112,15 @@ impl State {
         key: Option<(MeetingId, FileId)>,
     ) -> impl Iterator<Item = (MeetingId, FileId, &StoredObject)> {
         let range = (key.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
-        self.objects.range(range).map(|((meeting, file), object)| (*meeting, *file, &**object))
+        let mut files = self.objects.range(range).map(|((meeting, file), one)| (*meeting, *file, &**one)).peekable();
+        // An archive has the lowest file id of its meeting.
+        let archives =
+            self.archives.range((key.map_or(Bound::Unbounded, |key| Bound::Excluded(key.0)), Bound::Unbounded));
+        let mut archives = archives.map(|(meeting, archive)| (*meeting, ARCHIVE_FILE, &archive.object)).peekable();
+        std::iter::from_fn(move || {
+            let is_first = |archive: &(MeetingId, _, _)| files.peek().is_none_or(|file| archive.0 <= file.0);
+            archives.next_if(is_first).or_else(|| files.next())
+        })
     }
 
     /// When this state was last restored from a backup. The bucket can have objects from before that time which the
@@ -122,7 +135,9 @@ impl State {
         &'s self,
         old: &'s Self,
     ) -> impl Iterator<Item = (MeetingId, FileId, &'s StoredObject)> {
-        self.objects.changed_since(&old.objects).map(|((meeting, file), before)| (*meeting, *file, &**before))
+        let (files, archives) = (self.objects.changed_since(&old.objects), self.archives.changed_since(&old.archives));
+        let archives = archives.map(|(meeting, before)| (*meeting, ARCHIVE_FILE, &before.object));
+        files.map(|((meeting, file), before)| (*meeting, *file, &**before)).chain(archives)
     }
 
     /// The storage used by a meeting's files, without its recordings.
@@ -209,9 +224,8 @@ impl State {
                 })
             }
             ObjectCommand::MoveToBucket { meeting, file, object } => {
-                let stored = self.object(*meeting, *file).filter(|stored| stored.id == *object);
-                let moved = StoredObject { place: ObjectPlace::Bucket, ..*stored.ok_or(Rejection::ObjectNotFound)? };
-                self.objects.insert((*meeting, *file), Arc::new(moved));
+                self.object(*meeting, *file).filter(|stored| stored.id == *object).ok_or(Rejection::ObjectNotFound)?;
+                self.set_place(*meeting, *file, ObjectPlace::Bucket);
                 Ok(Applied::Done)
             }
             ObjectCommand::MarkRestored { at } => {
@@ -238,9 +252,19 @@ impl State {
         let mut nodes: Vec<NodeId> = nodes.iter().copied().filter(|node| self.is_member(*node)).collect();
         change(&mut nodes, self)?;
         nodes.sort_unstable();
-        let object = Arc::new(StoredObject { place: ObjectPlace::Nodes(nodes), ..object.clone() });
-        self.objects.insert((meeting, file), object);
+        self.set_place(meeting, file, ObjectPlace::Nodes(nodes));
         Ok(Applied::Done)
+    }
+
+    /// Changes where an existing object is stored.
+    pub(crate) fn set_place(&mut self, meeting: MeetingId, file: FileId, place: ObjectPlace) {
+        if let Some(mut archive) = self.archive(meeting).filter(|_| file == ARCHIVE_FILE).cloned() {
+            archive.object.place = place;
+            self.archives.insert(meeting, archive);
+        } else if let Some(object) = self.objects.get(&(meeting, file)) {
+            let object = Arc::new(StoredObject { place, ..StoredObject::clone(object) });
+            self.objects.insert((meeting, file), object);
+        }
     }
 
     /// Records the stored object for a new file. The meeting must exist.
@@ -252,9 +276,22 @@ impl State {
     pub(crate) fn remove_object(&mut self, meeting: MeetingId, file: FileId, of: ContentOf) {
         if let Some(object) = self.objects.remove(&(meeting, file)) {
             self.count_object(meeting, &object, of, false);
-            if self.now.millis_since(created_at(object.id)) < NEW_MS {
-                self.emit(EventKind::NewObjectDeleted { meeting, file, object: object.id });
-            }
+            self.announce_deletion(meeting, file, &object);
+        }
+    }
+
+    /// Removes the object of a file or recording while its meeting is archived.
+    pub(crate) fn remove_archived_object(&mut self, meeting: &Meeting, file: FileId) {
+        if let Some(object) = self.objects.remove(&(meeting.id, file)) {
+            self.index.count_for_tenant(&meeting.tenant, &object, false);
+            self.announce_deletion(meeting.id, file, &object);
+        }
+    }
+
+    /// Tells the nodes about the deletion of an object whose record they may never have seen.
+    pub(crate) fn announce_deletion(&mut self, meeting: MeetingId, file: FileId, object: &StoredObject) {
+        if self.now.millis_since(created_at(object.id)) < NEW_MS {
+            self.emit(EventKind::NewObjectDeleted { meeting, file, object: object.id });
         }
     }
 
@@ -286,21 +323,25 @@ impl Index {
             ContentOf::Recording => &mut self.recorded_storage,
         };
         let StorageUse { objects, bytes } = storage.get(&meeting).copied().unwrap_or_default();
-        let of_tenant = self.tenant_storage.get(tenant).copied().unwrap_or(0);
-        let (of_meeting, of_tenant) = if is_stored {
-            (StorageUse { objects: objects + 1, bytes: bytes + object.size }, of_tenant + object.size)
+        let of_meeting = if is_stored {
+            StorageUse { objects: objects + 1, bytes: bytes + object.size }
         } else {
-            (StorageUse { objects: objects - 1, bytes: bytes - object.size }, of_tenant - object.size)
+            StorageUse { objects: objects - 1, bytes: bytes - object.size }
         };
         if of_meeting.objects == 0 {
             storage.remove(&meeting);
         } else {
             storage.insert(meeting, of_meeting);
         }
-        if of_tenant == 0 {
-            self.tenant_storage.remove(tenant);
-        } else {
-            self.tenant_storage.insert(tenant.clone(), of_tenant);
-        }
+        self.count_for_tenant(tenant, object, is_stored);
+    }
+
+    /// Adds an object to the storage use of its tenant, or subtracts it. Archived meetings have no count of their own.
+    pub(crate) fn count_for_tenant(&mut self, tenant: &TenantId, object: &StoredObject, is_stored: bool) {
+        let before = self.tenant_storage.get(tenant).copied().unwrap_or(0);
+        match if is_stored { before + object.size } else { before - object.size } {
+            0 => self.tenant_storage.remove(tenant),
+            bytes => self.tenant_storage.insert(tenant.clone(), bytes),
+        };
     }
 }

@@ -176,6 +176,9 @@ pub enum Rejection {
     /// Only its owner and hosts can delete a file.
     #[error("file belongs to another participant")]
     NotFileOwner,
+    /// The meeting has to be restored from its archive first.
+    #[error("meeting is archived")]
+    Archived,
     /// The object was deleted.
     #[error("stored object not found")]
     ObjectNotFound,
@@ -339,6 +342,7 @@ enum_layout!(Rejection {
     91 since 2: TooManyWebhooks,
     92 since 2: WebhookDisabled,
     93 since 2: DeliveryNotFound,
+    140 since 3: Archived,
     145 since 3: QuotaReached { quota, limit },
     146 since 3: MemoryLow { level },
     147 since 3: TooManyGuests { limit },

@@ -4,7 +4,6 @@
 //! snapshot of the result.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 
 use super::{Applied, Command, ObjectCommand, Proposal, ProposalId, RecordingCommand, Rejection, State};
 use crate::model::{Node, NodeAddresses, NodeId, ObjectPlace, StoredObject, Timestamp};
@@ -54,7 +53,7 @@ impl State {
     pub fn relocate_objects(&mut self, place_of: impl Fn(&StoredObject) -> ObjectPlace) {
         let before = self.clone();
         for (meeting, file, object) in before.objects() {
-            self.objects.insert((meeting, file), Arc::new(StoredObject { place: place_of(object), ..object.clone() }));
+            self.set_place(meeting, file, place_of(object));
         }
     }
 

@@ -232,6 +232,15 @@ impl Entry {
     }
 }
 
+/// How the entries of another table are combined with a table.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Merge {
+    Add,
+    Remove,
+    /// Keep only the entries of the other table. This takes constant time.
+    Replace,
+}
+
 /// A persistent ordered map. Clones share their common parts.
 pub(crate) struct Table<K, V> {
     entries: OrdMap<Key, Entry>,
@@ -312,6 +321,22 @@ impl<K: SortKey + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 'stati
         let end = first.end_of_prefix().map_or(Bound::Unbounded, Bound::Excluded);
         let start = after.map_or(Bound::Included(first), |after| Bound::Excluded(Key::of(after)));
         self.entries.range((start, end)).map(|(_, entry)| entry.pair()).map(|(key, value)| (key, value))
+    }
+
+    /// Copies the entries of `other` whose keys start with the component `first`. Both tables share them.
+    pub(crate) fn copy_prefixed<P: SortKey>(&mut self, other: &Self, first: &P) {
+        let first = Key::of(first);
+        let end = first.end_of_prefix().map_or(Bound::Unbounded, Bound::Excluded);
+        let entries = other.entries.range((Bound::Included(first), end));
+        self.entries.extend(entries.map(|(key, entry)| (key.clone(), entry.clone())));
+    }
+
+    pub(crate) fn merge(&mut self, other: &Self, merge: Merge) {
+        match merge {
+            Merge::Add => self.entries.extend(other.entries.iter().map(|(key, entry)| (key.clone(), entry.clone()))),
+            Merge::Remove => other.entries.keys().for_each(|key| drop(self.entries.remove(key))),
+            Merge::Replace => self.entries = other.entries.clone(),
+        }
     }
 
     /// The entries that were written since `old`, with their previous and current value. Skips the parts that both maps
@@ -423,6 +448,10 @@ impl<K: SortKey + Clone + fmt::Debug + Send + Sync + 'static> Set<K> {
 
     pub(crate) fn remove(&mut self, key: &K) {
         self.0.remove(key);
+    }
+
+    pub(crate) fn merge(&mut self, other: &Self, merge: Merge) {
+        self.0.merge(&other.0, merge);
     }
 
     pub(crate) fn get_min(&self) -> Option<&K> {

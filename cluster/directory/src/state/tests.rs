@@ -2,7 +2,7 @@
 
 mod deduplication;
 mod eviction;
-mod random;
+pub(crate) mod random;
 mod references;
 mod time_correction;
 

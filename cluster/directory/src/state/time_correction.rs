@@ -14,6 +14,14 @@ impl State {
         self.now = to;
         self.totals.created_at = self.totals.created_at.min(to);
         self.correct_nodes(to);
+        self.clamp_times_in_meetings(to);
+        self.correct_mails(to);
+        self.correct_webhooks(to);
+        Applied::Done
+    }
+
+    /// Clamps the timestamps in resident meetings. Those in an archive are clamped when it is restored.
+    pub(crate) fn clamp_times_in_meetings(&mut self, to: Timestamp) {
         self.correct_meetings(to);
         self.correct_sharing_times(to);
         self.correct_files(to);
@@ -24,8 +32,5 @@ impl State {
         self.correct_captions(to);
         self.correct_participants(to);
         self.correct_absences(to);
-        self.correct_mails(to);
-        self.correct_webhooks(to);
-        Applied::Done
     }
 }

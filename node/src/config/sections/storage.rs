@@ -21,6 +21,8 @@ pub struct Storage {
     pub folder: PathBuf,
     /// The maximum rate at which this node restores copies after another node is lost.
     pub copy_mb_per_second: u32,
+    /// How long a meeting stays in memory after it has ended or was last restored, in seconds.
+    pub archive_seconds: u32,
     /// If set, objects are stored in this bucket instead of on the nodes.
     pub bucket: Bucket,
 }
@@ -33,6 +35,7 @@ impl Default for Storage {
             tenant_mb: 0,
             folder: PathBuf::new(),
             copy_mb_per_second: 100,
+            archive_seconds: 20,
             bucket: Bucket::default(),
         }
     }

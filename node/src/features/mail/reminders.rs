@@ -1,5 +1,6 @@
 //! Finds the meetings that start soon.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::time::Duration;
 
@@ -27,7 +28,9 @@ impl Reminders {
             let last = state.last_reminded(meeting.id).filter(|last| meeting.recurrence.is_some() && *last < start);
             last.is_some_and(|last| start.millis_since(last) < MIN_INTERVAL_MS)
         };
-        for meeting in state.meetings().filter(|meeting| meeting.status == MeetingStatus::Scheduled) {
+        let resident = state.meetings().filter(|meeting| meeting.status == MeetingStatus::Scheduled);
+        for meeting in resident.map(Cow::Borrowed).chain(state.archived_series().map(Cow::Owned)) {
+            let meeting = &*meeting;
             let next = self.next(meeting, now, known.get(&meeting.id));
             let soon = next.filter(|start| start.millis_since(now) <= ahead && !state.is_reminded(meeting.id, *start));
             let soon = soon.filter(|start| !is_frequent(meeting, *start) && !is_by_guest(state, meeting));

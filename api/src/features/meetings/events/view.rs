@@ -224,10 +224,10 @@ impl EventView {
         };
         // A deleted meeting is no longer in the state, so take the tenant from the event.
         let owner = if let EventKind::MeetingChanged { tenant, .. } = &event.kind {
-            tenant
+            tenant.clone()
         } else {
-            &state.meeting(meeting_id)?.tenant
+            state.listed_meeting(meeting_id)?.tenant.clone()
         };
-        (owner == tenant).then_some(Self { r#type: kind, meeting_id, revision: event.revision, details })
+        (owner == *tenant).then_some(Self { r#type: kind, meeting_id, revision: event.revision, details })
     }
 }

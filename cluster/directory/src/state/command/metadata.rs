@@ -148,6 +148,7 @@ impl Command {
             | Self::CloseSession { .. }
             | Self::SetClusterVersion { .. }
             | Self::SetTimeBack { .. }
+            | Self::Archive(_)
             | Self::UndoJoins { .. } => Properties::default().frees_space(),
             Self::AdmitNode { .. }
             | Self::PublishTracks { .. }

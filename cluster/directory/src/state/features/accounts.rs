@@ -15,6 +15,8 @@ use crate::model::{
     Account, ApiKey, Invitation, InvitationId, KeyId, Meeting, MeetingId, MeetingStatus, ParticipantStatus, Person,
     TenantId, UserId,
 };
+use crate::state::PersonIdentity;
+use crate::state::history::deferred::{Deferred, Work};
 use crate::state::index::Index;
 use crate::state::index::lookup::{Term, terms_of_invitation};
 use crate::state::{Applied, Properties, Rejection, State};
@@ -290,15 +292,20 @@ impl State {
         let theirs = self.records_of(tenant, [user.as_str()]).filter(|one| one.user.as_ref() == Some(user));
         let meetings: Vec<MeetingId> = theirs.map(|one| one.meeting).collect();
         for meeting in meetings {
-            // Cluster versions 1 and 2 don't remove the user from meetings that have ended.
-            let is_skipped = |record: &Meeting| record.status == MeetingStatus::Ended && self.cluster_version() < 3;
-            let theirs = |record: &Meeting| record.tenant == *tenant && !is_skipped(record);
-            let Some(participant) = self.participant_of(meeting, user).cloned() else { continue };
-            let came = !matches!(participant.status, ParticipantStatus::Invited | ParticipantStatus::Removed);
-            if came && self.meeting(meeting).is_some_and(theirs) {
-                self.end_participation(participant, Some(ACCOUNT_REMOVED_REASON));
-                self.ensure_host(meeting);
-            }
+            self.remove_from_meeting(meeting, tenant, user);
+        }
+        self.defer(Deferred { identity: PersonIdentity::of_user(tenant, user), work: Work::Remove });
+    }
+
+    pub(crate) fn remove_from_meeting(&mut self, meeting: MeetingId, tenant: &TenantId, user: &UserId) {
+        // Cluster versions 1 and 2 don't remove the user from meetings that have ended.
+        let is_skipped = |record: &Meeting| record.status == MeetingStatus::Ended && self.cluster_version() < 3;
+        let theirs = |record: &Meeting| record.tenant == *tenant && !is_skipped(record);
+        let Some(participant) = self.participant_of(meeting, user).cloned() else { return };
+        let came = !matches!(participant.status, ParticipantStatus::Invited | ParticipantStatus::Removed);
+        if came && self.meeting(meeting).is_some_and(theirs) {
+            self.end_participation(participant, Some(ACCOUNT_REMOVED_REASON));
+            self.ensure_host(meeting);
         }
     }
 }

@@ -319,7 +319,9 @@ impl State {
 
     pub(crate) fn check_files(&self) -> Result<(), String> {
         let recorded: BTreeSet<(MeetingId, FileId)> = self.recorded_files().collect();
-        let is_used = |file: &(MeetingId, FileId)| self.files.contains_key(file) || recorded.contains(file);
+        let is_used = |file: &(MeetingId, FileId)| {
+            self.files.contains_key(file) || recorded.contains(file) || self.archive(file.0).is_some()
+        };
         let are_used = self.objects.keys().all(is_used) && recorded.iter().all(|file| self.objects.contains_key(file));
         ensure(are_used && self.files.keys().all(|(meeting, _)| self.meetings.contains_key(meeting)), || {
             "stored objects belong to recordings or files, and these to existing meetings".to_owned()

@@ -321,8 +321,8 @@ impl State {
         // Evict invitations to upcoming meetings last.
         let is_needed = |id: &MailId| {
             let sent = self.mail(*id).filter(|mail| changes::is_invitation(mail) && mail.status == MailStatus::Sent);
-            let meeting = sent.and_then(|mail| self.meeting(mail.meeting));
-            self.cluster_version() >= 2 && meeting.is_some_and(|meeting| self.is_upcoming(meeting))
+            let meeting = sent.and_then(|mail| self.listed_meeting(mail.meeting));
+            self.cluster_version() >= 2 && meeting.is_some_and(|meeting| self.is_upcoming(&meeting))
         };
         let (needed, other): (Vec<MailId>, Vec<MailId>) = of(false).partition(is_needed);
         let mut gone = self.mails_to_evict(other, settled);
@@ -354,11 +354,11 @@ impl State {
         ensure(unsent <= UNSENT_MAILS_CAP && self.mails.len() - unsent <= SETTLED_MAILS_CAP, || {
             "the number of mails is within its limit".to_owned()
         })?;
-        let is_gone = |mail: &Mail| mail.about_meeting().is_some_and(|meeting| !self.meetings.contains_key(&meeting));
+        let is_gone = |mail: &Mail| mail.about_meeting().is_some_and(|meeting| !self.has_meeting(meeting));
         ensure(!self.mails.values().any(|mail| !is_cancellation(mail) && is_gone(mail)), || {
             "all mails about meetings except cancellations belong to an existing one".to_owned()
         })?;
-        let reminded = self.reminded.keys().all(|id| self.meetings.contains_key(id));
+        let reminded = self.reminded.keys().all(|id| self.has_meeting(*id));
         ensure(reminded, || "reminders belong to existing meetings".to_owned())
     }
 

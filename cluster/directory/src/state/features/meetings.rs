@@ -7,6 +7,7 @@ pub(crate) mod settings;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Room, RoomId, Timestamp};
@@ -16,23 +17,21 @@ use crate::state::{Applied, EventContent, EventKind, MeetingPatch, NewMeeting, R
 use settings::patched;
 
 impl State {
+    /// The record of a resident meeting. [`Self::listed_meeting`] also finds archived ones.
     #[must_use]
     pub fn meeting(&self, id: MeetingId) -> Option<&Meeting> {
         self.meetings.get(&id).map(|meeting| &**meeting)
     }
 
-    /// All meetings, oldest first.
+    /// All resident meetings, oldest first.
     pub fn meetings(&self) -> impl DoubleEndedIterator<Item = &Meeting> {
         self.meetings.values().map(|meeting| &**meeting)
     }
 
-    /// The meetings that changed since an older state, as pairs of old and new record, ordered by id.
-    pub(crate) fn meetings_since<'s>(
-        &'s self,
-        old: &'s Self,
-    ) -> impl Iterator<Item = (Option<&'s Meeting>, Option<&'s Meeting>)> {
-        let changed = self.meetings.diff(&old.meetings);
-        changed.map(|(_, before, now)| (before.map(|before| &**before), now.map(|now| &**now)))
+    /// The meetings whose record or archive has changed since an older state.
+    pub(crate) fn meetings_changed_since(&self, old: &Self) -> BTreeSet<MeetingId> {
+        let archived = self.archives.changes(&old.archives).map(|(id, ..)| *id);
+        self.meetings.changes(&old.meetings).map(|(id, ..)| *id).chain(archived).collect()
     }
 
     #[must_use]
@@ -140,6 +139,9 @@ impl State {
     }
 
     pub(crate) fn delete_meeting(&mut self, id: MeetingId) -> Result<Applied, Rejection> {
+        if self.archives.contains_key(&id) {
+            return self.delete_archived_meeting(id);
+        }
         let meeting = self.meetings.get(&id).ok_or(Rejection::MeetingNotFound)?;
         if is_live(meeting) {
             return Err(Rejection::MeetingLive);

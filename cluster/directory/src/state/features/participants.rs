@@ -527,7 +527,7 @@ pub(crate) fn is_visible(participant: &Participant) -> bool {
 }
 
 /// Whether the participant is connected, reconnecting, joining or waiting.
-const fn is_present(participant: &Participant) -> bool {
+pub(crate) const fn is_present(participant: &Participant) -> bool {
     match participant.status {
         ParticipantStatus::Joining
         | ParticipantStatus::Connected

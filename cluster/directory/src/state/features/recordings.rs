@@ -199,7 +199,9 @@ impl State {
                 Ok(Applied::Done)
             }
             RecordingCommand::DeleteExpired => {
-                let expired = self.recordings_expired_at(self.now).take(DELETE_BATCH);
+                // The leader restores archived meetings for this, because their parts and captions are deleted too.
+                let expired = self.recordings_expired_at(self.now).filter(|one| self.archive(one.meeting).is_none());
+                let expired = expired.take(DELETE_BATCH);
                 for recording in expired.cloned().collect::<Vec<Recording>>() {
                     self.delete_recording(&recording);
                 }

@@ -17,6 +17,9 @@ use crate::model::{
     Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, TenantId, Timestamp, UserId, is_same_address,
 };
 use crate::state::State;
+use crate::state::history::lists::list_of_status;
+use crate::state::history::people::list_of_name;
+use crate::state::tables::Merge;
 
 /// The hash of a [`Term`] and the ids of a matching record, in big-endian order.
 type Entry = [u64; 5];
@@ -103,6 +106,14 @@ fn entries_of_participant<'a>(tenant: &'a TenantId, one: &'a Participant) -> imp
 }
 
 impl References {
+    pub(crate) fn merge(&mut self, other: &Self, merge: Merge) {
+        match merge {
+            Merge::Add => self.0.extend(other.0.iter().copied()),
+            Merge::Remove => other.0.iter().for_each(|entry| _ = self.0.remove(entry)),
+            Merge::Replace => self.0 = other.0.clone(),
+        }
+    }
+
     /// Updates the index entries of a meeting.
     pub(crate) fn change_meeting(&mut self, old: Option<&Meeting>, new: Option<&Meeting>) {
         self.change(old.into_iter().flat_map(entries_of_status), new.into_iter().flat_map(entries_of_status));
@@ -210,9 +221,9 @@ impl State {
         tenant: &TenantId,
         names: &[&str],
         before: Option<MeetingId>,
-    ) -> impl Iterator<Item = &'s Meeting> + use<'s> {
+    ) -> impl Iterator<Item = Cow<'s, Meeting>> + use<'s> {
         let terms = names.iter().flat_map(|name| [Term::Named(name), Term::Member(name)]);
-        self.newest(&terms.map(|term| term.hash(tenant)).collect::<Vec<_>>(), before)
+        self.newest(tenant, terms.collect(), names.iter().map(|name| list_of_name(tenant, name)).collect(), before)
     }
 
     /// A tenant's meetings that are older than `before`, newest first, optionally filtered by status.
@@ -221,23 +232,43 @@ impl State {
         tenant: &TenantId,
         status: Option<MeetingStatus>,
         before: Option<MeetingId>,
-    ) -> impl Iterator<Item = &'s Meeting> + use<'s> {
+    ) -> impl Iterator<Item = Cow<'s, Meeting>> + use<'s> {
         let all = [MeetingStatus::Scheduled, MeetingStatus::Live, MeetingStatus::Paused, MeetingStatus::Ended];
         let wanted = all.into_iter().filter(|one| status.is_none_or(|status| status == *one));
-        self.newest(&wanted.map(|status| Term::Status(status).hash(tenant)).collect::<Vec<_>>(), before)
+        let lists = wanted.clone().map(|status| list_of_status(tenant, status)).collect();
+        self.newest(tenant, wanted.map(Term::Status).collect(), lists, before)
     }
 
-    fn newest<'s>(&'s self, hashes: &[u64], before: Option<MeetingId>) -> impl Iterator<Item = &'s Meeting> + use<'s> {
-        let list = |hash: &u64| self.index.references.meetings(*hash, before).rev().peekable();
-        let lists = hashes.iter().map(list).collect();
-        NewestFirst(lists).filter_map(|id| self.meeting(id))
+    /// The tenant's resident meetings with one of the terms, and its archived meetings in one of the lists.
+    fn newest<'s>(
+        &'s self,
+        tenant: &TenantId,
+        terms: Vec<Term<'_>>,
+        lists: Vec<u32>,
+        before: Option<MeetingId>,
+    ) -> impl Iterator<Item = Cow<'s, Meeting>> + use<'s> {
+        let mut found: Vec<Box<dyn Iterator<Item = MeetingId> + Send + 's>> = Vec::new();
+        for term in terms {
+            found.push(Box::new(self.index.references.meetings(term.hash(tenant), before).rev()));
+        }
+        for list in lists {
+            found.push(Box::new(self.index.archived.newest(list, before)));
+        }
+        let (ids, tenant) = (NewestFirst(found.into_iter().map(Iterator::peekable).collect()), tenant.clone());
+        ids.filter_map(|id| self.listed_meeting(id)).filter(move |meeting| meeting.tenant == tenant)
     }
 
     /// The meetings of all tenants that ended before `time`, earliest first; see [`Meeting::over_since`].
-    pub fn over_before(&self, time: Timestamp) -> impl Iterator<Item = &Meeting> {
+    pub fn over_before(&self, time: Timestamp) -> impl Iterator<Item = Cow<'_, Meeting>> {
         let end = over_entry(time, MeetingId::from_uuid(Uuid::nil()));
-        let over = self.index.references.0.range([OVER, 0, 0, 0, 0]..end);
-        over.filter_map(|[_, _, high, low, _]| self.meeting(meeting_id(*high, *low)))
+        let resident = self.index.references.0.range([OVER, 0, 0, 0, 0]..end).filter_map(|[_, _, high, low, _]| {
+            let id = meeting_id(*high, *low);
+            Some((self.meeting(id)?.over_since()?, id))
+        });
+        // Archives are scanned, which takes milliseconds. An index would take 80 bytes of memory for each of them.
+        let mut over: Vec<(Timestamp, MeetingId)> = resident.chain(self.archives_over_before(time)).collect();
+        over.sort_unstable();
+        over.into_iter().filter_map(|(_, id)| self.listed_meeting(id))
     }
 
     /// The participant record of a user in a meeting.

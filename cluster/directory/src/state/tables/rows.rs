@@ -221,9 +221,15 @@ impl State {
             let (key, value) = row?;
             state.insert_row(&key, &value)?;
         }
-        state.index = state.with_rebuilt_shares(state.rebuilt_index(state.rebuilt_references()));
+        let mut state = state.with_rebuilt_index();
         state.count_changes();
         Ok(state)
+    }
+
+    /// Derives the indexes from the tables.
+    pub(crate) fn with_rebuilt_index(mut self) -> Self {
+        self.index = self.with_rebuilt_shares(self.rebuilt_index(self.rebuilt_references()));
+        self
     }
 
     fn insert_row(&mut self, key: &[u8], value: &[u8]) -> Result<(), RowError> {

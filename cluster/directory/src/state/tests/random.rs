@@ -13,8 +13,8 @@ use crate::state::{Change, MeetingPatch, RowError, WebhookCommand};
 
 /// A command with ids from a small range, so that commands often refer to the same records.
 #[derive(Debug, Clone)]
-struct Step {
-    command: Command,
+pub(crate) struct Step {
+    pub(crate) command: Command,
     epoch: u64,
     sequence: u64,
     time: i64,
@@ -144,7 +144,7 @@ fn mail_command() -> impl Strategy<Value = Command> {
     ]
 }
 
-fn step() -> impl Strategy<Value = Step> {
+pub(crate) fn step() -> impl Strategy<Value = Step> {
     let who = (0..3_u128, 0..5_u128, any::<bool>(), any::<bool>());
     let hands = who.prop_map(|(m, p, all, raised)| Command::SetHands {
         meeting: meeting(m),
@@ -251,12 +251,12 @@ fn released_step() -> impl Strategy<Value = Step> {
     )
 }
 
-fn step_of(command: impl Strategy<Value = Command>) -> impl Strategy<Value = Step> {
+pub(crate) fn step_of(command: impl Strategy<Value = Command>) -> impl Strategy<Value = Step> {
     (command, 0..3_u64, 0..40_u64, -10..100_000_i64, prop::bool::weighted(0.9))
         .prop_map(|(command, epoch, sequence, time, current)| Step { command, epoch, sequence, time, current })
 }
 
-fn proposal(step: &Step, state: &State) -> Proposal {
+pub(crate) fn proposal(step: &Step, state: &State) -> Proposal {
     let epoch_of = |node: NodeId| state.node(node).map_or(0, |node| node.epoch);
     let mut command = step.command.clone();
     if step.current {

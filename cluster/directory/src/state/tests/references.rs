@@ -3,7 +3,7 @@
 use super::*;
 use crate::model::{Meeting, MeetingStatus};
 
-fn numbers<'s>(meetings: impl Iterator<Item = &'s Meeting>) -> Vec<u128> {
+fn numbers<'s>(meetings: impl Iterator<Item = std::borrow::Cow<'s, Meeting>>) -> Vec<u128> {
     meetings.map(|meeting| meeting.id.uuid().as_u128()).collect()
 }
 

@@ -16,7 +16,7 @@ impl State {
         }
         let mut by_creator: BTreeMap<_, Vec<MailId>> = BTreeMap::new();
         for mail in mails.into_iter().filter_map(|id| self.mail(id)) {
-            let creator = self.meeting(mail.meeting).map(|meeting| &meeting.creator);
+            let creator = self.listed_meeting(mail.meeting).map(|meeting| meeting.creator.clone());
             by_creator.entry((&mail.tenant, creator)).or_default().push(mail.id);
         }
         oldest_of_largest(by_creator.values().map(Vec::as_slice), count)

@@ -80,7 +80,7 @@ impl State {
         let is_theirs = |meeting: &MeetingId| {
             let message = self.waiting_room_message(*meeting);
             message.is_some_and(|message| message.user.as_ref() == Some(user))
-                && self.meeting(*meeting).is_some_and(|record| record.tenant == *tenant)
+                && self.listed_meeting(*meeting).is_some_and(|record| record.tenant == *tenant)
         };
         let found = self.index.lookup.find(&Term::WaitingRoomsBy(user)).map(MeetingId::from_uuid);
         let theirs: Vec<MeetingId> = found.filter(is_theirs).collect();
@@ -100,7 +100,7 @@ impl State {
     }
 
     pub(crate) fn check_waiting_rooms(&self) -> Result<(), String> {
-        let is_known = self.waiting_room_messages.keys().all(|id| self.meetings.contains_key(id));
+        let is_known = self.waiting_room_messages.keys().all(|id| self.has_meeting(*id));
         ensure(is_known, || "messages to waiting rooms belong to existing meetings".to_owned())
     }
 }

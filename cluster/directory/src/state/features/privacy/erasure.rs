@@ -7,6 +7,7 @@
 //! - Their votes still count in poll results, but are no longer linked to them.
 //! - Other people's content is unchanged, even if it mentions them.
 //! - Their content in a held recording is anonymised, and deleted when the hold is released ([`super::holds`]).
+//! - Archived meetings follow when they are restored ([`State::erase_in_meeting`]).
 //! - All nodes delete the keys of their audit subjects, which makes the personal data in the audit trail unreadable.
 //! - Older log entries, rows and snapshots are deleted from disk; see [`State::forgot_at`].
 
@@ -15,11 +16,13 @@ use std::sync::Arc;
 
 use super::redaction::{map_json_texts, replace_word};
 
+use crate::format::struct_layout;
 use crate::model::{
     Device, Mail, MailId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Pseudonym,
     Role, SubjectId, TenantId, UserId, is_same_address,
 };
 use crate::state::features::chat::is_anonymous_trace;
+use crate::state::history::deferred::{Deferred, Work};
 use crate::state::{Applied, Event, EventKind, Rejection, State};
 
 /// The name that replaces an erased person's name.
@@ -38,7 +41,7 @@ const WHEP: &str = "WHEP";
 const MIN_NAME_LENGTH: usize = 3;
 
 /// The names and addresses that identify a person's data in a tenant's records.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct PersonIdentity {
     tenant: TenantId,
     user: UserId,
@@ -51,7 +54,27 @@ pub struct PersonIdentity {
     entered_addresses: BTreeSet<(MeetingId, String)>,
 }
 
+struct_layout!(PersonIdentity { tenant, user, names, addresses, entered_addresses });
+
 impl PersonIdentity {
+    /// An identity that consists of a user id.
+    pub(crate) fn of_user(tenant: &TenantId, user: &UserId) -> Self {
+        let (names, addresses, entered_addresses) = Default::default();
+        Self { tenant: tenant.clone(), user: user.clone(), names, addresses, entered_addresses }
+    }
+
+    /// The texts by which the person's participant records can be found.
+    pub(crate) fn search_names(&self) -> impl Iterator<Item = String> {
+        let users = self.users().map(|user| user.to_string());
+        users.chain(self.addresses.iter().chain(&self.names).cloned())
+    }
+
+    /// Adds the addresses that hosts have entered in the person's participant records.
+    pub fn add_entered_addresses<'r>(&mut self, records: impl IntoIterator<Item = &'r Participant>) {
+        let written = |record: &Participant| Some((record.meeting, record.email.as_ref()?.to_lowercase()));
+        self.entered_addresses.extend(records.into_iter().filter_map(written));
+    }
+
     fn add(&mut self, name: &str, address: Option<&str>) {
         self.names.extend((!name.is_empty()).then(|| name.to_owned()));
         self.addresses.extend(address.map(str::to_lowercase));
@@ -63,7 +86,8 @@ impl PersonIdentity {
         &self.user
     }
 
-    pub(crate) const fn tenant(&self) -> &TenantId {
+    #[must_use]
+    pub const fn tenant(&self) -> &TenantId {
         &self.tenant
     }
 
@@ -85,7 +109,7 @@ impl PersonIdentity {
     }
 
     /// Whether an entry in a meeting's list of invitations refers to the person.
-    fn invites(&self, meeting: MeetingId, named: &str) -> bool {
+    pub(crate) fn invites(&self, meeting: MeetingId, named: &str) -> bool {
         named == self.user.as_str() || self.is_recipient(meeting, named)
     }
 
@@ -105,7 +129,7 @@ impl PersonIdentity {
         std::iter::once(self.user.clone()).chain(by_mail)
     }
 
-    fn is_user(&self, user: &UserId) -> bool {
+    pub(crate) fn is_user(&self, user: &UserId) -> bool {
         *user == self.user || user.address().is_some_and(|address| self.has_address(address))
     }
 
@@ -153,21 +177,16 @@ impl State {
             let by_name = || invited.find(|user| is_same_address(user.as_str(), address));
             self.user_at(tenant, address).or_else(by_name).cloned().or_else(|| address.parse().ok())
         });
-        let mut identity = PersonIdentity {
-            tenant: tenant.clone(),
-            user: owner.unwrap_or_else(|| user.clone()),
-            names: BTreeSet::new(),
-            addresses: user.address().map(str::to_lowercase).into_iter().collect(),
-            entered_addresses: BTreeSet::new(),
-        };
+        let mut identity = PersonIdentity::of_user(tenant, owner.as_ref().unwrap_or(user));
+        identity.add("", user.address());
         if let Some(person) = self.person(&identity.tenant, &identity.user) {
             identity.add(&person.name, person.email.as_deref());
         }
         if let Some(account) = self.account(&identity.tenant, &identity.user) {
             identity.add(&account.name, Some(&account.email));
         }
-        let written = |record: &Participant| Some((record.meeting, record.email.as_ref()?.to_lowercase()));
-        identity.entered_addresses = self.participants_of(&identity).filter_map(written).collect();
+        let records: Vec<Participant> = self.participants_of(&identity).cloned().collect();
+        identity.add_entered_addresses(&records);
         identity
     }
 
@@ -185,7 +204,7 @@ impl State {
         identity.users().flat_map(|user| self.subjects(&identity.tenant, &user).collect::<Vec<_>>())
     }
 
-    /// The participant records of a person in all meetings of the tenant.
+    /// The participant records of a person in all resident meetings of the tenant.
     pub fn participants_of<'s>(&'s self, identity: &'s PersonIdentity) -> impl Iterator<Item = &'s Participant> {
         let names = identity.addresses.iter().flat_map(|address| [address.clone(), format!("mailto:{address}")]);
         let names = names.chain([identity.user.to_string()]);
@@ -241,9 +260,14 @@ impl State {
                 self.meetings_naming_person(&identity).into_iter().filter_map(|id| self.meeting(id)).any(invites);
             invited || self.mails_of(&identity).next().is_some()
         };
-        if !is_known && !is_named() {
+        if !is_known && !is_named() && self.archives_of(&identity).next().is_none() {
             return Err(Rejection::PersonNotFound);
         }
+        let work = Work::Erase { alias: alias.clone(), pseudonyms: pseudonyms.to_vec(), subjects: subjects.clone() };
+        self.defer(Deferred {
+            identity: PersonIdentity { entered_addresses: BTreeSet::new(), ..identity.clone() },
+            work,
+        });
         if let Some(person) = person {
             self.index.remove_person(&person);
         }
@@ -257,8 +281,8 @@ impl State {
         let separate =
             if by_identity { BTreeSet::new() } else { self.anonymise_whip_participants(&identity, &records) };
         self.anonymise_events(&identity, &records, &separate);
-        self.anonymise_meetings(&identity, &records, alias);
-        self.anonymise_deliveries(&identity, &records, &separate, alias);
+        self.anonymise_meetings(&identity, self.meetings_naming_person(&identity), &records, alias);
+        self.anonymise_deliveries(&identity, None, &records, &separate, alias);
         self.revoke_issued(tenant, user, &[], None);
         self.delete_account_data(tenant, user, &identity.addresses);
         let mails: Vec<MailId> = self.mails_of(&identity).map(|mail| mail.id).collect();
@@ -274,6 +298,40 @@ impl State {
         Ok(())
     }
 
+    /// Erases a person from one meeting, which was archived when the erasure was requested. Other meetings are left
+    /// alone, because the person may have returned since.
+    pub(crate) fn erase_in_meeting(
+        &mut self,
+        meeting: MeetingId,
+        identity: &PersonIdentity,
+        alias: &UserId,
+        pseudonyms: &[Pseudonym],
+        subjects: &[SubjectId],
+    ) {
+        // A user id that is the person's email address may have been given in another letter case.
+        let is_theirs = |one: &&Participant| {
+            let is_address = |user: &UserId| {
+                identity.has_address(identity.user.as_str()) && is_same_address(user.as_str(), identity.user.as_str())
+            };
+            identity.owns(one) || one.account().is_some_and(is_address)
+        };
+        let mut records: Vec<Participant> = self.participants(meeting).filter(is_theirs).cloned().collect();
+        let mut identity = identity.clone();
+        identity.add_entered_addresses(&records);
+        records
+            .extend(self.clients_without_owner(&identity, subjects).into_iter().filter(|one| one.meeting == meeting));
+        for record in &records {
+            self.anonymise_participant(record, pseudonyms);
+        }
+        self.erase_polls_of(meeting, |author| identity.is_user(author));
+        self.erase_whiteboard_names_of(meeting, |author| identity.is_user(author));
+        self.anonymise_events(&identity, &records, &BTreeSet::new());
+        self.anonymise_meetings(&identity, [meeting].into(), &records, alias);
+        self.anonymise_deliveries(&identity, Some(meeting), &records, &BTreeSet::new(), alias);
+        let mails = self.mails_about(meeting).filter(|mail| identity.concerns(mail)).map(|mail| mail.id).collect();
+        self.delete_mails(mails);
+    }
+
     /// The meetings that may list a person as creator or invitee. Meetings that they only joined are not included.
     fn meetings_naming_person(&self, identity: &PersonIdentity) -> BTreeSet<MeetingId> {
         let addresses = identity.addresses.iter().map(String::as_str);
@@ -283,9 +341,7 @@ impl State {
     /// A person's WHIP and WHEP clients that joined before cluster version 3 and therefore have no owner. Candidates
     /// are found by name, and kept only if the audit trail shows that this person made the join.
     fn clients_without_owner(&self, identity: &PersonIdentity, subjects: &[SubjectId]) -> Vec<Participant> {
-        let is_client = |one: &&Participant| {
-            one.user.is_none() && one.device.owner.is_none() && [WHIP, WHEP].contains(&one.device.platform.as_str())
-        };
+        let is_client = |one: &&Participant| is_client_without_owner(one);
         let mut clients: Vec<&Participant> =
             self.records_of_guests(&identity.tenant, &identity.names).filter(is_client).collect();
         if !clients.is_empty() {
@@ -387,7 +443,7 @@ impl State {
             records.iter().map(|record| (record.meeting, record.id)).chain(separate).collect();
         let names: BTreeSet<&String> = records.iter().map(|record| &record.name).chain(&identity.names).collect();
         let theirs = |meeting: MeetingId, id: ParticipantId| {
-            left.contains(&(meeting, id)) || self.participant(meeting, id).is_none()
+            left.contains(&(meeting, id)) || self.participant(meeting, id).is_none() && self.archive(meeting).is_none()
         };
         let is_concerned = |event: &Event| match &event.kind {
             EventKind::ParticipantChanged { meeting, entry } => {
@@ -438,16 +494,21 @@ impl State {
     }
 
     /// Replaces the person as the creator of meetings, and removes them from all invitations and from the texts of their
-    /// own meetings.
-    fn anonymise_meetings(&mut self, identity: &PersonIdentity, records: &[Participant], alias: &UserId) {
+    /// own meetings. It looks at the meetings in `candidates` and at those of `records`.
+    fn anonymise_meetings(
+        &mut self,
+        identity: &PersonIdentity,
+        mut candidates: BTreeSet<MeetingId>,
+        records: &[Participant],
+        alias: &UserId,
+    ) {
         let entered: BTreeSet<MeetingId> = records.iter().map(|record| record.meeting).collect();
         let concerned = |meeting: &&Arc<Meeting>| {
             let named =
                 || entered.contains(&meeting.id) || meeting.invited.iter().any(|one| identity.invites(meeting.id, one));
             meeting.tenant == identity.tenant && (meeting.creator == identity.user || named())
         };
-        let candidates = self.meetings_naming_person(identity).into_iter().chain(entered.iter().copied());
-        let candidates: BTreeSet<MeetingId> = candidates.collect();
+        candidates.extend(&entered);
         let meetings: Vec<Arc<Meeting>> =
             candidates.iter().filter_map(|id| self.meetings.get(id)).filter(concerned).cloned().collect();
         for old in meetings {
@@ -509,6 +570,11 @@ impl State {
         let ended_at = meeting.ended_at.or(Some(self.now));
         self.put_meeting(Meeting { status: MeetingStatus::Ended, ended_at, ..Meeting::clone(&meeting) });
     }
+}
+
+/// Whether a participant record is of a WHIP or WHEP client whose owner was not recorded.
+pub(crate) fn is_client_without_owner(one: &Participant) -> bool {
+    one.user.is_none() && one.device.owner.is_none() && [WHIP, WHEP].contains(&one.device.platform.as_str())
 }
 
 /// Whether a participant record belongs to an erased person.

@@ -10,7 +10,7 @@ use crate::state::invariant::ensure;
 impl State {
     pub(crate) fn check_recordings(&self) -> Result<(), String> {
         let mut running = BTreeSet::new();
-        for recording in self.recordings.values() {
+        for recording in self.recordings.values().filter(|one| self.archive(one.meeting).is_none()) {
             let (id, meeting) = (recording.id, recording.meeting);
             let live = self.meetings.get(&meeting).map(|meeting| is_live(meeting));
             let is_running = recording.status.is_running();

@@ -40,7 +40,8 @@ impl State {
     pub fn incomplete_recordings(&self) -> impl Iterator<Item = &Recording> {
         let incomplete = self.index.incomplete_recordings.iter();
         let incomplete = incomplete.filter_map(|(id, meeting)| self.recording(*meeting, *id));
-        incomplete.filter(|recording| self.can_be_completed(recording))
+        // The missing parts of an archived meeting are lost for good, since it would not have been archived otherwise.
+        incomplete.filter(|one| self.archive(one.meeting).is_none() && self.can_be_completed(one))
     }
 
     /// Whether a recording with missing parts can be reprocessed. Not if it is held and has pending erasures: the

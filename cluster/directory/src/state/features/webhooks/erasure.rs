@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::queue::position;
 use super::{Delivery, EventContent, Webhook, WebhookEvent};
 use crate::model::{Device, MeetingId, Participant, ParticipantId, UserId};
 use crate::state::State;
@@ -10,10 +11,11 @@ use crate::state::features::privacy::erasure::{ANONYMOUS, PersonIdentity};
 
 impl State {
     /// Anonymises the meetings and participants in deliveries. `records` are the person's participant records;
-    /// `separate` are the records of their other clients, which match only by name.
+    /// `separate` are the records of their other clients, which match only by name. `only` limits the work to one meeting.
     pub(crate) fn anonymise_deliveries(
         &mut self,
         identity: &PersonIdentity,
+        only: Option<MeetingId>,
         records: &[Participant],
         separate: &BTreeSet<(MeetingId, ParticipantId)>,
         alias: &UserId,
@@ -38,7 +40,7 @@ impl State {
         };
         let tenant = identity.tenant();
         let all = self.webhooks(tenant).flat_map(|webhook: &Webhook| self.deliveries_before(webhook.id, None));
-        let changed = all.filter_map(|one| {
+        let changed = all.filter(|one| only.is_none() || one.meeting == only).filter_map(|one| {
             // Clear the stored response too, because the receiver may have echoed the payload.
             let may_repeat = !one.response_text.is_empty() && one.response_status.is_some() && self.reports_erased(one);
             let content = anonymised(&one.content).or_else(|| may_repeat.then(|| one.content.clone()))?;
@@ -54,6 +56,10 @@ impl State {
     pub(super) fn reports_erased(&self, delivery: &Delivery) -> bool {
         // Cluster version 2 does not erase the stored responses.
         let Some(meeting) = delivery.meeting.filter(|_| self.cluster_version() >= 3) else { return false };
+        if self.archive(meeting).is_some() {
+            // The content is not at hand, so any erasure since the event counts.
+            return self.forgot_at > position(delivery.id).0;
+        }
         let is_erased = |id| self.participant(meeting, id).is_none_or(|one| one.is_erased);
         match &delivery.content {
             EventContent::Webhook | EventContent::Meeting(_) | EventContent::Recording(_) => false,

@@ -1,0 +1,83 @@
+//! A bounded cache of decoded archives. A page of the web client sends a dozen requests about the same meeting.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use plenary_directory::model::{ObjectId, StoredObject};
+use plenary_directory::state::Content;
+use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
+use tokio::time::Instant;
+
+/// The total size in bytes of the archives that are cached, and of those that are being loaded. Decoded content takes
+/// about ten times as much memory. A larger archive is cached and loaded alone.
+const BYTES: u32 = 4 * 1024 * 1024;
+
+/// The size that an archive counts as at least, in bytes. It limits the number of entries and of concurrent loads.
+const MIN_BYTES: u32 = 16 * 1024;
+
+/// How long unused content stays in the cache.
+const KEPT: Duration = Duration::from_secs(20);
+
+struct Entry {
+    object: ObjectId,
+    weight: u32,
+    used_at: Instant,
+    /// Concurrent requests share one load.
+    content: Arc<OnceCell<Arc<Content>>>,
+}
+
+pub(super) struct Cache {
+    /// The least recently used entry comes first.
+    entries: Mutex<VecDeque<Entry>>,
+    loads: Semaphore,
+}
+
+impl Default for Cache {
+    fn default() -> Self {
+        Self { entries: Mutex::default(), loads: Semaphore::new(BYTES as usize) }
+    }
+}
+
+fn weight(object: &StoredObject) -> u32 {
+    u32::try_from(object.size).unwrap_or(u32::MAX).clamp(MIN_BYTES, BYTES)
+}
+
+impl Cache {
+    /// Waits until there is room for the bytes of an archive.
+    pub(super) async fn permit(&self, object: &StoredObject) -> SemaphorePermit<'_> {
+        // A large archive leaves half of the room to the others.
+        self.loads.acquire_many(weight(object).min(BYTES / 2 + 1)).await.expect("the semaphore is never closed")
+    }
+
+    pub(super) async fn get_or_load(
+        &self,
+        object: &StoredObject,
+        load: impl Future<Output = Option<Content>>,
+    ) -> Option<Arc<Content>> {
+        let cell = self.cell(object);
+        let load = async || {
+            let _permit = self.permit(object).await;
+            load.await.map(Arc::new).ok_or(())
+        };
+        cell.get_or_try_init(load).await.ok().cloned()
+    }
+
+    fn cell(&self, object: &StoredObject) -> Arc<OnceCell<Arc<Content>>> {
+        let mut entries = self.entries.lock();
+        let known = entries.iter().position(|entry| entry.object == object.id).and_then(|at| entries.remove(at));
+        let content = known.map(|entry| entry.content).unwrap_or_default();
+        let mut total = weight(object) + entries.iter().map(|entry| entry.weight).sum::<u32>();
+        while let Some(evicted) = entries.pop_front_if(|_| total > BYTES) {
+            total -= evicted.weight;
+        }
+        let (weight, used_at) = (weight(object), Instant::now());
+        entries.push_back(Entry { object: object.id, weight, used_at, content: Arc::clone(&content) });
+        content
+    }
+
+    pub(super) fn expire(&self) {
+        self.entries.lock().retain(|entry| entry.used_at.elapsed() < KEPT);
+    }
+}

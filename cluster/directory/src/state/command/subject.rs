@@ -1,0 +1,96 @@
+//! The meeting that each command reads or changes.
+
+use crate::model::MeetingId;
+use crate::state::{
+    BreakoutCommand, CaptionCommand, Command, ConsentCommand, FileCommand, PollCommand, QuestionCommand,
+    RecordingCommand, WhiteboardCommand,
+};
+
+/// The `meeting` field of the listed variants of an enum; `None` for those after `none`.
+macro_rules! meeting_of {
+    ($command:expr, $name:ident: $($with:ident)|+ $(; none: $($without:ident)|+)?) => {
+        match $command {
+            $($name::$with { meeting, .. })|+ => Some(*meeting),
+            $($($name::$without { .. })|+ => None,)?
+        }
+    };
+}
+
+impl Command {
+    /// The meeting that must be resident for this command, if there is one. See [`Rejection::Archived`].
+    ///
+    /// [`Rejection::Archived`]: crate::state::Rejection::Archived
+    #[must_use]
+    pub fn meeting(&self) -> Option<MeetingId> {
+        match self {
+            Self::CreateMeeting(new) => Some(new.id),
+            Self::UpdateMeeting { meeting, .. }
+            | Self::StartMeeting { meeting }
+            | Self::EndMeeting { meeting }
+            | Self::JoinMeeting { meeting, .. }
+            | Self::RejoinAsGuest { meeting, .. }
+            | Self::OpenSession { meeting, .. }
+            | Self::ResumeSession { meeting, .. }
+            | Self::CloseSession { meeting, .. }
+            | Self::PublishTracks { meeting, .. }
+            | Self::SetAudience { meeting, .. }
+            | Self::AddParticipants { meeting, .. }
+            | Self::RemoveParticipants { meeting, .. }
+            | Self::SetRole { meeting, .. }
+            | Self::SendMessage { meeting, .. }
+            | Self::EditMessage { meeting, .. }
+            | Self::DeleteMessage { meeting, .. }
+            | Self::ReactToMessage { meeting, .. }
+            | Self::PauseMeeting { meeting, .. }
+            | Self::LeaveMeeting { meeting, .. }
+            | Self::StartWaiting { meeting, .. }
+            | Self::AdmitParticipants { meeting, .. }
+            | Self::RenameParticipant { meeting, .. }
+            | Self::MuteParticipants { meeting, .. }
+            | Self::InviteByMail { meeting, .. }
+            | Self::SendReminders { meeting, .. }
+            | Self::SetHands { meeting, .. }
+            | Self::SetSpotlight { meeting, .. }
+            | Self::SetAttributes { meeting, .. }
+            | Self::React { meeting, .. }
+            | Self::PromoteSuccessor { meeting, .. }
+            | Self::UnblockParticipants { meeting, .. }
+            | Self::WriteToWaitingRoom { meeting, .. } => Some(*meeting),
+            Self::Poll(one) => meeting_of!(one, PollCommand: Create | Update | Delete | Vote; none: UnlinkVotes),
+            Self::Question(one) => meeting_of!(one, QuestionCommand: Ask | Update | Delete | Vote),
+            Self::File(one) => meeting_of!(one, FileCommand: Add | Delete; none: DeleteUnsent),
+            Self::Whiteboard(one) => meeting_of!(one, WhiteboardCommand: Create | Update | Delete | Draw),
+            Self::Breakout(one) => meeting_of!(one, BreakoutCommand:
+                Create | Rename | Delete | Update | Assign | Distribute | Enter | AskForHelp | CloseDue),
+            Self::Recording(one) => meeting_of!(one, RecordingCommand:
+                Start | Pause | Resume | Stop | Assign | AddPart | Report | ReplacePart | Finish | Fail
+                    | SetComposition | Update | Erase | Delete | Complete | JoinParts; none: DeleteExpired),
+            Self::Consent(one) => meeting_of!(one, ConsentCommand: Answer),
+            Self::Caption(one) => meeting_of!(one, CaptionCommand: Add | SetLive | AssignRecognizer | Permit | Delete),
+            // These also work while their meeting is archived.
+            Self::DeleteMeeting { .. } | Self::Object(_) | Self::Archive(_) => None,
+            Self::AdmitNode { .. }
+            | Self::RegisterNode { .. }
+            | Self::NameNode { .. }
+            | Self::DrainNode { .. }
+            | Self::UndrainNode { .. }
+            | Self::MoveNode { .. }
+            | Self::NodeDown { .. }
+            | Self::RemoveNode { .. }
+            | Self::UpdatePerson(_)
+            | Self::CreateKey(_)
+            | Self::RevokeKey { .. }
+            | Self::ForgetPerson { .. }
+            | Self::Account(_)
+            | Self::RecordMailAttempt { .. }
+            | Self::RetryMails { .. }
+            | Self::SetClusterVersion { .. }
+            | Self::UndoJoins { .. }
+            | Self::SetTimeBack { .. }
+            | Self::Quota(_)
+            | Self::ReportDisk { .. }
+            | Self::ReportSettings { .. }
+            | Self::Webhook(_) => None,
+        }
+    }
+}

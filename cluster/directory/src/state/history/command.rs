@@ -1,0 +1,142 @@
+//! The commands that move a meeting into its archive and back.
+
+use std::sync::Arc;
+
+use sha2::{Digest, Sha256};
+
+use super::content::Content;
+use super::people::INLINE_PEOPLE;
+use super::{ARCHIVE_FILE, Archive};
+use crate::format::enum_layout;
+use crate::model::{FileId, MeetingId, ObjectId, StoredObject};
+use crate::record::encode;
+use crate::state::{Applied, EventKind, Rejection, State};
+
+/// The size of a chunk of a restored archive in bytes. A chunk must fit into one log entry and one row.
+const CHUNK_BYTES: usize = if cfg!(test) { 512 } else { 24 * 1024 };
+
+/// The number of [`super::people`] in one row of `archived_people`.
+const PEOPLE_PER_ROW: usize = 2_000;
+
+/// A command about the archive of a meeting.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ArchiveCommand {
+    /// Replaces the rows of a meeting with an object that holds them. If the meeting has changed since the object was
+    /// written, the command succeeds without archiving it, and the nodes delete the object.
+    Seal { meeting: MeetingId, object: Arc<StoredObject> },
+    /// Carries one chunk of an archive. The last missing chunk restores the meeting. Several nodes may send the same
+    /// chunks; a chunk of an archive that no longer exists is ignored.
+    Restore { meeting: MeetingId, object: ObjectId, number: u32, bytes: Arc<[u8]> },
+}
+
+enum_layout!(ArchiveCommand {
+    0 since 3: Seal { meeting, object },
+    1 since 3: Restore { meeting, object, number, bytes },
+});
+
+impl ArchiveCommand {
+    /// The commands that restore a meeting from the bytes of its archive.
+    pub fn restore(meeting: MeetingId, object: ObjectId, archive: &[u8]) -> impl Iterator<Item = Self> + use<'_> {
+        let chunks = (0..).zip(archive.chunks(CHUNK_BYTES));
+        chunks.map(move |(number, bytes)| Self::Restore { meeting, object, number, bytes: bytes.into() })
+    }
+}
+
+/// Whether these bytes are the content of an object.
+pub(super) fn is_content_of(object: &StoredObject, bytes: &[u8]) -> bool {
+    Sha256::digest(bytes)[..] == object.sha256
+}
+
+impl State {
+    pub(crate) fn execute_archive_command(&mut self, command: &ArchiveCommand) -> Result<Applied, Rejection> {
+        match command {
+            ArchiveCommand::Seal { meeting, object } => self.seal(*meeting, object),
+            ArchiveCommand::Restore { meeting, object, number, bytes } => {
+                self.add_chunk(*meeting, *object, *number, bytes)?;
+            }
+        }
+        Ok(Applied::Done)
+    }
+
+    fn seal(&mut self, id: MeetingId, object: &StoredObject) {
+        let meeting = self.meetings.get(&id).filter(|meeting| self.can_archive(meeting, self.now)).cloned();
+        let is_current =
+            || planted!(SealStaleArchive) || self.archive_bytes(id).is_some_and(|bytes| is_content_of(object, &bytes));
+        let Some(meeting) = meeting.filter(|_| is_current()) else {
+            // Don't leave the object to the hourly sweep, because it may hold data that has just been erased.
+            return self.emit(EventKind::NewObjectDeleted { meeting: id, file: ARCHIVE_FILE, object: object.id });
+        };
+        let mut people = self.people_of(&meeting);
+        let more = people.split_off(people.len().min(INLINE_PEOPLE));
+        let (chat, mut record) = (self.chat_size(id), encode(&*meeting));
+        record.shrink_to_fit();
+        people.shrink_to_fit();
+        let archive = Archive {
+            object: object.clone(),
+            sealed: self.revision,
+            record,
+            people,
+            over_since: meeting.over_since(),
+            unsent_since: self.unsent_since(id),
+            participants: u32::try_from(self.participants(id).count()).unwrap_or(u32::MAX),
+            messages: u32::try_from(chat.count - chat.private).unwrap_or(u32::MAX),
+        };
+        self.remove_content(&self.content_of(id));
+        for (number, row) in (0..).zip(more.chunks(PEOPLE_PER_ROW)) {
+            self.archived_people.insert((id, number), row.into());
+        }
+        for list in self.lists_of(id, &archive) {
+            self.index.archived.insert(list, id);
+        }
+        self.archives.insert(id, archive);
+    }
+
+    fn add_chunk(&mut self, id: MeetingId, object: ObjectId, number: u32, bytes: &Arc<[u8]>) -> Result<(), Rejection> {
+        let Some(object) = self.archive(id).map(|archive| archive.object.clone()).filter(|one| one.id == object) else {
+            return Ok(());
+        };
+        self.restored_chunks.insert((id, number), Arc::clone(bytes));
+        let chunks = || self.restored_chunks.prefixed(&id, None).map(|(_, chunk)| &**chunk);
+        if chunks().map(|chunk| chunk.len() as u64).sum::<u64>() < object.size {
+            return Ok(());
+        }
+        let content = Content::decode(&object, &chunks().collect::<Vec<&[u8]>>().concat());
+        self.restored_chunks.remove_meeting(id);
+        let content = content.ok_or(Rejection::Archived)?;
+        let due = self.archive(id).map(|archive| self.deferred_work(archive)).unwrap_or_default();
+        self.remove_archive(id);
+        self.add_content(content);
+        self.do_deferred_work(id, &due);
+        Ok(())
+    }
+
+    /// Removes the row of an archive. The nodes then delete its object.
+    fn remove_archive(&mut self, id: MeetingId) {
+        let Some(archive) = self.archives.remove(&id) else { return };
+        for list in self.lists_of(id, &archive) {
+            self.index.archived.remove(list, id);
+        }
+        self.archived_people.remove_meeting(id);
+        self.restored_chunks.remove_meeting(id);
+        self.announce_deletion(id, ARCHIVE_FILE, &archive.object);
+    }
+
+    /// Deletes a meeting without reading its archive, so that this also works if the archive is lost.
+    pub(crate) fn delete_archived_meeting(&mut self, id: MeetingId) -> Result<Applied, Rejection> {
+        let archive = self.archive(id).ok_or(Rejection::MeetingNotFound)?;
+        let (meeting, due) = (archive.meeting(), self.deferred_work(archive));
+        if self.recordings(id).any(|recording| recording.is_held) {
+            return Err(Rejection::RecordingHeld);
+        }
+        let files: Vec<FileId> = self.objects.prefixed(&id, None).map(|((_, file), _)| *file).collect();
+        for file in files {
+            self.remove_archived_object(&meeting, file);
+        }
+        self.remove_archive(id);
+        self.index.references.change_meeting(None, Some(&meeting));
+        self.meetings.insert(id, Arc::new(meeting));
+        // The meeting's events, emails and webhook deliveries may outlive it.
+        self.do_deferred_work(id, &due);
+        if self.meetings.contains_key(&id) { self.delete_meeting(id) } else { Ok(Applied::Done) }
+    }
+}
