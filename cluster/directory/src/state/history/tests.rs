@@ -244,7 +244,8 @@ proptest! {
             }
             prop_assert_eq!(archiving.check(), Ok(()));
         }
-        let rows = archiving.changes_since(&State::default()).map(|row| row.map(|row| (row.key, row.after.unwrap())));
+        let empty = State::default();
+        let rows = archiving.changes_since(&empty).map(|row| row.map(|row| (row.key, row.after.unwrap())));
         prop_assert_eq!(&State::from_rows::<RowError>(rows.collect::<Vec<_>>()).unwrap(), &archiving);
         objects.restore_all_silently(&mut archiving);
         prop_assert_eq!(archiving.check(), Ok(()));
