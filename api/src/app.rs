@@ -94,7 +94,7 @@ pub(crate) struct Inner {
     pub(crate) settings: Settings,
     pub(crate) services: Services,
     /// The directory, with archived meetings.
-    pub(crate) history: History,
+    pub(crate) history: Arc<History>,
     pub(crate) tokens: Tokens,
     pub(crate) passwords: Passwords,
     /// The queue for lists and indexed searches.
@@ -157,7 +157,7 @@ impl App {
         let proxies = Proxies::new(settings.proxies.clone());
         let path_prefix = settings.url.as_deref().map(path_of).unwrap_or_default().to_owned();
         Self(Arc::new(Inner {
-            history: History::new(Arc::clone(&services.directory), Arc::clone(&services.storage)),
+            history: Arc::new(History::new(Arc::clone(&services.directory), Arc::clone(&services.storage))),
             settings,
             services,
             tokens,
@@ -191,7 +191,7 @@ impl App {
     }
 
     pub(crate) fn directory(&self) -> &dyn Directory {
-        &self.history
+        &*self.history
     }
 
     /// Proposes a command to the cluster and records its author in the audit trail.

@@ -54,6 +54,8 @@ pub struct Settings {
     pub turn: Option<Turn>,
     /// The retention time of ended meetings. `None` keeps them forever.
     pub meetings_kept: Option<Duration>,
+    /// The retention time of the occurrences of a series. `None` keeps them as long as the series.
+    pub occurrences_kept: Option<Duration>,
     /// The maximum file size in bytes; 0 disables file sharing.
     pub largest_file: u64,
     /// The storage quotas for meetings and tenants.
@@ -88,6 +90,7 @@ impl Settings {
             mail_quota: MailQuota::default(),
             turn: None,
             meetings_kept: None,
+            occurrences_kept: None,
             largest_file: 1 << 40,
             storage_quota: StorageQuota::default(),
             speech_recognition: false,

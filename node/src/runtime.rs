@@ -74,7 +74,7 @@ impl Node {
         parts.start_captioner(&mut tasks);
         let keyring = parts.start_keyring(&mut tasks).await?;
         parts.start_backups(&mut tasks, &storage, &keyring);
-        parts.start_housekeeping(&mut tasks);
+        parts.start_housekeeping(&mut tasks, &history);
         parts.start_room_bus(&mut tasks);
         let mut server = parts.api_server(&mut tasks, keyring, storage)?;
         if let Some(listener) = socket_io_listener {

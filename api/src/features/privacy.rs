@@ -1,6 +1,7 @@
 //! Export and erasure of personal data, and retention.
 
 mod export;
+mod occurrences;
 pub(crate) mod retention;
 pub(crate) mod routes;
 pub(crate) mod view;

@@ -81,3 +81,31 @@ async fn only_guests_are_known_by_their_address() {
     let known = state.participants(meeting.parse().expect("an id")).map(|one| one.device.network.is_some());
     assert_eq!(known.collect::<Vec<bool>>(), [false, true]);
 }
+
+#[tokio::test]
+async fn the_retention_preview_lists_series_with_old_occurrences() {
+    let world = World::new();
+    let recurrence = json!({"rrule": "FREQ=DAILY", "timezone": "UTC"});
+    let new = json!({"meeting_name": "Daily", "meeting_start_time": "2030-01-07T09:00:00Z", "recurrence": recurrence});
+    let meeting = world.meeting(&world.token("host"), &new).await;
+    let path = format!("/api/meeting/{meeting}");
+    get(&world, "host", "POST", &format!("{path}/start"), json!({})).await;
+    get(&world, "host", "POST", &format!("{path}/whiteboards"), json!({"name": "Plan"})).await;
+    get(&world, "host", "POST", &format!("{path}/end"), json!({})).await;
+    let preview =
+        async |query| get(&world, "admin", "GET", &format!("/api/retention/preview{query}"), Value::Null).await;
+
+    assert_eq!(preview("").await.get("occurrences"), None);
+    let none = json!({"configured_days": null, "days": 1, "total_series": 0, "series": []});
+    assert_eq!(preview("?occurrence_days=1").await["occurrences"], none);
+    // A period of zero days is over as soon as the clock has moved on.
+    let ended = world.directory.read_local().meeting(meeting.parse().expect("an id")).and_then(|one| one.ended_at);
+    while Some(world.services.clock.now()) <= ended {
+        tokio::task::yield_now().await;
+    }
+    let series = json!([{"id": meeting, "meeting_name": "Daily", "over_since": ended}]);
+    assert_eq!(preview("?occurrence_days=0").await["occurrences"]["series"], series);
+    let stranger = world.token_with("admin", "other", Some("admin"));
+    let answer = world.ask("GET", "/api/retention/preview?occurrence_days=0", Some(&stranger), None).await;
+    assert_eq!(answer.json()["data"]["occurrences"]["total_series"], 0);
+}

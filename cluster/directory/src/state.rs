@@ -207,6 +207,8 @@ macro_rules! for_each_table {
             82 since 3: shared_settings: Table<NodeId, Arc<SharedSettings>> => kept,
             /// The times of restores from a backup, by log index; see [`State::restored_at`].
             85 since 3: restores: Table<u64, Timestamp> => kept,
+            /// The start and the end of the past occurrences of a series, by the log index of the end.
+            94 since 3: occurrences: Table<(MeetingId, u64), (Timestamp, Timestamp)> => deleted,
         }
     };
 }

@@ -28,6 +28,7 @@ impl Config {
             auth.guest_users,
             auth.issuers => config.auth.issuers.iter().map(issuer).collect::<BTreeSet<_>>(),
             retention.meeting_days,
+            retention.occurrence_days,
             storage.file_mb,
             storage.meeting_mb,
             storage.tenant_mb,

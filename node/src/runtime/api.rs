@@ -62,6 +62,7 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         warm_standby: http.warm_standby,
         turn: (!turn.urls.is_empty()).then(|| Turn { urls: turn.urls.clone(), secret: turn.secret.0.clone() }),
         meetings_kept: config.retention.meeting_period(),
+        occurrences_kept: config.retention.occurrence_period(),
         largest_file: storage.max_file_bytes(),
         storage_quota: storage.quota(),
         sends_mails: !mail.smtp.0.is_empty(),

@@ -23,7 +23,7 @@ use crate::balance::load::LoadExchange;
 use crate::features::captions::{Captioner, Model};
 use crate::features::history::Archiver;
 use crate::features::mail::Mailer;
-use crate::features::privacy::retention;
+use crate::features::privacy::{occurrences, retention};
 use crate::features::quotas;
 use crate::features::recordings::{self, Recorder};
 use crate::features::webhooks::WebhookSender;
@@ -230,12 +230,16 @@ impl Parts {
     }
 
     /// Maintains the metrics and deletes expired meetings.
-    pub(super) fn start_housekeeping(&self, tasks: &mut Tasks) {
+    pub(super) fn start_housekeeping(&self, tasks: &mut Tasks, history: &Arc<dyn Directory>) {
         tasks.spawn("metrics", |cancelled| telemetry::maintain_metrics(self.metrics.clone(), cancelled));
         tasks.spawn("quotas", |cancelled| quotas::run(self.directory(), self.config.quotas.clone(), cancelled));
         if let Some(period) = self.config.retention.meeting_period() {
             let clock = self.raft.agreed_clock();
             tasks.spawn("retention", |cancelled| retention::run(self.directory(), clock, period, cancelled));
+        }
+        if let Some(period) = self.config.retention.occurrence_period() {
+            let clock = self.raft.agreed_clock();
+            tasks.spawn("occurrences", |cancelled| occurrences::run(Arc::clone(history), clock, period, cancelled));
         }
     }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use plenary_directory::model::Timestamp;
 
+use super::occurrences::ExpiredOccurrences;
 use super::view::{ExpiredMeeting, ExpiringRecording, RetentionPreview};
 use crate::app::App;
 use crate::http::caller::Admin;
@@ -19,7 +20,7 @@ const DAY: Duration = Duration::from_hours(24);
 const ANNOUNCED: Duration = Duration::from_hours(30 * 24);
 
 /// The maximum number of meetings, and of recordings, in a response.
-const MAX_LISTED: usize = 200;
+pub(super) const MAX_LISTED: usize = 200;
 
 /// Lists the meetings of the caller's tenant that have exceeded their retention time, oldest first, and the recordings that will be
 /// deleted soon.
@@ -30,7 +31,9 @@ pub(crate) async fn preview(
     query: Parameters,
 ) -> Result<ApiResponse<RetentionPreview>, Problem> {
     let configured = app.settings.meetings_kept;
-    let requested = parameters(query, |fields| Some(read_days(fields)))?;
+    let (requested, for_occurrences) = parameters(query, |fields| Some(read_days(fields)))?;
+    let of_series = app.settings.occurrences_kept;
+    let occurrences_kept = for_occurrences.map(|days| DAY * days).or(of_series);
     let kept = requested.map(|days| DAY * days).or(configured);
     let (state, now, tenant) = (consistency.state(&app).await?, app.services.clock.now(), user.tenant.clone());
     let find = move || {
@@ -69,18 +72,21 @@ pub(crate) async fn preview(
             total_messages: messages,
             meetings: listed.collect(),
             recordings,
+            occurrences: occurrences_kept.map(|kept| ExpiredOccurrences::find(&state, &tenant, now, kept, of_series)),
         };
         ApiResponse::new(state.revision(), data)
     };
     Ok(app.background.run(find).await?)
 }
 
-const fn in_days(time: Duration) -> u64 {
+pub(super) const fn in_days(time: Duration) -> u64 {
     time.as_secs() / DAY.as_secs()
 }
 
-/// Reads a retention period that overrides the configured one.
-pub(crate) fn read_days(fields: &mut Fields<'_>) -> Option<u32> {
+/// Reads the retention periods that override the configured ones: for meetings, and for occurrences.
+pub(crate) fn read_days(fields: &mut Fields<'_>) -> (Option<u32>, Option<u32>) {
     fields.about("days", "Use this retention period, in days, instead of the configured one.");
-    fields.integer("days", 0..=36_500).and_then(|days| u32::try_from(days).ok())
+    fields.about("occurrence_days", "Like `days`, for the occurrences of recurring meetings.");
+    let mut days = |name| fields.integer(name, 0..=36_500).and_then(|days| u32::try_from(days).ok());
+    (days("days"), days("occurrence_days"))
 }

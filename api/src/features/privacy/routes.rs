@@ -34,7 +34,8 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         .query(retention::read_days)
         .description(
             "Lists the meetings that ended longer ago than the configured retention period (or than \
-                    `days`), and the recordings that will be deleted within 30 days. This request deletes nothing.",
+                    `days`), the series with expired occurrences, and the recordings that will be deleted within 30 \
+                    days. This request deletes nothing.",
         ),
         Endpoint::get("/api/me/export", "Export my data", Access::User, export_mine),
         Endpoint::delete("/api/me", "Delete my data", Access::User, forget_me).description(DELETE_DATA_DESCRIPTION),

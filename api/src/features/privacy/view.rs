@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
+use super::occurrences::ExpiredOccurrences;
 use crate::features::accounts::view::{AccountView, ApiKeyView, Revocations, UserView};
 use crate::features::audit::view::AuditEntryView;
 use crate::features::chat::view::MessageView;
@@ -43,6 +44,9 @@ pub(crate) struct RetentionPreview {
     pub(crate) meetings: Vec<ExpiredMeeting>,
     /// Up to 200 recordings that will be deleted within 30 days.
     pub(crate) recordings: Vec<ExpiringRecording>,
+    /// Present if a retention period for occurrences is configured or requested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) occurrences: Option<ExpiredOccurrences>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]

@@ -112,7 +112,8 @@ pub(crate) async fn read(
     let storage = &app.services.storage;
     if let Some(track) = index.tracks().iter().find(|track| track.file_name() == request.file) {
         let tag = format!("{}-{}", recording.index.map(|index| index.to_string()).unwrap_or_default(), request.file);
-        let read = |range| ready(read_track(storage, &app.services.directory, &state, &recording, track, range));
+        let directory = Arc::clone(&app.history) as _;
+        let read = |range| ready(read_track(storage, &directory, &state, &recording, track, range));
         let response = wanted.respond(&tag, track.file().len(), read).await?;
         let name = saved_name(&state, &recording, &index, &SavedFile::Track(track));
         return Ok(finish(response, &name, track.media_type()));

@@ -127,7 +127,9 @@ impl Download {
     /// Looks up the remaining parts in the latest state. Returns whether the next one has moved to another object.
     async fn follow_parts(&mut self) -> bool {
         // Another node may have deleted the object before this node has learnt why.
-        let Ok(state) = self.directory.read_linearizable().await else { return false };
+        let state = self.directory.read_linearizable().await.unwrap_or_else(|_| self.directory.read_local());
+        // The meeting is archived soon after its parts are joined.
+        let Ok(state) = self.directory.with_meeting(state, self.meeting).await else { return false };
         let Some(recording) = state.recording(self.meeting, self.recording) else { return false };
         let mut has_moved = None;
         for source in &mut self.sources {

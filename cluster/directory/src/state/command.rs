@@ -432,6 +432,12 @@ pub enum Command {
         to: Timestamp,
     },
     Quota(QuotaCommand),
+    /// Deletes the content of the occurrences of a series that ended before the given time. Rejected while the series is
+    /// live, and while nodes disagree about retention.
+    ExpireOccurrences {
+        meeting: MeetingId,
+        before: Timestamp,
+    },
     Poll(PollCommand),
     Question(QuestionCommand),
     File(FileCommand),
@@ -512,4 +518,5 @@ enum_layout!(Command {
     72 since 3: Quota(command),
     76 since 3: ReportDisk { node, disk },
     77 since 3: ReportSettings { node, settings },
+    84 since 3: ExpireOccurrences { meeting, before },
 });

@@ -54,13 +54,25 @@ pub struct Archive {
     over_since: Option<Timestamp>,
     /// When the oldest file that was never sent was uploaded.
     unsent_since: Option<Timestamp>,
+    /// For a series, the end of the oldest occurrence that has content which can expire.
+    pub(crate) oldest_expirable: Option<Timestamp>,
     /// The number of participant records.
     pub participants: u32,
     /// The number of public chat messages.
     pub messages: u32,
 }
 
-struct_layout!(Archive { object, sealed, record, people, over_since, unsent_since, participants, messages });
+struct_layout!(Archive {
+    object,
+    sealed,
+    record,
+    people,
+    over_since,
+    unsent_since,
+    oldest_expirable,
+    participants,
+    messages
+});
 
 impl Archive {
     /// The record of the meeting when it was sealed.

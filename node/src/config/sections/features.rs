@@ -15,12 +15,19 @@ use super::network::networks;
 pub struct Retention {
     /// Days to keep a meeting, with its participants and chat, after it ends; 0: for ever.
     pub meeting_days: u32,
+    /// Days to keep the content of an occurrence of a series after it ends; 0: as long as the series.
+    pub occurrence_days: u32,
 }
 
 impl Retention {
     /// How long meetings are kept after their end; `None` keeps them for ever.
     pub(crate) fn meeting_period(self) -> Option<Duration> {
         (self.meeting_days > 0).then(|| Duration::from_hours(24) * self.meeting_days)
+    }
+
+    /// How long occurrences are kept after their end; `None` keeps them as long as their series.
+    pub(crate) fn occurrence_period(self) -> Option<Duration> {
+        (self.occurrence_days > 0).then(|| Duration::from_hours(24) * self.occurrence_days)
     }
 }
 

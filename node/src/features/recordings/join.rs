@@ -130,10 +130,12 @@ impl Recorder {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use plenary_api::History;
     use plenary_api::features::recordings::read_track;
     use plenary_api::ports::storage::Content;
     use plenary_directory::directory::Directory;
     use plenary_directory::model::RecordingStatus;
+    use plenary_directory::state::Command;
     use plenary_recording::{PartIndex, RecordingIndex};
 
     use super::*;
@@ -153,12 +155,16 @@ mod tests {
             (world, settings)
         }
 
+        fn history(&self) -> History {
+            History::new(Arc::clone(&self.directory) as _, Arc::clone(&self.storage) as _)
+        }
+
         /// Starts to download Ada's track.
         fn download(&self) -> Content {
             let (state, recording) = (self.directory.read_local(), self.recorded());
             let object = state.object(MEETING, recording.index.expect("it is ready")).expect("on record");
             let index = RecordingIndex::decode(&self.storage.content(object.id)).expect("an index");
-            let (storage, directory) = (Arc::clone(&self.storage) as _, Arc::clone(&self.directory) as _);
+            let (storage, directory) = (Arc::clone(&self.storage) as _, Arc::new(self.history()) as _);
             read_track(&storage, &directory, &state, &recording, &index.tracks()[0], 0..u64::MAX).expect("it exists")
         }
     }
@@ -182,7 +188,7 @@ mod tests {
             let recording = world.recorded();
             assert_eq!((recording.status, &recording.problem), (RecordingStatus::Ready, &None));
             let expected = bytes_of(world.download()).await.expect("it plays from its parts");
-            let mut running = world.download();
+            let (mut running, slow) = (world.download(), world.download());
             let header = running.next().await.expect("a header").expect("readable");
 
             world.storage.set_room(None);
@@ -191,6 +197,11 @@ mod tests {
             assert_eq!((world.storage.len(), world.recorded().size), (2, size), "the index and the joined object");
             assert_eq!([header.to_vec(), bytes_of(running).await.expect("it continues")].concat(), expected);
             assert_eq!(bytes_of(world.download()).await.expect("it plays"), expected);
+
+            world.directory.propose(None, Command::EndMeeting { meeting: MEETING }).await.expect("possible");
+            world.history().seal(MEETING).await.expect("nothing is left to do");
+            assert_eq!(world.directory.read_local().parts(&recording).count(), 0);
+            assert_eq!(bytes_of(slow).await.expect("it finds the parts in the archive"), expected);
         };
         world.run_during(settings, test).await;
     }

@@ -149,6 +149,7 @@ impl Command {
             | Self::SetClusterVersion { .. }
             | Self::SetTimeBack { .. }
             | Self::Archive(_)
+            | Self::ExpireOccurrences { .. }
             | Self::UndoJoins { .. } => Properties::default().frees_space(),
             Self::AdmitNode { .. }
             | Self::PublishTracks { .. }

@@ -55,6 +55,7 @@ impl Command {
             | Self::React { meeting, .. }
             | Self::PromoteSuccessor { meeting, .. }
             | Self::UnblockParticipants { meeting, .. }
+            | Self::ExpireOccurrences { meeting, .. }
             | Self::WriteToWaitingRoom { meeting, .. } => Some(*meeting),
             Self::Poll(one) => meeting_of!(one, PollCommand: Create | Update | Delete | Vote; none: UnlinkVotes),
             Self::Question(one) => meeting_of!(one, QuestionCommand: Ask | Update | Delete | Vote),

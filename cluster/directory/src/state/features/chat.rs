@@ -247,7 +247,7 @@ impl State {
         });
     }
 
-    fn remove_message(&mut self, meeting: MeetingId, sequence: u64) {
+    pub(crate) fn remove_message(&mut self, meeting: MeetingId, sequence: u64) {
         self.remove_reactions_to(meeting, sequence);
         let changed_before = self.last_change(meeting, sequence);
         if let Some(message) = self.chat.remove(&(meeting, sequence)) {

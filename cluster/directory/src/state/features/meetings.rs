@@ -212,6 +212,7 @@ impl State {
         self.unlink_anonymous_questions(id, |_| true);
         self.end_whiteboards(id);
         self.close_breakouts(id);
+        self.record_occurrence(&meeting);
         self.put_meeting(meeting);
         self.put_room(Room { id: room, meeting: id, home: None, home_epoch: self.revision }, false);
         Ok(Applied::Done)

@@ -355,7 +355,7 @@ impl State {
         tally
     }
 
-    fn remove_poll(&mut self, meeting: MeetingId, id: PollId) {
+    pub(crate) fn remove_poll(&mut self, meeting: MeetingId, id: PollId) {
         let votes: Vec<_> = self.votes.prefixed(&id, None).map(|(key, _)| *key).collect();
         for key in votes {
             self.votes.remove(&key);

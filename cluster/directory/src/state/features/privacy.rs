@@ -1,7 +1,8 @@
-//! Privacy: erasure of personal data, and legal holds on recordings.
+//! Privacy: erasure of personal data, retention, and legal holds on recordings.
 
 pub(crate) mod erasure;
 pub(crate) mod holds;
+mod occurrences;
 mod redaction;
 mod retention;
 

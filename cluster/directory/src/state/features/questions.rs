@@ -304,7 +304,7 @@ impl State {
         self.emit(EventKind::QuestionChanged { meeting, question });
     }
 
-    fn remove_question(&mut self, meeting: MeetingId, id: QuestionId) {
+    pub(crate) fn remove_question(&mut self, meeting: MeetingId, id: QuestionId) {
         let votes: Vec<_> = self.question_votes.prefixed(&id, None).map(|(key, ())| *key).collect();
         for key in votes {
             self.question_votes.remove(&key);

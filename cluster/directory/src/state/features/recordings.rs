@@ -439,7 +439,7 @@ impl State {
     }
 
     /// Deletes a recording with everything that belongs to it.
-    fn delete_recording(&mut self, recording: &Recording) {
+    pub(crate) fn delete_recording(&mut self, recording: &Recording) {
         let (meeting, id) = (recording.meeting, recording.id);
         self.remove_recorded_media(recording);
         self.remove_erasures(recording, |_| true);

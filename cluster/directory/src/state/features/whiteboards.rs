@@ -416,7 +416,7 @@ impl State {
         }
     }
 
-    fn remove_whiteboard(&mut self, meeting: MeetingId, id: WhiteboardId) {
+    pub(crate) fn remove_whiteboard(&mut self, meeting: MeetingId, id: WhiteboardId) {
         let elements: Vec<ElementId> = self.elements(id).map(|(element, _)| element.clone()).collect();
         for element in elements {
             self.put_element(id, &element, None);

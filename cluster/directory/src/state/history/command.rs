@@ -78,6 +78,7 @@ impl State {
             people,
             over_since: meeting.over_since(),
             unsent_since: self.unsent_since(id),
+            oldest_expirable: self.oldest_expirable(&meeting),
             participants: u32::try_from(self.participants(id).count()).unwrap_or(u32::MAX),
             messages: u32::try_from(chat.count - chat.private).unwrap_or(u32::MAX),
         };

@@ -184,6 +184,8 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         let node = NodeId::new(node);
         if drains { Command::DrainNode { node, time_ms: 1_000, rate: 0 } } else { Command::UndrainNode { node } }
     });
+    let expiry = (0..3_u128, prop_oneof![0..100_000_i64, Just(1 << 40)])
+        .prop_map(|(m, at)| Command::ExpireOccurrences { meeting: meeting(m), before: Timestamp::from_millis(at) });
     let correction = (0..100_i64).prop_map(|to| Command::SetTimeBack { to: Timestamp::from_millis(to * 1000) });
     let who = (0..3_u128, 0..3_u128, 0..5_u128);
     let activities = prop_oneof![
@@ -238,6 +240,7 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         1 => step_of(drain),
         4 => step_of(chat),
         1 => step_of(correction),
+        2 => step_of(expiry),
         2 => step_of(permissions),
         2 => step_of(dismissal),
         1 => step_of(message),

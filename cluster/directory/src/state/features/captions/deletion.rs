@@ -33,7 +33,7 @@ impl State {
         self.emit_once(EventKind::CaptionsChanged { meeting });
     }
 
-    fn remove_captions(&mut self, meeting: MeetingId, is_selected: impl Fn(&Self, &Caption) -> bool) {
+    pub(crate) fn remove_captions(&mut self, meeting: MeetingId, is_selected: impl Fn(&Self, &Caption) -> bool) {
         self.rewrite_captions(meeting, is_selected, |_| None);
     }
 

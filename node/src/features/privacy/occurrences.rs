@@ -1,0 +1,86 @@
+//! Deletes the content of old occurrences of series. Only the leader does this, in small batches.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use plenary_directory::clock::Clock;
+use plenary_directory::directory::Directory;
+use plenary_directory::model::{MeetingId, Timestamp};
+use plenary_directory::state::Command;
+use tokio::task::spawn_blocking;
+use tokio_util::sync::CancellationToken;
+
+/// How often series are checked. The retention period is in days, so a delay of minutes does not matter.
+const CHECK_INTERVAL: Duration = Duration::from_mins(10);
+
+/// The maximum number of series per pass. Each returns to memory for a short time, so a backlog must not be done at
+/// once.
+const BATCH_SIZE: usize = 100;
+
+/// Runs until cancelled. `directory` must restore archived meetings for their commands.
+pub(crate) async fn run(directory: Arc<dyn Directory>, clock: Clock, kept: Duration, cancelled: CancellationToken) {
+    let mut checks = tokio::time::interval(CHECK_INTERVAL);
+    while cancelled.run_until_cancelled(checks.tick()).await.is_some() {
+        let status = directory.status();
+        if status.leader == Some(status.node) {
+            let kept = i64::try_from(kept.as_millis()).unwrap_or(i64::MAX);
+            let before = Timestamp::from_millis(clock.now().millis().saturating_sub(kept));
+            cancelled.run_until_cancelled(expire(&*directory, before)).await;
+        }
+    }
+}
+
+async fn expire(directory: &dyn Directory, before: Timestamp) {
+    let state = directory.read_local();
+    // Nodes of an older release can't decode the command.
+    if state.cluster_version() < 3 {
+        return;
+    }
+    let find = move || state.expired_occurrences(before).map(|(meeting, _)| meeting).take(BATCH_SIZE).collect();
+    // The search fails only when the process is about to end.
+    let due: Vec<MeetingId> = spawn_blocking(find).await.unwrap_or_default();
+    for meeting in due {
+        if !directory.read_local().agrees_on_retention() {
+            return tracing::warn!("old occurrences don't expire until all nodes report the same retention settings");
+        }
+        if let Err(error) = directory.propose(Some(meeting), Command::ExpireOccurrences { meeting, before }).await {
+            tracing::debug!(%meeting, %error, "could not delete old occurrences; trying again later");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use plenary_directory::local::Local;
+    use plenary_directory::model::{MeetingType, RoomId, WhiteboardId};
+    use plenary_directory::state::{NewMeeting, WhiteboardCommand};
+    use uuid::Uuid;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn content_of_a_series_is_deleted_after_the_retention_period() {
+        let (directory, id) = (Local::single(Clock::system(), 1), Uuid::from_u128(1));
+        let (meeting, whiteboard) = (MeetingId::from_uuid(id), WhiteboardId::from_uuid(id));
+        let (tenant, creator) = ("campus".parse().expect("a tenant"), "ada".parse().expect("a user"));
+        let plain = NewMeeting::new(meeting, RoomId::from_uuid(id), tenant, creator, "Standup");
+        let (name, creator, annotates, room) = ("Plan".into(), None, None, None);
+        let create = WhiteboardCommand::Create { meeting, whiteboard, name, creator, annotates, is_shown: false, room };
+        for command in [
+            Command::CreateMeeting(Arc::new(NewMeeting { meeting_type: MeetingType::Recurring, ..plain })),
+            Command::StartMeeting { meeting },
+            Command::Whiteboard(create),
+            Command::EndMeeting { meeting },
+        ] {
+            directory.propose(None, command).await.expect("possible");
+        }
+        let ended = directory.read_local();
+        let end = ended.meeting(meeting).and_then(|series| series.ended_at).expect("it has ended");
+
+        expire(&directory, end).await;
+        assert_eq!(directory.read_local().revision(), ended.revision(), "nothing is proposed before it is due");
+        expire(&directory, Timestamp::from_millis(end.millis() + 1)).await;
+        let state = directory.read_local();
+        assert_eq!((state.whiteboards(meeting).count(), state.meeting(meeting)), (0, ended.meeting(meeting)));
+    }
+}
