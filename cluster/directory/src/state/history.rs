@@ -60,6 +60,8 @@ pub struct Archive {
     pub participants: u32,
     /// The number of public chat messages.
     pub messages: u32,
+    /// The size of the archived rows as quotas count it, in bytes.
+    pub(crate) bytes: u64,
 }
 
 struct_layout!(Archive {
@@ -72,6 +74,7 @@ struct_layout!(Archive {
     oldest_expirable,
     participants,
     messages
+    bytes,
 });
 
 impl Archive {

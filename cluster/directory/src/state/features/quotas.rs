@@ -133,9 +133,9 @@ impl State {
     /// # Errors
     /// The quota that is used up, or the memory pressure.
     pub fn check_new_content(&self, meeting: MeetingId) -> Result<(), Rejection> {
-        let Some((tenant, user)) = self.payer_of(meeting) else { return Ok(()) };
+        let Some((tenant, user)) = self.ledger.payer(meeting) else { return Ok(()) };
         self.check_quota(Quota::MeetingBytes, self.meeting_usage(meeting))?;
-        self.check_new_bytes(tenant, user)
+        self.check_new_bytes(&tenant, &user)
     }
 
     fn check_new_meeting(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {

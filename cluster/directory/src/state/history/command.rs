@@ -71,7 +71,7 @@ impl State {
         let (chat, mut record) = (self.chat_size(id), encode(&*meeting));
         record.shrink_to_fit();
         people.shrink_to_fit();
-        let archive = Archive {
+        let mut archive = Archive {
             object: object.clone(),
             sealed: self.revision,
             record,
@@ -81,8 +81,10 @@ impl State {
             oldest_expirable: self.oldest_expirable(&meeting),
             participants: u32::try_from(self.participants(id).count()).unwrap_or(u32::MAX),
             messages: u32::try_from(chat.count - chat.private).unwrap_or(u32::MAX),
+            bytes: 0,
         };
         self.remove_content(&self.content_of(id));
+        archive.bytes = self.removed_bytes(id);
         for (number, row) in (0..).zip(more.chunks(PEOPLE_PER_ROW)) {
             self.archived_people.insert((id, number), row.into());
         }

@@ -20,7 +20,7 @@ impl Content {
     #[must_use]
     pub fn decode(object: &StoredObject, bytes: &[u8]) -> Option<Self> {
         let rows: Vec<Row> = is_content_of(object, bytes).then(|| decode(bytes).ok())??;
-        State::from_rows(rows.into_iter().map(Ok::<_, RowError>)).ok().map(Self)
+        State::from_rows_uncounted(rows.into_iter().map(Ok::<_, RowError>)).ok().map(Self)
     }
 }
 

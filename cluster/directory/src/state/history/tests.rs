@@ -43,6 +43,7 @@ impl Objects {
         for chunk in self.chunks(state, meeting) {
             assert_eq!(state.execute_archive_command(&chunk), Ok(Applied::Done));
         }
+        state.count_changes();
     }
 
     fn restore_all_silently(&self, state: &mut State) {
@@ -240,6 +241,7 @@ proptest! {
             for id in due.map(|one| one.id).collect::<Vec<_>>() {
                 let seal = objects.write(&archiving, id);
                 archiving.execute_archive_command(&seal).unwrap();
+                archiving.count_changes();
                 prop_assert!(archiving.archive(id).is_some());
             }
             prop_assert_eq!(archiving.check(), Ok(()));

@@ -216,14 +216,21 @@ impl State {
 
     /// Restores a state from its rows.
     pub fn from_rows<E: From<RowError>>(rows: impl IntoIterator<Item = Result<Row, E>>) -> Result<Self, E> {
+        let mut state = Self::from_rows_uncounted(rows)?;
+        state.count_changes();
+        Ok(state)
+    }
+
+    /// Like [`State::from_rows`], but without the usage counters.
+    pub(crate) fn from_rows_uncounted<E: From<RowError>>(
+        rows: impl IntoIterator<Item = Result<Row, E>>,
+    ) -> Result<Self, E> {
         let mut state = Self::default();
         for row in rows {
             let (key, value) = row?;
             state.insert_row(&key, &value)?;
         }
-        let mut state = state.with_rebuilt_index();
-        state.count_changes();
-        Ok(state)
+        Ok(state.with_rebuilt_index())
     }
 
     /// Derives the indexes from the tables.

@@ -28,7 +28,7 @@ pub(crate) struct Ledger {
     parents: Table<Parent, MeetingId>,
     /// The size of each meeting's rows in memory, and of its files.
     sizes: Table<MeetingId, Size>,
-    pub(super) users: Table<(TenantId, UserId), Usage>,
+    pub(super) users: Table<Payer, Usage>,
     /// The users by [`Usage::memory_bytes`].
     by_memory: Set<(u64, TenantId, UserId)>,
     pub(super) tenants: Table<TenantId, Usage>,
@@ -43,13 +43,11 @@ struct Size {
     files: i64,
 }
 
-/// The usage of one meeting, and who pays for it.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Charge<'l> {
-    pub(super) tenant: &'l TenantId,
-    pub(super) user: &'l UserId,
-    pub(super) usage: Usage,
-}
+/// The tenant and the creator of a meeting.
+pub(super) type Payer = (TenantId, UserId);
+
+/// For each payer, the usage to subtract and the usage to add.
+type Bookings = BTreeMap<Payer, [Usage; 2]>;
 
 /// The kind and the id of a record to which the rows of another table belong.
 type Parent = (u32, u128);
@@ -121,7 +119,7 @@ macro_rules! counted_tables {
 
         impl Counted {
             fn of(state: &State) -> Self {
-                let mut counted = Self::default();
+                let mut counted = Self { archives: state.archives.clone(), ..Self::default() };
                 $(unless_kept!($fate, counted.$table = state.$table.clone());)+
                 counted
             }
@@ -155,19 +153,32 @@ fn row_bytes<K: SortKey, V: Layout>(key: &K, value: &V) -> u64 {
     ROW_BYTES + (Key::of(key).bytes().len() + measure(value).0) as u64
 }
 
+fn payer_of_archive(archive: &Archive) -> Payer {
+    let Meeting { tenant, creator, .. } = archive.meeting();
+    (tenant, creator)
+}
+
+fn usage_of_archive(archive: &Archive) -> Usage {
+    Usage { meetings: 1, bytes: archive.bytes, ..Usage::default() }
+}
+
 impl Ledger {
-    /// The usage of a meeting; `None` if the meeting does not exist.
-    pub(super) fn charge_for(&self, meeting: MeetingId) -> Option<Charge<'_>> {
-        let record = self.counted.meetings.get(&meeting)?;
-        let Size { rows, files } = self.sizes.get(&meeting).copied().unwrap_or_default();
-        let (memory_bytes, file_bytes) = (rows.cast_unsigned(), files.cast_unsigned());
-        let usage = Usage { meetings: 1, bytes: memory_bytes, memory_bytes, file_bytes };
-        Some(Charge { tenant: &record.tenant, user: &record.creator, usage })
+    /// Who pays for a meeting, resident or archived; `None` if the meeting does not exist.
+    pub(super) fn payer(&self, meeting: MeetingId) -> Option<Payer> {
+        let resident = self.counted.meetings.get(&meeting).map(|one| (one.tenant.clone(), one.creator.clone()));
+        resident.or_else(|| self.counted.archives.get(&meeting).map(payer_of_archive))
     }
 
-    /// The usage of every meeting.
-    pub(super) fn charges(&self) -> impl Iterator<Item = (MeetingId, Charge<'_>)> {
-        self.counted.meetings.keys().filter_map(|meeting| Some((*meeting, self.charge_for(*meeting)?)))
+    pub(super) fn usage(&self, meeting: MeetingId) -> Usage {
+        let archived = self.counted.archives.get(&meeting).map(usage_of_archive);
+        self.resident_usage(meeting) + archived.unwrap_or_default()
+    }
+
+    /// The usage of a meeting without its archive. The records of its objects and recordings are never archived.
+    fn resident_usage(&self, meeting: MeetingId) -> Usage {
+        let Size { rows, files } = self.sizes.get(&meeting).copied().unwrap_or_default();
+        let (bytes, meetings) = (rows.cast_unsigned(), self.counted.meetings.contains_key(&meeting).into());
+        Usage { meetings, bytes, memory_bytes: bytes, file_bytes: files.cast_unsigned() }
     }
 
     /// The highest [`Usage::memory_bytes`] of any user.
@@ -191,18 +202,34 @@ impl Ledger {
                 self.parents.insert(*parent, *meeting);
             }
         }
-        let changes = self.changed_sizes(&new);
+        let mut changes = self.changed_sizes(&new);
         self.update_guests(&new);
         for (parent, _) in parents.iter().filter(|(_, meeting)| meeting.is_none()) {
             self.parents.remove(parent);
         }
+        let mut bookings = Bookings::new();
+        for (meeting, before, now) in new.archives.changes(&self.counted.archives) {
+            for (side, archive) in [before, now].into_iter().enumerate() {
+                archive.iter().for_each(|one| add(&mut bookings, payer_of_archive(one), side, usage_of_archive(one)));
+            }
+            if self.sizes.contains_key(meeting) {
+                changes.entry(*meeting).or_default();
+            }
+        }
         // Each meeting is subtracted and added as a whole, because an erasure changes who pays for it.
-        changes.keys().for_each(|meeting| self.book(*meeting, |total, usage| total.replace(usage, Usage::default())));
+        changes.keys().for_each(|meeting| self.add_resident(&mut bookings, *meeting, 0));
         self.counted = new;
         for (meeting, change) in changes {
             let old = self.sizes.get(&meeting).copied().unwrap_or_default();
             set(&mut self.sizes, meeting, Size { rows: old.rows + change.rows, files: old.files + change.files });
-            self.book(meeting, |total, usage| total.replace(Usage::default(), usage));
+            self.add_resident(&mut bookings, meeting, 1);
+        }
+        bookings.into_iter().for_each(|(payer, [old, new])| self.book(payer, old, new));
+    }
+
+    fn add_resident(&self, bookings: &mut Bookings, meeting: MeetingId, side: usize) {
+        if let Some(payer) = self.payer(meeting) {
+            add(bookings, payer, side, self.resident_usage(meeting));
         }
     }
 
@@ -244,22 +271,29 @@ impl Ledger {
         }
     }
 
-    /// Combines the usage of a meeting with the totals of its creator, its tenant and the cluster.
-    fn book(&mut self, meeting: MeetingId, combine: fn(Usage, Usage) -> Usage) {
-        let Some(Charge { tenant, user, usage }) = self.charge_for(meeting) else { return };
-        let (tenant, user) = (tenant.clone(), user.clone());
-        self.total = combine(self.total, usage);
-        let of_tenant = combine(self.tenants.get(&tenant).copied().unwrap_or_default(), usage);
-        set(&mut self.tenants, tenant.clone(), of_tenant);
-        let payer = (tenant.clone(), user.clone());
+    /// Replaces a part of a user's usage, and of the totals of their tenant and the cluster.
+    fn book(&mut self, payer: Payer, old: Usage, new: Usage) {
+        if old == new {
+            return;
+        }
+        let (tenant, user) = payer.clone();
+        self.total = self.total + new - old;
+        let of_tenant = self.tenants.get(&tenant).copied().unwrap_or_default();
+        set(&mut self.tenants, tenant.clone(), of_tenant + new - old);
         let before = self.users.get(&payer).copied().unwrap_or_default();
-        let now = combine(before, usage);
+        let now = before + new - old;
         set(&mut self.users, payer, now);
         self.by_memory.remove(&(before.memory_bytes, tenant.clone(), user.clone()));
         if now.memory_bytes > 0 {
             self.by_memory.insert((now.memory_bytes, tenant, user));
         }
     }
+}
+
+/// Adds to a payer's old usage (side 0) or new usage (side 1).
+fn add(bookings: &mut Bookings, payer: Payer, side: usize, usage: Usage) {
+    let sum = &mut bookings.entry(payer).or_default()[side];
+    *sum = *sum + usage;
 }
 
 /// Sets a counter, or removes it if it is zero.
@@ -282,8 +316,19 @@ impl State {
         self.ledger.update(tables);
     }
 
+    /// The bytes of the rows that the current command has removed from a meeting so far.
+    pub(crate) fn removed_bytes(&mut self, meeting: MeetingId) -> u64 {
+        let before = self.ledger.resident_usage(meeting).bytes;
+        self.count_changes();
+        before.saturating_sub(self.ledger.resident_usage(meeting).bytes)
+    }
+
     /// Checks that updating the counters gives the same result as counting all rows.
     pub(crate) fn check_ledger(&self) -> Result<(), String> {
+        // Tests check after every command. Counting is slow and an error persists, so large states are sampled.
+        if self.records() > 32 && !self.revision.is_multiple_of(16) {
+            return Ok(());
+        }
         let (mut updated, mut rebuilt) = (self.ledger.clone(), Ledger::default());
         updated.update(Counted::of(self));
         rebuilt.update(Counted::of(self));

@@ -2,7 +2,7 @@
 
 use super::Usage;
 use crate::format::enum_layout;
-use crate::model::NodeId;
+use crate::model::{MeetingId, NodeId};
 use crate::state::{Applied, Rejection, State};
 
 /// A user whose meetings take fewer bytes of memory than this is never a heavy user. It is enough for a meeting of a
@@ -63,11 +63,25 @@ impl State {
         let level = self.memory_pressure();
         let is_refused = match level {
             MemoryPressure::Normal => false,
-            MemoryPressure::High => {
-                of_user.memory_bytes >= HEAVY_BYTES_MIN.max(self.ledger.largest_user_memory() / HEAVY_DIVISOR)
-            }
+            MemoryPressure::High => self.is_heavy(of_user),
             MemoryPressure::Critical => true,
         };
         if is_refused { Err(Rejection::MemoryLow { level }) } else { Ok(()) }
+    }
+
+    /// Checks that a client's request may bring an archived meeting back into memory. Without this check, one user
+    /// could fill the memory by touching many large meetings.
+    ///
+    /// # Errors
+    /// [`Rejection::MemoryLow`] under pressure, if the meeting is large and its creator is already a heavy user.
+    pub fn check_restore(&self, meeting: MeetingId) -> Result<(), Rejection> {
+        let is_refused = self.memory_pressure() != MemoryPressure::Normal
+            && self.archive(meeting).is_some_and(|archive| archive.bytes >= HEAVY_BYTES_MIN)
+            && self.ledger.payer(meeting).is_some_and(|(tenant, user)| self.is_heavy(self.user_usage(&tenant, &user)));
+        if is_refused { Err(Rejection::MemoryLow { level: MemoryPressure::High }) } else { Ok(()) }
+    }
+
+    fn is_heavy(&self, of_user: Usage) -> bool {
+        of_user.memory_bytes >= HEAVY_BYTES_MIN.max(self.ledger.largest_user_memory() / HEAVY_DIVISOR)
     }
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use super::{MemoryPressure, Quota, QuotaCommand, QuotaSetting, Usage};
 use crate::model::PollKind;
+use crate::state::history::tests::Objects;
 use crate::state::tests::*;
 use crate::state::{MeetingPatch, RowError};
 
@@ -50,6 +51,12 @@ fn content(n: u128) -> Vec<Command> {
         whiteboards::create(1, n, 1, None, false),
         recordings::start(1, n, None),
     ]
+}
+
+fn reloaded(state: &State) -> State {
+    let empty = State::default();
+    let rows = state.changes_since(&empty).map(|row| row.map(|row| (row.key, row.after.expect("a new row"))));
+    State::from_rows::<RowError>(rows).expect("rows decode")
 }
 
 impl Log {
@@ -120,14 +127,50 @@ fn every_kind_of_content_is_charged_to_the_creator_until_the_meeting_is_deleted(
         |state: &State| [state.user_usage(&campus(), &user("ada")), state.tenant_usage(&campus()), state.total_usage()];
     assert_eq!(totals(&log.state), [usage; 3]);
     assert_eq!(log.state.user_usage(&campus(), &user("bob")), Usage::default());
-
-    let empty = State::default();
-    let rows = log.state.changes_since(&empty).map(|row| row.map(|row| (row.key, row.after.expect("a new row"))));
-    assert_eq!(totals(&State::from_rows::<RowError>(rows).expect("rows decode")), [usage; 3]);
+    assert_eq!(totals(&reloaded(&log.state)), [usage; 3]);
 
     log.accept(Command::EndMeeting { meeting: meeting(1) });
     log.accept(Command::DeleteMeeting { meeting: meeting(1) });
-    assert_eq!(log.state.ledger, empty.ledger);
+    assert_eq!(log.state.ledger, State::default().ledger);
+}
+
+#[test]
+fn an_archived_meeting_counts_towards_quotas_but_not_towards_memory() {
+    let (mut log, mut objects) = (Log::with_users(), Objects::default());
+    log.accept(chat::say(1, 2, None, &"x".repeat(12_000)));
+    log.accept(files::upload(1, 1, 2, 1_000, files::NO_LIMIT));
+    log.accept(Command::EndMeeting { meeting: meeting(1) });
+    let resident = log.state.total_usage();
+    log.seal(&mut objects, 1);
+    let archived = log.state.user_usage(&campus(), &user("ada"));
+    assert_eq!(Usage { memory_bytes: resident.bytes, ..archived }, resident);
+    assert!(archived.memory_bytes < 400, "only the record of the file's object stays");
+    assert_eq!(log.state.largest_meetings(&campus(), Some(&user("ada")), None, 9), [(meeting(1), archived)]);
+    assert_eq!(reloaded(&log.state).ledger, log.state.ledger);
+
+    let (quota, limit) = (Quota::UserBytes, resident.bytes);
+    log.run(set(quota, limit, false));
+    assert_eq!(log.run(chat::say_as(7, 1, 2, None, "Late")), refused(Rejection::QuotaReached { quota, limit }));
+    log.restore(&objects, 1);
+    assert_eq!(log.state.total_usage(), resident);
+    log.seal(&mut objects, 1);
+    log.accept(Command::DeleteMeeting { meeting: meeting(1) });
+    assert_eq!(log.state.ledger, State::default().ledger);
+}
+
+#[test]
+fn under_pressure_a_heavy_user_restores_no_large_meeting() {
+    let (mut log, mut objects) = (Log::with_users(), Objects::default());
+    log.accept(chat::say(1, 2, None, &"x".repeat(12_000)));
+    log.accept(Command::EndMeeting { meeting: meeting(1) });
+    log.seal(&mut objects, 1);
+    log.report_pressure(MemoryPressure::Critical);
+    assert_eq!(log.state.check_restore(meeting(1)), Ok(()));
+    log.report_pressure(MemoryPressure::Normal);
+    log.accept(create(2, "campus", "ada", 12_000));
+    assert_eq!(log.state.check_restore(meeting(1)), Ok(()));
+    log.report_pressure(MemoryPressure::High);
+    assert_eq!(log.state.check_restore(meeting(1)), Err(Rejection::MemoryLow { level: MemoryPressure::High }));
 }
 
 #[test]

@@ -2,10 +2,12 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::ops::{Add, Sub};
 
 use super::Quota;
-use crate::model::{MeetingId, TenantId, UserId};
+use crate::model::{MeetingId, MeetingStatus, TenantId, UserId};
 use crate::state::State;
+use crate::state::history::lists::list_of_status;
 
 /// What a set of meetings stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -20,14 +22,29 @@ pub struct Usage {
 }
 
 impl Usage {
-    /// The total after the part `old` was replaced with `new`.
-    pub(super) const fn replace(self, old: Self, new: Self) -> Self {
+    fn combine(self, other: Self, operation: fn(u64, u64) -> u64) -> Self {
         Self {
-            meetings: self.meetings + new.meetings - old.meetings,
-            bytes: self.bytes + new.bytes - old.bytes,
-            memory_bytes: self.memory_bytes + new.memory_bytes - old.memory_bytes,
-            file_bytes: self.file_bytes + new.file_bytes - old.file_bytes,
+            meetings: operation(self.meetings, other.meetings),
+            bytes: operation(self.bytes, other.bytes),
+            memory_bytes: operation(self.memory_bytes, other.memory_bytes),
+            file_bytes: operation(self.file_bytes, other.file_bytes),
         }
+    }
+}
+
+impl Add for Usage {
+    type Output = Self;
+
+    fn add(self, other: Self) -> Self {
+        self.combine(other, u64::add)
+    }
+}
+
+impl Sub for Usage {
+    type Output = Self;
+
+    fn sub(self, other: Self) -> Self {
+        self.combine(other, u64::sub)
     }
 }
 
@@ -50,12 +67,7 @@ impl State {
 
     #[must_use]
     pub fn meeting_usage(&self, meeting: MeetingId) -> Usage {
-        self.ledger.charge_for(meeting).map(|charge| charge.usage).unwrap_or_default()
-    }
-
-    /// The tenant and the user whose quotas a meeting counts towards.
-    pub(super) fn payer_of(&self, meeting: MeetingId) -> Option<(&TenantId, &UserId)> {
-        self.ledger.charge_for(meeting).map(|charge| (charge.tenant, charge.user))
+        self.ledger.usage(meeting)
     }
 
     /// The highest value that any meeting, user or tenant has for a quota's counter. It reads all of them.
@@ -63,7 +75,9 @@ impl State {
     pub fn highest_usage(&self, quota: Quota) -> u64 {
         let counter = |usage: &Usage| quota.counter(*usage);
         let highest = match quota {
-            Quota::MeetingBytes => self.ledger.charges().map(|(_, charge)| charge.usage.bytes).max(),
+            Quota::MeetingBytes => {
+                self.meetings.keys().chain(self.archives.keys()).map(|id| self.meeting_usage(*id).bytes).max()
+            }
             Quota::UserBytes | Quota::UserMeetings => self.ledger.users.values().map(counter).max(),
             Quota::TenantBytes | Quota::TenantMeetings => self.ledger.tenants.values().map(counter).max(),
             Quota::ClusterBytes | Quota::ClusterMeetings => Some(counter(&self.ledger.total)),
@@ -75,18 +89,18 @@ impl State {
     /// previous page's last item. Each call reads all tenants.
     #[must_use]
     pub fn largest_tenants(&self, after: Option<(u64, TenantId)>, limit: usize) -> Vec<(TenantId, Usage)> {
-        largest(self.ledger.tenants.iter().map(|(tenant, usage)| (tenant.clone(), *usage)), after, limit)
+        largest(self.ledger.tenants.iter().map(|(tenant, usage)| (tenant.clone(), *usage)), after, limit, |_| true)
     }
 
     /// A page of a tenant's users, as in [`State::largest_tenants`].
     #[must_use]
     pub fn largest_users(&self, tenant: &TenantId, after: Option<(u64, UserId)>, limit: usize) -> Vec<(UserId, Usage)> {
         let users = self.ledger.users.prefixed(tenant, None);
-        largest(users.map(|((_, user), usage)| (user.clone(), *usage)), after, limit)
+        largest(users.map(|((_, user), usage)| (user.clone(), *usage)), after, limit, |_| true)
     }
 
     /// A page of a tenant's meetings, optionally of one creator, as in [`State::largest_tenants`]. Each call reads all
-    /// meetings, because an index would take memory for every archived one.
+    /// meetings of the tenant, because an index would take memory for every archived one.
     #[must_use]
     pub fn largest_meetings(
         &self,
@@ -95,18 +109,30 @@ impl State {
         after: Option<(u64, MeetingId)>,
         limit: usize,
     ) -> Vec<(MeetingId, Usage)> {
-        let all = self.ledger.charges();
-        let wanted = all.filter(|(_, one)| one.tenant == tenant && creator.is_none_or(|user| one.user == user));
-        largest(wanted.map(|(meeting, charge)| (meeting, charge.usage)), after, limit)
+        let resident = self.meetings().filter(|one| one.tenant == *tenant).map(|one| one.id);
+        let lists = [MeetingStatus::Scheduled, MeetingStatus::Ended].map(|status| list_of_status(tenant, status));
+        let archived = lists.into_iter().flat_map(|list| self.index.archived.newest(list, None));
+        let is_wanted = |id: &MeetingId| {
+            let payer = self.ledger.payer(*id);
+            payer.is_some_and(|(of, user)| of == *tenant && creator.is_none_or(|creator| user == *creator))
+        };
+        largest(resident.chain(archived).map(|id| (id, self.meeting_usage(id))), after, limit, is_wanted)
     }
 }
 
-fn largest<K: Ord>(all: impl Iterator<Item = (K, Usage)>, after: Option<(u64, K)>, limit: usize) -> Vec<(K, Usage)> {
+/// Selects a page. `is_wanted` may be slow, so it is called only for items that are large enough.
+fn largest<K: Ord>(
+    all: impl Iterator<Item = (K, Usage)>,
+    after: Option<(u64, K)>,
+    limit: usize,
+    is_wanted: impl Fn(&K) -> bool,
+) -> Vec<(K, Usage)> {
     let after = after.map(|(bytes, id)| (Reverse(bytes), id));
     let mut page = BTreeMap::new();
     for (id, usage) in all {
         let rank = (Reverse(usage.bytes), id);
-        if after.as_ref().is_none_or(|after| rank > *after) {
+        let fits = page.len() < limit || page.last_key_value().is_some_and(|(last, _)| rank < *last);
+        if fits && after.as_ref().is_none_or(|after| rank > *after) && is_wanted(&rank.1) {
             page.insert(rank, usage);
         }
         if page.len() > limit {
