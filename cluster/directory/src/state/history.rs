@@ -73,7 +73,7 @@ struct_layout!(Archive {
     unsent_since,
     oldest_expirable,
     participants,
-    messages
+    messages,
     bytes,
 });
 
