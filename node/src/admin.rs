@@ -25,6 +25,7 @@ use crate::data_folder;
 use crate::link::LinkStats;
 use crate::membership::connectivity::Unreachable;
 use crate::membership::key_replacement::Order;
+use crate::storage::JobRequest;
 
 /// How long one request may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -67,6 +68,8 @@ pub enum Request {
     },
     /// Counts the people who are connected to a node. Returns [`Drained`].
     People { node: NodeId },
+    /// Starts, inspects or cancels a job of `plenary storage`. Returns the job's status.
+    Storage(JobRequest),
     /// Replaces this node's certificate. Returns [`Renewed`].
     Rotate,
     /// Returns a list of all members, with the keys that they present.

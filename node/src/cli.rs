@@ -14,6 +14,7 @@ mod recover;
 mod replace_keys;
 mod repository;
 mod restore;
+mod storage;
 mod token;
 
 use std::io::{self, ErrorKind, Write};
@@ -44,6 +45,8 @@ enum Subcommands {
     Api(api::Api),
     /// Show the state of the cluster and manage its nodes, through the node on this machine.
     Cluster(cluster::Cluster),
+    /// Move files from the disks to a bucket, or delete the files that a restore has left in the bucket.
+    Storage(storage::Storage),
     /// Export the audit trail, or verify that no entry was changed or removed.
     Audit(audit::Audit),
     /// Back up the cluster while meetings run, or list, verify and prune backups.
@@ -64,6 +67,7 @@ pub fn run(cli: Cli) -> ExitCode {
         Subcommands::Token(token) => token.run(),
         Subcommands::Api(api) => api.run(),
         Subcommands::Cluster(cluster) => cluster.run(),
+        Subcommands::Storage(storage) => storage.run(),
         Subcommands::Audit(audit) => audit.run(),
         Subcommands::Backup(backup) => match backup.run() {
             Ok(code) => return code,

@@ -8,31 +8,41 @@
 //!                              └► another node's disk (transfer)     then the record, then the response
 //! read    client ◄─ this node ◄── its disk, or that of a node that has a copy
 //! repair  record ─► restore missing copies, delete surplus ones (replicator); compare disk and records (sweep)
+//! verify  each block that is read (verifier), and slowly all copies (scrub) ─► findings ─► repair
 //! ```
 //!
 //! **Invariant:** an object with a record was written and synced in all locations that the record lists.
+//!
+//! **Invariant:** a read returns no byte before the block with that byte has been verified.
 
 mod backend;
 mod bucket;
+mod checksums;
 mod duties;
+mod findings;
 mod inventory;
+mod jobs;
+mod moving;
+mod orphans;
 mod reading;
+mod records;
+mod repair;
 mod replicator;
+mod scrub;
+mod summary;
 mod sweep;
 #[cfg(test)]
 mod tests;
 mod throttle;
 mod transfer;
+mod verifier;
 mod writing;
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use aws_lc_rs::digest::{Context, SHA256};
-use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt};
 use plenary_api::ports::peers::{PeerStream, Peers};
@@ -43,9 +53,14 @@ use tokio::sync::Semaphore;
 use uuid::Uuid;
 
 use self::bucket::unavailable;
+use self::findings::Findings;
+use self::jobs::Jobs;
+use self::summary::Summary;
+use self::verifier::Verifier;
 pub(crate) use backend::{Backend, check_room};
 pub(crate) use bucket::{Clients as BucketClients, describe};
-pub(crate) use replicator::Replicator;
+pub(crate) use jobs::{Amount, Job, JobRequest, JobStatus};
+pub(crate) use replicator::{Rates, Replicator};
 pub(crate) use throttle::Throttle;
 
 /// The maximum number of concurrent reads that this node forwards to other nodes. Each takes up to 256 KiB.
@@ -63,6 +78,8 @@ pub(crate) struct Timing {
     pub(crate) check: Duration,
     /// How often to compare the disk with the directory.
     pub(crate) sweep: Duration,
+    /// How often the scrub begins a pass, unless the previous one takes longer.
+    pub(crate) scrub: Duration,
 }
 
 impl Default for Timing {
@@ -72,6 +89,7 @@ impl Default for Timing {
             absence: Duration::from_secs(15),
             check: Duration::from_mins(1),
             sweep: Duration::from_hours(1),
+            scrub: Duration::from_hours(7 * 24),
         }
     }
 }
@@ -83,9 +101,11 @@ pub(crate) struct ObjectStorage {
     directory: Arc<dyn Directory>,
     /// Opens streams to [`ObjectStorage::serve`] on other nodes.
     peers: Arc<dyn Peers>,
-    disk: Backend,
-    bucket: Option<Backend>,
+    disk: Verifier,
+    bucket: Option<Verifier>,
     forwarded: Arc<Semaphore>,
+    findings: Arc<Findings>,
+    jobs: Arc<Jobs>,
 }
 
 impl ObjectStorage {
@@ -96,14 +116,19 @@ impl ObjectStorage {
         disk: Backend,
         bucket: Option<Backend>,
     ) -> Self {
-        Self { node, directory, peers, disk, bucket, forwarded: Arc::new(Semaphore::new(MAX_FORWARDED)) }
+        let (disk, bucket) = (Verifier::new(disk, node), bucket.map(|bucket| Verifier::new(bucket, node)));
+        let forwarded = Arc::new(Semaphore::new(MAX_FORWARDED));
+        Self { node, directory, peers, disk, bucket, forwarded, findings: Arc::default(), jobs: Arc::default() }
     }
 
     /// Serves another node's request to read or write an object.
     pub(crate) async fn serve(&self, stream: PeerStream) {
-        if let Err(transfer::Missing(object)) = transfer::serve(&self.disk, stream).await {
-            self.report_losses(&BTreeSet::from([object])).await;
-        }
+        transfer::serve(self, stream).await;
+    }
+
+    /// Starts, inspects or cancels an operator's job. The [`Replicator`] runs it.
+    pub(crate) fn handle_job(&self, request: JobRequest) -> Result<JobStatus, String> {
+        self.jobs.handle(request)
     }
 
     /// Writes to the bucket. The storage service handles replication.
@@ -129,7 +154,7 @@ impl plenary_api::ports::storage::Storage for ObjectStorage {
     fn write(&self, content: Content, size: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>> {
         async move {
             let stored = match &self.bucket {
-                Some(bucket) => self.write_to_bucket(bucket, content, size).await,
+                Some(bucket) => self.write_to_bucket(&bucket.backend, content, size).await,
                 None => self.write_copies(content, size).await,
             }?;
             metrics::counter!("plenary_storage_written_bytes_total").increment(stored.size);
@@ -139,39 +164,7 @@ impl plenary_api::ports::storage::Storage for ObjectStorage {
     }
 
     fn read(&self, object: StoredObject, range: Range<u64>) -> BoxFuture<'_, Result<Content, StorageError>> {
-        self.clone().read_object(object, range).boxed()
-    }
-}
-
-/// The size and hash of the content streamed so far.
-struct Summary {
-    size: u64,
-    hash: Context,
-}
-
-impl Default for Summary {
-    fn default() -> Self {
-        Self { size: 0, hash: Context::new(&SHA256) }
-    }
-}
-
-impl Summary {
-    fn add(&mut self, part: &Bytes) {
-        self.size += part.len() as u64;
-        self.hash.update(part);
-    }
-
-    fn sha256(self) -> [u8; 32] {
-        self.hash.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")
-    }
-
-    /// Whether the size and hash match those of `object`.
-    fn matches(self, object: &StoredObject) -> bool {
-        self.size == object.size && self.sha256() == object.sha256
-    }
-
-    fn object(self, id: ObjectId, place: ObjectPlace) -> StoredObject {
-        StoredObject { id, size: self.size, sha256: self.sha256(), place }
+        self.read_object(object, range).boxed()
     }
 }
 

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use plenary_api::auth;
@@ -30,6 +30,7 @@ use crate::membership::connectivity::Connectivity;
 use crate::membership::key_replacement::{self, KeyReplacement};
 use crate::membership::renewal::Renewal;
 use crate::memory::MemoryStatus;
+use crate::storage::ObjectStorage;
 use crate::workers::media_adapter::MediaAdapter;
 
 /// The delay after a failed `accept`.
@@ -54,6 +55,8 @@ pub(crate) struct AdminServer {
     pub(crate) addresses: Vec<Vec<SocketAddr>>,
     /// The URL of the web client, if configured.
     pub(crate) url: Option<String>,
+    /// Empty until this node has registered.
+    pub(crate) storage: Arc<OnceLock<ObjectStorage>>,
     pub(crate) connectivity: Arc<Connectivity>,
     pub(crate) loads: Loads,
     pub(crate) memory: MemoryStatus,
@@ -131,6 +134,7 @@ impl AdminServer {
                 let node = node.unwrap_or_else(|| self.identity.node());
                 json(self.drain(node, Command::UndrainNode { node }).await?)
             }
+            Request::Storage(request) => json(self.storage.get().ok_or("this node is starting")?.handle_job(request)?),
             Request::People { node } => json(self.people_on(node)),
             Request::Rotate => {
                 self.renewal.renew().map_err(|error| format!("could not renew the certificate: {error}"))?;

@@ -101,7 +101,7 @@ impl Parts {
             room_bus,
             media: OnceLock::new(),
             forwarded: OnceLock::new(),
-            storage: OnceLock::new(),
+            storage: Arc::default(),
             key_replacement: OnceLock::new(),
         });
         control_link.serve(Arc::clone(&peer_requests) as _);

@@ -37,7 +37,7 @@ pub(super) struct PeerRequests {
     /// Empty until clients can connect.
     pub(super) forwarded: OnceLock<ForwardedRequests>,
     /// Empty until this node has registered.
-    pub(super) storage: OnceLock<ObjectStorage>,
+    pub(super) storage: Arc<OnceLock<ObjectStorage>>,
     /// Empty until the admin socket is open.
     pub(super) key_replacement: OnceLock<Arc<KeyReplacement>>,
 }

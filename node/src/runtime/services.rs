@@ -72,6 +72,7 @@ impl Parts {
             links: Arc::clone(&self.media_link),
             addresses: self.workers.addresses().to_vec(),
             url: self.config.http.address(),
+            storage: Arc::clone(&self.peer_requests.storage),
             connectivity: Arc::clone(&self.connectivity),
             loads: self.peer_requests.loads.clone(),
             memory: self.memory.clone(),
@@ -181,7 +182,8 @@ impl Parts {
         let peers = self.peer_streams(StreamKind::Object);
         let storage = ObjectStorage::new(self.id(), self.directory(), peers, disk, bucket);
         self.peer_requests.storage.get_or_init(|| storage.clone());
-        let replicator = Replicator::new(storage.clone(), config.copy_bytes_per_second(), storage::Timing::default());
+        let rates = storage::Rates { copy: config.copy_bytes_per_second(), scrub: config.scrub_bytes_per_second() };
+        let replicator = Replicator::new(storage.clone(), rates, storage::Timing::default());
         tasks.spawn("replicator", |cancelled| async move { replicator.run(state_at_start, cancelled).await });
         Ok(storage)
     }

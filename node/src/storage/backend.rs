@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
@@ -25,6 +26,7 @@ use tokio_util::io::ReaderStream;
 use uuid::Uuid;
 
 use super::bucket::{Clients, describe};
+use super::checksums::{ChecksumBuilder, Checksums};
 use crate::config::Bucket;
 
 /// The size of the chunks written to a disk.
@@ -51,6 +53,12 @@ const CHECK_INTERVAL: u64 = 16 << 20;
 
 /// The lock file, held by the node that uses the folder.
 const LOCK: &str = "lock";
+
+/// The suffix that turns the key of an object into the key of its [`Checksums`].
+const CHECKSUMS_SUFFIX: &str = ".crc";
+
+/// Counts failed requests to a bucket.
+pub(super) const BUCKET_ERRORS_METRIC: &str = "plenary_storage_bucket_errors_total";
 
 /// Why a backend can't store or return an object. Nodes send this to each other.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -95,8 +103,15 @@ pub(crate) struct Backend {
     part: usize,
     /// The folder on a disk.
     folder: Option<Arc<PathBuf>>,
-    /// Locks the folder for as long as it is open.
-    _lock: Option<Arc<File>>,
+    lock: Option<Arc<Lock>>,
+}
+
+/// Locks a folder for as long as it is open.
+#[derive(Debug)]
+struct Lock {
+    _file: File,
+    /// When the folder was opened, by the clock of its file system.
+    since: SystemTime,
 }
 
 /// An entry in a backend's list of objects.
@@ -105,6 +120,8 @@ pub(crate) struct Listed {
     pub(super) id: ObjectId,
     pub(super) size: u64,
     pub(super) written_at: Timestamp,
+    /// Whether this is the file with the object's checksums, rather than its content.
+    pub(super) is_checksums: bool,
 }
 
 impl Backend {
@@ -119,11 +136,12 @@ impl Backend {
         if matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) {
             bail!("another node uses {}: give each node its own folder", shown());
         }
-        remove_parts(folder).with_context(shown)?;
+        let since = lock.metadata().and_then(|lock| lock.modified()).with_context(shown)?;
+        let lock = Some(Arc::new(Lock { _file: lock, since }));
         let store = LocalFileSystem::new_with_prefix(folder).with_context(shown)?.with_fsync(true);
         let (store, folder) = (Arc::new(store), Some(Arc::new(folder.to_owned())));
         let uploads = Arc::clone(&store) as _;
-        Ok(Self { store, uploads, prefix: Key::default(), part: DISK_PART, folder, _lock: Some(Arc::new(lock)) })
+        Ok(Self { store, uploads, prefix: Key::default(), part: DISK_PART, folder, lock })
     }
 
     /// Uses a bucket of S3 or an S3-compatible service. Nothing is sent yet.
@@ -136,7 +154,7 @@ impl Backend {
 
     pub(super) fn with_clients(Clients { uploads, requests }: Clients, prefix: Key) -> Self {
         let (store, uploads) = (Arc::new(requests), Arc::new(uploads));
-        Self { store, uploads, prefix, part: BUCKET_PART, folder: None, _lock: None }
+        Self { store, uploads, prefix, part: BUCKET_PART, folder: None, lock: None }
     }
 
     /// A bucket in memory.
@@ -144,13 +162,49 @@ impl Backend {
     pub(super) fn for_tests() -> Self {
         let store = Arc::new(object_store::memory::InMemory::new());
         let uploads = Arc::clone(&store) as _;
-        Self { store, uploads, prefix: Key::from("cluster"), part: BUCKET_PART, folder: None, _lock: None }
+        Self { store, uploads, prefix: Key::from("cluster"), part: BUCKET_PART, folder: None, lock: None }
+    }
+
+    /// Changes the content of an object, but not its checksums.
+    #[cfg(test)]
+    pub(super) async fn overwrite(&self, id: ObjectId, content: Vec<u8>) {
+        self.store.put(&self.key(id), content.into()).await.expect("written");
     }
 
     /// The key of an object. The end of its id is random, which spreads objects evenly over the folders.
     fn key(&self, id: ObjectId) -> Key {
         let name = id.uuid().as_simple().to_string();
         self.prefix.clone().join(&name[name.len() - 2..]).join(name.as_str())
+    }
+
+    fn checksums_key(&self, id: ObjectId) -> Key {
+        Key::parse(format!("{}{CHECKSUMS_SUFFIX}", self.key(id))).expect("a key stays valid with this suffix")
+    }
+
+    /// The folder on a disk; `None` for a bucket.
+    pub(super) fn folder(&self) -> Option<&Path> {
+        self.folder.as_deref().map(PathBuf::as_path)
+    }
+
+    /// Deletes the unfinished objects of earlier processes. This visits every file, and blocks meanwhile.
+    pub(super) fn remove_parts(&self) -> io::Result<()> {
+        self.folder().zip(self.lock.as_ref()).map_or(Ok(()), |(folder, lock)| remove_parts(folder, lock.since))
+    }
+
+    /// Classifies an error of the store.
+    fn fault(&self, error: &object_store::Error) -> Fault {
+        // Check the error text too, because a missing bucket has the same HTTP status as a missing object.
+        if matches!(error, object_store::Error::NotFound { .. }) && !error.to_string().contains("NoSuchBucket") {
+            return Fault::Missing;
+        }
+        self.count_error();
+        Fault::caused_by(error)
+    }
+
+    fn count_error(&self) {
+        if self.folder.is_none() {
+            metrics::counter!(BUCKET_ERRORS_METRIC).increment(1);
+        }
     }
 
     /// Whether `size` more bytes can be written.
@@ -163,14 +217,15 @@ impl Backend {
         self.check_room(size.unwrap_or(0))?;
         let writer = BufWriter::with_capacity(Arc::clone(&self.uploads), self.key(id), self.part);
         let writer = writer.with_max_concurrency(MAX_CONCURRENT_PARTS);
-        Ok(BackendWriter { backend: self.clone(), writer: Some(writer), unchecked: 0 })
+        let checksums = ChecksumBuilder::default();
+        Ok(BackendWriter { backend: self.clone(), id, writer: Some(writer), checksums, unchecked: 0 })
     }
 
-    /// Reads a range of an object.
+    /// Reads a range of an object, without verifying it.
     pub(crate) async fn read(&self, id: ObjectId, range: Range<u64>) -> Result<Content, Fault> {
         let wanted = (!range.is_empty()).then(|| GetRange::Bounded(range.clone()));
         let options = GetOptions { range: wanted, head: range.is_empty(), ..GetOptions::default() };
-        let found = self.store.get_opts(&self.key(id), options).await.map_err(fault)?;
+        let found = self.store.get_opts(&self.key(id), options).await.map_err(|error| self.fault(&error))?;
         if range.is_empty() {
             return Ok(stream::empty().boxed());
         }
@@ -181,26 +236,51 @@ impl Backend {
                 file.seek(io::SeekFrom::Start(found.range.start)).await.map_err(Fault::failed)?;
                 Ok(ReaderStream::with_capacity(file.take(length), READ_SIZE).boxed())
             }
-            GetResultPayload::Stream(parts) => Ok(parts.map_err(io::Error::from).boxed()),
+            GetResultPayload::Stream(parts) => {
+                let backend = self.clone();
+                Ok(parts.inspect_err(move |_| backend.count_error()).map_err(io::Error::from).boxed())
+            }
         }
     }
 
-    /// Deletes an object, if it is there.
-    pub(super) async fn delete(&self, id: ObjectId) -> Result<(), Fault> {
-        match self.store.delete(&self.key(id)).await.map_err(fault) {
-            Ok(()) | Err(Fault::Missing) => Ok(()),
+    /// Reads the checksums of an object of this size; `None` if they are absent or invalid.
+    pub(super) async fn read_checksums(&self, id: ObjectId, size: u64) -> Result<Option<Checksums>, Fault> {
+        let stored = async { self.store.get(&self.checksums_key(id)).await?.bytes().await };
+        match stored.await.map_err(|error| self.fault(&error)) {
+            Ok(stored) => Ok(Checksums::decode(id, size, stored)),
+            Err(Fault::Missing) => Ok(None),
             Err(fault) => Err(fault),
         }
     }
 
-    /// Lists all objects, skipping files whose names are not object ids.
+    /// Stores the checksums of an object. A failure is only logged, since the next read computes them again.
+    pub(super) async fn write_checksums(&self, id: ObjectId, checksums: &Checksums) {
+        if let Err(error) = self.store.put(&self.checksums_key(id), checksums.encode().into()).await {
+            let fault = self.fault(&error);
+            tracing::info!(%fault, object = %id, "could not store the checksums of an object");
+        }
+    }
+
+    /// Deletes an object and its checksums, if they are there.
+    pub(super) async fn delete(&self, id: ObjectId) -> Result<(), Fault> {
+        for key in [self.key(id), self.checksums_key(id)] {
+            match self.store.delete(&key).await.map_err(|error| self.fault(&error)) {
+                Ok(()) | Err(Fault::Missing) => {}
+                Err(fault) => return Err(fault),
+            }
+        }
+        Ok(())
+    }
+
+    /// Lists all objects and their checksums, skipping files with other names.
     pub(super) fn list(&self) -> BoxStream<'static, Result<Listed, Fault>> {
         let listed = |meta: object_store::ObjectMeta| {
-            let id = ObjectId::from_uuid(Uuid::try_parse(meta.location.filename()?).ok()?);
+            let (id, is_checksums) = parse_name(meta.location.filename()?)?;
             let written_at = Timestamp::from_millis(meta.last_modified.timestamp_millis());
-            Some(Listed { id, size: meta.size, written_at })
+            Some(Listed { id, size: meta.size, written_at, is_checksums })
         };
-        let all = self.store.list(Some(&self.prefix)).map_err(fault);
+        let backend = self.clone();
+        let all = self.store.list(Some(&self.prefix)).map_err(move |error| backend.fault(&error));
         all.try_filter_map(move |meta| std::future::ready(Ok(listed(meta)))).boxed()
     }
 }
@@ -209,8 +289,10 @@ impl Backend {
 #[derive(Debug)]
 pub(crate) struct BackendWriter {
     backend: Backend,
+    id: ObjectId,
     /// `None` once the object is complete.
     writer: Option<BufWriter>,
+    checksums: ChecksumBuilder,
     /// Bytes since the last check of the free space.
     unchecked: u64,
 }
@@ -222,6 +304,7 @@ impl BackendWriter {
             self.unchecked = 0;
             self.backend.check_room(0)?;
         }
+        self.checksums.add(part);
         let writer = self.writer.as_mut().expect("only `finish` takes it");
         let written = writer.write_all(part).await;
         written.map_err(|error| self.fault(&error))
@@ -230,11 +313,16 @@ impl BackendWriter {
     pub(crate) async fn finish(mut self) -> Result<(), Fault> {
         let mut writer = self.writer.take().expect("nothing else takes it");
         let written = writer.shutdown().await;
-        written.map_err(|error| self.fault(&error))
+        written.map_err(|error| self.fault(&error))?;
+        if let Some(checksums) = std::mem::take(&mut self.checksums).finish(self.id) {
+            self.backend.write_checksums(self.id, &checksums).await;
+        }
+        Ok(())
     }
 
     /// Classifies a write error. A full disk causes many different errors, so this checks the free space first.
     fn fault(&self, error: &io::Error) -> Fault {
+        self.backend.count_error();
         self.backend.check_room(0).err().unwrap_or_else(|| Fault::caused_by(error))
     }
 }
@@ -265,22 +353,23 @@ pub(crate) fn check_room(folder: &Path, size: u64) -> Result<(), Fault> {
     if has_room { Ok(()) } else { Err(Fault::Full { folder: folder.display().to_string() }) }
 }
 
-fn fault(error: object_store::Error) -> Fault {
-    // Check the error text too, because a missing bucket has the same HTTP status as a missing object.
-    let is_missing =
-        matches!(error, object_store::Error::NotFound { .. }) && !error.to_string().contains("NoSuchBucket");
-    if is_missing { Fault::Missing } else { Fault::caused_by(&error) }
+/// The object that a file belongs to, and whether the file has its checksums.
+fn parse_name(name: &str) -> Option<(ObjectId, bool)> {
+    let stem = name.strip_suffix(CHECKSUMS_SUFFIX);
+    Some((ObjectId::from_uuid(Uuid::try_parse(stem.unwrap_or(name)).ok()?), stem.is_some()))
 }
 
-/// Deletes the unfinished objects of a previous process. Their names have a `#` after the id.
-fn remove_parts(folder: &Path) -> io::Result<()> {
-    let is_part = |name: &str| name.split_once('#').is_some_and(|(id, _)| Uuid::try_parse(id).is_ok());
+/// Deletes the unfinished files that were last written before `since`. A `#` and a number follow their names.
+fn remove_parts(folder: &Path, since: SystemTime) -> io::Result<()> {
+    let is_part = |name: &str| name.split_once('#').is_some_and(|(name, _)| parse_name(name).is_some());
     for entry in fs::read_dir(folder)? {
-        let path = entry?.path();
-        if path.is_dir() {
-            remove_parts(&path)?;
-        } else if path.file_name().is_some_and(|name| is_part(&name.to_string_lossy())) {
-            fs::remove_file(&path)?;
+        let entry = entry?;
+        // A part of this process can disappear at any moment, so an error means that it is not old.
+        let is_old = || entry.metadata().and_then(|part| part.modified()).is_ok_and(|written| written < since);
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            remove_parts(&entry.path(), since)?;
+        } else if is_part(&entry.file_name().to_string_lossy()) && is_old() {
+            fs::remove_file(entry.path())?;
         }
     }
     Ok(())
@@ -310,8 +399,11 @@ mod tests {
         assert_eq!(read(&backend, id, 0..3_000_000).await, Ok(content.clone()));
         assert_eq!(read(&backend, id, 999..1_500_001).await, Ok(content[999..1_500_001].to_vec()));
         let all: Vec<Listed> = backend.list().try_collect().await.expect("listed");
-        assert_eq!(all.iter().map(|one| (one.id, one.size)).collect::<Vec<_>>(), [(id, 3_000_000)]);
+        let mut all: Vec<_> = all.iter().map(|one| (one.id, one.is_checksums, one.size)).collect();
+        all.sort_unstable();
+        assert_eq!(all, [(id, false, 3_000_000), (id, true, 52)]);
         backend.delete(id).await.expect("deleted");
+        assert_eq!(backend.list().count().await, 0);
         backend.delete(id).await.expect("deleted already");
         assert_eq!(read(&backend, id, 0..1).await, Err(Fault::Missing));
     }
@@ -331,13 +423,16 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         fs::create_dir(folder.path().join("07")).expect("a folder");
         let id = Uuid::from_u128(7).simple();
-        let [whole, part, other] =
-            [format!("07/{id}"), format!("07/{id}#1"), "07/#notes#".to_owned()].map(|name| folder.path().join(name));
-        for path in [&whole, &part, &other] {
-            fs::write(path, "x").expect("written");
+        let names =
+            [format!("{id}"), format!("{id}#1"), format!("{id}.crc#1"), "#notes#".to_owned(), format!("{id}#2")];
+        let [old @ .., new] = names.map(|name| folder.path().join("07").join(name));
+        for path in &old {
+            File::create(path).and_then(|file| file.set_modified(SystemTime::UNIX_EPOCH)).expect("written");
         }
-        Backend::on_disk(folder.path()).expect("a backend");
-        assert_eq!((whole.exists(), part.exists(), other.exists()), (true, false, true));
+        let backend = Backend::on_disk(folder.path()).expect("a backend");
+        fs::write(&new, "an upload of this process").expect("written");
+        backend.remove_parts().expect("removed");
+        assert_eq!((old.map(|path| path.exists()), new.exists()), ([true, false, false, true], true));
     }
 
     #[test]

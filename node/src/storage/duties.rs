@@ -2,21 +2,16 @@
 //! the work from the directory.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use plenary_directory::model::{FileId, MeetingId, Node, NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
+use plenary_directory::model::{Node, NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
 use plenary_directory::placement;
 use plenary_directory::state::{OBJECT_COPIES, State};
 
+use super::records::{RecordKey, Task};
+
 /// The maximum number of copies and deletions in one plan. Further work is left to the next plan.
 const MAX_PLANNED: usize = 1_000;
-
-/// An object and the file that it belongs to.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Task {
-    pub(super) meeting: MeetingId,
-    pub(super) file: FileId,
-    pub(super) object: StoredObject,
-}
 
 /// One node's share of the work.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -32,8 +27,6 @@ pub(super) struct Duties {
 /// The inputs of a plan besides the directory.
 #[derive(Debug, Default)]
 pub(super) struct Situation {
-    /// Copies on these nodes don't count.
-    pub(super) gone: BTreeSet<NodeId>,
     /// The number of candidates that have timed out without making a missing copy. All nodes agree on the order of the
     /// candidates, and each timeout lets one more candidate try.
     pub(super) turn: usize,
@@ -41,36 +34,72 @@ pub(super) struct Situation {
     pub(super) postponed: BTreeSet<ObjectId>,
 }
 
-/// The duties of `this` node.
-pub(super) fn duties(state: &State, this: NodeId, situation: &Situation) -> Duties {
-    let Situation { gone, turn, postponed } = situation;
-    let present: BTreeMap<NodeId, &Node> =
-        state.nodes().filter(|node| !gone.contains(&node.id)).map(|node| (node.id, node)).collect();
-    let wanted = OBJECT_COPIES.min(present.len());
-    let mut duties = Duties::default();
-    for (meeting, file, object) in state.objects() {
-        let ObjectPlace::Nodes(nodes) = &object.place else { continue };
-        let task = || Task { meeting, file, object: object.clone() };
-        let holders: Vec<&Node> = nodes.iter().filter_map(|node| present.get(node).copied()).collect();
-        if holders.len() < wanted {
-            duties.lacking += 1;
-            let is_free = |node: &&Node| node.status == NodeStatus::Up && !nodes.contains(&node.id);
-            let taken: Vec<&str> = holders.iter().map(|node| node.zone.as_str()).collect();
-            let others = placement::for_object(object.id, present.values().copied().filter(is_free), &taken);
-            // An object without a reachable copy has to wait until one of its nodes is back.
-            let is_possible = !holders.is_empty() && !postponed.contains(&object.id);
-            let is_mine = || others.iter().take(turn.saturating_add(1)).any(|node| node.id == this);
-            if is_possible && duties.fetch.len() < MAX_PLANNED && is_mine() {
-                duties.fetch.push(task());
-            }
-        } else if holders.len() > OBJECT_COPIES && holders.iter().all(|node| node.status == NodeStatus::Up) {
-            let is_kept = kept(object, &holders).contains(&this);
-            if nodes.contains(&this) && !is_kept && duties.release.len() < MAX_PLANNED {
-                duties.release.push(task());
-            }
+/// The objects with too few or too many copies. All objects are visited only when the set of nodes has changed.
+#[derive(Debug, Default)]
+pub(super) struct Backlog {
+    state: Arc<State>,
+    /// The nodes whose copies count.
+    present: BTreeSet<NodeId>,
+    lacking: BTreeSet<RecordKey>,
+    surplus: BTreeSet<RecordKey>,
+}
+
+impl Backlog {
+    /// Applies the changes since the last update. Copies on the nodes in `gone` don't count.
+    pub(super) fn update(&mut self, state: &Arc<State>, gone: &BTreeSet<NodeId>) {
+        let present = state.nodes().map(|node| node.id).filter(|node| !gone.contains(node)).collect();
+        let before = std::mem::replace(&mut self.state, Arc::clone(state));
+        if present != self.present {
+            *self = Self { state: Arc::clone(state), present, ..Self::default() };
+            return state.objects().for_each(|(meeting, file, object)| self.add((meeting, file), object));
+        }
+        for (meeting, file, _) in state.objects_changed_since(&before) {
+            self.lacking.remove(&(meeting, file));
+            self.surplus.remove(&(meeting, file));
+        }
+        before.objects_changed_since(state).for_each(|(meeting, file, object)| self.add((meeting, file), object));
+    }
+
+    fn add(&mut self, key: RecordKey, object: &StoredObject) {
+        let ObjectPlace::Nodes(nodes) = &object.place else { return };
+        let copies = nodes.iter().filter(|node| self.present.contains(node)).count();
+        if copies < OBJECT_COPIES.min(self.present.len()) {
+            self.lacking.insert(key);
+        } else if copies > OBJECT_COPIES {
+            self.surplus.insert(key);
         }
     }
-    duties
+
+    /// The duties of `this` node.
+    pub(super) fn duties(&self, this: NodeId, Situation { turn, postponed }: &Situation) -> Duties {
+        let present = self.state.nodes().filter(|node| self.present.contains(&node.id));
+        let present: BTreeMap<NodeId, &Node> = present.map(|node| (node.id, node)).collect();
+        let holders = |object: &StoredObject| -> Vec<&Node> {
+            object.place.nodes().iter().filter_map(|node| present.get(node).copied()).collect()
+        };
+        let fetch = self.select(&self.lacking, |object| {
+            let is_free = |node: &&Node| node.status == NodeStatus::Up && !object.place.nodes().contains(&node.id);
+            let taken: Vec<&str> = holders(object).iter().map(|node| node.zone.as_str()).collect();
+            // An object without a reachable copy has to wait until one of its nodes is back.
+            if taken.is_empty() || postponed.contains(&object.id) || object.place.nodes().contains(&this) {
+                return false;
+            }
+            let others = placement::for_object(object.id, present.values().copied().filter(is_free), &taken);
+            others.iter().take(turn.saturating_add(1)).any(|node| node.id == this)
+        });
+        let release = self.select(&self.surplus, |object| {
+            let holders = holders(object);
+            let are_up = holders.iter().all(|node| node.status == NodeStatus::Up);
+            are_up && object.place.nodes().contains(&this) && !kept(object, &holders).contains(&this)
+        });
+        Duties { fetch, release, lacking: self.lacking.len() }
+    }
+
+    fn select(&self, keys: &BTreeSet<RecordKey>, is_mine: impl Fn(&StoredObject) -> bool) -> Vec<Task> {
+        let records =
+            keys.iter().filter_map(|&(meeting, file)| Some((meeting, file, self.state.object(meeting, file)?)));
+        records.filter(|(.., object)| is_mine(object)).take(MAX_PLANNED).map(Task::from).collect()
+    }
 }
 
 /// Whether an object has fewer listed copies than it should.

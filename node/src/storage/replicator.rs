@@ -6,28 +6,43 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use futures_util::{StreamExt, stream};
+use futures_util::future::join_all;
+use futures_util::{FutureExt, StreamExt, stream};
 use plenary_directory::directory::ProposeError;
-use plenary_directory::model::{FileId, MeetingId, NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
+use plenary_directory::model::{FileId, MeetingId, NodeId, NodeStatus, ObjectId, StoredObject};
 use plenary_directory::state::{Command, Event, EventKind, ObjectCommand, State};
 use tokio::sync::{Mutex, watch};
-use tokio::task::spawn_blocking;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::backend::{Backend, Fault};
-use super::duties::{Duties, Situation, Task, duties, lacks_copies};
+use super::backend::{BUCKET_ERRORS_METRIC, Backend, Fault};
+use super::duties::{Backlog, Duties, Situation, lacks_copies};
+use super::findings::DAMAGED_METRIC;
 use super::inventory::{Counts, Inventory};
+use super::jobs::Job;
+use super::records::{Task, compute};
+use super::repair::REPAIRED_METRIC;
+use super::scrub::SCRUBBED_METRIC;
 use super::throttle::Throttle;
 use super::{ObjectStorage, Timing};
 
 /// How many objects are copied at the same time.
-const MAX_CONCURRENT_COPIES: usize = 8;
+pub(super) const MAX_CONCURRENT_COPIES: usize = 8;
+
+/// The limits of this node's background work, in bytes per second.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Rates {
+    /// For new copies, repairs and the move to a bucket.
+    pub(crate) copy: u64,
+    /// 0 turns the scrub off.
+    pub(crate) scrub: u64,
+}
 
 /// Maintains the copies on this node.
 pub(crate) struct Replicator {
     pub(super) storage: ObjectStorage,
-    throttle: Throttle,
+    pub(super) throttle: Throttle,
+    pub(super) scrub_throttle: Option<Throttle>,
     pub(super) timing: Timing,
     /// Objects that are being copied to this node: they must not be deleted here meanwhile.
     arriving: Mutex<BTreeSet<ObjectId>>,
@@ -87,17 +102,55 @@ impl Absences {
 }
 
 impl Replicator {
-    /// Creates the replicator. `copy_rate` is this node's limit for copying, in bytes per second.
-    pub(crate) fn new(storage: ObjectStorage, copy_rate: u64, timing: Timing) -> Self {
-        let (throttle, looks) = (Throttle::new(copy_rate), watch::Sender::new(0));
-        Self { storage, throttle, timing, arriving: Mutex::default(), damaged: Mutex::default(), looks }
+    pub(crate) fn new(storage: ObjectStorage, rates: Rates, timing: Timing) -> Self {
+        let (throttle, looks) = (Throttle::new(rates.copy), watch::Sender::new(0));
+        let scrub_throttle = (rates.scrub > 0).then(|| Throttle::new(rates.scrub));
+        Self { storage, throttle, scrub_throttle, timing, arriving: Mutex::default(), damaged: Mutex::default(), looks }
     }
 
     /// Runs until cancelled. `seen` is this node's state at startup, before it caught up. Comparing with it finds the
     /// objects that were deleted while the node was down.
     pub(crate) async fn run(self, seen: Arc<State>, cancelled: CancellationToken) {
-        let work = async { tokio::join!(self.delete_removed(seen), self.replicate(), self.sweep(), self.count()) };
+        // An alert on the increase of a counter needs a first value.
+        for name in [BUCKET_ERRORS_METRIC, DAMAGED_METRIC, REPAIRED_METRIC, SCRUBBED_METRIC] {
+            metrics::counter!(name).increment(0);
+        }
+        let work = join_all([
+            self.delete_removed(seen).boxed(),
+            self.replicate().boxed(),
+            self.record_missing().boxed(),
+            self.repair_damaged().boxed(),
+            self.sweep().boxed(),
+            self.scrub().boxed(),
+            self.run_jobs().boxed(),
+            self.count().boxed(),
+        ]);
         cancelled.run_until_cancelled(work).await;
+    }
+
+    /// Runs the jobs that the operator starts.
+    async fn run_jobs(&self) {
+        let jobs = &self.storage.jobs;
+        loop {
+            let job = jobs.next().await;
+            let outcome = tokio::select! {
+                outcome = self.run_job(job) => outcome,
+                () = jobs.cancelled() => Err("it was cancelled; run the command again to continue".to_owned()),
+            };
+            tracing::info!(?job, ?outcome, "a `plenary storage` command has ended");
+            jobs.update(|status| status.outcome = Some(outcome));
+        }
+    }
+
+    async fn run_job(&self, job: Job) -> Result<(), String> {
+        let no_bucket = "this node has no bucket: configure `storage.bucket` on all nodes, and restart them";
+        let bucket = self.storage.bucket.as_ref().ok_or(no_bucket)?;
+        match job {
+            Job::Move => return self.move_to_bucket(bucket).await,
+            Job::CountOrphans => self.count_kept_orphans(&bucket.backend).await.map(drop),
+            Job::DeleteOrphans => self.delete_kept_orphans(&bucket.backend).await,
+        }
+        .map_err(|error| error.to_string())
     }
 
     /// Deletes objects as soon as the directory does, starting with the changes since the state `seen`.
@@ -108,24 +161,19 @@ impl Replicator {
         loop {
             ticks.tick().await;
             let state = directory.read_local();
-            let is_ours = |object: &StoredObject| match &object.place {
-                ObjectPlace::Nodes(nodes) => nodes.contains(&self.storage.node),
-                ObjectPlace::Bucket => true,
-            };
-            let changed = state.objects_changed_since(&seen).filter(|(_, _, before)| is_ours(before));
-            let changed: Vec<Task> =
-                changed.map(|(meeting, file, before)| Task { meeting, file, object: before.clone() }).collect();
+            // Only the leader deletes from the bucket.
+            let bucket = self.storage.bucket.as_ref().filter(|_| self.is_leader()).map(|bucket| &bucket.backend);
+            let (now, before) = (Arc::clone(&state), Arc::clone(&seen));
+            let changed = compute(move || changed_records(&now, &before)).await;
             let new = state.events_since(seen.revision()).into_iter().flatten().filter_map(deleted_object);
             let unseen: Vec<(MeetingId, FileId, ObjectId)> = new.collect();
-            // Only the leader deletes from the bucket.
-            let bucket = self.storage.bucket.as_ref().filter(|_| self.is_leader());
             for task in changed {
-                match (&task.object.place, bucket) {
-                    (ObjectPlace::Nodes(_), _) => self.delete_unneeded(&task).await,
-                    (ObjectPlace::Bucket, Some(bucket)) if !is_listed(&state, &task) => {
-                        delete(bucket, task.object.id).await;
-                    }
-                    (ObjectPlace::Bucket, _) => {}
+                if task.object.place.nodes().contains(&self.storage.node) {
+                    self.delete_unneeded(&task).await;
+                }
+                // The bucket can also have an object that was last seen on the disks, because a move had begun.
+                if let Some(bucket) = bucket.filter(|_| !is_listed(&state, &task)) {
+                    delete(bucket, task.object.id).await;
                 }
             }
             for (meeting, file, object) in unseen {
@@ -161,7 +209,7 @@ impl Replicator {
         let now = state.object(meeting, file).filter(|now| now.id == object);
         let is_kept = now.is_some_and(|now| now.place.nodes().contains(&self.storage.node) || is_useful(&state, now));
         if !is_kept && !arriving.contains(&object) {
-            delete(&self.storage.disk, object).await;
+            delete(&self.storage.disk.backend, object).await;
         }
     }
 
@@ -178,14 +226,14 @@ impl Replicator {
         loop {
             ticks.tick().await;
             let state = self.storage.directory.read_local();
-            let counted = spawn_blocking(move || (inventory.update(state), inventory)).await;
-            // This fails only when the process is about to end.
-            let Ok((Counts { held, held_bytes, lacking }, same)) = counted else { return };
+            let (Counts { held, held_bytes, lacking }, same) =
+                compute(move || (inventory.update(state), inventory)).await;
             inventory = same;
             for (name, value) in [
                 ("plenary_storage_objects", held as f64),
                 ("plenary_storage_bytes", held_bytes as f64),
                 ("plenary_storage_lacking_copies", lacking as f64),
+                ("plenary_storage_damaged_copies", self.storage.findings.damaged() as f64),
             ] {
                 metrics::gauge!(name).set(value);
             }
@@ -194,7 +242,7 @@ impl Replicator {
 
     /// Restores missing copies and releases surplus ones.
     async fn replicate(&self) {
-        let mut absences = Absences::default();
+        let (mut absences, mut backlog) = (Absences::default(), Backlog::default());
         let mut ticks = interval(self.timing.tick);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut next, mut lacking) = (Instant::now(), 0);
@@ -202,32 +250,36 @@ impl Replicator {
             let now = ticks.tick().await;
             let state = self.storage.directory.read_local();
             let is_changed = absences.update(&state, now, self.timing.absence);
+            let gone = absences.gone.clone();
+            backlog = compute(move || {
+                backlog.update(&state, &gone);
+                backlog
+            })
+            .await;
             if !is_changed && now < next {
                 continue;
             }
             if lacking == 0 {
                 absences.changed = Some(now);
             }
-            let progress = self.work(state, &absences, now).await;
+            let (this, situation) = (self.storage.node, self.situation(&absences, now).await);
+            let duties;
+            (duties, backlog) = compute(move || (backlog.duties(this, &situation), backlog)).await;
+            let progress = self.work(duties).await;
             lacking = progress.lacking;
             next = Instant::now() + if progress.has_changed { Duration::ZERO } else { self.timing.check };
             self.looks.send_modify(|looks| *looks += 1);
         }
     }
 
-    /// Carries out one round of the plan.
-    async fn work(&self, state: Arc<State>, absences: &Absences, now: Instant) -> Progress {
+    async fn situation(&self, absences: &Absences, now: Instant) -> Situation {
         let mut damaged = self.damaged.lock().await;
         damaged.retain(|_, until| *until > now);
-        let postponed = damaged.keys().copied().collect();
-        drop(damaged);
-        let (this, turn) = (self.storage.node, absences.turn(now, self.timing.check));
-        let situation = Situation { gone: absences.gone.clone(), turn, postponed };
-        let found = spawn_blocking(move || duties(&state, this, &situation)).await;
-        let Ok(Duties { fetch, release, lacking }) = found else {
-            // Planning fails only when the process is about to end.
-            return Progress { has_changed: false, lacking: 0 };
-        };
+        Situation { turn: absences.turn(now, self.timing.check), postponed: damaged.keys().copied().collect() }
+    }
+
+    /// Carries out one round of the plan.
+    async fn work(&self, Duties { fetch, release, lacking }: Duties) -> Progress {
         let is_full = AtomicBool::new(false);
         // Stop copying after a while, so that the next plan uses the current state.
         let fetched = stream::iter(fetch).take_until(sleep(self.timing.check)).map(|task| self.fetch(task, &is_full));
@@ -313,6 +365,13 @@ impl Replicator {
             }
         }
     }
+}
+
+/// The old records of the objects that were changed or deleted. Equal records are skipped, since a state that came from
+/// a snapshot shares none of its records with the state before it.
+fn changed_records(state: &State, before: &State) -> Vec<Task> {
+    let changed = state.objects_changed_since(before);
+    changed.filter(|(meeting, file, old)| state.object(*meeting, *file) != Some(*old)).map(Task::from).collect()
 }
 
 /// The object that a `NewObjectDeleted` event names. This node may never have seen the object's record.

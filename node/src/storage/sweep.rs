@@ -7,12 +7,15 @@ use std::sync::Arc;
 use futures_util::TryStreamExt;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::ReadError;
-use plenary_directory::model::{NodeId, ObjectId, StoredObject, Timestamp};
+use plenary_directory::model::{NodeId, ObjectId, Timestamp};
 use plenary_directory::state::{ObjectCommand, State};
 use tokio::time::sleep;
 
-use super::backend::{Backend, Fault, Listed};
-use super::duties::{Task, lacks_copies};
+use super::backend::{Fault, Listed};
+use super::duties::lacks_copies;
+use super::jobs::Amount;
+use super::orphans::KEPT_METRIC;
+use super::records::{self, Task};
 use super::replicator::{Replicator, delete};
 
 /// Objects without a record are deleted at this age. Younger objects may be about to get a record.
@@ -23,26 +26,67 @@ const BUCKET_ORPHAN_AGE_MS: i64 = 24 * 3_600_000;
 
 /// Why a sweep could not run.
 #[derive(Debug, thiserror::Error)]
-enum SweepError {
+pub(super) enum SweepError {
     #[error(transparent)]
     Directory(#[from] ReadError),
     #[error(transparent)]
     Storage(#[from] Fault),
 }
 
+/// Listed objects that the directory does not expect.
+#[derive(Debug, Default)]
+pub(super) struct Unknown(BTreeMap<ObjectId, Listed>);
+
+impl Unknown {
+    /// Adds an entry. Checksums count only if their object is absent, so that they are deleted too.
+    pub(super) fn add(&mut self, found: Listed) {
+        if !found.is_checksums || !self.0.contains_key(&found.id) {
+            self.0.insert(found.id, found);
+        }
+    }
+
+    pub(super) fn remove(&mut self, id: ObjectId) -> Option<Listed> {
+        self.0.remove(&id)
+    }
+
+    pub(super) fn ids(&self) -> impl Iterator<Item = ObjectId> {
+        self.0.keys().copied()
+    }
+
+    pub(super) fn into_listed(self) -> impl Iterator<Item = Listed> {
+        self.0.into_values()
+    }
+}
+
 impl Replicator {
     /// Sweeps at regular intervals.
     pub(super) async fn sweep(&self) {
+        let disk = self.storage.disk.backend.clone();
+        if let Err(error) = records::compute(move || disk.remove_parts()).await {
+            tracing::warn!(%error, "could not delete the unfinished files of an earlier process");
+        }
+        let mut reported = Amount::default();
         loop {
             let swept = async {
                 self.sweep_disk().await?;
                 match self.storage.bucket.as_ref().filter(|_| self.is_leader()) {
-                    Some(bucket) => self.sweep_bucket(bucket).await,
-                    None => Ok(()),
+                    Some(bucket) => self.sweep_bucket(&bucket.backend, time_before(BUCKET_ORPHAN_AGE_MS)).await,
+                    None => Ok(Amount::default()),
                 }
             };
             let pause = match swept.await {
-                Ok(()) => self.timing.sweep,
+                Ok(kept) => {
+                    metrics::gauge!(KEPT_METRIC).set(kept.objects as f64);
+                    if std::mem::replace(&mut reported, kept) != kept && kept.objects > 0 {
+                        tracing::warn!(
+                            files = kept.objects,
+                            bytes = kept.bytes,
+                            "the bucket has files that the restored backup does not know; they are kept until you run \
+                             `plenary storage orphans --delete`"
+                        );
+                    }
+                    self.timing.sweep
+                }
                 // Retry sooner if the directory is unavailable, for example while the cluster is starting.
                 Err(SweepError::Directory(_)) => self.timing.check,
                 Err(SweepError::Storage(fault)) => {
@@ -55,84 +99,78 @@ impl Replicator {
     }
 
     async fn sweep_disk(&self) -> Result<(), SweepError> {
-        let node = self.storage.node;
-        // Read the records before listing the disk, so that every recorded object must appear in the list.
-        let mut missing = sizes_on(&*self.current_state().await?, node);
-        let mut unlisted: BTreeMap<ObjectId, Listed> = BTreeMap::new();
-        let mut all = self.storage.disk.list();
-        while let Some(found) = all.try_next().await? {
-            match missing.get(&found.id) {
-                Some(size) if *size == found.size => {
-                    missing.remove(&found.id);
+        let (missing, mut unknown) = self.compare_disk().await?;
+        let suspects = missing.iter().copied().chain(unknown.ids()).collect();
+        let state = self.current_state().await?;
+        let (mut lost, mut elsewhere) = (Vec::new(), Vec::new());
+        for task in records::find(Arc::clone(&state), suspects).await {
+            let is_held = task.object.place.nodes().contains(&self.storage.node);
+            match unknown.remove(task.object.id) {
+                None if is_held => lost.push(task),
+                Some(found) if !is_held => {
+                    elsewhere.push((!found.is_checksums && lacks_copies(&state, &task.object), task))
                 }
-                // The copy is truncated, so it still counts as missing.
-                Some(_) => {}
-                None => {
-                    unlisted.insert(found.id, found);
-                }
+                None | Some(_) => {}
             }
         }
-        let state = self.current_state().await?;
-        let known = sizes_on(&state, node);
-        let lost: BTreeSet<ObjectId> = missing.into_keys().filter(|id| known.contains_key(id)).collect();
-        self.storage.report_losses(&lost).await;
-
-        unlisted.retain(|id, _| !known.contains_key(id));
-        let elsewhere = state.objects().filter(|(_, _, object)| unlisted.contains_key(&object.id));
-        let elsewhere: Vec<(Task, bool)> = elsewhere
-            .map(|(meeting, file, object)| {
-                (Task { meeting, file, object: object.clone() }, lacks_copies(&state, object))
-            })
-            .collect();
-        for (task, is_useful) in elsewhere {
-            unlisted.remove(&task.object.id);
+        drop(state);
+        self.record_losses(lost).await;
+        for (is_useful, task) in elsewhere {
             if is_useful { self.readopt(&task).await } else { self.delete_unneeded(&task).await }
         }
         let oldest = time_before(ORPHAN_AGE_MS);
-        for orphan in unlisted.into_values().filter(|found| found.written_at < oldest) {
-            delete(&self.storage.disk, orphan.id).await;
+        for orphan in unknown.into_listed().filter(|found| found.written_at < oldest) {
+            delete(&self.storage.disk.backend, orphan.id).await;
         }
         Ok(())
+    }
+
+    /// Returns the objects that are missing or truncated on this disk, and those that it should not have.
+    async fn compare_disk(&self) -> Result<(BTreeSet<ObjectId>, Unknown), SweepError> {
+        // Read the records before listing the disk, so that every recorded object must appear in the list.
+        let (state, node) = (self.current_state().await?, self.storage.node);
+        let expected = records::compute(move || sizes_on(&state, node)).await;
+        let (mut is_found, mut unknown) = (vec![false; expected.len()], Unknown::default());
+        let mut all = self.storage.disk.backend.list();
+        while let Some(found) = all.try_next().await? {
+            match expected.binary_search_by_key(&found.id, |(id, _)| *id) {
+                Ok(at) => is_found[at] |= !found.is_checksums && found.size == expected[at].1,
+                Err(_) => unknown.add(found),
+            }
+        }
+        let missing = expected.into_iter().zip(is_found).filter(|(_, is_found)| !is_found);
+        Ok((missing.map(|((id, _), _)| id).collect(), unknown))
     }
 
     /// Records a copy that has reappeared on this disk, for example after the disk was unmounted for a while.
     async fn readopt(&self, task: &Task) {
         let Task { meeting, file, object } = task;
-        match self.storage.is_intact(object).await {
-            Ok(true) => {
+        match self.storage.disk.verify(object.id, object.into(), None).await {
+            Ok(_) => {
                 let (meeting, file, object, node) = (*meeting, *file, object.id, self.storage.node);
                 if let Err(fault) = self.propose(ObjectCommand::AddCopy { meeting, file, object, node }).await {
                     tracing::debug!(%fault, %object, "could not record a copy that has reappeared on disk");
                 }
             }
-            Ok(false) => self.delete_damaged(task).await,
+            Err(Fault::Damaged { .. }) => self.delete_damaged(task).await,
             Err(fault) => {
                 tracing::info!(%fault, object = %object.id, "could not read a copy that has reappeared on disk")
             }
         }
     }
 
-    async fn sweep_bucket(&self, bucket: &Backend) -> Result<(), SweepError> {
-        let listed: Vec<Listed> = bucket.list().try_collect().await?;
-        let state = self.current_state().await?;
-        let known: BTreeSet<ObjectId> = state.objects().map(|(_, _, object)| object.id).collect();
-        let oldest = time_before(BUCKET_ORPHAN_AGE_MS);
-        for orphan in listed.into_iter().filter(|found| !known.contains(&found.id) && found.written_at < oldest) {
-            delete(bucket, orphan.id).await;
-        }
-        Ok(())
-    }
-
     /// Reads the latest state. With a stale state, the sweep could delete objects that do have a record.
-    async fn current_state(&self) -> Result<Arc<State>, ReadError> {
+    pub(super) async fn current_state(&self) -> Result<Arc<State>, ReadError> {
         self.storage.directory.read_linearizable().await
     }
 }
 
-/// The sizes of the objects that a node should have.
-fn sizes_on(state: &State, node: NodeId) -> BTreeMap<ObjectId, u64> {
-    let is_there = |object: &StoredObject| object.place.nodes().contains(&node);
-    state.objects().filter(|(_, _, object)| is_there(object)).map(|(_, _, object)| (object.id, object.size)).collect()
+/// The objects that a node should have, with their sizes, sorted by id.
+fn sizes_on(state: &State, node: NodeId) -> Vec<(ObjectId, u64)> {
+    let held = state.objects().filter(|(.., object)| object.place.nodes().contains(&node));
+    let mut sizes: Vec<(ObjectId, u64)> = held.map(|(.., object)| (object.id, object.size)).collect();
+    sizes.sort_unstable();
+    sizes
 }
 
 /// The time `age` milliseconds ago, by the system clock, which also sets file modification times.

@@ -1,10 +1,14 @@
 //! Three nodes in one process, which share a directory.
 
-use std::collections::BTreeMap;
+mod damage;
+mod jobs;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::{TryStreamExt, stream};
 use parking_lot::Mutex;
 use plenary_api::ports::storage::Storage;
@@ -21,6 +25,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::backend::Fault;
+use super::duties::{Backlog, Situation};
 use super::inventory::{Counts, Inventory};
 use super::*;
 
@@ -55,6 +60,7 @@ struct Cluster {
     folders: BTreeMap<NodeId, TempDir>,
     storages: Vec<ObjectStorage>,
     replicators: JoinSet<()>,
+    rates: Rates,
 }
 
 fn meeting() -> MeetingId {
@@ -72,6 +78,29 @@ fn file_of(object: &StoredObject) -> FileId {
 
 fn content(size: usize) -> Vec<u8> {
     (0..size).map(|at| u8::try_from(at % 251).expect("small")).collect()
+}
+
+fn short_timing() -> Timing {
+    Timing { tick: TICK, absence: TICK, check: TICK * 5, sweep: TICK * 10, ..Timing::default() }
+}
+
+/// Flips a bit of a file.
+fn flip(path: &Path, at: usize) {
+    let mut content = std::fs::read(path).expect("read");
+    content[at] ^= 1;
+    // Replace the file in one step, so that a sweep never finds it truncated.
+    let next = path.with_extension("next");
+    std::fs::write(&next, content).and_then(|()| std::fs::rename(&next, path)).expect("written");
+}
+
+async fn until(what: &str, is_done: impl AsyncFn() -> bool) {
+    let mut ticks = tokio::time::interval(Duration::from_millis(2));
+    let done = async {
+        while !is_done().await {
+            ticks.tick().await;
+        }
+    };
+    tokio::time::timeout(DEADLINE, done).await.expect(what);
 }
 
 impl Cluster {
@@ -120,14 +149,19 @@ impl Cluster {
             folders.insert(node, folder);
             storages.push(storage);
         }
-        Self { directory, network, folders, storages, replicators: JoinSet::new() }
+        Self {
+            directory,
+            network,
+            folders,
+            storages,
+            replicators: JoinSet::new(),
+            rates: Rates { copy: 1 << 30, scrub: 0 },
+        }
     }
 
     /// Starts the replicators of all nodes, with short intervals.
     fn keep(&mut self) {
-        let short = TICK;
-        let timing = Timing { tick: short, absence: short, check: short * 5, sweep: short * 10 };
-        self.keep_since(&self.directory.read_local(), timing);
+        self.keep_since(&self.directory.read_local(), short_timing());
     }
 
     /// Starts the replicators as if the nodes had started with the state `seen`. Returns how often each has checked for
@@ -135,7 +169,7 @@ impl Cluster {
     fn keep_since(&mut self, seen: &Arc<State>, timing: Timing) -> Vec<watch::Receiver<usize>> {
         let mut looks = Vec::new();
         for storage in &self.storages {
-            let replicator = Replicator::new(storage.clone(), 1 << 30, timing);
+            let replicator = Replicator::new(storage.clone(), self.rates, timing);
             looks.push(replicator.looks.subscribe());
             self.replicators.spawn(replicator.run(Arc::clone(seen), CancellationToken::new()));
         }
@@ -168,9 +202,19 @@ impl Cluster {
     }
 
     async fn read(&self, from: usize, object: &StoredObject) -> Result<Vec<u8>, String> {
-        let read = self.storages[from].read(object.clone(), 0..object.size).await.map_err(|error| error.to_string())?;
+        self.read_range(from, object, 0..object.size).await
+    }
+
+    async fn read_range(&self, from: usize, object: &StoredObject, range: Range<u64>) -> Result<Vec<u8>, String> {
+        let read = self.storages[from].read(object.clone(), range).await.map_err(|error| error.to_string())?;
         let parts: Vec<Bytes> = read.try_collect().await.map_err(|error| error.to_string())?;
         Ok(parts.concat())
+    }
+
+    /// The file with a node's copy of an object.
+    fn path(&self, node: NodeId, object: &StoredObject) -> PathBuf {
+        let name = object.id.uuid().as_simple().to_string();
+        self.folders[&node].path().join(&name[30..]).join(&name)
     }
 
     /// Simulates the end of a node's process.
@@ -200,7 +244,7 @@ impl Cluster {
     async fn holders(&self, object: &StoredObject) -> Vec<NodeId> {
         let mut holders = Vec::new();
         for storage in &self.storages {
-            if storage.disk.read(object.id, 0..object.size).await.is_ok() {
+            if storage.disk.backend.read(object.id, 0..object.size).await.is_ok() {
                 holders.push(storage.node);
             }
         }
@@ -316,7 +360,7 @@ async fn the_second_copy_is_made_as_soon_as_there_is_a_second_node() {
     assert_eq!(object.place.nodes(), [NodeId::new(1)]);
     // Without a change, no node checks for missing copies during this test.
     let late = DEADLINE * 10;
-    let timing = Timing { tick: TICK, absence: late, check: late, sweep: late };
+    let timing = Timing { tick: TICK, absence: late, check: late, sweep: late, scrub: late };
     for mut looks in cluster.keep_since(&cluster.directory.read_local(), timing) {
         let looked = tokio::time::timeout(DEADLINE, looks.wait_for(|looks| *looks > 0)).await;
         looked.expect("in time").expect("the node looks after its objects");
@@ -360,6 +404,25 @@ async fn copies_on_a_lost_node_are_missing_at_once() {
     assert_eq!(count(), (1, 1_000, 0));
     cluster.delete_meeting().await;
     assert_eq!(count(), (0, 0, 0));
+}
+
+#[tokio::test]
+async fn the_backlog_follows_the_changes_of_objects_and_nodes() {
+    let cluster = Cluster::of_three().await;
+    let mut backlog = Backlog::default();
+    let mut lacking = |gone: &[NodeId]| {
+        backlog.update(&cluster.directory.read_local(), &gone.iter().copied().collect::<BTreeSet<_>>());
+        backlog.duties(NodeId::new(1), &Situation::default()).lacking
+    };
+    assert_eq!(lacking(&[]), 0);
+    let object = cluster.store(&content(1_000), || ()).await.expect("stored");
+    let (meeting, file, node) = (meeting(), file_of(&object), object.place.nodes()[1]);
+    assert_eq!([lacking(&[]), lacking(&[node]), lacking(&[])], [0, 1, 0]);
+    let loss = ObjectCommand::RemoveCopy { meeting, file, object: object.id, node, is_lost: true };
+    cluster.directory.propose(None, Command::Object(loss)).await.expect("recorded");
+    assert_eq!(lacking(&[]), 1);
+    cluster.delete_meeting().await;
+    assert_eq!(lacking(&[]), 0);
 }
 
 #[tokio::test]

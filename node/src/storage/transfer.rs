@@ -13,7 +13,9 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio_util::codec::{Framed, LengthDelimitedCodec};
 
+use super::ObjectStorage;
 use super::backend::{Backend, Fault};
+use super::summary::Expected;
 
 /// The maximum size of a part.
 const MAX_PART: usize = 1 << 20;
@@ -25,7 +27,16 @@ enum Request {
     /// Store an object.
     Write { object: ObjectId, size: Option<u64> },
     /// Send a range of an object.
-    Read { object: ObjectId, start: u64, end: u64 },
+    Read {
+        object: ObjectId,
+        start: u64,
+        end: u64,
+        /// If set, send only verified content. Nodes of release 0.2.0 neither send nor read this field.
+        #[serde(default)]
+        expected: Option<Expected>,
+    },
+    /// Say whether the bucket has an object.
+    FindInBucket { object: ObjectId },
 }
 
 /// The response to a request. A write gets a second response when it is complete.
@@ -78,9 +89,14 @@ impl PeerWriter {
 }
 
 /// Reads a range of an object from another node.
-pub(super) async fn read(stream: PeerStream, object: ObjectId, range: Range<u64>) -> Result<Content, Fault> {
+pub(super) async fn read(
+    stream: PeerStream,
+    object: ObjectId,
+    expected: Option<Expected>,
+    range: Range<u64>,
+) -> Result<Content, Fault> {
     let mut frames = frames(stream);
-    send(&mut frames, &Request::Read { object, start: range.start, end: range.end }).await?;
+    send(&mut frames, &Request::Read { object, start: range.start, end: range.end, expected }).await?;
     receive::<Answer>(&mut frames).await??;
     let parts = stream::try_unfold(frames, |mut frames| async move {
         match frames.next().await.transpose()? {
@@ -92,30 +108,38 @@ pub(super) async fn read(stream: PeerStream, object: ObjectId, range: Range<u64>
     Ok(parts.boxed())
 }
 
-/// Serves another node's request. If the requested object is missing, the error holds its id.
-pub(super) async fn serve(backend: &Backend, stream: PeerStream) -> Result<(), Missing> {
+/// Checks that another node finds an object in its bucket.
+pub(super) async fn find_in_bucket(stream: PeerStream, object: ObjectId) -> Result<(), Fault> {
+    let mut frames = frames(stream);
+    send(&mut frames, &Request::FindInBucket { object }).await?;
+    receive::<Answer>(&mut frames).await?
+}
+
+/// Serves another node's request.
+pub(super) async fn serve(storage: &ObjectStorage, stream: PeerStream) {
     let mut frames = frames(stream);
     let served = match receive(&mut frames).await {
-        Ok(Request::Write { object, size }) => take(backend, &mut frames, object, size).await,
-        Ok(Request::Read { object, start, end }) => match give(backend, &mut frames, object, start..end).await {
-            Err(Fault::Missing) => return Err(Missing(object)),
-            other => other,
-        },
+        Ok(Request::Write { object, size }) => take(&storage.disk.backend, &mut frames, object, size).await,
+        Ok(Request::Read { object, start, end, expected }) => {
+            give(&mut frames, storage.open_here(object, expected, start..end).await).await
+        }
+        Ok(Request::FindInBucket { object }) => {
+            let answer: Answer = match &storage.bucket {
+                Some(bucket) => bucket.backend.read(object, 0..0).await.map(drop),
+                None => Err(Fault::failed("it has no `storage.bucket.name`")),
+            };
+            send(&mut frames, &answer).await
+        }
         Err(fault) => Err(fault),
     };
     if let Err(fault) = served {
         tracing::debug!(%fault, "could not transfer an object to or from another node");
     }
-    Ok(())
 }
 
 fn answer_to<T>(result: &Result<T, Fault>) -> Answer {
     result.as_ref().map_or_else(|fault| Err(fault.clone()), |_| Ok(()))
 }
-
-/// An object that this node should have, but does not.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Missing(pub(super) ObjectId);
 
 async fn take(backend: &Backend, frames: &mut Frames, object: ObjectId, size: Option<u64>) -> Result<(), Fault> {
     let begun = backend.write(object, size);
@@ -135,12 +159,12 @@ async fn take(backend: &Backend, frames: &mut Frames, object: ObjectId, size: Op
     written
 }
 
-async fn give(backend: &Backend, frames: &mut Frames, object: ObjectId, range: Range<u64>) -> Result<(), Fault> {
-    let found = backend.read(object, range).await;
+async fn give(frames: &mut Frames, found: Result<Content, Fault>) -> Result<(), Fault> {
     send(frames, &answer_to(&found)).await?;
     let mut content = found?;
     while let Some(part) = content.next().await {
-        frames.feed(part.map_err(Fault::failed)?).await.map_err(Fault::failed)?;
+        // Flush each part, so that the reader gets all blocks before a damaged one.
+        frames.send(part.map_err(Fault::failed)?).await.map_err(Fault::failed)?;
     }
     frames.send(Bytes::new()).await.map_err(Fault::failed)
 }

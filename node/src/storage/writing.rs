@@ -9,10 +9,11 @@ use plenary_directory::placement;
 use plenary_directory::state::{OBJECT_COPIES, State};
 use uuid::Uuid;
 
-use super::backend::{BackendWriter, Fault, listed};
+use super::ObjectStorage;
+use super::backend::{Backend, BackendWriter, Fault, listed};
+use super::summary::Summary;
 use super::throttle::Throttle;
 use super::transfer::PeerWriter;
-use super::{ObjectStorage, Summary};
 
 /// Writes a copy of an object.
 enum Writer {
@@ -111,7 +112,7 @@ impl ObjectStorage {
 
     async fn begin(&self, node: NodeId, object: ObjectId, size: Option<u64>) -> Result<Writer, Fault> {
         if node == self.node {
-            return Ok(Writer::Here(Box::new(self.disk.write(object, size)?)));
+            return Ok(Writer::Here(Box::new(self.disk.backend.write(object, size)?)));
         }
         let stream = self.peers.open(node).await.map_err(Fault::failed)?;
         PeerWriter::begin(stream, object, size).await.map(Writer::There)
@@ -125,7 +126,7 @@ impl ObjectStorage {
         to: NodeId,
         throttle: Option<&Throttle>,
     ) -> Result<(), Fault> {
-        let mut content = self.open(from, object.id, 0..object.size).await?;
+        let mut content = self.open(from, object.id, None, 0..object.size).await?;
         let (mut writer, mut summary) = (self.begin(to, object.id, Some(object.size)).await?, Summary::default());
         while let Some(part) = content.next().await {
             let part = part.map_err(Fault::failed)?;
@@ -135,8 +136,43 @@ impl ObjectStorage {
             summary.add(&part);
             writer.write(&part).await?;
         }
-        if summary.matches(object) { writer.finish().await } else { Err(Fault::Damaged { node: from }) }
+        if summary.matches(object.into()) { writer.finish().await } else { Err(Fault::Damaged { node: from }) }
     }
+}
+
+/// Why [`rewrite`] has failed.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum RewriteError {
+    #[error("{0}")]
+    Read(String),
+    #[error(transparent)]
+    Write(#[from] Fault),
+}
+
+impl From<StorageError> for RewriteError {
+    fn from(error: StorageError) -> Self {
+        Self::Read(error.to_string())
+    }
+}
+
+/// Writes the content of an existing object to a backend. The backend changes only if the content has the right hash.
+pub(super) async fn rewrite(
+    backend: &Backend,
+    object: &StoredObject,
+    mut content: Content,
+    throttle: &Throttle,
+) -> Result<(), RewriteError> {
+    let (mut writer, mut summary) = (backend.write(object.id, Some(object.size))?, Summary::default());
+    while let Some(part) = content.next().await {
+        let part = part.map_err(|error| RewriteError::Read(error.to_string()))?;
+        throttle.wait(part.len()).await;
+        summary.add(&part);
+        writer.write(&part).await?;
+    }
+    if !summary.matches(object.into()) {
+        return Err(RewriteError::Read("the content does not have the recorded hash".to_owned()));
+    }
+    Ok(writer.finish().await?)
 }
 
 /// Logs why an object can't be stored, and returns a generic error for users, since the faults name folders and

@@ -19,8 +19,10 @@ pub struct Storage {
     pub tenant_mb: u32,
     /// The parent of this node's `objects` folder. Defaults to `data_dir`.
     pub folder: PathBuf,
-    /// The maximum rate at which this node restores copies after another node is lost.
+    /// The maximum rate at which this node restores lost copies, repairs damaged ones, or moves files to a bucket.
     pub copy_mb_per_second: u32,
+    /// The maximum rate at which this node checks its files for damage in the background; 0 turns the scrub off.
+    pub scrub_mb_per_second: u32,
     /// How long a meeting stays in memory after it has ended or was last restored, in seconds.
     pub archive_seconds: u32,
     /// If set, objects are stored in this bucket instead of on the nodes.
@@ -35,6 +37,7 @@ impl Default for Storage {
             tenant_mb: 0,
             folder: PathBuf::new(),
             copy_mb_per_second: 100,
+            scrub_mb_per_second: 5,
             archive_seconds: 20,
             bucket: Bucket::default(),
         }
@@ -48,6 +51,10 @@ impl Storage {
 
     pub(crate) fn copy_bytes_per_second(&self) -> u64 {
         bytes(self.copy_mb_per_second)
+    }
+
+    pub(crate) fn scrub_bytes_per_second(&self) -> u64 {
+        bytes(self.scrub_mb_per_second)
     }
 
     pub(crate) fn quota(&self) -> StorageQuota {

@@ -214,6 +214,11 @@ async fn write(backend: &Backend) -> Result<(), Fault> {
     writer.finish().await
 }
 
+/// The requests of [`use_once`], for an object with this path.
+fn requests_of_one_use(path: &str) -> [String; 4] {
+    [format!("PUT {path}"), format!("GET {path}"), format!("DELETE {path}"), format!("DELETE {path}.crc")]
+}
+
 /// Writes an object, reads it and deletes it.
 async fn use_once(backend: &Backend) {
     write(backend).await.expect("written");
@@ -226,7 +231,7 @@ async fn use_once(backend: &Backend) {
 async fn requests_have_the_session_token_and_delete_single_objects() {
     let s3 = Mock::start(Behaviour::Working).await;
     use_once(&Backend::in_bucket(&s3.bucket_with_keys(), "cluster").expect("a backend")).await;
-    assert_eq!(s3.lines(), ["PUT", "GET", "DELETE"].map(|method| format!("{method} /files{KEY}")));
+    assert_eq!(s3.lines(), requests_of_one_use(&format!("/files{KEY}")));
     s3.assert_signed("ADA", "s3ssion");
 }
 
@@ -236,7 +241,7 @@ async fn a_virtual_host_names_the_bucket() {
     let config = Bucket { endpoint: "http://s3.localhost".to_owned(), virtual_hosted: true, ..s3.bucket_with_keys() };
     // Use the mock as a proxy, so that no host name is resolved.
     use_once(&backend(&config, ClientOptions::new().with_proxy_url(&s3.url))).await;
-    assert_eq!(s3.lines(), ["PUT", "GET", "DELETE"].map(|method| format!("{method} {KEY}")));
+    assert_eq!(s3.lines(), requests_of_one_use(KEY));
     assert!(s3.seen().iter().all(|one| one.header("host") == "files.s3.localhost"), "{:?}", s3.seen());
 }
 
@@ -309,6 +314,20 @@ async fn the_log_has_the_whole_error_without_secrets_and_users_read_no_address()
     (&*file).rewind().and_then(|()| (&*file).read_to_string(&mut log)).expect("read");
     assert!([s3.url.as_str(), "400", "ExpiredToken", "4711"].iter().all(|part| log.contains(part)), "{log}");
     assert!(!log.contains("s3ssion") && !log.contains("s3cret") && log.lines().count() == 1, "{log}");
+}
+
+#[tokio::test]
+async fn failed_requests_are_counted_but_absent_objects_are_not() {
+    let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
+    let _guard = metrics::set_default_local_recorder(&recorder);
+    for behaviour in [Behaviour::Working, Behaviour::Expired] {
+        let s3 = Mock::start(behaviour).await;
+        let backend = backend(&s3.bucket_with_keys(), ClientOptions::new());
+        let results = [backend.read(ID, 0..5).await.map(drop), write(&backend).await, backend.delete(ID).await];
+        assert_eq!(results.map(|result| matches!(result, Err(Fault::Failed(_)))), [behaviour == Behaviour::Expired; 3]);
+    }
+    let metrics = recorder.handle().render();
+    assert!(metrics.contains("plenary_storage_bucket_errors_total 3\n"), "{metrics}");
 }
 
 #[test]

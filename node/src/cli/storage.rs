@@ -1,0 +1,105 @@
+//! `plenary storage`: moves files to a bucket, and deletes the files that a restore has left in it.
+
+use std::path::Path;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+
+use super::folder::Folder;
+use super::say;
+use crate::admin::{self, Request};
+use crate::storage::{Amount, Job, JobRequest, JobStatus};
+
+/// How often the node is asked for the status of the job.
+const INTERVAL: Duration = Duration::from_millis(200);
+
+/// Progress is printed at most once in this many intervals.
+const INTERVALS_PER_LINE: u64 = 10;
+
+#[derive(Debug, Args)]
+pub(super) struct Storage {
+    #[command(subcommand)]
+    command: StorageCommand,
+    #[command(flatten)]
+    folder: Folder,
+}
+
+#[derive(Debug, Subcommand)]
+enum StorageCommand {
+    /// Move the files of all nodes from their disks to `storage.bucket`, while meetings continue. The move runs in the
+    /// node, and goes on if this command is interrupted.
+    Move {
+        /// Stop the move. Running the command again continues it.
+        #[arg(long)]
+        cancel: bool,
+    },
+    /// Count the files in the bucket that are kept although the restored backup does not know them.
+    Orphans {
+        /// Delete them permanently.
+        #[arg(long)]
+        delete: bool,
+    },
+}
+
+impl Storage {
+    pub(super) fn run(self) -> anyhow::Result<()> {
+        let folder = self.folder.path()?;
+        match self.command {
+            StorageCommand::Move { cancel: true } => {
+                ask(&folder, JobRequest::Cancel)?;
+                say("cancelled; `plenary storage move` continues with the remaining files")
+            }
+            StorageCommand::Move { cancel: false } => {
+                let moved = run_job(&folder, Job::Move)?.done;
+                say(&format!("moved {}; all files are in the bucket", shown(moved)))
+            }
+            StorageCommand::Orphans { delete: true } => {
+                say(&format!("deleted {}", shown(run_job(&folder, Job::DeleteOrphans)?.done)))
+            }
+            StorageCommand::Orphans { delete: false } => match run_job(&folder, Job::CountOrphans)?.total {
+                Amount { objects: 0, .. } => say("the bucket has no files that are kept because of a restore"),
+                kept => say(&format!(
+                    "the bucket has {} that the restored backup does not know; --delete deletes them",
+                    shown(kept)
+                )),
+            },
+        }
+    }
+}
+
+fn ask(folder: &Path, request: JobRequest) -> anyhow::Result<JobStatus> {
+    admin::ask(folder, &Request::Storage(request))
+}
+
+/// Starts a job, and prints its progress until it has ended.
+fn run_job(folder: &Path, job: Job) -> anyhow::Result<JobStatus> {
+    let mut status = ask(folder, JobRequest::Start(job))?;
+    let (mut printed, mut polls) = (<(Amount, Amount)>::default(), 0);
+    while status.outcome.is_none() {
+        #[expect(clippy::disallowed_methods, reason = "this process only polls the node")]
+        std::thread::sleep(INTERVAL);
+        status = ask(folder, JobRequest::Status)?;
+        anyhow::ensure!(status.job == job, "someone else has started another command: run this one again");
+        let is_due = polls % INTERVALS_PER_LINE == 0 || status.outcome.is_some();
+        if is_due && job != Job::CountOrphans && printed != (status.done, status.total) {
+            printed = (status.done, status.total);
+            say(&progress(status.done, status.total))?;
+        }
+        polls += 1;
+    }
+    status.outcome.take().transpose().map_err(anyhow::Error::msg)?;
+    Ok(status)
+}
+
+fn progress(done: Amount, total: Amount) -> String {
+    let files = format!("{} of {} files", done.objects, total.objects);
+    format!("{files}, {} of {} MB", megabytes(done), megabytes(total))
+}
+
+fn shown(amount: Amount) -> String {
+    format!("{} file{} ({} MB)", amount.objects, if amount.objects == 1 { "" } else { "s" }, megabytes(amount))
+}
+
+fn megabytes(amount: Amount) -> String {
+    format!("{:.1}", amount.bytes as f64 / 1e6)
+}
