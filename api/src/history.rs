@@ -92,7 +92,7 @@ impl History {
         let Some(bytes) = self.fetch(meeting, &archive.object).await else {
             return self.newer_state(meeting, &archive.object).await.map(drop);
         };
-        let chunks: Vec<ArchiveCommand> = ArchiveCommand::restore(meeting, archive.object.id, &bytes).collect();
+        let chunks: Vec<ArchiveCommand> = ArchiveCommand::restore(meeting, &archive, &bytes).collect();
         drop(bytes);
         let propose = |chunk| self.directory.propose(Some(meeting), Command::Archive(chunk)).map(|done| done.map(drop));
         stream::iter(chunks).map(Ok).try_for_each_concurrent(CHUNKS_IN_FLIGHT, propose).await?;
@@ -211,9 +211,11 @@ impl Directory for History {
         let Some(subject) = command.meeting() else { return self.directory.propose_for(author, meeting, command) };
         Box::pin(async move {
             for _ in 0..ATTEMPTS {
+                self.directory.read_local().check_restore(subject).map_err(ProposeError::Rejected)?;
                 self.restore(subject).await?;
                 match self.directory.propose_for(author.clone(), meeting, command.clone()).await {
-                    Err(ProposeError::Rejected(Rejection::Archived)) => {}
+                    // This node may not have applied the entry that sealed the meeting yet.
+                    Err(ProposeError::Rejected(Rejection::Archived)) => drop(self.directory.read_linearizable().await),
                     result => {
                         // Remember the written content, in case the meeting is archived again before it is read.
                         drop(self.read_local());

@@ -4,6 +4,7 @@ mod accounts;
 mod breakouts;
 mod chat;
 mod files;
+mod history;
 mod mail;
 mod meetings;
 mod moderation;

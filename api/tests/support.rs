@@ -28,7 +28,7 @@ use plenary_api::ports::media::{
 };
 use plenary_api::room_bus::RoomBus;
 use plenary_api::settings::{Settings, Turn};
-use plenary_api::{Server, Services};
+use plenary_api::{History, Server, Services};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, Written};
 use plenary_directory::local::Local;
@@ -345,6 +345,17 @@ impl World {
         let registered = self.directory.propose(None, register).await;
         let Ok(Written { applied: Applied::Registered { epoch }, .. }) = registered else { panic!("{registered:?}") };
         epoch
+    }
+
+    /// Archives all meetings that can be archived, as the leader does. Returns the number of archived meetings.
+    pub(crate) async fn archive(&self) -> usize {
+        let history = History::new(Arc::clone(&self.directory) as _, Arc::clone(&self.storage) as _);
+        recorder::join_parts(self).await;
+        let state = self.directory.read_local();
+        for meeting in state.meetings().filter(|meeting| state.can_archive(meeting, state.now())) {
+            history.seal(meeting.id).await.expect("an archive");
+        }
+        self.directory.read_local().meeting_counts().1
     }
 
     /// Opens a session for a participant, as signalling does.

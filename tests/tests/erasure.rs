@@ -66,8 +66,8 @@ async fn last_encrypted_details(cluster: &Cluster, action: &str) -> Result<(Subj
     Ok((subject, entry["sealed"].as_str().context("no encrypted details")?.to_owned()))
 }
 
-/// A user creates a meeting, joins it, and sends a message with a file.
-async fn use_service(cluster: &Cluster, name: &str) -> Result<Rest> {
+/// A user creates a meeting, joins it, and sends a message with a file. Returns the user and the meeting's id.
+async fn use_service(cluster: &Cluster, name: &str) -> Result<(Rest, String)> {
     let token = cluster.token_with_claims("default", name, &format!("{name} Smith"), "teacher")?;
     let user = cluster.node(2).rest()?.with_token(&token);
     let new = json!({"meeting_name": "Hers", "participants": ["bob"]});
@@ -81,19 +81,26 @@ async fn use_service(cluster: &Cluster, name: &str) -> Result<Rest> {
     let message = json!({"message": format!("{name} was here"), "files": [stored["data"]["files"][0]["id"]]});
     user.post(&format!("/api/meeting/{id}/chat"), message).await?.success()?;
     participant.leave().await;
-    Ok(user)
+    Ok((user, id))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_disk_has_data_of_an_erased_person() -> Result<()> {
-    let cluster = Cluster::start(3).await?;
-    let other = use_service(&cluster, "somebody-else").await?;
-    let user = use_service(&cluster, MARKER).await?;
+    let cluster = Cluster::start_with(3, 1, "[storage]\narchive_seconds = 0\n").await?;
+    let (other, _) = use_service(&cluster, "somebody-else").await?;
+    // The person has one live and one archived meeting.
+    use_service(&cluster, MARKER).await?;
+    let (user, ended) = use_service(&cluster, MARKER).await?;
+    user.post(&format!("/api/meeting/{ended}/end"), json!({})).await?.success()?;
+    until("the meeting is archived", async || {
+        Ok(user.text("/metrics").await?.contains("\nplenary_meetings_archived 1\n").then_some(()))
+    })
+    .await?;
     let admin = cluster.node(1).command(&["token", "user", "--user", "root", "--type", "admin"]).await?;
     let admin = cluster.node(3).rest()?.with_token(admin);
 
     let known: Value = user.get("/api/me/export").await?.success()?["data"].clone();
-    ensure!(known["messages"].as_array().is_some_and(|messages| messages.len() == 1), "{known}");
+    ensure!(known["messages"].as_array().is_some_and(|messages| messages.len() == 2), "{known}");
     let trail = admin.get(&format!("/api/audit?user_id={MARKER}")).await?.success()?;
     ensure!(trail["data"].as_array().is_some_and(|trail| trail.len() >= 3), "{trail}");
     let (subject, last_encrypted_details) = last_encrypted_details(&cluster, "meeting.start").await?;

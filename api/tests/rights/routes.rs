@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::CALLERS;
 use super::scene::{OCCURRENCE, Phases, Scene, Setting, http_token};
 use super::table::{Cells, Table};
-use crate::support::{World, offer};
+use crate::support::{Answer, World, offer};
 
 /// Finds the paths of the pages and probes by scanning the source code in `folder` for routes.
 fn pages(folder: &Path) -> Vec<String> {
@@ -40,17 +40,32 @@ pub(crate) async fn actual() -> Table {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     routes.extend(pages(&source).into_iter().map(|path| ("get".to_owned(), path)));
     let (mut stages, mut actual) = (Stages::new(&world).await, Table::new());
+    let (mut archived, mut differences) = (Archived::default(), BTreeMap::new());
     for (method, path) in routes {
         let mut row = vec![Cells::new(), Cells::new()];
         for (phase, cells) in row.iter_mut().enumerate() {
             for (who, setting) in CALLERS {
                 let (scene, target) = stages.enter(&world, &method, &path, setting, phase).await;
-                cells.push(outcome(&world, scene, &target, &method, &path, who).await);
+                let resident = world.directory.read_local();
+                let answer = send(&world, scene, &target, &method, &path, who).await;
+                cells.push(outcome(&answer));
+                // Pages and probes don't read meetings.
+                if phase == 1 && described["paths"][&path].is_object() {
+                    archived.enter(&world, resident).await;
+                    let again = send(&world, scene, &target, &method, &path, who).await;
+                    let is_same =
+                        outcome(&again) == outcome(&answer) && (method != "get" || data(&again) == data(&answer));
+                    if !is_same {
+                        differences
+                            .insert(format!("{method} {path}"), format!("{who}: {}\n{}", answer.text, again.text));
+                    }
+                }
             }
         }
         stages.with_target.clear();
         actual.insert((method, path), row);
     }
+    assert!(differences.is_empty(), "archiving the meeting changes these responses: {differences:#?}");
     // This validates a successful response of every operation. No caller here has a password or operates the cluster, so
     // the tests in `accounts` and `nodes` cover those operations.
     let never_succeed = actual.iter().filter(|(_, row)| row.iter().flatten().all(|cell| cell != "+"));
@@ -105,7 +120,44 @@ impl Stages {
     }
 }
 
-async fn outcome(world: &World, scene: &Scene, target: &Target, method: &str, path: &str, who: &str) -> String {
+/// The fields that change with the time, the revision or the archiving itself.
+const VOLATILE: [&str; 6] = ["memory_bytes", "next_since", "request_id", "revision", "system_uptime", "timestamp"];
+
+/// The state with the meeting archived, for each state after its end.
+#[derive(Default)]
+struct Archived(Vec<[Arc<State>; 2]>);
+
+impl Archived {
+    async fn enter(&mut self, world: &World, resident: Arc<State>) {
+        if let Some([_, archived]) = self.0.iter().find(|[known, _]| Arc::ptr_eq(known, &resident)) {
+            return world.directory.restore(Arc::clone(archived));
+        }
+        world.directory.restore(Arc::clone(&resident));
+        assert_eq!(world.archive().await, 1);
+        self.0.push([resident, world.directory.read_local()]);
+    }
+}
+
+/// A response without its [`VOLATILE`] fields.
+fn data(answer: &Answer) -> Value {
+    fn strip(json: Value) -> Value {
+        match json {
+            Value::Object(fields) => {
+                let kept = fields.into_iter().filter(|(name, _)| !VOLATILE.iter().any(|one| name.starts_with(one)));
+                kept.map(|(name, value)| (name, strip(value))).collect()
+            }
+            Value::Array(items) => items.into_iter().map(strip).collect(),
+            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => json,
+        }
+    }
+    serde_json::from_str(&answer.text).map_or_else(|_| answer.text.as_str().into(), strip)
+}
+
+fn outcome(answer: &Answer) -> String {
+    if answer.status.is_success() { "+".to_owned() } else { answer.status.as_u16().to_string() }
+}
+
+async fn send(world: &World, scene: &Scene, target: &Target, method: &str, path: &str, who: &str) -> Answer {
     let (kind, body) = body(scene, target, method, path);
     let path = path.replace("/{participant}/{session}", "/{session}").replace("{meeting_id}", &scene.meeting);
     let whom = if path.contains("/blocked/") { "blocked" } else { "attendee" };
@@ -119,7 +171,7 @@ async fn outcome(world: &World, scene: &Scene, target: &Target, method: &str, pa
     let method = method.to_uppercase();
     let answer = world.ask_as(&method, &path, http_token(world, scene, who).as_deref(), kind, body).await;
     assert!(!answer.status.is_server_error(), "{method} {path}: {}", answer.text);
-    if answer.status.is_success() { "+".to_owned() } else { answer.status.as_u16().to_string() }
+    answer
 }
 
 const PASSWORD: &str = "correct horse";

@@ -12,7 +12,7 @@ use plenary_directory::model::{
     Composition, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, Source, StorageQuota,
     StoredObject,
 };
-use plenary_directory::state::{Command, RecordingCommand};
+use plenary_directory::state::{Command, JoinedParts, RecordingCommand};
 use plenary_recorder::Depacketizer;
 use plenary_recording::{PartIndex, PartWriter, RecordingIndex, TrackInfo};
 use tokio::time::Instant;
@@ -135,6 +135,23 @@ impl<'w> Recorder<'w> {
 
     async fn propose(&self, command: RecordingCommand) -> Written {
         propose(self.world, self.meeting, command).await
+    }
+}
+
+/// Joins the parts of each finished recording into one object, as the leader does.
+pub(crate) async fn join_parts(world: &World) {
+    let state = world.directory.read_local();
+    for one in state.meetings().flat_map(|meeting| state.recordings(meeting.id)).filter(|one| one.needs_joining()) {
+        let mut content = Vec::new();
+        for (_, part) in state.parts(one) {
+            let object = state.object(one.meeting, part.file).expect("a stored part").clone();
+            content.push(world.storage.read(object, 0..part.size).await.expect("a readable part"));
+        }
+        let object = world.storage.write(stream::iter(content).flatten().boxed(), None).await.expect("there is room");
+        let (file, object) = (FileId::from_uuid(Uuid::now_v7()), object.into());
+        let joined = Some(JoinedParts { first: 0, last: u32::MAX, file, object });
+        propose(world, one.meeting, RecordingCommand::JoinParts { meeting: one.meeting, recording: one.id, joined })
+            .await;
     }
 }
 

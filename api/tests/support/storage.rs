@@ -23,6 +23,12 @@ pub(crate) struct FakeStorage {
     pub(crate) is_full: AtomicBool,
 }
 
+impl FakeStorage {
+    pub(crate) fn lose_all(&self) {
+        self.objects.lock().clear();
+    }
+}
+
 impl Storage for FakeStorage {
     fn write(&self, content: Content, _: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>> {
         async move {

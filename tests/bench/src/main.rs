@@ -16,6 +16,7 @@ mod churn;
 mod clock;
 mod directory;
 mod failover;
+mod history;
 mod host;
 mod http;
 mod journal;
@@ -62,6 +63,8 @@ enum Command {
     Whiteboards(whiteboards::Whiteboards),
     /// Whether nodes with little memory survive an account that writes as much as it can.
     Quotas(quotas::Quotas),
+    /// Memory, start-up time and read time of a node with many ended meetings.
+    History(history::History),
     /// The cost of recording for participants and node, and the data lost when a node fails.
     Recording(recording::Recording),
     /// Time to join a meeting.
@@ -86,6 +89,9 @@ enum Command {
     /// Runs a node that generates load on itself on request.
     #[command(hide = true)]
     Member(directory::member::Member),
+    /// Holds the meetings for `history`.
+    #[command(hide = true)]
+    FillHistory(history::fill::Fill),
     /// Runs the `plenary` binary.
     #[command(hide = true)]
     Plenary(::plenary::cli::Cli),
@@ -102,6 +108,8 @@ fn main() -> ExitCode {
         Command::Votes(votes) => block_on(votes.run()),
         Command::Whiteboards(whiteboards) => whiteboards.run(),
         Command::Quotas(quotas) => block_on(quotas.run()),
+        Command::History(history) => block_on(history.run()),
+        Command::FillHistory(fill) => block_on(fill.run()),
         Command::Recording(recording) => recording.run(),
         Command::Join(join) => join.run(),
         Command::Memory(memory) => memory.run(),

@@ -16,6 +16,7 @@ impl State {
         if self.totals.created_at == Timestamp::default() {
             self.totals.created_at = self.now;
         }
+        self.purge_late_chunk(&proposal.command);
         if let Some(applied) = self.result_of_retry(proposal) {
             return applied;
         }

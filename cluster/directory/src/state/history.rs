@@ -31,7 +31,7 @@ use crate::model::{FileId, Meeting, MeetingId, MeetingType, Recording, StoredObj
 use crate::record::decode;
 
 /// The file id under which [`State::object`] finds the archive of a meeting.
-pub const ARCHIVE_FILE: FileId = FileId::from_uuid(Uuid::nil());
+pub const ARCHIVE_FILE: FileId = FileId::from_uuid(Uuid::max());
 
 /// A meeting that never started is archived this many milliseconds after its planned end or its last change.
 const UNSTARTED_MS: u64 = 24 * 3_600_000;
@@ -141,7 +141,7 @@ impl State {
     /// The archived meetings that have to be restored at `now`, because work on their content is due. A meeting can
     /// appear more than once.
     pub fn archives_to_restore(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
-        let interrupted = self.restored_chunks.keys().filter(|(_, number)| *number == 0).map(|(meeting, _)| *meeting);
+        let interrupted = self.restored_chunks.keys().map(|(meeting, _)| *meeting);
         let expired = self.recordings_expired_at(now).map(|recording| recording.meeting);
         let unsent = self.index.archived.with_unsent_files().filter(move |id| {
             self.archive(*id).and_then(|archive| archive.unsent_since).is_some_and(|at| is_unsent_too_long(at, now))

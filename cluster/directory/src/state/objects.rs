@@ -113,12 +113,13 @@ impl State {
     ) -> impl Iterator<Item = (MeetingId, FileId, &StoredObject)> {
         let range = (key.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
         let mut files = self.objects.range(range).map(|((meeting, file), one)| (*meeting, *file, &**one)).peekable();
-        // An archive has the lowest file id of its meeting.
-        let archives =
-            self.archives.range((key.map_or(Bound::Unbounded, |key| Bound::Excluded(key.0)), Bound::Unbounded));
+        // An archive has the highest file id of its meeting.
+        let start =
+            |(meeting, file)| if file == ARCHIVE_FILE { Bound::Excluded(meeting) } else { Bound::Included(meeting) };
+        let archives = self.archives.range((key.map_or(Bound::Unbounded, start), Bound::Unbounded));
         let mut archives = archives.map(|(meeting, archive)| (*meeting, ARCHIVE_FILE, &archive.object)).peekable();
         std::iter::from_fn(move || {
-            let is_first = |archive: &(MeetingId, _, _)| files.peek().is_none_or(|file| archive.0 <= file.0);
+            let is_first = |archive: &(MeetingId, _, _)| files.peek().is_none_or(|file| archive.0 < file.0);
             archives.next_if(is_first).or_else(|| files.next())
         })
     }

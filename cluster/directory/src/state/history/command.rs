@@ -8,9 +8,9 @@ use super::content::Content;
 use super::people::INLINE_PEOPLE;
 use super::{ARCHIVE_FILE, Archive};
 use crate::format::enum_layout;
-use crate::model::{FileId, MeetingId, ObjectId, StoredObject};
+use crate::model::{FileId, MeetingId, StoredObject};
 use crate::record::encode;
-use crate::state::{Applied, EventKind, Rejection, State};
+use crate::state::{Applied, Command, EventKind, Rejection, State};
 
 /// The size of a chunk of a restored archive in bytes. A chunk must fit into one log entry and one row.
 const CHUNK_BYTES: usize = if cfg!(test) { 512 } else { 24 * 1024 };
@@ -26,19 +26,25 @@ pub enum ArchiveCommand {
     Seal { meeting: MeetingId, object: Arc<StoredObject> },
     /// Carries one chunk of an archive. The last missing chunk restores the meeting. Several nodes may send the same
     /// chunks; a chunk of an archive that no longer exists is ignored.
-    Restore { meeting: MeetingId, object: ObjectId, number: u32, bytes: Arc<[u8]> },
+    Restore {
+        meeting: MeetingId,
+        /// The log index at which the archive was sealed, which identifies it.
+        sealed: u64,
+        number: u32,
+        bytes: Arc<[u8]>,
+    },
 }
 
 enum_layout!(ArchiveCommand {
     0 since 3: Seal { meeting, object },
-    1 since 3: Restore { meeting, object, number, bytes },
+    1 since 3: Restore { meeting, sealed, number, bytes },
 });
 
 impl ArchiveCommand {
     /// The commands that restore a meeting from the bytes of its archive.
-    pub fn restore(meeting: MeetingId, object: ObjectId, archive: &[u8]) -> impl Iterator<Item = Self> + use<'_> {
-        let chunks = (0..).zip(archive.chunks(CHUNK_BYTES));
-        chunks.map(move |(number, bytes)| Self::Restore { meeting, object, number, bytes: bytes.into() })
+    pub fn restore<'b>(meeting: MeetingId, archive: &Archive, bytes: &'b [u8]) -> impl Iterator<Item = Self> + use<'b> {
+        let (chunks, sealed) = ((0..).zip(bytes.chunks(CHUNK_BYTES)), archive.sealed);
+        chunks.map(move |(number, bytes)| Self::Restore { meeting, sealed, number, bytes: bytes.into() })
     }
 }
 
@@ -51,11 +57,22 @@ impl State {
     pub(crate) fn execute_archive_command(&mut self, command: &ArchiveCommand) -> Result<Applied, Rejection> {
         match command {
             ArchiveCommand::Seal { meeting, object } => self.seal(*meeting, object),
-            ArchiveCommand::Restore { meeting, object, number, bytes } => {
-                self.add_chunk(*meeting, *object, *number, bytes)?;
+            ArchiveCommand::Restore { meeting, sealed, number, bytes } => {
+                self.add_chunk(*meeting, *sealed, *number, bytes)?;
             }
         }
         Ok(Applied::Done)
+    }
+
+    /// Makes the nodes purge their logs again if a late chunk has put erased data back into them. This is called for every
+    /// entry, including retries.
+    pub(crate) fn purge_late_chunk(&mut self, command: &Command) {
+        if let Command::Archive(ArchiveCommand::Restore { meeting, sealed, .. }) = command
+            && self.forgot_at > *sealed
+            && self.archive(*meeting).is_none_or(|archive| archive.sealed != *sealed)
+        {
+            self.forgot_at = self.revision;
+        }
     }
 
     fn seal(&mut self, id: MeetingId, object: &StoredObject) {
@@ -94,8 +111,8 @@ impl State {
         self.archives.insert(id, archive);
     }
 
-    fn add_chunk(&mut self, id: MeetingId, object: ObjectId, number: u32, bytes: &Arc<[u8]>) -> Result<(), Rejection> {
-        let Some(object) = self.archive(id).map(|archive| archive.object.clone()).filter(|one| one.id == object) else {
+    fn add_chunk(&mut self, id: MeetingId, sealed: u64, number: u32, bytes: &Arc<[u8]>) -> Result<(), Rejection> {
+        let Some(object) = self.archive(id).filter(|one| one.sealed == sealed).map(|one| one.object.clone()) else {
             return Ok(());
         };
         self.restored_chunks.insert((id, number), Arc::clone(bytes));

@@ -34,8 +34,8 @@ impl Objects {
     }
 
     fn chunks(&self, state: &State, meeting: MeetingId) -> Vec<ArchiveCommand> {
-        let (object, bytes) = self.read(state, meeting);
-        ArchiveCommand::restore(meeting, object.id, bytes).collect()
+        let archive = state.archive(meeting).expect("the meeting is archived");
+        ArchiveCommand::restore(meeting, archive, self.read(state, meeting).1).collect()
     }
 
     /// Restores a meeting without a log entry, so that the revisions of two states stay comparable.
@@ -159,8 +159,11 @@ fn an_erasure_reaches_archives_and_spares_what_the_person_does_afterwards() {
     returned.restore(&objects, 1);
     assert!(returned.state.participant_of(meeting(2), &user("bob")).is_some());
 
+    let late = objects.chunks(&log.state, meeting(1)).remove(0);
     log.restore(&objects, 1);
     assert_eq!(log.state.forgot_at(), log.index, "the restored rows are purged from the log");
+    log.run(Command::Archive(late));
+    assert_eq!(log.state.forgot_at(), log.index, "so is a chunk from a second node");
     assert!(!has_text(&log.state, "Zyxomma") && !has_text(&log.state, "bob"));
     assert_eq!(log.state.objects().count(), 0);
 }
@@ -195,6 +198,9 @@ fn the_copies_of_an_archive_are_recorded_like_those_of_a_file() {
     log.run(Command::Object(ObjectCommand::AddCopy { meeting: meeting(1), file: ARCHIVE_FILE, object, node }));
     assert_eq!(log.state.object(meeting(1), ARCHIVE_FILE).unwrap().place.nodes(), [NodeId::new(1), node]);
     assert_eq!(log.state.objects_changed_since(&before).count(), 1);
+    let after = |file| log.state.objects_after(Some((meeting(1), file))).map(|(_, file, _)| file).collect::<Vec<_>>();
+    let files: Vec<_> = log.state.objects().map(|(_, file, _)| file).collect();
+    assert_eq!((after(files[0]), after(files[1])), (vec![ARCHIVE_FILE], vec![]));
 }
 
 /// Commands that end, restart and erase, which the general strategy produces too rarely.
