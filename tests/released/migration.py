@@ -9,7 +9,6 @@ All responses must be the same before, during and after the migration, and while
 from __future__ import annotations
 
 import json
-import re
 import signal
 import subprocess
 import sys
@@ -25,15 +24,16 @@ from visit import Node, api_responses, missing
 RELEASE = Path(__file__).parent / "0.2.0"
 CASE = "three-stopped"
 
-# The number of additional ended meetings. Archiving them takes long enough to be interrupted.
-MEETINGS = 200
+# The number of ended meetings besides the two in the stored data. Archiving takes long enough to be interrupted.
+MEETINGS = 80
 
 
-def counts(node: Node) -> tuple[int, int]:
-    """The numbers of resident and of archived meetings, which a node updates once a second."""
-    with urllib.request.urlopen(node.url + "/metrics", timeout=20) as response:
-        gauges = dict(re.findall(r"^plenary_meetings_(resident|archived) (\d+)$", response.read().decode(), re.M))
-    return int(gauges.get("resident", -1)), int(gauges.get("archived", 0))
+def archived(node: Node, admin: str) -> int:
+    """The number of meetings whose content has left the memory of a node. This needs no quorum."""
+    headers = {"authorization": f"Bearer {admin}"}
+    request = urllib.request.Request(node.url + "/api/usage/meetings?limit=100", headers=headers)
+    with urllib.request.urlopen(request, timeout=20) as response:
+        return sum(one["memory_bytes"] < one["bytes"] for one in json.load(response)["data"])
 
 
 def restart(node: Node, binary: Path, settings: str = "", section: str = "") -> None:
@@ -49,15 +49,17 @@ def hold_meetings(node: Node, token: str) -> list[str]:
     for number in range(MEETINGS):
         new = {"meeting_name": f"Lesson {number}", "meeting_type": "instant"}
         meeting = node.call("POST", "/api/meeting", token, new)["data"]["id"]
-        node.call("POST", f"/api/meeting/{meeting}/join", token, {"participant_name": "Teacher"})
-        node.call("POST", f"/api/meeting/{meeting}/chat", token, {"message": f"Page {number}"})
-        node.call("POST", f"/api/meeting/{meeting}/end", token)
+        joined = node.call("POST", f"/api/meeting/{meeting}/join", token, {"participant_name": "Teacher"})
+        with node.connect(joined["data"]["access_token"], meeting):
+            node.call("POST", f"/api/meeting/{meeting}/chat", token, {"message": f"Page {number}"})
+            node.call("POST", f"/api/meeting/{meeting}/end", token)
         meetings.append(meeting)
     return meetings
 
 
 def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
     teacher = nodes[0].command("token", "user", "--user", "teacher")
+    admin = nodes[0].command("token", "user", "--user", "root", "--type", "admin")
     added = hold_meetings(nodes[0], teacher)
     # The call is in a tenant of its own, so that it changes none of the responses.
     caller = nodes[0].command("token", "user", "--user", "caller", "--tenant", "elsewhere")
@@ -74,12 +76,6 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
                 raise SystemExit(f"{step}: node {node.number} responds differently:\n" + "\n".join(differences[:20]))
         print(f"{step}: {len(before)} responses of {len(asked)} nodes, 0 differences")
 
-    def leave_all() -> bool:
-        meeting = nodes[0].call("GET", f"/api/meeting/{stored['meetings'][2]}/participants", ada)["data"]
-        return all(one["status"] != "reconnecting" for one in meeting)
-
-    ada = nodes[0].command("token", "user", "--user", "ada")
-    until("the people in the stored live meeting have timed out", leave_all)
     before = responses(nodes[0])
     load: list[str | Path] = [new, "load", "--url", ",".join(node.url for node in nodes), "--user-token", caller]
     load += ["--publishers", "3", "--kbps", "100", "--fps", "10", "--seconds", "600"]
@@ -92,21 +88,17 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
             if node is not nodes[-1]:
                 compare(f"node {node.number} upgraded", [node])
         leader = next(node for node in nodes if (own := status(node)["raft"])["leader"] == own["node"])
-        objects = leader.folder / "data" / "objects"
-        until("the migration has begun", lambda: status(leader)["cluster_version"] == 3)
-        known = len(list(objects.rglob("*")))
-        until("some meetings are archived", lambda: len(list(objects.rglob("*"))) > known + MEETINGS // 10)
-        leader.end(signal.SIGKILL)
         others = [node for node in nodes if node is not leader]
-        print(f"killed the leader at {counts(others[0])[1]} archived meetings")
+        until("the migration has begun", lambda: archived(leader, admin) > 0)
+        leader.end(signal.SIGKILL)
+        print(f"killed the leader after {archived(others[0], admin)} of {MEETINGS + 2} meetings")
         for node in others:
             until("a new leader is elected", lambda node=node: status(node)["raft"]["quorum"])
         compare("during the migration, one node killed", others)
         leader.start()
         leader.until_ready()
-        # The live meeting, the two that lie in the future and the call stay resident.
-        until("all ended meetings are archived", lambda: all(counts(node)[0] == 4 for node in nodes))
-        compare(f"after the migration, {counts(leader)[1]} meetings archived", nodes)
+        until("all ended meetings are archived", lambda: all(archived(node, admin) == MEETINGS + 2 for node in nodes))
+        compare("after the migration", nodes)
         until("everyone is still in the call", lambda: in_call(leader, caller) == 3)
         print("all 3 participants are still in the call")
     finally:

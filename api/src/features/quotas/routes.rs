@@ -67,7 +67,7 @@ async fn meetings(
     let (state, tenant) = (consistency.state(&app).await?, admin.tenant.clone());
     let list = move || {
         let (found, next) = take(&page, |after, limit| state.largest_meetings(&tenant, creator.as_ref(), after, limit));
-        let view = |(id, usage)| Some(MeetingUsage::new(&state, state.meeting(id)?, usage));
+        let view = |(id, usage)| Some(MeetingUsage::new(&state, &*state.listed_meeting(id)?, usage));
         let data: Vec<_> = found.into_iter().filter_map(view).collect();
         ApiResponse::new(state.revision(), data).with_next_cursor(next)
     };
