@@ -109,7 +109,7 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
 def in_call(node: Node, token: str) -> int:
     """The number of connected participants in the meetings of a user."""
     paths = [f"/api/meeting/{one['id']}/participants" for one in node.call("GET", "/api/meeting", token)["data"]]
-    return sum(one["status"] == "connected" for path in paths for one in node.call("GET", path, token)["data"])
+    return sum(node.call("GET", path, token)["data"]["connected_count"] for path in paths)
 
 
 def main() -> int:

@@ -1,6 +1,8 @@
 //! `/api/outbox`: a tenant's sent and unsent emails about meetings and webhooks, with their content.
 
-use plenary_directory::model::{MailId, MailStatus, Timestamp};
+use std::sync::Arc;
+
+use plenary_directory::model::{Mail, MailId, MailStatus, Timestamp};
 use plenary_directory::state::{Applied, Command};
 
 use super::view::{OutboxEntry, QueuedEmails};
@@ -62,14 +64,22 @@ async fn list(
 ) -> Result<Paged<Vec<OutboxEntry>>, Problem> {
     let filter = parameters(query, |fields| Some(Filter::read(fields)))?;
     let state = consistency.state(&app).await?;
-    let (shared, tenant, address) = (app.clone(), user.tenant.clone(), site.link(&app, ""));
+    let (listed, tenant) = (Arc::clone(&state), user.tenant.clone());
     let find = move || {
-        let mails = state.mails_before(&tenant, filter.status, filter.page.after().copied());
-        let (page, next) = filter.page.take_from(mails, |mail| mail.id);
-        let data = page.into_iter().map(|mail| OutboxEntry::new(&shared, &state, mail, &address)).collect();
-        ApiResponse::new(state.revision(), data).with_next_cursor(next)
+        let mails = listed.mails_before(&tenant, filter.status, filter.page.after().copied());
+        filter.page.take_from(mails.cloned(), |mail| mail.id)
     };
-    Ok(app.background.run(find).await?)
+    let (page, next) = app.background.run(find).await?;
+    let mut data = Vec::new();
+    for mails in page.chunk_by(|one, other| one.meeting == other.meeting).map(<[Mail]>::to_vec).collect::<Vec<_>>() {
+        // If the meeting's archive can't be read, its emails are listed without their text.
+        let with_meeting = app.directory().with_meeting(Arc::clone(&state), mails[0].meeting).await;
+        let state = with_meeting.unwrap_or_else(|_| Arc::clone(&state));
+        let (shared, address) = (app.clone(), site.link(&app, ""));
+        let render = move || Vec::from_iter(mails.iter().map(|mail| OutboxEntry::new(&shared, &state, mail, &address)));
+        data.extend(app.background.run(render).await?);
+    }
+    Ok(ApiResponse::new(state.revision(), data).with_next_cursor(next))
 }
 
 /// `POST /api/outbox/retry`: makes the leader send emails immediately.

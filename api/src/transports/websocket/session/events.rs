@@ -153,7 +153,7 @@ impl Session {
     /// Ends the session if it is no longer its participant's current session. Returns whether the session continues.
     pub(super) fn check_record(&mut self, state: &State) -> bool {
         let Some((meeting, me, mine)) = self.identity() else { return false };
-        let status = state.meeting(meeting).map(|record| record.status);
+        let status = state.listed_meeting(meeting).map(|record| record.status);
         if !matches!(status, Some(MeetingStatus::Live | MeetingStatus::Paused)) {
             // The end of the meeting has removed everyone.
             self.meeting_changed(status);
@@ -205,7 +205,7 @@ impl Session {
         self.room = record.and_then(|me| me.room);
         self.handle_lists(lists_of(state, meeting, me, self.is_host));
         self.request_activities();
-        self.meeting_changed(state.meeting(meeting).map(|record| record.status));
+        self.meeting_changed(state.listed_meeting(meeting).map(|record| record.status));
     }
 
     /// Whether a change to the participant ends this client's session, and why.
