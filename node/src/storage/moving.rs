@@ -58,8 +58,8 @@ impl Replicator {
             return Ok(());
         }
         Err(format!(
-            "{skipped} of the files could not be read and stay on the disks (the log of the node names them): start \
-             any nodes that are down, and run the command again"
+            "{skipped} of the files could not be read (the log of the node names them): start any nodes that are \
+             down, and run the command again"
         ))
     }
 

@@ -167,12 +167,12 @@ impl Replicator {
             let changed = compute(move || changed_records(&now, &before)).await;
             let new = state.events_since(seen.revision()).into_iter().flatten().filter_map(deleted_object);
             let unseen: Vec<(MeetingId, FileId, ObjectId)> = new.collect();
-            for task in changed {
-                if task.object.place.nodes().contains(&self.storage.node) {
-                    self.delete_unneeded(&task).await;
-                }
-                // The bucket can also have an object that was last seen on the disks, because a move had begun.
-                if let Some(bucket) = bucket.filter(|_| !is_listed(&state, &task)) {
+            for task in changed.iter().filter(|task| task.object.place.nodes().contains(&self.storage.node)) {
+                self.delete_unneeded(task).await;
+            }
+            // The bucket can also have an object that was last seen on the disks, because a move had begun.
+            if let Some(bucket) = bucket {
+                for task in changed.iter().filter(|task| !is_listed(&state, task)) {
                     delete(bucket, task.object.id).await;
                 }
             }
