@@ -11,7 +11,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use hyper::Method;
-use plenary_tests::{Cluster, Node, until_within};
+use plenary_tests::{Cluster, Node, Rest, until, until_within};
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -147,22 +147,28 @@ async fn sample(node: &Node) -> Result<Sample> {
 
 /// Ends and deletes the meetings of the writing account as an administrator, largest first.
 async fn clean_up(cluster: &Cluster) -> Result<()> {
-    for number in 0.. {
-        // Take turns, so that no administrator reaches the rate limit.
+    // Administrators take turns, so that none reaches the rate limit.
+    let admin = |number: usize| -> Result<Rest> {
         let token = cluster.token_with_claims("default", &format!("admin{number}"), "Admin", "admin")?;
-        let admin = cluster.node(1).rest()?.with_token(token);
-        if number == 0 {
-            say(format!(
-                "stored by the account: {}",
-                admin.get("/api/usage/users?limit=1").await?.success()?["data"][0]
-            ));
+        Ok(cluster.node(1).rest()?.with_token(token))
+    };
+    say(format!("stored by the account: {}", admin(0)?.get("/api/usage/users?limit=1").await?.success()?["data"][0]));
+    for number in 0.. {
+        let admin = admin(number)?;
+        if !until("the largest meeting is deleted", async || delete_largest(&admin).await.map(Some)).await? {
+            break;
         }
-        let largest = admin.get("/api/usage/meetings?limit=1").await?.success()?;
-        let Some(id) = largest["data"][0]["meeting_id"].as_str() else { break };
-        if largest["data"][0]["status"] == "live" {
-            admin.post(&format!("/api/meeting/{id}/end"), json!({})).await?.success().context("end")?;
-        }
-        admin.send(Method::DELETE, &format!("/api/meeting/{id}"), None).await?.success().context("delete")?;
     }
     Ok(())
+}
+
+/// Returns false if there is no meeting left.
+async fn delete_largest(admin: &Rest) -> Result<bool> {
+    let largest = admin.get("/api/usage/meetings?limit=1").await?.success()?;
+    let Some(id) = largest["data"][0]["meeting_id"].as_str() else { return Ok(false) };
+    if largest["data"][0]["status"] == "live" {
+        admin.post(&format!("/api/meeting/{id}/end"), json!({})).await?.success().context("end")?;
+    }
+    admin.send(Method::DELETE, &format!("/api/meeting/{id}"), None).await?.success().context("delete")?;
+    Ok(true)
 }

@@ -28,7 +28,7 @@ enum Habit {
     DrawsNoise,
     /// Elements that are large only on an open whiteboard, because they compress well.
     DrawsRepetition,
-    /// Chat, questions, files and reactions, and as a co-host also polls, captions and invitations.
+    /// Chat, questions, files and reactions, and as a co-host also polls and captions.
     Talks,
     /// Joins, sets attributes and leaves.
     PassesBy,
@@ -98,6 +98,9 @@ impl Client {
         let id = created["id"].as_str().context("an id")?;
         self.send(&self.account, "start", Method::POST, &format!("/api/meeting/{id}/start"), &json!({})).await?;
         lock(&self.shared.meetings).push(id.to_owned());
+        let invited = json!({"participants": Vec::from_iter((0..200).map(|_| json!({"user_id": noise(30)})))});
+        self.send(&self.account, "invitation", Method::POST, &format!("/api/meeting/{id}/participants"), &invited)
+            .await?;
         Ok(())
     }
 
@@ -153,17 +156,15 @@ impl Client {
         // Fewer rounds, because a new guest has a new rate limit.
         for _ in 0..ROUNDS / 10 {
             let texts = |count, length| Vec::from_iter((0..count).map(|_| noise(length)));
-            let invited = Vec::from_iter(texts(100, 30).into_iter().map(|name| json!({"user_id": name})));
             let for_all = [
                 ("chat", post("chat", json!({"message": noise(4000)}))),
                 ("question", post("questions", json!({"text": noise(2000)}))),
                 ("reaction", json!({"type": "react", "reaction": "👏"})),
-                ("data message", json!({"type": "data", "topic": "notes", "payload": noise(8000)})),
+                ("data message", json!({"type": "data", "topic": "notes", "payload": noise(3900)})),
             ];
             let for_co_hosts = [
                 ("poll", post("polls", json!({"question": noise(500), "options": texts(30, 200)}))),
                 ("captions", post("captions", json!({"captions": texts(10, 500)}))),
-                ("invitation", post("participants", json!({"participants": invited}))),
             ];
             for (kind, request) in for_all.into_iter().chain(for_co_hosts.into_iter().filter(|_| is_co_host)) {
                 self.ask(socket, kind, request).await?;
