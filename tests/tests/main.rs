@@ -2,6 +2,7 @@
 
 mod accounts;
 mod audience;
+mod backup;
 mod capacity;
 mod cluster;
 mod command_line;

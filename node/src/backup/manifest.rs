@@ -8,6 +8,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_api::ports::storage::Content;
 use plenary_directory::format::struct_layout;
 use plenary_directory::model::{FileId, MeetingId, ObjectId, StoredObject, Timestamp};
+use plenary_directory::state::ARCHIVE_FILE;
 
 use super::progress::Amount;
 
@@ -76,7 +77,11 @@ impl Entry {
 
 impl fmt::Display for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} of {}", self.file, self.meeting)
+        if self.file == ARCHIVE_FILE {
+            write!(f, "the archive of {}", self.meeting)
+        } else {
+            write!(f, "{} of {}", self.file, self.meeting)
+        }
     }
 }
 

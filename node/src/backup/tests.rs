@@ -200,7 +200,7 @@ async fn every_damaged_or_truncated_file_is_named() {
     let name = setup.back_up(&[&[1]]).await.unwrap().name;
     for file in ["repository.json".to_owned(), format!("backups/{name}"), object_file(1)] {
         let intact = fs::read(setup.path(&file)).unwrap();
-        // The end of a backup's file has the snapshot, and most of the rest is the same kind of content.
+        // Try every byte of the headers and the snapshot, and a sample of the bytes between them.
         for at in (0..intact.len()).filter(|at| *at < 20 || at % 16 == 0 || at + 80 > intact.len()) {
             let mut flipped = intact.clone();
             flipped[at] ^= 1;
