@@ -3,7 +3,7 @@
 //! Each pass looks only at the state, so a new leader continues where the old one stopped. After an upgrade, the same
 //! passes migrate the existing meetings.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +11,8 @@ use futures_util::{StreamExt, stream};
 use plenary_api::History;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::MeetingId;
+use plenary_directory::model::{MeetingId, Timestamp};
+use plenary_directory::state::State;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
@@ -22,6 +23,12 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// A pass starts no further work after this long. A backlog therefore never delays an erasure or a meeting that has just
 /// ended for longer.
 const PASS_MAX: Duration = Duration::from_secs(5);
+
+/// Scans are this many times their own duration apart, so that many scheduled meetings don't keep the leader busy.
+const SCAN_SPACING: u32 = 100;
+
+/// The longest interval between two scans. With the default delay, a meeting is then archived within a minute.
+const SCAN_INTERVAL_MAX: Duration = Duration::from_secs(15);
 
 /// How long to wait before a meeting is tried again whose archive could not be read or written.
 const RETRY_AFTER: Duration = Duration::from_secs(15);
@@ -38,14 +45,15 @@ pub(crate) struct Archiver {
     /// How long a meeting stays resident after it has become archivable.
     delay: Duration,
     /// When each archivable meeting is due.
-    due: HashMap<MeetingId, Instant>,
+    due: BTreeMap<MeetingId, Instant>,
+    next_scan: Instant,
     /// When to try again to restore each meeting whose archive could not be read.
     unreadable: HashMap<MeetingId, Instant>,
 }
 
 impl Archiver {
     pub(crate) fn new(history: Arc<History>, clock: Clock, delay: Duration) -> Self {
-        Self { history, clock, delay, due: HashMap::new(), unreadable: HashMap::new() }
+        Self { history, clock, delay, due: BTreeMap::new(), next_scan: Instant::now(), unreadable: HashMap::new() }
     }
 
     /// Runs until cancelled.
@@ -69,6 +77,9 @@ impl Archiver {
             return self.due.clear();
         }
         self.restore_due().await;
+        if self.next_scan <= Instant::now() {
+            self.scan().await;
+        }
         self.seal_due().await;
     }
 
@@ -93,10 +104,7 @@ impl Archiver {
                 return Some(meeting);
             }
             // Seal it without the usual delay, because one erasure can restore years of meetings.
-            let state = history.read_local();
-            if state.meeting(meeting).is_some_and(|record| state.can_archive(record, now)) {
-                seal(history, meeting).await;
-            }
+            seal(history, meeting, now).await;
             None
         };
         let due = due.into_iter().take_while(|_| started.elapsed() < PASS_MAX);
@@ -105,18 +113,23 @@ impl Archiver {
         self.unreadable.extend(failed.into_iter().flatten().map(|id| (id, Instant::now() + RETRY_AFTER)));
     }
 
-    async fn seal_due(&mut self) {
-        let (state, now) = (self.history.read_local(), self.clock.now());
+    /// Looks through the resident meetings for those that can be archived.
+    async fn scan(&mut self) {
+        let (state, now, started) = (self.history.read_local(), self.clock.now(), Instant::now());
         let find = move || state.meetings().filter(|one| state.can_archive(one, now)).map(|one| one.id).collect();
         let Ok(archivable): Result<Vec<MeetingId>, _> = spawn_blocking(find).await else { return };
-        let started = Instant::now();
-        let due_at = |id: &MeetingId| (*id, self.due.get(id).copied().unwrap_or(started + self.delay));
-        self.due = archivable.iter().map(due_at).collect();
+        let due_at = |id: MeetingId| (id, self.due.get(&id).copied().unwrap_or(started + self.delay));
+        self.due = archivable.into_iter().map(due_at).collect();
+        self.next_scan = started + (started.elapsed() * SCAN_SPACING).min(SCAN_INTERVAL_MAX);
+    }
+
+    async fn seal_due(&mut self) {
+        let (now, started) = (self.clock.now(), Instant::now());
         // Begin with the newest meetings, so that they don't wait for a migration.
-        let due: Vec<MeetingId> = archivable.into_iter().rev().filter(|id| self.due[id] <= started).collect();
+        let due: Vec<MeetingId> = self.due.iter().rev().filter(|(_, at)| **at <= started).map(|(id, _)| *id).collect();
         let due = due.into_iter().take_while(|_| started.elapsed() < PASS_MAX);
         let history = &*self.history;
-        let tried = stream::iter(due).map(|meeting| async move { (meeting, seal(history, meeting).await) });
+        let tried = stream::iter(due).map(|meeting| async move { (meeting, seal(history, meeting, now).await) });
         for (meeting, is_done) in tried.buffer_unordered(CONCURRENCY).collect::<Vec<_>>().await {
             if is_done {
                 self.due.remove(&meeting);
@@ -127,8 +140,12 @@ impl Archiver {
     }
 }
 
-/// Seals a meeting. Returns `false` if that failed.
-async fn seal(history: &History, meeting: MeetingId) -> bool {
+/// Seals a meeting if it can be archived. Returns `false` if that failed.
+async fn seal(history: &History, meeting: MeetingId, now: Timestamp) -> bool {
+    let can_archive = |state: &State| state.meeting(meeting).is_some_and(|record| state.can_archive(record, now));
+    if !can_archive(&history.read_local()) {
+        return true;
+    }
     let Err(error) = history.seal(meeting).await else { return true };
     metrics::counter!("plenary_history_write_failures_total").increment(1);
     tracing::debug!(%meeting, %error, "could not archive a meeting; it stays in memory and is tried again");
