@@ -6,6 +6,7 @@ use std::time::Duration;
 use plenary_cluster::simulation::{Ballot, Disk, DiskEvent};
 use plenary_directory::model::NodeId;
 
+use crate::archives::Bucket;
 use crate::history::{CommittedEntry, Outcome, Request, RequestId};
 use crate::reference_log::ReferenceLog;
 
@@ -71,6 +72,8 @@ pub struct ClusterView<'a> {
     pub disks: &'a BTreeMap<NodeId, Disk>,
     /// Nodes whose disks were damaged: they may refuse to start.
     pub damaged: &'a BTreeSet<NodeId>,
+    /// The object storage, in a simulation with archives.
+    pub bucket: Option<&'a Bucket>,
 }
 
 /// A property that must always hold.

@@ -10,6 +10,7 @@ use plenary_cluster::simulation::{Group, Handle, Random, sleep};
 use plenary_directory::directory::{Directory, ProposeError, Written};
 use plenary_directory::model::NodeId;
 
+use crate::archives::{Bucket, archiver};
 use crate::commands::{CommandGenerator, admission};
 use crate::history::{History, HistoryEvent, Outcome, Request, RequestId};
 use crate::network::{Host, Network};
@@ -27,6 +28,8 @@ pub(crate) struct Clients {
     pub(crate) network: Network,
     pub(crate) history: History,
     pub(crate) commands: CommandGenerator,
+    /// The object storage, in a simulation with archives.
+    pub(crate) bucket: Option<Bucket>,
     pub(crate) next_request_id: Arc<AtomicU64>,
     pub(crate) stopped: Arc<AtomicBool>,
 }
@@ -62,7 +65,7 @@ impl Clients {
         let host = self.network.host(node).filter(|host| host.serves)?;
         let request_id = RequestId(self.next_request_id.fetch_add(1, Ordering::Relaxed));
         self.history.record(HistoryEvent::Requested { request_id, node, request: request.clone() });
-        let serving = self.handle.spawn_in(host.group, serve(host.node, request));
+        let serving = self.handle.spawn_in(host.group, serve(host.node, self.bucket.clone(), request));
         let outcome = match select(serving, std::pin::pin!(sleep(TIMEOUT))).await {
             Either::Left((Ok(outcome), _)) => outcome,
             Either::Left((Err(_), _)) | Either::Right(_) => Outcome::Unknown,
@@ -95,9 +98,9 @@ impl Clients {
 }
 
 /// Handles a request on the node.
-async fn serve(node: Arc<RaftNode>, request: Request) -> Outcome {
+async fn serve(node: Arc<RaftNode>, bucket: Option<Bucket>, request: Request) -> Outcome {
     let read = match request {
-        Request::Write(command) => return write(&node, *command).await,
+        Request::Write(command) => return write(&node, bucket, *command).await,
         Request::ReadLocal => Ok(node.read_local()),
         Request::ReadAtLeast(revision) => node.read_at_least(revision).await,
         Request::ReadLinearizable => node.read_linearizable().await,
@@ -105,7 +108,7 @@ async fn serve(node: Arc<RaftNode>, request: Request) -> Outcome {
     read.map_or(Outcome::Unknown, Outcome::State)
 }
 
-async fn write(node: &RaftNode, command: plenary_directory::state::Command) -> Outcome {
+async fn write(node: &RaftNode, bucket: Option<Bucket>, command: plenary_directory::state::Command) -> Outcome {
     if let plenary_directory::state::Command::OpenSession { meeting, .. } = &command {
         // Like the REST API, checks the limit before proposing. This check may be outdated; only `apply` guarantees the
         // limit.
@@ -116,7 +119,11 @@ async fn write(node: &RaftNode, command: plenary_directory::state::Command) -> O
             return Outcome::Unknown;
         }
     }
-    match node.propose(None, command).await {
+    let result = match bucket {
+        Some(bucket) => archiver::propose(node, &bucket, command).await,
+        None => node.propose(None, command).await,
+    };
+    match result {
         Ok(Written { revision, applied }) => {
             Outcome::Written { revision, applied, local: node.read_local().revision() }
         }

@@ -158,7 +158,8 @@ pub(crate) fn admission(random: &mut Random) -> Command {
     }
 }
 
-fn text<T: std::str::FromStr>(text: &str) -> T {
+/// Parses an id that is known to be valid.
+pub(crate) fn text<T: std::str::FromStr>(text: &str) -> T {
     text.parse().ok().expect("a valid id")
 }
 

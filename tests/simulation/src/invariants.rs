@@ -7,8 +7,11 @@ use crate::check::Invariant;
 mod acknowledged_writes;
 mod applied_is_committed;
 mod applied_once;
+mod archives_are_invisible;
+mod archives_exist;
 mod capacity;
 mod epochs;
+mod erasure;
 mod events;
 mod home_nodes;
 mod leader_completeness;
@@ -25,8 +28,17 @@ mod votes;
 
 pub use crate::check::{ClusterView, Observation};
 
-/// All invariants.
-pub(crate) fn all() -> Vec<Box<dyn Invariant>> {
+/// The additional invariants of a simulation with archives.
+pub(crate) fn of_archives() -> Vec<Box<dyn Invariant>> {
+    vec![
+        Box::new(archives_exist::ArchivesExist),
+        Box::<erasure::Erasure>::default(),
+        Box::<archives_are_invisible::ArchivesAreInvisible>::default(),
+    ]
+}
+
+/// The invariants of every simulation.
+pub(crate) fn general() -> Vec<Box<dyn Invariant>> {
     vec![
         Box::<one_leader::OneLeader>::default(),
         Box::<votes::Votes>::default(),

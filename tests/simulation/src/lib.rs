@@ -17,6 +17,7 @@
 pub mod invariants;
 pub mod planted;
 
+mod archives;
 pub mod check;
 mod client;
 mod commands;
@@ -30,6 +31,7 @@ pub mod reference_log;
 mod simulation;
 mod trace;
 
+pub use archives::{ArchiveCounts, Bucket};
 pub use check::Violation;
 pub use fault::FaultKind;
 pub use simulation::{Counts, Report, Settings, simulate};

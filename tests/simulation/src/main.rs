@@ -14,6 +14,7 @@ simulate --seeds A..B [--twice]      run these seeds; with --twice, run each two
 simulate --seed N [--trace]          replay one seed; --trace prints every event
 simulate --planted [--seeds A..B]    plant each bug in turn and print the seed that catches it
   --partitions N                     inject only partitions: N rounds per seed, each with agreement within 5 s after it
+  --archives                         also move meetings into archives, with late writes and erasures
   --bug NAME                         plant this bug (with --seed, --seeds or --planted)
   --log FILTER                       print the logs of the nodes to stderr, for example plenary_cluster=debug,openraft=info
 ";
@@ -23,6 +24,7 @@ struct Arguments {
     seeds: Option<Range<u64>>,
     twice: bool,
     partition_rounds: Option<u64>,
+    archives: bool,
     trace: bool,
     planted: bool,
     bug: Option<Bug>,
@@ -48,6 +50,7 @@ fn arguments() -> anyhow::Result<Option<Arguments>> {
             "--partitions" => {
                 parsed.partition_rounds = Some(value()?.parse().context("--partitions must be a number")?);
             }
+            "--archives" => parsed.archives = true,
             "--twice" => parsed.twice = true,
             "--trace" => parsed.trace = true,
             "--planted" => parsed.planted = true,
@@ -98,8 +101,8 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
     let seeds = arguments.seeds.clone().unwrap_or(0..100);
     let (mut failed, mut differ, mut all) = (Vec::new(), Vec::new(), Total::default());
     for seed in seeds.clone() {
-        let Arguments { bug, partition_rounds, trace, .. } = *arguments;
-        let settings = Settings { seed, bug, partition_rounds, keep_trace: trace, round_trip: None };
+        let Arguments { bug, partition_rounds, archives, trace, .. } = *arguments;
+        let settings = Settings { seed, bug, partition_rounds, archives, keep_trace: trace, round_trip: None };
         let report = simulate(settings);
         for line in &report.trace {
             writeln!(out, "{line}")?;
@@ -110,7 +113,8 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
         if let Some(violation) = &report.violation {
             failed.push(seed);
             let partitions = partition_rounds.map_or_else(String::new, |rounds| format!(" --partitions {rounds}"));
-            writeln!(out, "seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed}{partitions} --trace")?;
+            let options = partitions + if archives { " --archives" } else { "" };
+            writeln!(out, "seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed}{options} --trace")?;
         }
         all.add(&report);
         if seeds.end - seeds.start == 1 {
@@ -122,6 +126,9 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
         }
     }
     writeln!(out, "{all}")?;
+    if arguments.archives {
+        writeln!(out, "{}", all.0.archives)?;
+    }
     if arguments.twice {
         writeln!(
             out,
@@ -152,6 +159,7 @@ impl Total {
         self.0.recoveries += recoveries;
         self.0.longest_recovery = self.0.longest_recovery.max(*longest_recovery);
         self.0.time += *time;
+        self.0.archives.add(report.counts.archives);
         for (kind, count) in faults {
             *self.0.faults.entry(*kind).or_default() += count;
         }

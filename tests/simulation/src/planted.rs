@@ -22,7 +22,8 @@ pub fn hunt(bug: Bug, seeds: impl IntoIterator<Item = u64>) -> HuntResult {
         tried += 1;
         // `LateReconnect` shows only in partition rounds. After other faults, the recovery deadline is too generous.
         let partition_rounds = (bug == Bug::LateReconnect).then_some(2);
-        let report = simulate(Settings { seed, bug: Some(bug), partition_rounds, ..Settings::default() });
+        let archives = matches!(bug, Bug::SealStaleArchive | Bug::LateWriteToArchive | Bug::ArchiveNotErased);
+        let report = simulate(Settings { seed, bug: Some(bug), partition_rounds, archives, ..Settings::default() });
         if let Some(violation) = report.violation {
             return HuntResult { bug, caught: Some((seed, violation)), tried };
         }

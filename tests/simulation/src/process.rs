@@ -12,6 +12,7 @@ use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::versions::FORMAT;
 use plenary_directory::model::{NodeAddresses, NodeId, Timestamp};
 
+use crate::archives::{Bucket, archiver};
 use crate::history::{History, HistoryEvent};
 use crate::network::{Host, Network};
 
@@ -37,6 +38,8 @@ pub(crate) struct Process {
     /// The error of the process's wall clock in milliseconds.
     pub(crate) skew: Arc<AtomicI64>,
     pub(crate) founds: bool,
+    /// The object storage, in a simulation with archives.
+    pub(crate) bucket: Option<Bucket>,
 }
 
 impl Process {
@@ -53,6 +56,9 @@ impl Process {
             if first || node.must_register() {
                 self.register(&node).await;
                 self.network.serve(self.id);
+                if first && let (Some(handle), Some(bucket)) = (Handle::current(), &self.bucket) {
+                    drop(handle.spawn(archiver::run(Arc::clone(&node), bucket.clone())));
+                }
                 first = false;
             }
             if revisions.changed().await.is_err() {

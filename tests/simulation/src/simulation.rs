@@ -1,5 +1,6 @@
 //! One simulation: runs the executor, checks each event, injects faults, and ends them.
 
+mod archives;
 mod partitions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,8 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeId;
 use tempfile::TempDir;
 
+use crate::archives::workload::Workload;
+use crate::archives::{ArchiveCounts, Bucket};
 use crate::check::{Checks, ClusterView, Observation, Violation};
 use crate::client::{CLIENTS, Clients};
 use crate::commands::CommandGenerator;
@@ -58,6 +61,8 @@ pub struct Settings {
     pub round_trip: Option<Duration>,
     /// If set, runs this many rounds of partitions and no other faults. Nodes must agree soon after each round.
     pub partition_rounds: Option<u64>,
+    /// Whether meetings move into archives, while clients write to them and erase people.
+    pub archives: bool,
     /// Whether to keep the trace as text.
     pub keep_trace: bool,
 }
@@ -85,6 +90,8 @@ pub struct Counts {
     pub recoveries: u64,
     /// The longest time that the nodes took to agree and accept writes after all faults had ended.
     pub longest_recovery: Duration,
+    /// What happened to archives.
+    pub archives: ArchiveCounts,
     /// Simulated time.
     pub time: Duration,
 }
@@ -176,6 +183,15 @@ impl Simulation {
         if settings.partition_rounds.is_some() {
             plan.late = 0;
         }
+        let mut invariants = invariants::general();
+        if settings.archives {
+            // Most of the load comes from the clients of the `Workload`.
+            plan.clients = 1;
+            // An erasure schedules a purge of the log up to the snapshot. If the next snapshot schedules a shorter purge
+            // while the first still waits for a follower, a debug assertion in openraft 0.10.0-alpha.37 fails.
+            plan.tuning.keep_behind = 0;
+            invariants.extend(invariants::of_archives());
+        }
         let executor = Executor::new(random.fork());
         let handle = executor.handle();
         let (history, commands) = (History::default(), CommandGenerator::default());
@@ -185,6 +201,7 @@ impl Simulation {
             network: network.clone(),
             history: history.clone(),
             commands: commands.clone(),
+            bucket: settings.archives.then(|| Bucket::new(random.fork())),
             next_request_id: Arc::default(),
             stopped: Arc::new(AtomicBool::new(false)),
         };
@@ -204,7 +221,7 @@ impl Simulation {
             disks: BTreeMap::new(),
             damaged: BTreeSet::new(),
             reference_log: ReferenceLog::default(),
-            checks: Checks::new(invariants::all()),
+            checks: Checks::new(invariants),
             requests: BTreeMap::new(),
             recovered: BTreeSet::new(),
             recoveries: Arc::default(),
@@ -218,9 +235,17 @@ impl Simulation {
 
     fn run(&mut self) {
         self.start_cluster();
-        if let Some(rounds) = self.partition_rounds {
-            return self.run_partitions(rounds);
+        match self.partition_rounds {
+            Some(rounds) => self.run_partitions(rounds),
+            None => self.run_faults(),
         }
+        if self.clients.bucket.is_some() {
+            self.archive_everything();
+        }
+    }
+
+    /// Injects faults of all kinds while clients send requests, and then lets the cluster recover.
+    fn run_faults(&mut self) {
         self.begin_requests();
         let Plan { chaos, between_faults, late, .. } = self.plan;
         if let Some(between_faults) = between_faults {
@@ -240,6 +265,9 @@ impl Simulation {
         for _ in 0..self.plan.clients {
             let task = self.clients.clone().run(self.random.fork());
             drop(self.handle.spawn_in(CLIENTS, task));
+        }
+        if self.clients.bucket.is_some() {
+            Workload::start(&self.clients, &mut self.random);
         }
     }
 
@@ -306,6 +334,7 @@ impl Simulation {
             history: self.history.clone(),
             skew: Arc::clone(&slot.skew),
             founds: id == FIRST_NODE && slot.process == 1,
+            bucket: self.clients.bucket.clone(),
         };
         drop(self.handle.spawn_in(slot.group, process.run()));
     }
@@ -374,8 +403,9 @@ impl Simulation {
     }
 
     fn check(&mut self, observation: &Observation<'_>) {
-        let Self { reference_log, disks, damaged, checks, handle, .. } = self;
-        checks.observe(handle.now(), observation, &ClusterView { reference_log, disks, damaged });
+        let Self { reference_log, disks, damaged, checks, handle, clients, .. } = self;
+        let view = ClusterView { reference_log, disks, damaged, bucket: clients.bucket.as_ref() };
+        checks.observe(handle.now(), observation, &view);
     }
 
     fn observe(&mut self, seen: &DiskEvent) {
@@ -407,9 +437,13 @@ impl Simulation {
                 return;
             }
         };
-        let Self { reference_log, disks, damaged, checks, .. } = self;
-        let view = ClusterView { reference_log, disks, damaged };
+        let Self { reference_log, disks, damaged, checks, clients, .. } = self;
+        let view = ClusterView { reference_log, disks, damaged, bucket: clients.bucket.as_ref() };
         for committed in reference_log.committed_entries().get(first..).unwrap_or_default() {
+            let before = committed.id().index.checked_sub(1).and_then(|index| reference_log.at(index));
+            if let (Some(bucket), Some(before)) = (view.bucket, before) {
+                bucket.delete_released(&before.state, committed);
+            }
             let holders = disks.iter().filter(|(_, disk)| disk.holds(committed.id())).map(|(id, _)| *id).collect();
             checks.observe(now, &Observation::Committed { committed, holders: &holders }, &view);
         }
@@ -669,6 +703,7 @@ impl Simulation {
         let Self { seed, mut counts, trace, handle, executor, checks, reference_log, folder, network, .. } = self;
         counts.time = handle.now();
         counts.committed = reference_log.committed_entries().len() as u64;
+        counts.archives = ArchiveCounts::of(&reference_log);
         counts.lines = trace.count;
         for (id, _) in network.hosts() {
             drop(network.disconnect(id));

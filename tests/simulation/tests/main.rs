@@ -1,5 +1,6 @@
 //! Simulations that are part of the regular tests.
 
+mod archives;
 mod executor;
 mod planted;
 mod seeds;

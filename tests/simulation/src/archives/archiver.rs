@@ -1,0 +1,89 @@
+//! What a node does with archives: the leader seals and restores meetings, and any node restores one for a write.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use plenary_cluster::raft::RaftNode;
+use plenary_cluster::simulation::sleep;
+use plenary_directory::directory::{Directory, ProposeError, Written};
+use plenary_directory::model::MeetingId;
+use plenary_directory::state::{ArchiveCommand, Command, Rejection};
+
+use super::Bucket;
+
+/// The interval between two passes of the leader.
+const INTERVAL: Duration = Duration::from_millis(300);
+
+/// The size of a chunk in bytes. It is far smaller than in the product, so that small meetings need several chunks.
+const CHUNK_BYTES: usize = 256;
+
+/// The number of chunks that are proposed concurrently.
+const CHUNKS_IN_FLIGHT: usize = 8;
+
+/// How often a write is tried if its meeting is archived again and again.
+const ATTEMPTS: usize = 4;
+
+/// The error for a meeting that could not be restored.
+const NOT_RESTORED: ProposeError = ProposeError::Rejected(Rejection::Archived);
+
+/// Restores and seals the meetings that are due whenever this node is the leader. Runs until the process is killed.
+pub(crate) async fn run(node: Arc<RaftNode>, bucket: Bucket) {
+    loop {
+        sleep(INTERVAL).await;
+        let status = node.status();
+        if !status.quorum || status.leader != Some(status.node) {
+            continue;
+        }
+        let due: BTreeSet<MeetingId> = node.read_local().archives_to_restore(node.time()).collect();
+        join_all(due.into_iter().map(|meeting| restore(&node, &bucket, meeting))).await;
+        let (state, now) = (node.read_local(), node.time());
+        let due: Vec<MeetingId> =
+            state.meetings().filter(|one| state.can_archive(one, now)).map(|one| one.id).collect();
+        join_all(due.into_iter().map(|meeting| seal(&node, &bucket, meeting))).await;
+    }
+}
+
+/// Proposes a command, and first restores its meeting if that is archived.
+pub(crate) async fn propose(node: &RaftNode, bucket: &Bucket, command: Command) -> Result<Written, ProposeError> {
+    let Some(meeting) = command.meeting() else { return node.propose(None, command).await };
+    for _ in 0..ATTEMPTS {
+        restore(node, bucket, meeting).await?;
+        match node.propose(None, command.clone()).await {
+            // Catch up, because this node may not have applied the seal yet.
+            Err(ProposeError::Rejected(Rejection::Archived)) => drop(node.read_linearizable().await),
+            result => return result,
+        }
+    }
+    Err(NOT_RESTORED)
+}
+
+/// Writes the archive of a meeting and proposes the seal. If that fails, the next pass tries again.
+async fn seal(node: &RaftNode, bucket: &Bucket, meeting: MeetingId) {
+    let Some(bytes) = node.read_local().archive_bytes(meeting) else { return };
+    let Some(object) = bucket.write(bytes, node.time()).await else { return };
+    drop(node.propose(None, Command::Archive(ArchiveCommand::Seal { meeting, object: Arc::new(object) })).await);
+}
+
+/// Proposes all chunks of a meeting's archive, if this node knows that the meeting is archived.
+async fn restore(node: &RaftNode, bucket: &Bucket, meeting: MeetingId) -> Result<(), ProposeError> {
+    let Some(archive) = node.read_local().archive(meeting).cloned() else { return Ok(()) };
+    let object = archive.object.id;
+    let Some(bytes) = bucket.read(object).await else {
+        // The object is deleted as soon as another node has restored the meeting.
+        let state = node.read_linearizable().await.map_err(|_| NOT_RESTORED)?;
+        let is_current = state.archive(meeting).is_some_and(|archive| archive.object.id == object);
+        return if is_current { Err(NOT_RESTORED) } else { Ok(()) };
+    };
+    // Take the archive's identity from the product's first chunk, and split the bytes into smaller chunks.
+    let Some(ArchiveCommand::Restore { sealed, .. }) = ArchiveCommand::restore(meeting, &archive, &bytes).next() else {
+        return Err(NOT_RESTORED);
+    };
+    let chunk =
+        |(number, bytes): (u32, &[u8])| ArchiveCommand::Restore { meeting, sealed, number, bytes: bytes.into() };
+    let chunks: Vec<ArchiveCommand> = (0..).zip(bytes.chunks(CHUNK_BYTES)).map(chunk).collect();
+    let propose = |chunk| node.propose(None, Command::Archive(chunk)).map(|written| written.map(drop));
+    stream::iter(chunks).map(Ok).try_for_each_concurrent(CHUNKS_IN_FLIGHT, propose).await
+}
