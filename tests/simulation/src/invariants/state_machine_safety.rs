@@ -38,7 +38,10 @@ impl Invariant for StateMachineSafety {
             return Err(format!("{node} has another state than the others at {id}"));
         }
         if *committed.config != *config {
-            return Err(format!("{node} has another membership than the others at {id}"));
+            return Err(format!(
+                "{node} has the membership {config:?} at {id}, the others have {:?}",
+                committed.config
+            ));
         }
         Ok(())
     }
