@@ -290,6 +290,8 @@ async fn pauses_are_not_recorded_and_a_full_disk_loses_nothing() -> Result<()> {
     let gaps = gaps(&recording)?;
     let [(_, paused_ms)] = gaps[..] else { anyhow::bail!("only the pause, not {gaps:?}") };
     ensure!((2_500..10_000).contains(&paused_ms), "a pause of three seconds took {paused_ms} ms");
+    let folder = recorded.cluster.node(1).data_dir().join("objects");
+    until("only the index and the joined parts are left", async || Ok((objects(&folder)? == 2).then_some(()))).await?;
     recorded.check_tracks(&recording, &ada).await
 }
 

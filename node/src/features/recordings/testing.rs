@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use aws_lc_rs::digest::{SHA256, digest};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
@@ -106,8 +107,9 @@ impl Storage for Memory {
             }
             let content = content.try_collect::<Vec<Bytes>>().await.map_err(StorageError::Interrupted)?.concat();
             let (id, size) = (ObjectId::from_uuid(Uuid::now_v7()), content.len() as u64);
+            let sha256 = digest(&SHA256, &content).as_ref().try_into().expect("32 bytes");
             self.objects.lock().insert(id, content.into());
-            Ok(StoredObject { id, size, sha256: [0; 32], place: ObjectPlace::Bucket })
+            Ok(StoredObject { id, size, sha256, place: ObjectPlace::Bucket })
         }
         .boxed()
     }
