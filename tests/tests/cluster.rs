@@ -8,6 +8,7 @@ mod cut_off;
 mod detection;
 mod failover;
 mod full_disk;
+mod keys;
 mod membership;
 mod recovery;
 mod settings;
