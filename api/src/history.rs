@@ -201,6 +201,13 @@ impl History {
     }
 }
 
+/// Whether a command restores its meeting even if memory is low. Calls, joins and deletions must go on.
+fn continues_under_pressure(command: &Command) -> bool {
+    let joins =
+        matches!(command, Command::JoinMeeting { .. } | Command::RejoinAsGuest { .. } | Command::StartWaiting { .. });
+    joins || matches!(command, Command::StartMeeting { .. }) || command.properties().frees_space
+}
+
 impl Directory for History {
     fn propose_for(
         &self,
@@ -211,7 +218,9 @@ impl Directory for History {
         let Some(subject) = command.meeting() else { return self.directory.propose_for(author, meeting, command) };
         Box::pin(async move {
             for _ in 0..ATTEMPTS {
-                self.directory.read_local().check_restore(subject).map_err(ProposeError::Rejected)?;
+                if !continues_under_pressure(&command) {
+                    self.directory.read_local().check_restore(subject).map_err(ProposeError::Rejected)?;
+                }
                 self.restore(subject).await?;
                 match self.directory.propose_for(author.clone(), meeting, command.clone()).await {
                     // This node may not have applied the entry that sealed the meeting yet.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades three nodes with the data of release 0.2.0 during a call, and kills the leader while it archives their meetings.
+"""Upgrades three nodes with the data of 0.2.0 during a call, and kills the leader while it archives their meetings.
 
   migration.py NEW [OLD]    OLD is the binary of 0.2.0. Without it, NEW first runs at cluster version 2.
 

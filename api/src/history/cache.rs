@@ -11,7 +11,7 @@ use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
 /// The total size in bytes of the archives that are cached, and of those that are being loaded. Decoded content takes
-/// about ten times as much memory. A larger archive is cached and loaded alone.
+/// about ten times as much memory. Archives that requests are using can exceed it.
 const BYTES: u32 = 4 * 1024 * 1024;
 
 /// The size that an archive counts as at least, in bytes. It limits the number of entries and of concurrent loads.
@@ -28,15 +28,24 @@ struct Entry {
     content: Arc<OnceCell<Arc<Content>>>,
 }
 
+impl Entry {
+    /// Whether a request holds the content or waits for it. Evicting it would free nothing, and load a second copy.
+    fn is_in_use(&self) -> bool {
+        Arc::strong_count(&self.content) > 1 || self.content.get().is_some_and(|content| Arc::strong_count(content) > 1)
+    }
+}
+
 pub(super) struct Cache {
     /// The least recently used entry comes first.
     entries: Mutex<VecDeque<Entry>>,
     loads: Semaphore,
+    /// Large archives are loaded one at a time, and don't delay the others.
+    large_loads: Semaphore,
 }
 
 impl Default for Cache {
     fn default() -> Self {
-        Self { entries: Mutex::default(), loads: Semaphore::new(BYTES as usize) }
+        Self { entries: Mutex::default(), loads: Semaphore::new(BYTES as usize), large_loads: Semaphore::new(1) }
     }
 }
 
@@ -47,8 +56,9 @@ fn weight(object: &StoredObject) -> u32 {
 impl Cache {
     /// Waits until there is room for the bytes of an archive.
     pub(super) async fn permit(&self, object: &StoredObject) -> SemaphorePermit<'_> {
-        // A large archive leaves half of the room to the others.
-        self.loads.acquire_many(weight(object).min(BYTES / 2 + 1)).await.expect("the semaphore is never closed")
+        let (loads, permits) =
+            if weight(object) > BYTES / 8 { (&self.large_loads, 1) } else { (&self.loads, weight(object)) };
+        loads.acquire_many(permits).await.expect("the semaphore is never closed")
     }
 
     pub(super) async fn get_or_load(
@@ -69,15 +79,17 @@ impl Cache {
         let known = entries.iter().position(|entry| entry.object == object.id).and_then(|at| entries.remove(at));
         let content = known.map(|entry| entry.content).unwrap_or_default();
         let mut total = weight(object) + entries.iter().map(|entry| entry.weight).sum::<u32>();
-        while let Some(evicted) = entries.pop_front_if(|_| total > BYTES) {
-            total -= evicted.weight;
-        }
+        entries.retain(|entry| {
+            let is_evicted = total > BYTES && !entry.is_in_use();
+            total -= if is_evicted { entry.weight } else { 0 };
+            !is_evicted
+        });
         let (weight, used_at) = (weight(object), Instant::now());
         entries.push_back(Entry { object: object.id, weight, used_at, content: Arc::clone(&content) });
         content
     }
 
     pub(super) fn expire(&self) {
-        self.entries.lock().retain(|entry| entry.used_at.elapsed() < KEPT);
+        self.entries.lock().retain(|entry| entry.used_at.elapsed() < KEPT || entry.is_in_use());
     }
 }

@@ -14,7 +14,7 @@ pub(crate) async fn include_meeting(State(app): State<App>, request: Request, ne
     let (mut parts, body) = request.into_parts();
     let route = parts.extensions.get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let has_meeting = route.contains("{meeting_id}") && parts.method != Method::OPTIONS;
-    // A meeting whose archive is lost can still be deleted.
+    // A meeting whose archive is lost can still be deleted by an administrator.
     let needs_content = !(parts.method == Method::DELETE && route.ends_with("{meeting_id}"));
     let meeting = if has_meeting { MeetingPath::from_request_parts(&mut parts, &app).await.ok() } else { None };
     let response = next.run(Request::from_parts(parts, body));

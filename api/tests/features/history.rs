@@ -72,7 +72,7 @@ async fn an_erased_person_is_gone_from_the_next_response() {
 }
 
 #[tokio::test]
-async fn a_lost_archive_is_reported_and_its_meeting_can_still_be_deleted() {
+async fn a_lost_archive_is_reported_and_an_administrator_can_still_delete_its_meeting() {
     let world = World::new();
     let (id, host) = (archived_series(&world).await, world.token("host"));
     world.storage.lose_all();
@@ -81,8 +81,8 @@ async fn a_lost_archive_is_reported_and_its_meeting_can_still_be_deleted() {
         assert_eq!((answer.status, answer.code().as_str()), (StatusCode::SERVICE_UNAVAILABLE, "STORAGE_UNAVAILABLE"));
     }
     let delete = async |token: &str| world.ask("DELETE", &format!("/api/meeting/{id}"), Some(token), None).await.status;
-    assert_eq!(delete(&world.token("eve")).await, StatusCode::NOT_FOUND);
-    assert_eq!(delete(&host).await, StatusCode::OK);
+    assert_eq!(delete(&host).await, StatusCode::SERVICE_UNAVAILABLE, "the archive says who is still a host");
+    assert_eq!(delete(&world.token_with("root", "campus_123", Some("admin"))).await, StatusCode::OK);
     assert_eq!(get(&world, "host", "/api/meeting").await, json!([]));
 }
 

@@ -130,7 +130,8 @@ async fn read_chats(cluster: &Cluster, meetings: u32) -> Result<[f64; 2]> {
         let started = Instant::now();
         let chat = host.get(&format!("/api/meeting/{}/chat", fill::meeting(number))).await?.success()?;
         times.push(started.elapsed().as_secs_f64() * 1e3);
-        ensure!(chat["data"].as_array().is_some_and(|all| all.len() == fill::MESSAGES), "messages are missing: {chat}");
+        let read = chat["data"]["messages"].as_array().map_or(0, Vec::len);
+        ensure!(read == fill::MESSAGES, "meeting {number} has only {read} messages");
     }
     times.sort_by(f64::total_cmp);
     Ok([times[READS / 2], times[READS * 99 / 100]])

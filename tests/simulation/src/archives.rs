@@ -5,7 +5,6 @@
 
 pub(crate) mod archiver;
 mod bucket;
-pub(crate) mod workload;
 
 pub use bucket::Bucket;
 use plenary_cluster::simulation::Payload;

@@ -17,6 +17,7 @@
 pub mod invariants;
 pub mod planted;
 
+mod archive_clients;
 mod archives;
 pub mod check;
 mod client;

@@ -16,7 +16,7 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeId;
 use tempfile::TempDir;
 
-use crate::archives::workload::Workload;
+use crate::archive_clients::Workload;
 use crate::archives::{ArchiveCounts, Bucket};
 use crate::check::{Checks, ClusterView, Observation, Violation};
 use crate::client::{CLIENTS, Clients};

@@ -110,6 +110,8 @@ pub(crate) async fn delete(
 ) -> Result<MessageResponse, Problem> {
     let may_delete = |state: &State| match state.meeting(id) {
         Some(meeting) if user.is_admin() && user.tenant == meeting.tenant => Ok(()),
+        // The meeting lacks its rows, because its archive is unreadable. It is therefore unknown who its hosts are.
+        Some(meeting) if state.room(meeting.room).is_none() => Err(Rejection::Archived.into()),
         Some(_) | None => check_permission(state, id, &user, Action::DeleteMeeting),
     };
     find_state(&app, Consistency::Local, may_delete).await?;

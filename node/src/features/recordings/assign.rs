@@ -22,7 +22,7 @@ impl Recorder {
     }
 
     async fn assign(&self, state: &State) {
-        let has_expired = state.recordings_expired_at(self.clock.now()).next().is_some();
+        let has_expired = state.recordings_expired_at(self.clock.now()).any(|one| state.archive(one.meeting).is_none());
         let expired = (has_expired && state.agrees_on_retention()).then_some(RecordingCommand::DeleteExpired);
         for command in assignments(state).into_iter().chain(compositions(state)).chain(expired) {
             match self.directory.propose(None, Command::Recording(command)).await {

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use super::{CONTROLLER, Simulation};
-use crate::archives::{unfinished_work, workload};
+use crate::archive_clients::end_meetings;
+use crate::archives::unfinished_work;
 
 /// How long it may take to end and archive all meetings after the cluster has recovered.
 const ARCHIVING_TIMEOUT: Duration = Duration::from_secs(20);
@@ -13,7 +14,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Simulation {
     pub(super) fn archive_everything(&mut self) {
-        drop(self.handle.spawn_in(CONTROLLER, workload::end_meetings(self.clients.clone(), self.random.fork())));
+        drop(self.handle.spawn_in(CONTROLLER, end_meetings(self.clients.clone(), self.random.fork())));
         let deadline = self.handle.now() + ARCHIVING_TIMEOUT;
         while self.checks.violation.is_none() {
             let Some(last) = self.reference_log.committed_entries().last() else { return };
