@@ -266,10 +266,11 @@ async fn analytics_do_not_visit_everybody_who_has_left() {
     for people in [10, 1_000] {
         let meeting = create(&world, 1, "ada", |_| ()).await;
         propose(&world, Command::StartMeeting { meeting }).await;
-        for _ in 0..people {
+        for number in 0..people {
             let participant = ParticipantId::from_uuid(Uuid::now_v7());
             let (name, role, device) = ("Guest".to_owned(), Role::Attendee, Device::default());
-            let (user, email, waits) = (None, None, false);
+            // They are users, because a meeting keeps only a limited number of guests who left this quickly.
+            let (user, email, waits) = (format!("user-{number}").parse().ok(), None, false);
             propose(&world, Command::JoinMeeting { meeting, participant, user, email, name, role, device, waits })
                 .await;
             world.connect(&meeting.to_string(), &participant.to_string()).await;
