@@ -70,8 +70,6 @@ impl State {
         if let Command::Archive(ArchiveCommand::Restore { meeting, sealed, .. }) = command
             && self.forgot_at > *sealed
             && self.archive(*meeting).is_none_or(|archive| archive.sealed != *sealed)
-            // Two people often restore a series simultaneously. That alone must not make every node rewrite its files.
-            && (self.meeting(*meeting).is_none() || self.participants(*meeting).any(|one| one.is_erased))
         {
             self.forgot_at = self.revision;
         }
