@@ -32,7 +32,7 @@ const CHECKS: u32 = 200;
 pub(crate) const UNFINISHED: &str = "a replacement of the cluster's keys has not finished, so this node still accepts \
     the old keys: unless `plenary cluster replace-keys` is still running, run it again";
 
-/// A member of the cluster, and the key of whoever responds in its name.
+/// A member of the cluster, and the key of the peer that responds in its name.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Member {
     pub(crate) node: NodeId,

@@ -18,7 +18,7 @@ pub(super) struct TenantUsage {
     size: StoredSize,
 }
 
-/// The usage of the meetings that a user has created, whoever wrote their content.
+/// The usage of the meetings that a user has created, with the content of all authors.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct UserUsage {
     user_id: UserId,

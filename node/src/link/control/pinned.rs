@@ -17,7 +17,7 @@ use crate::link::race;
 const TIMEOUT: Duration = Duration::from_secs(4);
 
 impl ControlLink {
-    /// The fingerprint of the key of whoever responds as `node`.
+    /// The fingerprint of the key of the peer that responds as `node`.
     pub(crate) async fn key_of(&self, node: NodeId, address: SocketAddr) -> Result<Fingerprint, String> {
         peer_key(&self.connect_anew(node, address).await?).ok_or_else(|| "it sent no certificate".to_owned())
     }
