@@ -1,6 +1,7 @@
 //! Socket.IO, as its clients use it.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
 use plenary_directory::model::{MeetingId, ParticipantId, ParticipantStatus};
@@ -253,6 +254,25 @@ async fn a_client_that_connects_anew_is_the_same_participant_and_others_notice_n
     bob.send("41".to_owned()).await;
     status(&server, &meeting, &joined, ParticipantStatus::Left).await;
     assert_eq!(ada.push("roster").await["changes"][0]["change"], "left");
+}
+
+#[tokio::test]
+async fn a_ticket_resumes_a_session_after_the_key_of_the_token_was_replaced() {
+    let server = LiveServer::new().await;
+    let (meeting, _) = server.world.live().await;
+    let auth = json!({"token": server.world.token("bob"), "meeting": meeting});
+    let mut bob = Client::connect(&server, auth).await.expect("a connection");
+    let joined = bob.on("joined").await;
+    let ticket = bob.on("standbys").await["ticket"].clone();
+    drop(bob);
+
+    let user = server.world.tokens.verify_user(&server.world.token("bob")).expect("valid");
+    let old_keys = plenary_api::auth::Tokens::new(b"the secret before the replacement");
+    let token = old_keys.issue_user(&user, server.world.services.clock.now(), Duration::from_hours(1)).expect("signed");
+    let with = |ticket: Value| json!({"token": token, "meeting": meeting, "ticket": ticket});
+    assert!(Client::connect(&server, with(json!("forged"))).await.is_err());
+    let mut bob = Client::connect(&server, with(ticket)).await.expect("a connection");
+    assert_eq!(bob.on("joined").await["participant"], joined["participant"]);
 }
 
 #[tokio::test]

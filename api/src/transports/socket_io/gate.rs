@@ -102,7 +102,9 @@ impl Gate {
                 let (method, path) = ("GET".to_owned(), "/api/me".to_owned());
                 let call = Call { method, path, token: Some(token), address: transport.address, ..Call::default() };
                 let Answer { status, body, .. } = self.rest.call(call).await;
-                if status.is_client_error() {
+                // A replacement of the cluster's keys renews the client's ticket, but not the token that it keeps sending.
+                let has_ticket = auth.ticket.as_ref().is_some_and(|one| self.app.tokens.verify_ticket(one).is_ok());
+                if status.is_client_error() && !(has_ticket && body["code"] == "INVALID_TOKEN") {
                     let text = |name: &str| body[name].as_str().unwrap_or_default().to_owned();
                     return Err(format!("{}: {}", text("code"), text("message")));
                 }
