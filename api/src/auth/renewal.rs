@@ -44,7 +44,12 @@ impl Grant {
     /// has ended.
     pub(crate) fn renewed(&self, state: &State, now: Timestamp) -> Option<Self> {
         match self.renewal {
-            Some(Renewal { until, .. }) => (now.millis() / 1000 < until).then(|| self.clone()),
+            Some(renewal) => {
+                // A token that was forged with keys that are being replaced could name any end.
+                let until = renewal.until.min(expiry(now, RENEWAL_PERIOD));
+                let renewal = Some(Renewal { until, ..renewal });
+                (now.millis() / 1000 < until).then(|| Self { renewal, ..self.clone() })
+            }
             None => Some(self.clone().extended(state, now)),
         }
     }

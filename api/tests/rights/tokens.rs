@@ -39,6 +39,7 @@ async fn renewal_ends_unless_its_holder_takes_part() {
     assert!(is_full_period(renew(&with_renewal(world, token, None)).await), "that of an earlier version gets an end");
     assert_eq!(renew(&ending_at(now + 3600)).await, Some(now + 3600));
     assert_eq!(renew(&ending_at(now)).await, None);
+    assert!(is_full_period(renew(&ending_at(i64::MAX)).await), "a forged end is not signed again");
 
     let mut client = open.connect().await;
     client.send(json!({"type": "join", "token": ending_at(now), "meeting": scene.meeting})).await;
