@@ -206,7 +206,7 @@ impl RaftNode {
         let (applied, snapshot) = self.with_metrics(|metrics| (index(metrics.last_applied), index(metrics.snapshot)));
         let entries = applied.saturating_sub(snapshot);
         // On a full disk, no new entries arrive to trigger a snapshot. Write one anyway, since purging frees space.
-        let disk_full = entries > ENTRIES_KEPT && self.space.check_full().is_some();
+        let disk_full = entries > ENTRIES_KEPT && self.space.check_full();
         let is_large = entries > 0 && log_is_large(self.snapshots.log_bytes_since(), || self.snapshots.current_bytes());
         if (disk_full || is_large || snapshot_is_due(entries, self.read_state().records()))
             && let Err(error) = self.raft.trigger().snapshot().await

@@ -77,16 +77,13 @@ impl DiskSpace {
         }
     }
 
-    /// Checks the disk. Returns the data folder if its disk is nearly full.
-    pub(crate) fn check_full(&self) -> Option<&Path> {
-        let disk = self.0.as_ref()?;
-        match disk.check() {
-            Ok(full) => full.then_some(&*disk.folder),
-            Err(error) => {
-                tracing::warn!(%error, "the free space of the data folder can't be determined");
-                None
-            }
-        }
+    /// Checks the disk. Returns whether it is nearly full.
+    pub(crate) fn check_full(&self) -> bool {
+        let Some(disk) = &self.0 else { return false };
+        disk.check().unwrap_or_else(|error| {
+            tracing::warn!(%error, "the free space of the data folder can't be determined");
+            false
+        })
     }
 }
 
