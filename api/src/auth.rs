@@ -23,6 +23,7 @@ pub(crate) mod turn;
 mod user;
 pub(crate) mod viewer;
 
+pub use audit::operator;
 pub(crate) use file_link::FileLink;
 pub use guest::is_by_guest;
 pub(crate) use guest::{is_guest_id, new_guest_id};

@@ -76,6 +76,8 @@ pub enum Request {
     MemberKeys,
     /// Makes all members take a step in the replacement of the cluster's keys. Returns `null`.
     ReplaceKeys(Box<Order>),
+    /// Adds a finished replacement to the audit trail. Returns `null`.
+    RecordKeyReplacement,
     /// Returns a list of audit trail entries.
     Audit {
         /// The sequence number of the first entry.

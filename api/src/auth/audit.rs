@@ -6,7 +6,7 @@ use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
 use super::pseudonyms::{self, Pseudonyms};
-use super::{Keyring, User, is_guest_id};
+use super::{DEFAULT_TENANT, Keyring, User, is_guest_id};
 use crate::client_address::ClientAddress;
 
 /// The person who made a request, and their IP address.
@@ -48,12 +48,7 @@ impl AuditContext<'_> {
         let text = serde_json::to_string(actor).ok()?;
         let seal = |subject| keyring.seal(subject, &text).map(|sealed| (subject, sealed));
         let known = user.as_ref().and_then(|user| state.subject(tenant, user)).and_then(seal);
-        let new = || {
-            let mut number = [0; 8];
-            aws_lc_rs::rand::fill(&mut number).ok()?;
-            seal(SubjectId::new(u64::from_be_bytes(number)))
-        };
-        let (subject, sealed) = known.or_else(new)?;
+        let (subject, sealed) = known.or_else(|| seal(new_subject()?))?;
         let is_guest = user.as_ref().is_none_or(is_guest_id);
         let network = (is_guest && state.cluster_version() >= pseudonyms::SINCE_CLUSTER_VERSION).then(|| {
             let address = ClientAddress(actor.address.as_ref().and_then(|address| address.parse().ok()));
@@ -61,4 +56,19 @@ impl AuditContext<'_> {
         });
         Some(Author { tenant: tenant.clone(), user, subject, sealed, request, network })
     }
+}
+
+/// The author of an operator's command that affects all tenants. `None` if the system's random number generator fails.
+#[must_use]
+pub fn operator(keyring: &Keyring) -> Option<Author> {
+    let actor = Actor { name: Some("Operator".to_owned()), ..Actor::default() };
+    let (tenant, subject) = (DEFAULT_TENANT.parse().ok()?, new_subject()?);
+    let sealed = keyring.seal(subject, &serde_json::to_string(&actor).ok()?)?;
+    Some(Author { tenant, user: None, subject, sealed, request: None, network: None })
+}
+
+fn new_subject() -> Option<SubjectId> {
+    let mut number = [0; 8];
+    aws_lc_rs::rand::fill(&mut number).ok()?;
+    Some(SubjectId::new(u64::from_be_bytes(number)))
 }

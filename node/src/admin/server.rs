@@ -25,6 +25,7 @@ use super::{
     WrongClock, warnings,
 };
 use crate::data_folder;
+use crate::features::audit::keyring::KeyringFile;
 use crate::link::{Identity, JoinToken, MediaLink};
 use crate::membership::connectivity::Connectivity;
 use crate::membership::key_replacement::{self, KeyReplacement};
@@ -49,6 +50,7 @@ pub(crate) struct AdminServer {
     pub(crate) identity: Arc<Identity>,
     pub(crate) renewal: Arc<Renewal>,
     pub(crate) key_replacement: Arc<KeyReplacement>,
+    pub(crate) keyring: Arc<KeyringFile>,
     pub(crate) media: Arc<MediaAdapter>,
     pub(crate) links: Arc<MediaLink>,
     /// The addresses that each worker announces to clients.
@@ -142,6 +144,11 @@ impl AdminServer {
             }
             Request::MemberKeys => json(self.key_replacement.members().await?),
             Request::ReplaceKeys(order) => self.key_replacement.take_everywhere(*order).await.map(|()| Value::Null),
+            Request::RecordKeyReplacement => {
+                let author = auth::operator(self.keyring.loaded()?).ok_or("the system provides no random numbers")?;
+                let proposed = self.directory.propose_for(Some(Arc::new(author)), None, Command::RecordKeyReplacement);
+                proposed.await.map(|_| Value::Null).map_err(|error| error.to_string())
+            }
             Request::Audit { from, most } => {
                 let state = self.directory.read_linearizable().await.map_err(|error| error.to_string())?;
                 json(state.audit(from).take(usize::try_from(most).unwrap_or(usize::MAX)).collect::<Vec<&AuditEntry>>())

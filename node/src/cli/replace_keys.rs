@@ -46,6 +46,8 @@ impl ReplaceKeys {
         #[expect(clippy::disallowed_methods, reason = "the grace period is a time, not a condition")]
         std::thread::sleep(Duration::from_secs(self.grace.into()));
         take(Step::Revoke)?;
+        admin::ask::<()>(data_dir, &Request::RecordKeyReplacement)
+            .map_err(|error| anyhow!("the keys are replaced, but the audit trail may have no entry for it: {error}"))?;
         if as_json {
             return say(&serde_json::to_string_pretty(&serde_json::json!({ "recipients": recipients }))?);
         }

@@ -171,3 +171,23 @@ impl KeyReplacement {
 fn member_ids(state: &State) -> BTreeSet<NodeId> {
     state.nodes().map(|node| node.id).chain(state.admitted().map(|(node, _)| node)).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use plenary_api::auth::{Keyring, operator};
+    use plenary_directory::clock::Clock;
+    use plenary_directory::local::Local;
+    use plenary_directory::state::Command;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_audit_entry_of_a_replacement_is_readable_in_the_default_tenant() {
+        let (directory, keyring) = (Local::single(Clock::system(), 1), Keyring::generate().unwrap());
+        directory.propose_for(operator(&keyring).map(Arc::new), None, Command::RecordKeyReplacement).await.unwrap();
+        let state = directory.read_local();
+        let entry = state.audit(0).next_back().expect("an entry");
+        assert_eq!((entry.tenant.as_str(), entry.action.as_str()), ("default", "cluster.replace_keys"));
+        assert!(keyring.open(entry.subject, &entry.sealed).is_some_and(|actor| actor.contains("Operator")));
+    }
+}

@@ -68,6 +68,7 @@ impl Parts {
             identity: Arc::clone(&self.identity),
             renewal: Arc::clone(&renewal),
             key_replacement,
+            keyring: Arc::clone(&self.peer_requests.keyring),
             media: Arc::clone(&self.media),
             links: Arc::clone(&self.media_link),
             addresses: self.workers.addresses().to_vec(),

@@ -64,6 +64,7 @@ impl State {
             Command::NameNode { node, host, url } => self.name_node(*node, host, url),
             Command::ReportDisk { node, disk } => self.report_disk(*node, *disk),
             Command::ReportSettings { node, settings } => self.report_settings(*node, settings),
+            Command::RecordKeyReplacement => Ok(Applied::Done),
             Command::DrainNode { node, time_ms, rate } => self.drain_node(*node, *time_ms, *rate),
             Command::UndrainNode { node } => self.undrain_node(*node),
             Command::MoveNode { node, addresses, names } => self.move_node(*node, addresses, names),

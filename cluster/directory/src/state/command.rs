@@ -62,6 +62,8 @@ pub enum Command {
         node: NodeId,
         settings: Arc<SharedSettings>,
     },
+    /// Only adds an audit entry, since the cluster's keys are not in the state.
+    RecordKeyReplacement,
     /// Starts moving all clients from a node to other nodes, or changes the parameters of a running drain. Rejected if
     /// no other node is available.
     DrainNode {
@@ -518,5 +520,6 @@ enum_layout!(Command {
     72 since 3: Quota(command),
     76 since 3: ReportDisk { node, disk },
     77 since 3: ReportSettings { node, settings },
+    82 since 3: RecordKeyReplacement,
     84 since 3: ExpireOccurrences { meeting, before },
 });

@@ -50,10 +50,13 @@ impl KeyringFile {
         Ok(Arc::clone(self.keyring.get_or_init(|| Arc::new(keyring))))
     }
 
+    pub(crate) fn loaded(&self) -> Result<&Arc<Keyring>, &'static str> {
+        self.keyring.get().ok_or("this node is starting")
+    }
+
     /// Serialises the keyring for another member.
     pub(crate) fn export(&self) -> Result<Bytes, String> {
-        let keyring = self.keyring.get().ok_or("this node is starting")?;
-        Ok(keyring.to_bytes().into())
+        Ok(self.loaded()?.to_bytes().into())
     }
 
     /// Deletes the keys of erased people, until cancelled.

@@ -124,6 +124,7 @@ impl Command {
             Self::ForgetPerson { .. } => Properties::audited("person.forget").frees_space(),
             Self::DrainNode { .. } => Properties::audited("node.drain").frees_space(),
             Self::UndrainNode { .. } => Properties::audited("node.undrain").frees_space(),
+            Self::RecordKeyReplacement => Properties::audited("cluster.replace_keys").frees_space(),
             Self::RetryMails { .. } => Properties::audited("mail.retry"),
             Self::Account(command) => command.properties(),
             Self::Quota(command) => command.properties(),

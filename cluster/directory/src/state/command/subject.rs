@@ -91,6 +91,7 @@ impl Command {
             | Self::Quota(_)
             | Self::ReportDisk { .. }
             | Self::ReportSettings { .. }
+            | Self::RecordKeyReplacement
             | Self::Webhook(_) => None,
         }
     }
