@@ -47,6 +47,10 @@ struct Reading {
 
 impl ObjectStorage {
     pub(super) async fn read_object(&self, object: StoredObject, range: Range<u64>) -> Result<Content, StorageError> {
+        // The index of a recording can be older than a part that an erasure has shortened.
+        if range.end > object.size {
+            return Err(StorageError::Unavailable("this file is shorter than the requested range".to_owned()));
+        }
         let nodes = self.sources(object.place.nodes());
         self.read_from(&nodes, object, range).await
     }
