@@ -191,11 +191,6 @@ impl Replicator {
         self.delete_copy(task.meeting, task.file, task.object.id, lacks_copies).await;
     }
 
-    /// Deletes a damaged copy on this node, if the directory does not list it.
-    pub(super) async fn delete_damaged(&self, task: &Task) {
-        self.delete_copy(task.meeting, task.file, task.object.id, |_, _| false).await;
-    }
-
     async fn delete_copy(
         &self,
         meeting: MeetingId,

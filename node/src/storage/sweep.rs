@@ -152,10 +152,8 @@ impl Replicator {
                     tracing::debug!(%fault, %object, "could not record a copy that has reappeared on disk");
                 }
             }
-            Err(Fault::Damaged { .. }) => self.delete_damaged(task).await,
-            Err(fault) => {
-                tracing::info!(%fault, object = %object.id, "could not read a copy that has reappeared on disk")
-            }
+            // Keep even a damaged copy until the object has enough others, because it may be all that is left.
+            Err(fault) => tracing::info!(%fault, object = %object.id, "could not use an unlisted copy on this disk"),
         }
     }
 

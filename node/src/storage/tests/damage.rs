@@ -110,6 +110,28 @@ async fn without_an_intact_copy_a_read_fails_and_the_copies_are_kept() {
 }
 
 #[tokio::test]
+async fn truncated_copies_are_kept_while_no_intact_one_exists() {
+    let (log, _guard) = capture_log();
+    let (mut cluster, content) = (Cluster::of_three().await, content(1_000));
+    let object = cluster.store(&content, || ()).await.expect("stored");
+    let nodes = object.place.nodes();
+    for node in nodes {
+        std::fs::write(cluster.path(*node, &object), &content[..999]).expect("written");
+    }
+    cluster.keep();
+    // With two copies, the third message is from a later sweep.
+    until("a copy is found again", async || log.text().matches("could not use an unlisted copy").count() > 2).await;
+    assert_eq!(cluster.holders(&object).await, nodes);
+}
+
+#[tokio::test]
+async fn a_range_beyond_the_end_is_refused() {
+    let cluster = Cluster::of_three().await;
+    let object = cluster.store(&content(1_000), || ()).await.expect("stored");
+    assert!(cluster.storages[0].read(object, 500..1_001).await.is_err());
+}
+
+#[tokio::test]
 async fn absent_or_damaged_checksums_are_computed_again() {
     let (cluster, content) = (Cluster::of_three().await, content(2 * BLOCK));
     let object = cluster.store(&content, || ()).await.expect("stored");
