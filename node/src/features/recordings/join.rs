@@ -9,12 +9,13 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Context;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_api::ports::storage::StorageError;
 use plenary_directory::model::{FileId, MeetingId, Node, NodeId, ObjectPlace, Recording, RecordingId, StoredObject};
 use plenary_directory::placement;
 use plenary_directory::state::{JoinedParts, RecordingCommand, State};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use uuid::Uuid;
 
 use super::Recorder;
@@ -28,6 +29,10 @@ const SHORTEST_PAUSE: Duration = Duration::from_millis(if cfg!(test) { 20 } else
 
 /// The maximum delay between two attempts with a recording.
 const LONGEST_PAUSE: Duration = Duration::from_hours(1);
+
+/// How long a node tries to record a joined object. The sweep deletes an object that has had no record for an hour, and
+/// a later success would replace the parts with that deleted object.
+const COMMIT_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// The next parts of a recording that this node has to join.
 struct Job {
@@ -96,7 +101,8 @@ impl Recorder {
             }
             None => None,
         };
-        Ok(self.propose_about(meeting, RecordingCommand::JoinParts { meeting, recording, joined }).await?)
+        let commit = self.propose_about(meeting, RecordingCommand::JoinParts { meeting, recording, joined });
+        Ok(timeout(COMMIT_TIMEOUT, commit).await.context("the cluster has not accepted the change")??)
     }
 
     /// Streams the parts into a new object, no faster than the node copies other files.
