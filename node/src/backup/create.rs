@@ -17,9 +17,10 @@ use super::CONCURRENT_OBJECTS;
 use super::lock::{self, Mode};
 use super::manifest::{Entry, Manifest, Name, amount};
 use super::place::{Place, WriteError};
-use super::progress::{Amount, Progress};
+use super::progress::Progress;
 use super::repository::Repository;
 use super::socket::{Connection, Request};
+use crate::storage::Amount;
 
 /// An object counts as unreadable if it is still in the state after this many failed attempts.
 const MAX_ATTEMPTS: usize = 3;

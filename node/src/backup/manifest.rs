@@ -10,7 +10,7 @@ use plenary_directory::format::struct_layout;
 use plenary_directory::model::{FileId, MeetingId, ObjectId, StoredObject, Timestamp};
 use plenary_directory::state::ARCHIVE_FILE;
 
-use super::progress::Amount;
+use crate::storage::Amount;
 
 /// The format of a backup's name. It is a time in UTC, without colons because some file systems refuse them.
 const NAME_FORMAT: &str = "%Y-%m-%dT%H-%M-%S%.3fZ";

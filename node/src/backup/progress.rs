@@ -6,21 +6,8 @@ use std::sync::Arc;
 use futures_util::{StreamExt, TryStreamExt};
 use parking_lot::Mutex;
 use plenary_api::ports::storage::Content;
-use serde::Serialize;
 
-/// A number of objects and their total size.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
-pub(crate) struct Amount {
-    pub(crate) objects: u64,
-    pub(crate) bytes: u64,
-}
-
-impl Amount {
-    /// The amount of objects with these sizes.
-    pub(crate) fn of(sizes: impl IntoIterator<Item = u64>) -> Self {
-        sizes.into_iter().fold(Self::default(), |sum, size| Self { objects: sum.objects + 1, bytes: sum.bytes + size })
-    }
-}
+use crate::storage::Amount;
 
 impl fmt::Display for Amount {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

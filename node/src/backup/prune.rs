@@ -10,8 +10,9 @@ use serde::Serialize;
 use super::CONCURRENT_OBJECTS;
 use super::lock::{self, Mode};
 use super::manifest::Name;
-use super::progress::{Amount, Progress};
+use super::progress::Progress;
 use super::repository::Repository;
+use crate::storage::Amount;
 
 /// Which backups to keep. A backup is kept if either rule applies to it.
 #[derive(Debug, Clone, Copy)]

@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 use super::manifest::{Entry, Manifest, Name};
 use super::place::read_to_end;
-use super::progress::{Amount, Progress};
+use super::progress::Progress;
 use super::repository::Repository;
 use super::{CONCURRENT_OBJECTS, verify};
 use crate::clock::now;
@@ -28,7 +28,7 @@ use crate::data_folder;
 use crate::features::audit::keyring::KeyringFile;
 use crate::link::{ClusterKeys, Identity};
 use crate::membership::identity;
-use crate::storage::{self, Backend};
+use crate::storage::{self, Amount, Backend};
 
 /// The subfolder of the data folder in which the node's folders are prepared.
 const STAGING: &str = "restoring";

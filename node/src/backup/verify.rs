@@ -12,9 +12,10 @@ use uuid::Uuid;
 use super::CONCURRENT_OBJECTS;
 use super::manifest::{Entry, Manifest, Name, amount};
 use super::place::read_to_end;
-use super::progress::{Amount, Progress};
+use super::progress::Progress;
 use super::repository::Repository;
 use crate::link::ClusterKeys;
+use crate::storage::Amount;
 
 /// The result of checking one backup.
 #[derive(Debug, Serialize)]

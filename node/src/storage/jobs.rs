@@ -41,9 +41,10 @@ impl Amount {
         self.bytes += size;
     }
 
-    pub(super) fn of(sizes: impl Iterator<Item = u64>) -> Self {
+    /// The amount of objects with these sizes.
+    pub(crate) fn of(sizes: impl IntoIterator<Item = u64>) -> Self {
         let mut amount = Self::default();
-        sizes.for_each(|size| amount.add(size));
+        sizes.into_iter().for_each(|size| amount.add(size));
         amount
     }
 }
