@@ -113,7 +113,7 @@
   small {
     color: var(--quiet);
     flex: none;
-    padding-left: 0.6rem;
+    padding-inline-start: 0.6rem;
   }
 
   .dismiss {

@@ -96,7 +96,7 @@
     flex: none;
     width: 44px;
     height: 44px;
-    margin-right: -10px;
+    margin-inline-end: -10px;
   }
 
   header button:hover {

@@ -135,7 +135,7 @@
     flex-direction: column;
     width: clamp(min(18rem, 50vw), 36vw, 23rem);
     min-height: 0;
-    margin-right: clamp(0.6rem, 1.4vw, 1.2rem);
+    margin-inline-end: clamp(0.6rem, 1.4vw, 1.2rem);
     overflow: hidden;
   }
 

@@ -162,7 +162,7 @@
 
   ::file-selector-button {
     min-height: 40px;
-    margin-right: 0.7rem;
+    margin-inline-end: 0.7rem;
     padding: 0 0.9rem;
     border: 1px solid var(--line);
     border-radius: var(--radius-s);
@@ -175,7 +175,7 @@
 
   ul {
     margin: 0.3rem 0 0;
-    padding-left: 1.2rem;
+    padding-inline-start: 1.2rem;
     overflow-wrap: anywhere;
   }
 

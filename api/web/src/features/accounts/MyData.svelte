@@ -80,7 +80,7 @@
     display: grid;
     gap: 0.4rem;
     margin: 0;
-    padding-left: 1.2rem;
+    padding-inline-start: 1.2rem;
   }
 
   label {

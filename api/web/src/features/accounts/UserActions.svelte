@@ -152,7 +152,7 @@
   .menu-anchor {
     position: relative;
     width: fit-content;
-    margin-left: auto;
+    margin-inline-start: auto;
   }
 
   .icon-button {
@@ -168,7 +168,7 @@
     display: grid;
     gap: 0.4rem;
     margin: 0;
-    padding-left: 1.2rem;
+    padding-inline-start: 1.2rem;
   }
 
   label {

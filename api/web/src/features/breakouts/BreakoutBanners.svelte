@@ -91,6 +91,6 @@
 
 <style>
   section :global([role='timer']) {
-    padding-right: 0.5rem;
+    padding-inline-end: 0.5rem;
   }
 </style>

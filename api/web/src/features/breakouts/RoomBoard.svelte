@@ -195,7 +195,7 @@
 
   .name {
     min-height: 36px;
-    margin-left: -0.4rem;
+    margin-inline-start: -0.4rem;
     padding: 0 0.4rem;
     border: 1px solid transparent;
     border-radius: var(--radius-s);

@@ -85,7 +85,7 @@
   }
 
   strong {
-    margin-right: 0.35em;
+    margin-inline-end: 0.35em;
     color: #a5beff;
     font-weight: 600;
   }

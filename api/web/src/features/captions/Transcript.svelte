@@ -190,7 +190,7 @@
 
   li button {
     padding: 0.05rem 0.3rem;
-    margin-left: -0.3rem;
+    margin-inline-start: -0.3rem;
     border: 0;
     border-radius: 6px;
     background: none;

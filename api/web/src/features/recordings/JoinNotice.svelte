@@ -75,7 +75,7 @@
 
   legend {
     padding: 0 0.4rem;
-    margin-left: -0.4rem;
+    margin-inline-start: -0.4rem;
     color: var(--danger);
     font-weight: 600;
   }

@@ -90,7 +90,7 @@
   li {
     display: flex;
     align-items: center;
-    padding-right: 1rem;
+    padding-inline-end: 1rem;
   }
 
   li:has(> a:hover) {

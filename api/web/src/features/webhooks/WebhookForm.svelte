@@ -135,7 +135,7 @@
     display: grid;
     grid-template-columns: repeat(auto-fill, minmax(min(100%, 15rem), 1fr));
     gap: 0.2rem 1rem;
-    padding-left: 2rem;
+    padding-inline-start: 2rem;
   }
 
   code {

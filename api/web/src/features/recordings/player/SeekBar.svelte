@@ -84,7 +84,7 @@
     top: 0;
     bottom: 0;
     min-width: 2px;
-    border-right: 1px solid #161a21;
+    border-inline-end: 1px solid #161a21;
   }
 
   .gap {
