@@ -14,7 +14,7 @@
   import { Requests } from '../rest/requests.svelte';
   import { text } from '../text';
   import ConfirmButton from '../ui/ConfirmButton.svelte';
-  import CallView from './CallView.svelte';
+  import Lazy from './Lazy.svelte';
   import Message from './Message.svelte';
   import PreJoin from './PreJoin.svelte';
 
@@ -37,6 +37,16 @@
   let wasHost = $state(false);
   /** The user has ended the meeting after leaving it. */
   let hasEndedIt = $state(false);
+
+  /** Loads while the user looks at the preview, so that it doesn't delay that page. */
+  const callView = import('./CallView.svelte');
+  let isCallViewMissing = $state(false);
+  callView.catch(() => {
+    // Nobody may be in a call without its controls.
+    isCallViewMissing = true;
+    call.dispose();
+    media.close();
+  });
 
   void entry.check();
   $effect(() => {
@@ -136,8 +146,8 @@
   {/if}
 {/snippet}
 
-{#if call.phase === 'live' || call.phase === 'reconnecting'}
-  <CallView {call} />
+{#if call.phase === 'live' || call.phase === 'reconnecting' || isCallViewMissing}
+  <Lazy page={callView} props={{ call }} />
 {:else if hasEndedIt}
   <Message title={text.errors.MEETING_ENDED}>{@render waysOn(true)}</Message>
 {:else if call.phase === 'ended'}
