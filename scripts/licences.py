@@ -10,6 +10,12 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 NAMES = ("licen", "copying", "notice", "unlicense")
 
+# The npm packages that the web client and the client library import.
+BUNDLED = (
+    "svelte", "rapidoc", "@excalidraw/excalidraw", "react", "react-dom", "@hpke/core", "@litertjs/core",
+    "@mediapipe/selfie_segmentation", "@sapphi-red/web-noise-suppressor",
+)
+
 # Who holds the copyright of packages with the MIT licence that have no licence file.
 HOLDERS = {"@excalidraw/": "2020 Excalidraw", "@radix-ui/": "2020 Modulz"}
 
@@ -41,7 +47,7 @@ def npm_packages() -> dict[str, tuple[str, Path]]:
     """The same for the npm packages whose code is in the web client: these, and what they depend on."""
     locked = json.loads((ROOT / "api/web/package-lock.json").read_text())["packages"]
     found: dict[str, tuple[str, Path]] = {}
-    waiting = [place_of(locked, "", name) for name in ("svelte", "rapidoc", "@excalidraw/excalidraw", "react", "react-dom")]
+    waiting = [place_of(locked, "", name) for name in BUNDLED]
     while waiting:
         place = waiting.pop()
         package = locked[place]
@@ -61,6 +67,8 @@ def place_of(locked: dict, dependent: str, name: str) -> str:
 
 def missing_text(name: str) -> str:
     """The licence of a package that comes without its text."""
+    if name.startswith(("@litertjs/", "@mediapipe/")):
+        return "Copyright Google LLC\n\n" + (ROOT / "LICENSE").read_text().partition("END OF TERMS")[0].strip()
     for scope, holder in HOLDERS.items():
         if name.startswith(scope):
             mit = (ROOT / "api/web/node_modules/react/LICENSE").read_text().strip()

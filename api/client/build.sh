@@ -10,7 +10,10 @@ tsc -p tsconfig.build.json
 find dist/types -name '*.d.ts' -exec sed -i -E "s#from '(\.[^']*)'#from '\1.js'#" {} +
 
 mkdir -p "$served"
-cp dist/*.js "$served"
-mv dist/*.br dist/*.gz "$served"
+# The web client has the same models, with the same hash in their names. Nodes serve its copy for both.
+for file in dist/*.*; do
+  [ -e "../web/dist/assets/${file#dist/}" ] || cp "$file" "$served"
+done
+rm dist/*.br dist/*.gz
 npm pack --silent --pack-destination dist >/dev/null
 mv dist/*.tgz "$served/package.tgz"

@@ -1,13 +1,17 @@
-// Builds the library: `plenary.js`, and the worker that it starts. It runs with the tools of the web client.
+// Builds the library: `plenary.js`, and the workers, models and chunks that it loads on demand. It runs with the tools of
+// the web client.
 import { precompress } from '../web/precompress.plugin.ts';
 
 export default {
   plugins: [precompress],
   base: './',
-  worker: { format: 'es', rollupOptions: { output: { entryFileNames: 'gate.worker.js' } } },
+  // LiteRT's loader has a branch for Node.js that a worker never takes.
+  worker: { format: 'es', rollupOptions: { external: [/^node:/u], output: { entryFileNames: '[name].js' } } },
   build: {
     target: 'es2022',
     assetsDir: '.',
+    // An application's content security policy may forbid data: URLs.
+    assetsInlineLimit: 0,
     modulePreload: false,
     rollupOptions: {
       input: 'src/index.ts',

@@ -423,7 +423,8 @@ async fn the_web_client_is_served_under_a_strict_policy() {
         assert_eq!(page.status, StatusCode::OK);
         assert!(page.headers["content-type"].to_str().unwrap().starts_with("text/html"));
         let policy = page.headers["content-security-policy"].to_str().unwrap();
-        assert!(policy.contains("default-src 'self'") && !policy.contains("unsafe"));
+        assert!(policy.contains("default-src 'self'") && !policy.contains("'unsafe"));
+        assert!(policy.contains("script-src 'self' 'wasm-unsafe-eval';"));
         assert_eq!(
             (&page.headers["cache-control"], &page.headers["x-content-type-options"]),
             (&"no-cache".parse().unwrap(), &"nosniff".parse().unwrap())
@@ -434,6 +435,8 @@ async fn the_web_client_is_served_under_a_strict_policy() {
         (library.status, &library.headers["access-control-allow-origin"]),
         (StatusCode::OK, &"*".parse().unwrap())
     );
+    let worker = world.ask("GET", "/client/gate.worker.js", None, None).await;
+    assert_eq!(worker.headers["content-security-policy"], "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'");
     let missing = world.ask("GET", "/assets/none.js", None, None).await;
     assert_eq!((missing.status, missing.code()), (StatusCode::NOT_FOUND, "NOT_FOUND".to_owned()));
     assert_eq!(world.ask("GET", "/metrics", None, None).await.text, "up 1\n");

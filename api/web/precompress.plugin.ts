@@ -1,4 +1,4 @@
-// Writes a Brotli and a gzip copy of each script and style sheet. Nodes serve these copies, so they never compress the
+// Writes compressed copies of scripts, style sheets and models. Nodes serve these copies, so they never compress the
 // client themselves.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,18 +13,27 @@ const MIN_BYTES = 1_024;
 /** The highest quality, 11, takes twice as long and saves 2%. */
 const BROTLI_QUALITY = 10;
 
+/** For the 9 MB of the segmentation runtime, quality 10 would take ten times as long. */
+const MODEL_BROTLI_QUALITY = 6;
+
+const TEXT = /\.(?:js|css)$/u;
+const MODEL = /\.(?:wasm|tflite)$/u;
+
 async function compress(path: string): Promise<void> {
   const content = await readFile(path);
   if (content.length < MIN_BYTES) return;
-  const params = { [constants.BROTLI_PARAM_QUALITY]: BROTLI_QUALITY };
+  const isModel = MODEL.test(path);
+  const params = { [constants.BROTLI_PARAM_QUALITY]: isModel ? MODEL_BROTLI_QUALITY : BROTLI_QUALITY };
   await writeFile(`${path}.br`, await promisify(brotliCompress)(content, { params }));
+  // Models need a camera or a microphone and therefore a secure context, in which browsers accept Brotli.
+  if (isModel) return;
   await writeFile(`${path}.gz`, await promisify(gzip)(content, { level: constants.Z_BEST_COMPRESSION }));
 }
 
 export const precompress: Plugin = {
   name: 'precompress',
   async writeBundle({ dir = '.' }, bundle) {
-    const names = Object.keys(bundle).filter((name) => /\.(?:js|css)$/u.test(name));
+    const names = Object.keys(bundle).filter((name) => TEXT.test(name) || MODEL.test(name));
     await Promise.all(names.map((name) => compress(join(dir, name))));
   },
 };

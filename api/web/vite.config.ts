@@ -21,7 +21,8 @@ const htmlMessages: Plugin = {
 export default defineConfig({
   plugins: [svelte(), htmlMessages, excalidraw(), precompress],
   resolve: { alias: { '@plenary/client': fileURLToPath(new URL('../client/src/index.ts', import.meta.url)) } },
-  worker: { format: 'es' },
+  // LiteRT's loader has a branch for Node.js that a worker never takes.
+  worker: { format: 'es', rollupOptions: { external: [/^node:/u] } },
   experimental: {
     // The site may have a path prefix. The server injects it into the HTML; scripts use relative URLs.
     renderBuiltUrl: (_, { hostType }) => (hostType === 'html' ? undefined : { relative: true }),

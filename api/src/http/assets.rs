@@ -28,14 +28,20 @@ include!(concat!(env!("OUT_DIR"), "/web_client.rs"));
 
 /// The content security policy of the web client: resources from this origin only, no inline code, no framing.
 /// [`client_policy`] adds the nodes. `'self'` includes the WebSocket of the same origin (CSP 3 §6.7.2.8).
-const POLICY: &str = "default-src 'self'; connect-src 'self'; img-src 'self' data: blob:; media-src 'self' blob:; \
-    worker-src 'self' blob:; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+/// `'wasm-unsafe-eval'` allows WebAssembly, which backgrounds and noise suppression need, but not `eval`.
+const POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self'; \
+    img-src 'self' data: blob:; media-src 'self' blob:; worker-src 'self' blob:; object-src 'none'; base-uri 'none'; \
+    form-action 'none'; frame-ancestors 'none'";
+
+/// A worker follows the policy that comes with its script, not the page's. Browsers ignore it on other scripts.
+const WORKER_POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'";
 
 /// The API documentation page needs inline styles, because its component sets `style` attributes.
 const DOCS_POLICY: &str = "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; object-src 'none'; \
     base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-/// Only this origin can use the camera, the microphone and screen capture.
+/// Only this origin can use the camera, the microphone and screen capture. The wake lock, picture-in-picture and the
+/// choice of the speaker are allowed by default.
 const PERMISSIONS: &str = "camera=(self), microphone=(self), display-capture=(self), geolocation=(), usb=()";
 
 /// File names under `/assets` contain a hash of the content, so they can be cached forever.
@@ -131,8 +137,11 @@ fn page(app: &App, headers: &HeaderMap, name: &str, policy: &str) -> Result<Resp
 }
 
 /// A file of the client library. Pages of other origins can import it, too.
+///
+/// Files that the web client has as well, such as models, are embedded only under `assets` (`client/build.sh`).
 fn library(headers: &HeaderMap, name: &str) -> Result<Response, Problem> {
-    let mut response = file(headers, &format!("client/{name}"), REVALIDATE)?;
+    let mut response = file(headers, &format!("assets/{name}"), FOREVER)
+        .or_else(|_| file(headers, &format!("client/{name}"), REVALIDATE))?;
     response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
     Ok(response)
 }
@@ -148,6 +157,9 @@ fn file(headers: &HeaderMap, path: &str, caching: &'static str) -> Result<Respon
     full.headers_mut().extend(coding.map(|coding| (CONTENT_ENCODING, HeaderValue::from_static(coding))));
     let mut response = respond(headers, &metadata.sha256_hash(), full, plain.metadata.mimetype(), caching);
     response.headers_mut().insert(VARY, HeaderValue::from_static("accept-encoding"));
+    if plain.metadata.mimetype() == "text/javascript" {
+        response.headers_mut().insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(WORKER_POLICY));
+    }
     Ok(response)
 }
 
