@@ -4,6 +4,7 @@
 // and connections created before it is ready get no gates. If it fails, connections are recreated without gates.
 import type { Admission, GateOptions, SourceChange, WorkerStatus } from './gate';
 import workerUrl from './gate.worker.ts?worker&url';
+import { scriptOfPage } from './worker-script';
 
 export interface GateListener {
   /** Frames of the participant with this CSRC, from `rtpTimestamp` on, are held back until `admit` is called. */
@@ -79,12 +80,3 @@ export class FrameGates {
 
 /** Shared by all connections of the page. */
 export const frameGates = new FrameGates();
-
-/**
- * Returns a same-origin URL for a worker script, because browsers start workers only from the page's own origin. A
- * cross-origin script gets a wrapper that imports it.
- */
-function scriptOfPage(url: string): string {
-  if (new URL(url, location.href).origin === location.origin) return url;
-  return URL.createObjectURL(new Blob([`import ${JSON.stringify(url)};`], { type: 'text/javascript' }));
-}
