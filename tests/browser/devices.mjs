@@ -36,7 +36,7 @@ const sends = (page, expected, property = 'kind') =>
 
 async function openDevicesDialog(page) {
   await page.getByTestId('more').click();
-  await page.getByRole('menuitem', { name: 'Camera and microphone' }).click();
+  await page.getByRole('menuitem', { name: 'Settings' }).click();
 }
 
 /** Chooses a device by its place in the list, and returns its label. */

@@ -32,7 +32,15 @@ export { raisedHands, spotlights } from './features/reactions/hands';
 export { HostControls } from './features/moderation/host-controls';
 export { canModerate, isPermitted, OPEN_SETTINGS, roleChanges, type RoleChange } from './features/moderation/hosts';
 export { onNextInteraction, playStream } from './media/autoplay';
-export { canOpenScreen, openDevices, openScreen, type Devices, type ScreenOptions } from './media/devices';
+export {
+  canOpenScreen,
+  openDevices,
+  openScreen,
+  type DeviceConstraints,
+  type Devices,
+  type ProcessedTrack,
+  type ScreenOptions,
+} from './media/devices';
 export { onVideoFrame } from './media/frames';
 export type { ReceivedMedia, ReceivedSlot, ReceivedStream } from './media/received';
 export { Meeting } from './meeting';

@@ -25,15 +25,28 @@ export interface Devices {
   microphone?: string;
 }
 
+/** Constraints that override the defaults for a call. */
+export type DeviceConstraints = Partial<Record<keyof Devices, MediaTrackConstraints>>;
+
+/** The output of an effect, such as noise suppression. */
+export interface ProcessedTrack {
+  track: MediaStreamTrack;
+  /** Ends the effect and its output. The input track keeps running. */
+  stop(): void;
+}
+
 /**
  * Opens a camera, a microphone, or both with a single permission prompt. If a device is gone, another one is used.
  * Throws the errors of `getUserMedia`.
  */
-export async function openDevices({ camera, microphone }: Devices): Promise<MediaStream> {
+export async function openDevices(
+  { camera, microphone }: Devices,
+  extra: DeviceConstraints = {},
+): Promise<MediaStream> {
   let failure: unknown;
   // The error does not say which device is missing, so try each combination. This causes no further prompts.
-  for (const audio of candidates(MICROPHONE, microphone)) {
-    for (const video of candidates(CAMERA, camera)) {
+  for (const audio of candidates({ ...MICROPHONE, ...extra.microphone }, microphone)) {
+    for (const video of candidates({ ...CAMERA, ...extra.camera }, camera)) {
       try {
         return await navigator.mediaDevices.getUserMedia({ ...(audio && { audio }), ...(video && { video }) });
       } catch (error) {

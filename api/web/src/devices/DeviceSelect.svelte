@@ -6,9 +6,7 @@
   let { media, kind }: { media: LocalMedia; kind: DeviceKind } = $props();
 
   const devices = $derived(media.devicesOf(kind));
-  const selected = $derived(
-    media[kind]?.getSettings().deviceId ?? media[kind === 'camera' ? 'cameraId' : 'microphoneId'],
-  );
+  const selected = $derived(media.selectedId(kind));
   const value = $derived(devices.some((device) => device.deviceId === selected) ? selected : '');
   const placeholder = $derived.by(() => {
     if (devices.length > 0) return text.devices.choose(kind);

@@ -24,6 +24,16 @@ export const devices = {
   chooseAnother: 'Choose another',
 };
 
+/** The settings dialog, and the menus that lead to it. */
+export const settings = {
+  title: 'Settings',
+  tabs: { audio: 'Audio', video: 'Video', backgrounds: 'Backgrounds', appearance: 'Appearance' },
+  audioOptions: 'Audio options',
+  videoOptions: 'Video options',
+  audioSettings: 'Audio settings',
+  videoSettings: 'Video settings',
+};
+
 /** Why a camera or microphone can't be used, and what to do about it. */
 export const deviceErrors = {
   blocked: (device: Device) => `${DEVICE[device]} blocked.`,
@@ -43,6 +53,8 @@ export const deviceErrors = {
   failed: (device: Device, error: string) => `Can't start your ${device} (${error}).`,
   chooseAnother: 'Try again, or choose another one.',
   disconnected: (device: Device) => `Your ${device} was disconnected.`,
+  effectFailed: "The effect couldn't start, so nothing is being sent.",
+  turnOffEffect: 'Try again, or turn off the effect in the settings.',
   plugInAgain: 'Plug it back in, or choose another one.',
 };
 

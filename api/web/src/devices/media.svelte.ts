@@ -1,5 +1,5 @@
 // The user's camera and microphone: opens them, selects devices, turns them on and off.
-import { browserName, openDevices } from '@plenary/client';
+import { browserName, openDevices, type DeviceConstraints, type ProcessedTrack } from '@plenary/client';
 
 import { text } from '../text';
 import { DEVICE_KINDS, explainDeviceError, type DeviceError, type DeviceKind } from './device-errors';
@@ -8,9 +8,13 @@ import { loadPrefs, savePrefs, type Prefs } from './prefs';
 /** Which devices are turned on. */
 type Choice = Pick<Prefs, 'cameraOn' | 'micOn'>;
 
+/** Applies an effect to the track of a device. */
+export type Processor = (raw: MediaStreamTrack) => Promise<ProcessedTrack>;
+
 const INPUTS: Record<DeviceKind, MediaDeviceKind> = { camera: 'videoinput', microphone: 'audioinput' };
 
 export class LocalMedia {
+  /** The tracks to show and publish: a processor's output if there is a processor, else the device's own track. */
   camera = $state.raw<MediaStreamTrack | undefined>();
   microphone = $state.raw<MediaStreamTrack | undefined>();
   /** Whether the user wants the camera on. Its track may not exist yet, so controls show `isOn` instead. */
@@ -25,6 +29,12 @@ export class LocalMedia {
   /** Called when a track is replaced or removed. */
   onchange: ((kind: DeviceKind) => void) | undefined;
   #devices = $state.raw<MediaDeviceInfo[]>([]);
+  /** The devices' own tracks. */
+  readonly #raw = $state<Partial<Record<DeviceKind, MediaStreamTrack | undefined>>>({});
+  readonly #constraints: DeviceConstraints = {};
+  readonly #processors: Partial<Record<DeviceKind, Processor | undefined>> = {};
+  /** Stops each device's processor, whether it is starting or running. */
+  readonly #processing: Partial<Record<DeviceKind, AbortController>> = {};
   /** The pending request for each device. Results of older requests are discarded. */
   readonly #requests = $state<Record<DeviceKind, symbol | undefined>>({ camera: undefined, microphone: undefined });
   /** Tracks that arrive after `close` are stopped. */
@@ -57,7 +67,7 @@ export class LocalMedia {
 
   /** Whether a device is sending, or about to. */
   isOn(kind: DeviceKind): boolean {
-    return (kind === 'camera' ? this.cameraOn : this.micOn) && (this[kind] !== undefined || this.isStarting(kind));
+    return this.#isWanted(kind) && (this[kind] !== undefined || this.isStarting(kind));
   }
 
   /** Whether a device is on, but not sending yet. */
@@ -65,9 +75,36 @@ export class LocalMedia {
     return this.isOn(kind) && this[kind] === undefined;
   }
 
-  /** Whether the browser is asking for permission or starting a device. */
+  /** Whether the browser is asking for permission or starting a device, or its processor is starting. */
   isStarting(kind: DeviceKind): boolean {
-    return this.#requests[kind] !== undefined;
+    return this.#requests[kind] !== undefined || (this.#raw[kind] !== undefined && this[kind] === undefined);
+  }
+
+  /** The device's own track, for its label and capabilities. It must not be shown or published. */
+  rawTrack(kind: DeviceKind): MediaStreamTrack | undefined {
+    return this.#raw[kind];
+  }
+
+  /**
+   * Passes the device's current and future tracks through `processor`, or through none. Nothing is shown or published
+   * until the processor is ready. If it fails, the device is closed with an error.
+   */
+  setProcessor(kind: DeviceKind, processor: Processor | undefined): void {
+    if (processor === this.#processors[kind]) return;
+    this.#processors[kind] = processor;
+    // The previous processor may have been the cause of an error, so try again.
+    if (this.#errorOf(kind) === undefined) this.#process(kind);
+    else if (this.#isWanted(kind) && !this.#closed) void this.#openOne(kind);
+  }
+
+  /** Overrides the default constraints of a device, and restarts the device if it is open. */
+  async setConstraints(kind: DeviceKind, extra: MediaTrackConstraints): Promise<void> {
+    if (JSON.stringify(extra) === JSON.stringify(this.#constraints[kind] ?? {})) return;
+    this.#constraints[kind] = extra;
+    if (this.#raw[kind] === undefined && !this.isStarting(kind)) return;
+    // Close the device first, because Chromium keeps the size and the audio processing of a device that is open.
+    this.#setTrack(kind, undefined);
+    await this.#openOne(kind);
   }
 
   async listDevices(): Promise<void> {
@@ -77,6 +114,11 @@ export class LocalMedia {
   /** The devices to choose from. */
   devicesOf(kind: DeviceKind): MediaDeviceInfo[] {
     return this.#devices.filter((device) => device.kind === INPUTS[kind] && device.deviceId !== '');
+  }
+
+  /** The id of the device that is open, or else of the chosen one. */
+  selectedId(kind: DeviceKind): string {
+    return this.#raw[kind]?.getSettings().deviceId ?? (kind === 'camera' ? this.cameraId : this.microphoneId);
   }
 
   /** Whether a device of this kind exists. Browsers reveal this even without permission. */
@@ -132,7 +174,7 @@ export class LocalMedia {
     const request = Symbol();
     for (const kind of DEVICE_KINDS) this.#requests[kind] = request;
     try {
-      const stream = await openDevices({ microphone: this.microphoneId, camera: this.cameraId });
+      const stream = await openDevices({ microphone: this.microphoneId, camera: this.cameraId }, this.#constraints);
       this.#opened('microphone', request, stream.getAudioTracks()[0]);
       this.#opened('camera', request, stream.getVideoTracks()[0]);
     } catch (error) {
@@ -150,16 +192,14 @@ export class LocalMedia {
     if (!hasMediaDevices()) return this.#failed(kind, request, undefined);
     const wanted = kind === 'camera' ? { camera: this.cameraId } : { microphone: this.microphoneId };
     try {
-      const stream = await openDevices(wanted).catch((error: unknown) => {
-        if (
-          this[kind] === undefined ||
-          this.#requests[kind] !== request ||
-          (error as Error).name !== 'NotReadableError'
-        )
+      const stream = await openDevices(wanted, this.#constraints).catch((error: unknown) => {
+        const previous = this.#raw[kind];
+        if (previous === undefined || this.#requests[kind] !== request || (error as Error).name !== 'NotReadableError')
           throw error;
         // Stop the old device first, because phones can open only one camera at a time.
-        this[kind].stop();
-        return openDevices(wanted);
+        this.#processing[kind]?.abort();
+        previous.stop();
+        return openDevices(wanted, this.#constraints);
       });
       this.#opened(kind, request, stream.getTracks()[0]);
     } catch (error) {
@@ -183,27 +223,59 @@ export class LocalMedia {
   }
 
   #setTrack(kind: DeviceKind, track: MediaStreamTrack | undefined): void {
-    const previous = this[kind];
-    previous?.stop();
+    this.#raw[kind]?.stop();
     if (this.#closed || (kind === 'camera' && !this.cameraOn)) {
       // The user turned the device off while it was starting.
       track?.stop();
       track = undefined;
     }
-    this[kind] = track;
+    this.#raw[kind] = track;
     if (track !== undefined) {
       this.#setError(kind, undefined);
-      if (kind === 'microphone') track.enabled = this.micOn;
       track.onended = () => this.#disconnected(kind, track);
     }
-    if (track !== previous) this.onchange?.(kind);
+    this.#process(kind);
+  }
+
+  #process(kind: DeviceKind): void {
+    this.#processing[kind]?.abort();
+    const [raw, processor] = [this.#raw[kind], this.#processors[kind]];
+    this.#setOutput(kind, processor === undefined ? raw : undefined);
+    if (raw === undefined || processor === undefined) return;
+    const { signal } = (this.#processing[kind] = new AbortController());
+    processor(raw).then(
+      (processed) => {
+        if (signal.aborted) return processed.stop();
+        signal.addEventListener('abort', () => processed.stop());
+        this.#setOutput(kind, processed.track);
+      },
+      () => {
+        if (signal.aborted) return;
+        this.#setTrack(kind, undefined);
+        this.#setError(kind, { cause: text.deviceErrors.effectFailed, fix: text.deviceErrors.turnOffEffect });
+      },
+    );
+  }
+
+  #setOutput(kind: DeviceKind, track: MediaStreamTrack | undefined): void {
+    if (track === this[kind]) return;
+    if (track !== undefined && kind === 'microphone') track.enabled = this.micOn;
+    this[kind] = track;
+    this.onchange?.(kind);
   }
 
   #disconnected(kind: DeviceKind, track: MediaStreamTrack): void {
-    if (this[kind] !== track) return;
-    this[kind] = undefined;
+    if (this.#raw[kind] !== track) return;
+    this.#setTrack(kind, undefined);
     this.#setError(kind, { cause: text.deviceErrors.disconnected(kind), fix: text.deviceErrors.plugInAgain });
-    this.onchange?.(kind);
+  }
+
+  #isWanted(kind: DeviceKind): boolean {
+    return kind === 'camera' ? this.cameraOn : this.micOn;
+  }
+
+  #errorOf(kind: DeviceKind): DeviceError | undefined {
+    return kind === 'camera' ? this.cameraError : this.microphoneError;
   }
 
   #setError(kind: DeviceKind, error: DeviceError | undefined): void {

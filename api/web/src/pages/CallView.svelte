@@ -24,7 +24,7 @@
   import { interestOf } from '../call/stage/tiles';
   import StateAnnouncements from '../call/StateAnnouncements.svelte';
   import DeviceErrorBanner from '../devices/DeviceErrorBanner.svelte';
-  import DevicesDialog from '../devices/DevicesDialog.svelte';
+  import SettingsDialog from '../devices/SettingsDialog.svelte';
   import MutedHint from '../devices/MutedHint.svelte';
   import ScreenErrorBanner from '../devices/ScreenErrorBanner.svelte';
   import SharingBanner from '../devices/SharingBanner.svelte';
@@ -250,7 +250,7 @@
       onclose={closeDialog}
     />{/if}
   {#if dialog === 'recording'}<RecordingDialog {recordings} {roster} {permissions} onclose={closeDialog} />{/if}
-  {#if dialog === 'devices'}<DevicesDialog media={devices.media} onclose={closeDialog} />{/if}
+  {#if dialog === 'devices'}<SettingsDialog {devices} onclose={closeDialog} />{/if}
   {#each call.streams as slot (slot.key)}
     {#if slot.kind === 'audio'}<SlotAudio stream={slot.stream} mid={slot.mid} audible={slot.audible} />{/if}
   {/each}

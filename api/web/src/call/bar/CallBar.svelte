@@ -192,7 +192,7 @@
             run: onfullscreen,
           },
         ]),
-    { name: 'devices', icon: 'settings', label: text.prejoin.devices, run: ondevices },
+    { name: 'devices', icon: 'settings', label: text.settings.title, run: ondevices },
     ...(hasKeys
       ? [{ name: 'shortcuts', icon: 'keyboard' as const, label: text.shortcuts.title, shortcut: '?', run: onshortcuts }]
       : []),
