@@ -1,4 +1,5 @@
-//! The room bus carries transient notices within a meeting: typing indicators, data messages and whiteboard drawings.
+//! The room bus carries transient notices within a meeting: typing indicators, data messages, key messages and
+//! whiteboard drawings.
 //!
 //! A node passes a notice to its own sessions and to the other nodes that serve the meeting. Notices are never stored
 //! or retried, and are dropped if they can't be delivered immediately. Data that must arrive belongs in the directory.
@@ -13,8 +14,9 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
 
-/// The number of notices by which a session can fall behind.
-const QUEUE_CAPACITY: usize = 64;
+/// The number of notices by which a session can fall behind. After a join or leave in an encrypted meeting, a session
+/// gets one from every other participant at once.
+const QUEUE_CAPACITY: usize = 256;
 
 /// The maximum number of notices queued for other nodes.
 const OUTGOING_MAX: usize = 256;
@@ -57,6 +59,12 @@ pub enum NoticeContent {
         /// The notification for clients in JSON, without its frame.
         push: Arc<str>,
     },
+    /// Key messages for end-to-end encryption. They travel as one notice for the sender's room, and each session picks
+    /// its own.
+    Keys {
+        /// The messages, in the sender's order.
+        messages: Arc<[KeyMessage]>,
+    },
     /// A participant has drawn on a whiteboard. The node merges the elements into its copy, which notifies the
     /// sessions.
     Drawn {
@@ -67,15 +75,26 @@ pub enum NoticeContent {
     },
 }
 
+/// A key message, as sent between nodes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyMessage {
+    /// The only recipient. `None` if it is for everyone in the room.
+    pub to: Option<ParticipantId>,
+    /// The content, which nodes don't interpret.
+    pub data: String,
+}
+
 impl RoomNotice {
     /// The approximate size in a message to another node, in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         const ENVELOPE: usize = 300;
+        const KEY_ENVELOPE: usize = 70;
         ENVELOPE
             + match &self.content {
                 NoticeContent::Typing { .. } => 0,
                 NoticeContent::Data { push } => push.len(),
+                NoticeContent::Keys { messages } => messages.iter().map(|one| KEY_ENVELOPE + one.data.len()).sum(),
                 NoticeContent::Drawn { elements, .. } => {
                     elements.iter().map(|one| ENVELOPE + one.json.as_ref().map_or(0, |json| json.len())).sum()
                 }
@@ -146,20 +165,23 @@ impl RoomBus {
             one.participant != notice.from && notice.to.map_or(one.room == notice.room, |to| to == one.participant)
         };
         let listeners = meeting.sessions.values().filter(is_for);
-        let count = u32::try_from(listeners.clone().count()).unwrap_or(u32::MAX);
-        let kibibytes = u32::try_from(notice.size().div_ceil(1024)).unwrap_or(u32::MAX);
-        let cost = (COST + COST_PER_LISTENER.saturating_mul(count)).saturating_mul(kibibytes);
-        let paid_at = meeting.paid_at.get(&notice.room).map_or(now, |paid_at| now.max(*paid_at));
-        if paid_at > now + BURST {
-            return count_dropped();
+        // Key messages are limited per sender instead, so that other traffic in the room can't hold up new keys.
+        if !matches!(notice.content, NoticeContent::Keys { .. }) {
+            let count = u32::try_from(listeners.clone().count()).unwrap_or(u32::MAX);
+            let kibibytes = u32::try_from(notice.size().div_ceil(1024)).unwrap_or(u32::MAX);
+            let cost = (COST + COST_PER_LISTENER.saturating_mul(count)).saturating_mul(kibibytes);
+            let paid_at = meeting.paid_at.get(&notice.room).map_or(now, |paid_at| now.max(*paid_at));
+            if paid_at > now + BURST {
+                return count_dropped();
+            }
+            meeting.paid_at.retain(|_, paid_at| *paid_at > now);
+            meeting.paid_at.insert(notice.room, paid_at + cost);
         }
         for ListeningSession { queue, .. } in listeners {
             if queue.try_send(notice.clone()).is_err() {
                 count_dropped();
             }
         }
-        meeting.paid_at.retain(|_, paid_at| *paid_at > now);
-        meeting.paid_at.insert(notice.room, paid_at + cost);
     }
 
     /// Waits for notices from participants on this node that must be forwarded to the other nodes.
@@ -292,10 +314,22 @@ mod tests {
     }
 
     #[test]
+    fn key_messages_of_a_full_meeting_arrive_while_the_room_is_at_its_limit() {
+        let (bus, now) = (RoomBus::default(), Instant::now());
+        let mut listeners: Vec<Listener> = (2..201).map(|who| listen(&bus, who)).collect();
+        (0..100).for_each(|_| bus.deliver(&notice(None), now));
+        assert!(received(&mut listeners[0]) < 100);
+        let messages = (2..201).map(|who| KeyMessage { to: Some(person(who)), data: "k".repeat(1024) }).collect();
+        let keys = RoomNotice { content: NoticeContent::Keys { messages }, ..notice(None) };
+        (0..199).for_each(|_| bus.deliver(&keys, now));
+        assert_eq!(received(&mut listeners[0]), 199);
+    }
+
+    #[test]
     fn slow_sessions_miss_notices() {
         let (bus, now) = (RoomBus::default(), Instant::now());
         let mut listener = listen(&bus, 2);
-        (0..100).for_each(|_| bus.deliver(&notice(None), now));
+        (0..300).for_each(|_| bus.deliver(&notice(None), now));
         assert_eq!(received(&mut listener), QUEUE_CAPACITY);
     }
 }

@@ -9,6 +9,7 @@ mod breakouts;
 mod calendar_feeds;
 mod chat;
 mod codes;
+mod encryption;
 mod files;
 mod history;
 mod mail;

@@ -142,6 +142,12 @@ fn event(meeting: &Meeting, link: Option<&str>) -> Event {
             let gap = if description.is_empty() { "" } else { "\n\n" };
             description.push_str(&format!("{gap}Join: {link}"));
         }
+        if meeting.e2ee {
+            description.push_str(
+                "\n\nThis meeting is end-to-end encrypted. You also need the full link or the passphrase, which the \
+                 host sends separately.",
+            );
+        }
         if location.trim().is_empty() {
             link.clone_into(&mut location);
         }

@@ -77,6 +77,8 @@ pub enum ErrorCode {
     InvalidField,
     /// The meeting's settings or the participant's role do not allow the request.
     AccessDenied,
+    /// The meeting is end-to-end encrypted, and this client does not encrypt or is a viewer.
+    E2eeRequired,
     /// The cluster has no quorum. Try again.
     NoQuorum,
     /// The disk of a node is nearly full. Requests that store nothing still work.

@@ -13,6 +13,9 @@ pub struct MeetingInfo {
     pub id: String,
     /// The title of the meeting.
     pub name: String,
+    /// Present, and `true`, if the meeting is end-to-end encrypted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub e2ee: bool,
 }
 
 /// The state of a meeting.

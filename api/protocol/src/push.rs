@@ -194,6 +194,13 @@ pub enum Push {
     BreakoutRooms(BreakoutRooms),
     /// Application data that another participant sent with a `data` request.
     Data(DataMessage),
+    /// A key message that another participant in the same room sent with an `e2ee` request.
+    E2ee {
+        /// The sender's participant id.
+        from: String,
+        /// The content.
+        data: String,
+    },
     /// The whiteboards that the client may see. Sent after `joined` if there are any, and whenever one of them changes. The list
     /// is complete. To see what is on a whiteboard, use `open_whiteboard`.
     Whiteboards {

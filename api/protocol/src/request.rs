@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::encryption::KeyMessage;
 use crate::participants::{SourceName, TrackInfo};
 
 /// The frame of a request.
@@ -43,6 +44,9 @@ pub enum Request {
         /// client even before the node is full. Omit this field when following a redirect.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         redirect: bool,
+        /// The client encrypts its media end to end. An encrypted meeting refuses other clients with `E2EE_REQUIRED`.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        e2ee: bool,
     },
     /// Makes this connection a standby for the session of another connection. The node replies `standing_by`, and sends
     /// `move` when that session's node is down. `join` can follow at any time; until then, send each new ticket in
@@ -135,6 +139,12 @@ pub enum Request {
         /// The participant id of the only recipient.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         to: Option<String>,
+    },
+    /// Sends key messages for end-to-end encryption to participants in the same room, who receive each as an `e2ee`
+    /// notification. They are not stored and can be lost. The reply `ok` means that the node has forwarded them.
+    E2ee {
+        /// At most 200 messages, of which at most 8 have no `to`.
+        messages: Vec<KeyMessage>,
     },
     /// Opens a whiteboard. The reply is `ok`. `drawing` notifications then deliver its elements and all later changes.
     /// A client can have up to 4 whiteboards open. Opening one again resends all elements except those in `known`.

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use plenary_protocol::{
     BreakoutRoomInfo, BreakoutRooms, CaptionInfo, CaptionSourceName, ChatMessage, ClientInfo, Close, ConsentList,
     ConsentName, DataMessage, DeletedBy, Drawing, ErrorCode, FeatureName, FieldError, FileInfo, IceServer, Interest,
-    Joined, LiveCaptionsInfo, MeetingInfo, MeetingSettings, MeetingState, Member, MessageReaction, MoveReason,
-    OfferedTrack, PausedPicture, PermissionName, PollInfo, PollKindName, PollList, PollOptionInfo, PollResults,
-    PollState, Pool, PoolSize, ProtocolError, Push, PushFrame, QuestionInfo, QuestionList, QuestionState,
+    Joined, KeyMessage, LiveCaptionsInfo, MeetingInfo, MeetingSettings, MeetingState, Member, MessageReaction,
+    MoveReason, OfferedTrack, PausedPicture, PermissionName, PollInfo, PollKindName, PollList, PollOptionInfo,
+    PollResults, PollState, Pool, PoolSize, ProtocolError, Push, PushFrame, QuestionInfo, QuestionList, QuestionState,
     ReactionCount, RecordingInfo, RecordingList, RecordingState, Reply, ReplyFrame, Request, RequestFrame,
     ResultsForName, ResumedSession, Resumption, RosterChange, ServerFrame, SlotAnnouncement, SourceName, StandbyNode,
     TrackInfo, UnsupportedTrack, VERSION, VideoInterest, Waiting, WaitingFor, WaitingPerson, WaitingRoomMessage,
@@ -81,6 +81,7 @@ fn requests() {
             client: client.clone(),
             resume: None,
             redirect: false,
+            e2ee: false,
         },
         &json!({"v": 1, "id": 7, "type": "join", "token": "eyJ", "meeting": "meeting_1",
                 "client": {"name": "plenary-web", "version": "0.1.0"}}),
@@ -88,11 +89,11 @@ fn requests() {
     let tracks = vec![TrackInfo { source: SourceName::Microphone, muted: true }];
     let resume = Some(ResumedSession { session: text("session_1"), tracks });
     request(
-        Request::Join { token: text("eyJ"), meeting: text("meeting_1"), client, resume, redirect: true },
+        Request::Join { token: text("eyJ"), meeting: text("meeting_1"), client, resume, redirect: true, e2ee: true },
         &json!({"v": 1, "id": 7, "type": "join", "token": "eyJ", "meeting": "meeting_1",
                 "client": {"name": "plenary-web", "version": "0.1.0"},
                 "resume": {"session": "session_1", "tracks": [{"source": "microphone", "muted": true}]},
-                "redirect": true}),
+                "redirect": true, "e2ee": true}),
     );
     request(Request::StandBy { ticket: text("eyJ") }, &json!({"v": 1, "id": 7, "type": "stand_by", "ticket": "eyJ"}));
     let tracks = vec![OfferedTrack { mid: text("0"), source: SourceName::Microphone }];
@@ -122,6 +123,10 @@ fn requests() {
     request(
         Request::Data { topic: text("pointer"), payload: json!({"x": 12}), to: None },
         &json!({"v": 1, "id": 7, "type": "data", "topic": "pointer", "payload": {"x": 12}}),
+    );
+    request(
+        Request::E2ee { messages: vec![KeyMessage { to: Some(text("participant_1")), data: text("AQID") }] },
+        &json!({"v": 1, "id": 7, "type": "e2ee", "messages": [{"to": "participant_1", "data": "AQID"}]}),
     );
     request(
         Request::OpenWhiteboard { whiteboard: text("whiteboard_1"), known: Vec::new() },
@@ -177,7 +182,7 @@ fn replies() {
             participant: text("participant_1"),
             session: text("session_1"),
             node: 2,
-            meeting: MeetingInfo { id: text("meeting_1"), name: text("Weekly") },
+            meeting: MeetingInfo { id: text("meeting_1"), name: text("Weekly"), e2ee: false },
             roster: vec![ada()],
             revision: 41,
             ice_servers: vec![turn],
@@ -521,6 +526,10 @@ fn pushes() {
         }),
         &json!({"v": 1, "seq": 3, "type": "drawing", "whiteboard": "whiteboard_1", "unknown": [5], "elements": [],
                 "checksum": 9}),
+    );
+    push(
+        Push::E2ee { from: text("participant_1"), data: text("AQID") },
+        &json!({"v": 1, "seq": 3, "type": "e2ee", "from": "participant_1", "data": "AQID"}),
     );
     push(Push::MediaConnected, &json!({"v": 1, "seq": 3, "type": "media_connected"}));
     push(Push::MediaSilent, &json!({"v": 1, "seq": 3, "type": "media_silent"}));

@@ -77,6 +77,13 @@ impl Problem {
         Self::of_field(Code::MeetingNotFound, "meeting_id", "not_found", message)
     }
 
+    /// The error for kinds of clients that never get media keys.
+    pub(crate) fn e2ee_required() -> Self {
+        let message = "this meeting is end-to-end encrypted, so viewers, WHIP and WHEP clients can't join: join as a \
+            regular participant in a browser, with the link or passphrase from the host";
+        Self::new(Code::E2eeRequired, message)
+    }
+
     /// An internal error.
     pub(crate) fn internal() -> Self {
         Self::new(Code::Internal, "internal server error: try again, and report the `request_id` if it happens again")

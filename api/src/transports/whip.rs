@@ -239,7 +239,8 @@ async fn negotiate(
 ) -> Result<CreatedSession, Problem> {
     let Negotiation { protocol, sdp, media, purpose } = negotiation;
     let info = ClientInfo { name: protocol.path().to_owned(), version: String::new() };
-    let join = Request::Join { token, meeting: meeting.to_string(), client: info, resume: None, redirect: false };
+    let join =
+        Request::Join { token, meeting: meeting.to_string(), client: info, resume: None, redirect: false, e2ee: false };
     let Reply::Joined(joined) = client.request(join).await.map_err(to_problem)? else {
         return Err(Problem::internal());
     };
@@ -380,6 +381,7 @@ fn to_problem(fault: ProtocolError) -> Problem {
         ErrorCode::MeetingNotLive => Code::MeetingNotLive,
         ErrorCode::MeetingFull => Code::MeetingFull,
         ErrorCode::AccessDenied => Code::AccessDenied,
+        ErrorCode::E2eeRequired => return Problem::e2ee_required(),
         ErrorCode::NoQuorum => Code::NoQuorum,
         ErrorCode::NodeFull => Code::NodeFull,
         ErrorCode::InsufficientStorage => Code::InsufficientStorage,

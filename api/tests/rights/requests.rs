@@ -32,6 +32,7 @@ fn request(kind: &str, whiteboard: &str) -> Value {
         "react" => json!({"reaction": "👏"}),
         "rest" => json!({"path": "hands"}),
         "data" => json!({"topic": "pointer"}),
+        "e2ee" => json!({"messages": [{"data": "AQID"}]}),
         "open_whiteboard" | "close_whiteboard" => json!({"whiteboard": whiteboard}),
         "draw" => json!({"whiteboard": whiteboard, "elements": [{"id": "a", "version": 1, "versionNonce": 1}]}),
         _ => json!({}),

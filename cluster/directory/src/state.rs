@@ -45,8 +45,11 @@ pub use features::breakouts::{BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch
 pub use features::calendar_feeds::CalendarFeedCommand;
 pub use features::captions::{CAPTION_TEXT_MAX, CAPTIONS_AT_ONCE, CAPTIONS_MAX, CaptionCommand, CaptionWriter};
 pub use features::certificates::CertificateCommand;
-pub use features::chat::{CHAT_REACTIONS_MAX, ChatSize, MENTIONS_MAX, MESSAGE_EMOJIS_MAX, MESSAGES_CAP};
+pub use features::chat::{
+    CHAT_REACTIONS_MAX, ChatSize, ENCRYPTED_MESSAGE_MAX, MENTIONS_MAX, MESSAGE_EMOJIS_MAX, MESSAGES_CAP,
+};
 pub use features::codes::PersonalRoomCommand;
+pub use features::encryption::ENCRYPTED_PARTICIPANTS_MAX;
 pub use features::files::{FILE_NAME_MAX, FileCommand, MEDIA_TYPE_MAX, MESSAGE_FILES_MAX};
 pub use features::mail::MAILS_CAP;
 pub use features::meetings::invitations::Invitee;

@@ -190,6 +190,10 @@ pub struct Meeting {
     pub guests_allowed: bool,
     /// Whether joining is limited to hosts and to participants who were admitted before.
     pub locked: bool,
+    /// Whether media and chat are end-to-end encrypted. Nodes never learn the secret.
+    pub e2ee: bool,
+    /// When a host last removed someone while the meeting was encrypted. People who left before need admission again.
+    pub last_removal_at: Option<Timestamp>,
     pub features: Features,
     /// The permissions that attendees don't have.
     pub denied: BTreeSet<Permission>,
@@ -231,6 +235,12 @@ impl Meeting {
     #[must_use]
     pub fn can_become_series(&self) -> bool {
         self.meeting_type == MeetingType::Scheduled && self.status != MeetingStatus::Ended
+    }
+
+    /// Whether hosts may record the meeting.
+    #[must_use]
+    pub const fn can_be_recorded(&self) -> bool {
+        self.features.recording_enabled && !self.e2ee
     }
 
     /// The planned start time, or the creation time if there is none.

@@ -168,7 +168,7 @@ pub(crate) fn joined() -> Joined {
         participant: "participant_1".to_owned(),
         session: "session_1".to_owned(),
         node: 1,
-        meeting: MeetingInfo { id: "meeting_1".to_owned(), name: "Test".to_owned() },
+        meeting: MeetingInfo { id: "meeting_1".to_owned(), name: "Test".to_owned(), e2ee: false },
         roster: vec![member("participant_1")],
         revision: 1,
         ice_servers: Vec::new(),

@@ -11,7 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use plenary_api::room_bus::{RoomBus, RoomNotice};
+use plenary_api::room_bus::{NoticeContent, RoomBus, RoomNotice};
 use plenary_cluster::raft::Rpc;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, Node, NodeId, NodeStatus};
@@ -23,6 +23,9 @@ use super::request_tag;
 
 /// The first cluster version that supports this request.
 const SINCE_VERSION: u8 = 2;
+
+/// The first cluster version that knows key messages.
+const KEYS_SINCE_VERSION: u8 = 3;
 
 /// How long a node may take to accept notices.
 const TIMEOUT: Duration = Duration::from_millis(500);
@@ -151,7 +154,10 @@ impl Outbox {
 /// The other nodes that serve a recipient of the notice.
 fn recipients(state: &State, this: NodeId, notice: &RoomNotice) -> Vec<NodeId> {
     let Some(to) = notice.to else {
-        return serving_nodes(state, notice.meeting).filter(|node| *node != this).collect();
+        let is_keys = matches!(notice.content, NoticeContent::Keys { .. });
+        let knows_keys = |node| state.node(node).is_some_and(|node| node.supported_version() >= KEYS_SINCE_VERSION);
+        let is_recipient = |node: &NodeId| *node != this && (!is_keys || knows_keys(*node));
+        return serving_nodes(state, notice.meeting).filter(is_recipient).collect();
     };
     let session = state.participant(notice.meeting, to).and_then(|one| one.session.as_ref());
     let node = session.and_then(|session| state.node(session.node)).filter(understands_notices).map(|node| node.id);
@@ -182,7 +188,6 @@ pub(crate) fn receive(request: &Bytes, deliver: impl Fn(&RoomNotice, Instant)) -
 
 #[cfg(test)]
 mod tests {
-    use plenary_api::room_bus::NoticeContent;
     use plenary_directory::model::ParticipantId;
     use uuid::Uuid;
 

@@ -377,7 +377,7 @@ impl Simulation {
                 participant: participant(peer).to_string(),
                 session: session.to_string(),
                 node: node_id(home).number(),
-                meeting: MeetingInfo { id: "meeting_1".to_owned(), name: "Test".to_owned() },
+                meeting: MeetingInfo { id: "meeting_1".to_owned(), name: "Test".to_owned(), e2ee: false },
                 roster: Vec::new(),
                 revision: 1,
                 ice_servers: Vec::new(),

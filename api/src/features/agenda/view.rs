@@ -21,6 +21,8 @@ pub(crate) struct AgendaMeeting {
     is_recurring: bool,
     /// The caller is a host or co-host.
     is_host: bool,
+    /// Media and chat are end-to-end encrypted.
+    e2ee: bool,
 }
 
 impl AgendaMeeting {
@@ -32,6 +34,7 @@ impl AgendaMeeting {
             creator_name: display_name(state, &meeting.tenant, &meeting.creator),
             is_recurring: meeting.meeting_type == MeetingType::Recurring,
             is_host,
+            e2ee: meeting.e2ee,
         }
     }
 }

@@ -7,7 +7,7 @@ use axum::http::request::Parts;
 use plenary_directory::model::{MessageId, ParticipantId};
 use plenary_directory::state::{Command, Rejection};
 
-use super::fields::{check_mentions, read_edit};
+use super::fields::{check_mentions, max_text, read_edit};
 use super::view::{MessageView, ReactionDetails, ReactionList, ReactionSender};
 use crate::app::App;
 use crate::auth::Action;
@@ -42,7 +42,8 @@ pub(crate) async fn edit(
     request: ParticipantRequest,
     body: JsonObject,
 ) -> Result<ApiResponse<Option<MessageView>>, Problem> {
-    let (text, mentions) = body.read(read_edit)?;
+    let max_text = max_text(&request.app.directory().read_local(), request.id);
+    let (text, mentions) = body.read(|fields| read_edit(fields, max_text))?;
     let state = request.check(Action::UseChat).await?;
     let me = request.writer(&state)?;
     check_mentions(me, &mentions)?;

@@ -24,6 +24,10 @@ use crate::http::spreadsheet::{self, Dialect, local_time, mark, optional};
 use crate::http::streamed::{self, Parts, parts};
 use crate::http::time_range::TimeRange;
 
+/// Explains the ciphertext in the export of an encrypted meeting.
+const ENCRYPTED_NOTE: &str = "This chat is end-to-end encrypted, so the server can't read it. For a readable copy, \
+    save the chat during the meeting.\n";
+
 const FORMATS: [(&str, Format); 3] = [("text", Format::Text), ("csv", Format::Csv), ("json", Format::Json)];
 
 /// The characters that some programs treat as line breaks.
@@ -132,7 +136,8 @@ impl Chat {
         let people: BTreeSet<ParticipantId> =
             self.messages().flat_map(|(_, message)| once(message.participant).chain(message.to)).collect();
         let duplicates = self.state.duplicate_names(self.meeting, numbered_first.into_iter().chain(people));
-        let (title, mut last_day) = (format!("{}\n", self.meeting_name()), String::new());
+        let note = if self.state.is_encrypted(self.meeting) { ENCRYPTED_NOTE } else { "" };
+        let (title, mut last_day) = (format!("{}\n{note}", self.meeting_name()), String::new());
         let messages = self.each(move |chat, (_, message)| {
             let day = local_time(message.sent_at, timezone, "%Y-%m-%d %Z");
             let heading = if day == last_day { String::new() } else { format!("\n{day}\n") };

@@ -1,7 +1,7 @@
 //! Parses and checks chat requests.
 
-use plenary_directory::model::{ChatScope, FileId, Mentions, MessageId, Participant, ParticipantId, RoomId};
-use plenary_directory::state::{MENTIONS_MAX, MESSAGE_FILES_MAX};
+use plenary_directory::model::{ChatScope, FileId, MeetingId, Mentions, MessageId, Participant, ParticipantId, RoomId};
+use plenary_directory::state::{ENCRYPTED_MESSAGE_MAX, MENTIONS_MAX, MESSAGE_FILES_MAX, State};
 use serde_json::Value;
 
 use super::view::EVERYONE;
@@ -17,7 +17,7 @@ use crate::input::{misnamed, text};
 const DEFAULT_LIMIT: u64 = 100;
 
 /// The maximum length of a message in characters.
-const MAX_TEXT: usize = 4000;
+pub(crate) const MAX_TEXT: usize = 4000;
 
 /// The largest integer that a JSON number represents exactly in all languages.
 const MAX_REVISION: u64 = (1 << 53) - 1;
@@ -100,9 +100,18 @@ pub(crate) fn read_room(fields: &mut Fields<'_>) -> RoomChoice {
     id.map(RoomChoice::Breakout).unwrap_or_default()
 }
 
-/// Reads a message, and the recipient of a private one.
-pub(crate) fn read_message(fields: &mut Fields<'_>) -> Option<NewMessage> {
-    fields.about("message", "The text of the message. Can be omitted if there are `files`.");
+/// The maximum length of a message in characters. Ciphertext is longer than the text that it hides.
+pub(crate) fn max_text(state: &State, meeting: MeetingId) -> usize {
+    if state.is_encrypted(meeting) { ENCRYPTED_MESSAGE_MAX } else { MAX_TEXT }
+}
+
+/// Reads a message of at most `max_text` characters, and the recipient of a private one.
+pub(crate) fn read_message(fields: &mut Fields<'_>, max_text: usize) -> Option<NewMessage> {
+    fields.about(
+        "message",
+        "The text of the message. Can be omitted if there are `files`. In an encrypted meeting, ciphertext can have up \
+         to 22,000 characters.",
+    );
     fields.about("files", "The `id`s of uploaded files to send, at most 10.");
     fields.about("to", "The `id` of the recipient of a private message.");
     fields.about("reply_to", "The `id` of the message that this one replies to.");
@@ -114,9 +123,9 @@ pub(crate) fn read_message(fields: &mut Fields<'_>) -> Option<NewMessage> {
     );
     let files = read_files(fields);
     let text = if files.is_empty() {
-        fields.paragraphs("message", 1..=MAX_TEXT)
+        fields.paragraphs("message", 1..=max_text)
     } else {
-        Some(fields.paragraphs("message", 0..=MAX_TEXT).unwrap_or_default())
+        Some(fields.paragraphs("message", 0..=max_text).unwrap_or_default())
     };
     if text.is_none() && !fields.has_error("message") && !fields.has_error("files") {
         fields.add_error("message", "required", "`message` is required, unless there are `files`");
@@ -142,14 +151,14 @@ fn read_files(fields: &mut Fields<'_>) -> Vec<FileId> {
 }
 
 /// Reads the new text of a message.
-pub(crate) fn read_edit(fields: &mut Fields<'_>) -> Option<(String, Mentions)> {
-    let (text, mentions) = (read_text(fields), read_mentions(fields));
+pub(crate) fn read_edit(fields: &mut Fields<'_>, max_text: usize) -> Option<(String, Mentions)> {
+    let (text, mentions) = (read_text(fields, max_text), read_mentions(fields));
     Some((text?, mentions))
 }
 
-fn read_text(fields: &mut Fields<'_>) -> Option<String> {
+fn read_text(fields: &mut Fields<'_>, max_text: usize) -> Option<String> {
     fields.about("message", "The text of the message.");
-    let text = fields.paragraphs("message", 1..=MAX_TEXT);
+    let text = fields.paragraphs("message", 1..=max_text);
     fields.require("message", text)
 }
 

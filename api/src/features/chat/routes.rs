@@ -5,7 +5,8 @@ use plenary_directory::state::{Command, Rejection, State};
 use uuid::Uuid;
 
 use super::fields::{
-    NewMessage, RoomChoice, check_all_rooms, check_mentions, check_recipient, read_message, read_page,
+    MAX_TEXT, NewMessage, RoomChoice, check_all_rooms, check_mentions, check_recipient, max_text, read_edit,
+    read_message, read_page,
 };
 use super::view::{MessageList, MessageView};
 use crate::auth::Action;
@@ -35,7 +36,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
                 current room.",
         ),
         Endpoint::post(CHAT, "Send a chat message", use_chat, send)
-            .body(read_message)
+            .body(|fields| read_message(fields, MAX_TEXT))
             .limited_as(LimitedAction::Message)
             .description(
                 "Requires an open session on `/ws`. For a private message, set `to` to the `id` of a \
@@ -50,7 +51,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             .description("All messages that the caller can read, as a file."),
         Endpoint::get(MESSAGE, "Get a chat message", use_chat, read),
         Endpoint::patch(MESSAGE, "Edit a chat message", use_chat, super::changes::edit)
-            .body(super::fields::read_edit)
+            .body(|fields| read_edit(fields, MAX_TEXT))
             .limited_as(LimitedAction::Message)
             .description("Participants can edit only their own messages. The earlier text is deleted."),
         Endpoint::delete(MESSAGE, "Delete a chat message", use_chat, super::changes::delete).description(
@@ -108,7 +109,8 @@ async fn send(
     query: Parameters,
     body: JsonObject,
 ) -> Result<Created<ApiResponse<Option<MessageView>>>, Problem> {
-    let new = body.read(read_message)?;
+    let max_text = max_text(&request.app.directory().read_local(), request.id);
+    let new = body.read(|fields| read_message(fields, max_text))?;
     let state = request.check(Action::UseChat).await?;
     // Omit the scope on older cluster versions, which have no breakout rooms.
     let scope = new.scope().filter(|_| state.cluster_version() >= ROOMS_SINCE_CLUSTER_VERSION);

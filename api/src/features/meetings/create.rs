@@ -77,6 +77,7 @@ fn new_meeting(id: MeetingId, user: &User, name: String, draft: Draft, password_
         waiting_room_enabled: waiting_room,
         require_host_approval: draft.require_host_approval.unwrap_or(false),
         guests_allowed: draft.guests_allowed.unwrap_or(has_access_control),
+        e2ee: draft.e2ee.unwrap_or(false),
         features: draft.features.unwrap_or_default(),
         denied: draft.permissions.into_iter().filter(|(_, is_granted)| !is_granted).map(|(one, _)| one).collect(),
         recording: draft.recording.unwrap_or_default(),

@@ -50,6 +50,7 @@ pub(crate) struct Draft {
     pub(crate) require_host_approval: Option<bool>,
     pub(crate) guests_allowed: Option<bool>,
     pub(crate) locked: Option<bool>,
+    pub(crate) e2ee: Option<bool>,
     pub(crate) features: Option<Features>,
     /// The attendee permissions to grant or deny. Other permissions are unchanged.
     pub(crate) permissions: BTreeMap<Permission, bool>,
@@ -93,6 +94,12 @@ impl Draft {
         fields.about("require_host_approval", "Everyone except hosts and co-hosts waits to be admitted.");
         fields.about("guests_allowed", "People without an account can join with the link.");
         fields.about("locked", "Only hosts, co-hosts and returning participants can join.");
+        fields.about(
+            "e2ee",
+            "Clients encrypt media and chat end to end, with a secret that you distribute yourself. For at most 200 \
+             participants, without recording, speech recognition, viewers, WHIP and WHEP. Can't change while the \
+             meeting is live.",
+        );
         fields.about("features", "The features that are enabled in the meeting.");
         fields.about(
             "attendee_permissions",
@@ -120,6 +127,7 @@ impl Draft {
             require_host_approval: fields.boolean("require_host_approval"),
             guests_allowed: fields.boolean("guests_allowed"),
             locked: fields.boolean("locked"),
+            e2ee: fields.boolean("e2ee"),
             features: fields.object("features", |inner| features(inner, current.features)),
             permissions: fields.object("attendee_permissions", permissions).unwrap_or_default(),
             recording: fields.object("recording_config", |inner| recording(inner, &current.recording)),

@@ -307,6 +307,8 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         require_host_approval: draft.require_host_approval,
         guests_allowed: draft.guests_allowed,
         locked: draft.locked,
+        // Omit an unchanged value, so that the update also works while older nodes are in the cluster.
+        e2ee: draft.e2ee.filter(|e2ee| *e2ee != meeting.e2ee),
         features: draft.features,
         permissions: draft.permissions,
         recording: draft.recording,

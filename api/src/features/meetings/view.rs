@@ -31,6 +31,8 @@ pub(crate) struct MeetingSummary {
     is_active: bool,
     status: MeetingState,
     meeting_type: MeetingTypeName,
+    /// Media and chat are end-to-end encrypted.
+    e2ee: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -58,6 +60,7 @@ impl MeetingSummary {
                 MeetingType::Scheduled => MeetingTypeName::Scheduled,
                 MeetingType::Recurring => MeetingTypeName::Recurring,
             },
+            e2ee: meeting.e2ee,
         }
     }
 
@@ -352,7 +355,7 @@ pub(crate) fn settings_of(state: &State, meeting: &Meeting) -> MeetingSettings {
         (features.hand_raise_enabled, FeatureName::HandRaise),
         (features.whiteboard_enabled, FeatureName::Whiteboard),
         (!features.questions_disabled, FeatureName::Questions),
-        (features.recording_enabled, FeatureName::Recording),
+        (meeting.can_be_recorded(), FeatureName::Recording),
     ];
     MeetingSettings {
         locked: meeting.locked,

@@ -56,6 +56,8 @@ pub(crate) struct MeetingPreview {
     needs_account: bool,
     /// The caller can't join without the meeting's password.
     needs_password: bool,
+    /// The meeting is end-to-end encrypted: the caller needs its key or passphrase, which the server does not have.
+    e2ee: bool,
     meeting_name: Option<String>,
     /// The name of the meeting's creator.
     host_name: Option<String>,
@@ -108,6 +110,7 @@ pub(super) async fn read(
         code: app.codes.for_sharing(&state, meeting),
         needs_account: visitor.needs_account,
         needs_password: visitor.needs_password,
+        e2ee: meeting.e2ee,
         meeting_name: visitor.sees_name.then(|| meeting.name.clone()),
         host_name: host_name(&state, meeting).filter(|_| visitor.sees_name),
         is_live: is_live && visitor.sees_time,

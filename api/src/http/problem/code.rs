@@ -53,6 +53,8 @@ codes! {
     AccessDenied = FORBIDDEN, "ACCESS_DENIED", "Access denied";
     /// The meeting does not allow recording.
     RecordingDisabled = FORBIDDEN, "RECORDING_DISABLED", "Recording is off in this meeting";
+    /// The meeting is end-to-end encrypted, and the client or the requested feature needs clear media.
+    E2eeRequired = FORBIDDEN, "E2EE_REQUIRED", "The meeting is end-to-end encrypted";
     /// A host must admit the caller first.
     AdmissionRequired = FORBIDDEN, "ADMISSION_REQUIRED", "A host must admit you";
     /// The meeting accepts no new participants.

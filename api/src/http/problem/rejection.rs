@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use plenary_directory::model::Permission;
 use plenary_directory::state::{
-    BREAKOUT_ROOMS_MAX, POLLS_MAX, RECORDINGS_MAX, Rejection, SPOTLIGHTS_MAX, WEBHOOKS_MAX, WHITEBOARDS_MAX,
+    BREAKOUT_ROOMS_MAX, ENCRYPTED_PARTICIPANTS_MAX, POLLS_MAX, RECORDINGS_MAX, Rejection, SPOTLIGHTS_MAX, WEBHOOKS_MAX,
+    WHITEBOARDS_MAX,
 };
 use plenary_protocol::ErrorCode;
 
@@ -290,6 +291,20 @@ impl From<Rejection> for Problem {
             Rejection::RecordingDisabled => Self::new(
                 Code::RecordingDisabled,
                 "recording is off in this meeting: a host can set `recording_enabled` in its `features`",
+            ),
+            Rejection::MeetingEncrypted => Self::new(
+                Code::E2eeRequired,
+                "the server can't record an end-to-end encrypted meeting or recognise its speech: do without \
+                 recordings, `auto_record` and speech recognition, or use a meeting without `e2ee`",
+            ),
+            Rejection::TooManyToEncrypt => Self::of_field(
+                Code::ValidationFailed,
+                "max_participants",
+                "out_of_range",
+                format!(
+                    "an end-to-end encrypted meeting holds at most {ENCRYPTED_PARTICIPANTS_MAX} people: lower \
+                     `max_participants`, or use a meeting without `e2ee`"
+                ),
             ),
             Rejection::RecordingEnded => Self::new(
                 Code::RecordingEnded,

@@ -61,13 +61,15 @@ pub(super) struct Entry {
     has_ticket: bool,
     /// The client may be redirected to another node even if this node is not full.
     pub(super) redirect: bool,
+    /// The client encrypts its media end to end.
+    pub(super) e2ee: bool,
     /// The standby media session of the client, and its events.
     pub(super) prepared: Option<(PreparedSession, mpsc::Receiver<MediaEvent>)>,
 }
 
 impl From<Grant> for Entry {
     fn from(grant: Grant) -> Self {
-        Self { grant, continues: None, has_ticket: false, redirect: false, prepared: None }
+        Self { grant, continues: None, has_ticket: false, redirect: false, e2ee: false, prepared: None }
     }
 }
 
@@ -86,6 +88,8 @@ pub(super) struct WaitingClient {
     pub(super) what: WaitingFor,
     /// The id of the waiting entry in the directory. Viewers have no such entry.
     pub(super) id: SessionId,
+    /// The client encrypts its media end to end.
+    e2ee: bool,
 }
 
 /// The event that the client has to wait for, if any.
@@ -115,9 +119,14 @@ fn waits_for(state: &State, grant: &Grant) -> Result<Option<WaitingFor>, Protoco
 }
 
 impl WaitingClient {
+    /// The parameters of the join that follows the wait.
+    pub(super) fn entry(&self) -> Entry {
+        Entry { e2ee: self.e2ee, ..self.grant.clone().into() }
+    }
+
     /// Whether the client is still waiting for the same reason. Fails if it has joined again from another connection.
     pub(super) fn still_waits(&self, state: &State) -> Result<bool, ProtocolError> {
-        let Self { grant, what, id } = self;
+        let Self { grant, what, id, e2ee: _ } = self;
         if state.archive(grant.meeting).is_some() {
             // Viewers have no record, so they don't keep a meeting resident. Any change to it restores it first.
             return Ok(grant.audience);
@@ -145,6 +154,7 @@ pub(super) async fn admit(app: &App, entry: Entry, address: ClientAddress) -> Re
 
 async fn decide(app: &App, entry: Entry, address: ClientAddress) -> Result<Decision, ProtocolError> {
     let state = find_state(app, &entry).await?;
+    check_encryption(&state, &entry)?;
     if entry.has_ticket && !entry.grant.audience {
         let entry = Entry { has_ticket: is_admitted(&state, &entry.grant)?, ..entry };
         return open(app, entry, address, &state).await.map(|opened| Decision::Opened(Box::new(opened)));
@@ -158,7 +168,19 @@ async fn decide(app: &App, entry: Entry, address: ClientAddress) -> Result<Decis
         let state = app.directory().read_local();
         return open(app, entry, address, &state).await.map(|opened| Decision::Opened(Box::new(opened)));
     }
-    Ok(Decision::Waiting(WaitingClient { grant: entry.grant, what, id }))
+    Ok(Decision::Waiting(WaitingClient { grant: entry.grant, what, id, e2ee: entry.e2ee }))
+}
+
+/// Keeps clients that would send or expect clear media out of an encrypted meeting.
+fn check_encryption(state: &State, entry: &Entry) -> Result<(), ProtocolError> {
+    if !state.is_encrypted(entry.grant.meeting) || entry.e2ee && !entry.grant.audience {
+        return Ok(());
+    }
+    // Older clients show this message to people as it is.
+    let message = "this meeting is end-to-end encrypted, and this client does not encrypt: open the host's link in a \
+        current browser, or use the current client library with the meeting's key or passphrase. Viewers and \
+        Socket.IO clients can't join";
+    Err(error(ErrorCode::E2eeRequired, message))
 }
 
 /// Registers a waiting client in the directory. Returns `false` if the participant was admitted through another
@@ -215,7 +237,7 @@ fn is_admitted(state: &State, grant: &Grant) -> Result<bool, ProtocolError> {
 }
 
 async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) -> Result<OpenedSession, ProtocolError> {
-    let Entry { grant, continues, has_ticket, redirect, prepared } = entry;
+    let Entry { grant, continues, has_ticket, redirect, e2ee: _, prepared } = entry;
     let record = running_meeting(state, grant.meeting)?;
     // Without a ticket, the directory decides whether there is a session to continue.
     let is_continued = has_ticket || continues.is_some() && !grant.audience;
@@ -273,7 +295,7 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         participant: grant.participant.to_string(),
         session: session.to_string(),
         node: app.media().node().0.number(),
-        meeting: MeetingInfo { id: grant.meeting.to_string(), name: record.name.clone() },
+        meeting: MeetingInfo { id: grant.meeting.to_string(), name: record.name.clone(), e2ee: record.e2ee },
         roster: state.roster(grant.meeting).map(|entry| member_of(&entry)).collect(),
         revision: state.revision(),
         ice_servers: app.ice_servers(&grant.participant),

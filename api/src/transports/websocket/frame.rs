@@ -126,6 +126,7 @@ pub(super) fn reply_to_viewer(request: &Request) -> Option<Reply> {
             | Request::Attributes { .. }
             | Request::Typing { .. }
             | Request::Data { .. }
+            | Request::E2ee { .. }
             | Request::Draw { .. }
     );
     if is_participation {

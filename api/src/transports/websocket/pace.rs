@@ -18,6 +18,9 @@ pub(super) const CHANGE: Duration = Duration::from_millis(90);
 pub(super) const OFFER: Duration = Duration::from_millis(240);
 pub(super) const CHOICE: Duration = Duration::from_millis(30);
 
+/// The extra cost of a key message for each of its recipients. A new key for 200 people thus costs 50 ms.
+pub(super) const KEY_DELIVERY: Duration = Duration::from_micros(250);
+
 /// The cost of a join, for clients that can join repeatedly on one connection.
 pub(crate) const JOIN: Duration = Duration::from_millis(500);
 

@@ -11,6 +11,7 @@
 //! are queued (at most [`MAX_QUEUED_REQUESTS`]).
 
 mod chat;
+mod encryption;
 mod end;
 mod events;
 mod media;
@@ -40,7 +41,7 @@ use super::activities::ChangedActivities;
 use super::frame::parse;
 use super::wire::{List, error, field_error};
 use crate::ports::media::{MediaCommand, source_name};
-use crate::room_bus::{NoticeContent, RoomNotice};
+use crate::room_bus::{KeyMessage, NoticeContent, RoomNotice};
 
 /// The maximum number of requests that are queued until the join is decided.
 pub(crate) const MAX_QUEUED_REQUESTS: usize = 32;
@@ -71,6 +72,8 @@ pub(crate) enum Output {
         resume: Option<ResumedSession>,
         /// The client can be sent to another node.
         redirect: bool,
+        /// The client encrypts its media end to end.
+        e2ee: bool,
     },
     /// Verify the ticket and stand by for its session. The result goes to [`Session::handle_standing_by`].
     StandBy { ticket: String },
@@ -102,6 +105,8 @@ pub(crate) enum Output {
         /// The only recipient.
         to: Option<ParticipantId>,
     },
+    /// Send key messages to participants in the same room.
+    Keys(Arc<[KeyMessage]>),
     /// Open, close or draw on a whiteboard. The result goes to [`Session::handle_decided`], and changes of an open
     /// whiteboard to [`Session::handle_drawings`].
     Whiteboard {
@@ -423,6 +428,7 @@ impl Session {
                 self.push(Push::Typing { participant, active, private });
             }
             NoticeContent::Data { push } => self.push_shared(Arc::clone(push)),
+            NoticeContent::Keys { messages } => self.receive_keys(*from, messages),
             // Ignored here: sessions receive drawings from the node's open whiteboards instead.
             NoticeContent::Drawn { .. } => {}
         }

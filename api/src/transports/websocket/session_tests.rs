@@ -33,7 +33,7 @@ fn admission() -> Admission {
         participant: participant(ME).to_string(),
         session: session_id(MINE).to_string(),
         node: 1,
-        meeting: MeetingInfo { id: meeting().to_string(), name: "Planning".to_owned() },
+        meeting: MeetingInfo { id: meeting().to_string(), name: "Planning".to_owned(), e2ee: false },
         roster: Vec::new(),
         revision: 10,
         ice_servers: Vec::new(),
@@ -103,6 +103,7 @@ fn replies(outputs: &[Output]) -> Vec<u64> {
         | Output::Rest(_)
         | Output::Typing { .. }
         | Output::Data { .. }
+        | Output::Keys(_)
         | Output::Whiteboard { .. }
         | Output::Media(_)
         | Output::Lists
@@ -278,7 +279,7 @@ fn an_offer_may_follow_the_join_without_waiting() {
     session.handle_text(r#"{"v":1,"id":2,"type":"offer","sdp":"s","tracks":[],"slots":["0"]}"#);
     assert_eq!(
         drain(&mut session),
-        [Output::Join { token: "t".to_owned(), meeting: "m".to_owned(), resume: None, redirect: false }]
+        [Output::Join { token: "t".to_owned(), meeting: "m".to_owned(), resume: None, redirect: false, e2ee: false }]
     );
     session.handle_admission(Ok(admission()));
     let outputs = drain(&mut session);
@@ -354,7 +355,13 @@ fn a_refused_join_can_be_tried_again() {
     assert_eq!(replies(&outputs), [1]);
     assert_eq!(
         outputs.last(),
-        Some(&Output::Join { token: "new".to_owned(), meeting: "m".to_owned(), resume: None, redirect: false })
+        Some(&Output::Join {
+            token: "new".to_owned(),
+            meeting: "m".to_owned(),
+            resume: None,
+            redirect: false,
+            e2ee: false
+        })
     );
 }
 

@@ -14,7 +14,11 @@ use crate::features::moderation::view::message_in;
 const MAX_HOSTS: usize = 3;
 
 /// Builds the waiting status for a client.
-pub(super) fn describe(app: &App, WaitingClient { grant, what, id }: &WaitingClient, client: ClientAddress) -> Waiting {
+pub(super) fn describe(
+    app: &App,
+    WaitingClient { grant, what, id, .. }: &WaitingClient,
+    client: ClientAddress,
+) -> Waiting {
     let state = app.directory().read_local();
     Waiting {
         what: *what,

@@ -11,6 +11,7 @@ pub(crate) mod captions;
 pub(crate) mod certificates;
 pub(crate) mod chat;
 pub(crate) mod codes;
+pub(crate) mod encryption;
 pub(crate) mod files;
 pub(crate) mod mail;
 pub(crate) mod meetings;

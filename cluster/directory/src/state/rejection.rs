@@ -265,6 +265,12 @@ pub enum Rejection {
     /// The delivery is no longer stored, or belongs to another webhook.
     #[error("event not found")]
     DeliveryNotFound,
+    /// Recording and speech recognition need media that nodes can decode.
+    #[error("meeting is end-to-end encrypted")]
+    MeetingEncrypted,
+    /// `max_participants` exceeds the limit for encrypted meetings.
+    #[error("meeting is too large for end-to-end encryption")]
+    TooManyToEncrypt,
 }
 
 enum_layout!(Rejection {
@@ -358,4 +364,6 @@ enum_layout!(Rejection {
     210 since 3: RecordingNotShareable,
     211 since 3: LastAdministrator,
     212 since 3: ImportInterrupted,
+    230 since 3: MeetingEncrypted,
+    231 since 3: TooManyToEncrypt,
 });

@@ -38,7 +38,7 @@ impl Peer {
         // A resumed session declares its tracks in the join request.
         let is_new = resume.is_none();
         let redirect = self.options.redirect;
-        self.request(RequestKind::Join, Request::Join { token, meeting, client, resume, redirect });
+        self.request(RequestKind::Join, Request::Join { token, meeting, client, resume, redirect, e2ee: false });
         self.offer();
         if is_new && self.publications.iter().any(|publication| publication.published.active) {
             self.send_published_tracks();

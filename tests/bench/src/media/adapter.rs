@@ -134,7 +134,7 @@ fn joined_reply(client: u64, meeting: &str) -> Joined {
         participant: client.to_string(),
         session: client.to_string(),
         node: 1,
-        meeting: MeetingInfo { id: meeting.to_owned(), name: meeting.to_owned() },
+        meeting: MeetingInfo { id: meeting.to_owned(), name: meeting.to_owned(), e2ee: false },
         roster: Vec::new(),
         revision: 1,
         ice_servers: Vec::new(),

@@ -135,11 +135,14 @@ impl Membership {
         Ok(Self { host, invited, was_removed })
     }
 
-    /// Checks whether the meeting has ended, is locked or has not started; the password is checked elsewhere. Returns
+    /// Checks whether the meeting has ended, is encrypted, is locked or has not started; the password is checked elsewhere. Returns
     /// whether the caller must wait for a host.
     fn check_rules(self, meeting: &Meeting, request: &JoinRequest) -> Result<bool, Problem> {
         if meeting.status == MeetingStatus::Ended {
             return Err(Rejection::MeetingEnded.into());
+        }
+        if meeting.e2ee && (request.audience || request.separate) {
+            return Err(Problem::e2ee_required());
         }
         let is_expected = self.invited && !self.was_removed;
         let waits = !self.host && (meeting.require_host_approval || meeting.waiting_room_enabled && !is_expected);

@@ -47,6 +47,8 @@ pub(crate) struct JoinedMeeting {
     /// The meeting's creator.
     host: UserId,
     features_enabled: EnabledFeatures,
+    /// Media and chat are end-to-end encrypted.
+    e2ee: bool,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -94,9 +96,10 @@ impl MeetingAccess {
                     video: features.video_enabled,
                     chat: features.chat_enabled,
                     screen_share: features.screen_sharing_enabled,
-                    recording: features.recording_enabled,
-                    speech_recognition: app.settings.speech_recognition,
+                    recording: meeting.can_be_recorded(),
+                    speech_recognition: app.settings.speech_recognition && !meeting.e2ee,
                 },
+                e2ee: meeting.e2ee,
             },
             recording: JoinRecordingNotice {
                 is_active: is_recorded(state, meeting.id, record.and_then(|record| record.room)),

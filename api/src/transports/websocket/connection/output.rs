@@ -17,10 +17,10 @@ use crate::auth::viewer::Viewer;
 use crate::features::reactions::collector::Reactions;
 use crate::hub::push_frame;
 use crate::ports::media::MediaCommand;
-use crate::room_bus::{NoticeContent, RoomNotice};
+use crate::room_bus::{KeyMessage, NoticeContent, RoomNotice};
 use crate::transports::websocket::activities;
 use crate::transports::websocket::admission::{admit, node_full, verify};
-use crate::transports::websocket::pace::{CHANGE, CHOICE, OFFER};
+use crate::transports::websocket::pace::{CHANGE, CHOICE, KEY_DELIVERY, OFFER};
 use crate::transports::websocket::prepared::PreparedSession;
 use crate::transports::websocket::resume::SUPERSEDED_TIMEOUT;
 use crate::transports::websocket::session::Output;
@@ -54,7 +54,7 @@ where
                 Output::StandBy { ticket } => self.stand_by(&ticket),
                 Output::Prepare(offer) => self.prepare(offer),
                 Output::Superseded => self.superseded_until = Some(now() + SUPERSEDED_TIMEOUT),
-                Output::Join { token, meeting, resume, redirect } => {
+                Output::Join { token, meeting, resume, redirect, e2ee } => {
                     let (app, address) = (self.app.clone(), self.address);
                     // If the client can't join with its standby media session, that session is closed.
                     let prepared = self.prepared.take().zip(self.events.take());
@@ -65,7 +65,7 @@ where
                         if let Some(permits) = &mut self.permits {
                             permits.set_joined(&app.connections, address).map_err(|_| node_full())?;
                         }
-                        (entry.redirect, entry.prepared) = (redirect, prepared);
+                        (entry.redirect, entry.e2ee, entry.prepared) = (redirect, e2ee, prepared);
                         Ok(entry)
                     });
                     self.operations.push_back(Box::pin(async move {
@@ -107,6 +107,7 @@ where
                     let sent = self.send_data(topic, payload, to);
                     self.session.handle_decided(id, sent);
                 }
+                Output::Keys(messages) => self.send_keys(messages),
                 Output::Whiteboard { id, whiteboard, request } => {
                     self.request_whiteboard(id, whiteboard, request);
                 }
@@ -184,6 +185,17 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             let room = self.session.room();
             self.app.services.room_bus.send(RoomNotice { meeting, from, to, room, content }, now);
         }
+    }
+
+    /// Sends key messages within the participant's room. A client that sends too many is slowed down, not refused.
+    fn send_keys(&mut self, messages: Arc<[KeyMessage]>) {
+        let Some((meeting, from, _)) = self.session.identity() else { return };
+        let state = self.app.directory().read_local();
+        let everyone = state.connected_count(meeting) + state.audience(meeting);
+        let deliveries = messages.iter().map(|message| if message.to.is_some() { 1 } else { everyone }).sum();
+        self.pace.charge(KEY_DELIVERY.saturating_mul(deliveries), now());
+        let (room, content) = (self.session.room(), NoticeContent::Keys { messages });
+        self.app.services.room_bus.send(RoomNotice { meeting, from, to: None, room, content }, now());
     }
 
     /// Charges a broadcast to the message rate limit, which is shared with the REST API.

@@ -31,10 +31,10 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             return true;
         }
         self.subscription = None;
-        let (app, grant, address) = (self.app.clone(), waiting.grant.clone(), self.address);
+        let (app, entry, address) = (self.app.clone(), waiting.entry(), self.address);
         self.operations.push_back(Box::pin(async move {
             Completed::Admission(match outcome {
-                Ok(_) => admit(&app, grant.into(), address).await,
+                Ok(_) => admit(&app, entry, address).await,
                 Err(fault) => Err(fault),
             })
         }));

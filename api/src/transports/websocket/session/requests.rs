@@ -40,12 +40,12 @@ impl Session {
     #[expect(clippy::wildcard_enum_match_arm, reason = "all other requests need a session")]
     fn handle_first(&mut self, id: u64, request: Request) {
         match request {
-            Request::Join { token, meeting, client: _, resume, redirect } => {
+            Request::Join { token, meeting, client: _, resume, redirect, e2ee } => {
                 self.phase = Phase::Joining;
                 // Plenary 0.1 clients send neither field, and expect replies in request order.
                 self.expects_order = resume.is_none() && !redirect;
                 self.expect_reply(id, Awaits::Admission);
-                self.outputs.push_back(Output::Join { token, meeting, resume, redirect });
+                self.outputs.push_back(Output::Join { token, meeting, resume, redirect, e2ee });
             }
             Request::StandBy { ticket } => {
                 self.expect_reply(id, Awaits::StandBy);
@@ -117,6 +117,7 @@ impl Session {
             }
             Request::Typing { active, to } => self.typing(id, active, to.as_deref()),
             Request::Data { topic, payload, to } => self.send_data(id, topic, payload, to.as_deref()),
+            Request::E2ee { messages } => self.send_keys(id, messages),
             Request::OpenWhiteboard { whiteboard, known } => {
                 let known = known.into_iter().collect();
                 self.use_whiteboard(id, &whiteboard, WhiteboardRequest::Open { known });

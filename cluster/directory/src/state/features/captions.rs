@@ -325,6 +325,9 @@ impl State {
         language: Option<&String>,
     ) -> Result<Applied, Rejection> {
         self.unless_ended(meeting)?;
+        if enabled {
+            self.check_not_encrypted(meeting)?;
+        }
         if language.is_some_and(|language| language.len() > LANGUAGE_MAX) {
             return Err(Rejection::TooLarge);
         }

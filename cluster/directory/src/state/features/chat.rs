@@ -25,6 +25,10 @@ use crate::state::{Applied, EventContent, EventKind, Rejection, State, WebhookEv
 /// The maximum size of a message in bytes: 4,000 characters in any script.
 const MESSAGE_MAX: usize = 16_000;
 
+/// The maximum size of a message in an encrypted meeting, in bytes. It fits the longest clear message in Base64, plus
+/// 500 bytes of header and authentication tag.
+pub const ENCRYPTED_MESSAGE_MAX: usize = (MESSAGE_MAX + 500) / 3 * 4;
+
 /// The maximum number of participants that a message can mention by name.
 pub const MENTIONS_MAX: usize = 50;
 
@@ -163,7 +167,7 @@ impl State {
             return Err(Rejection::ChatDisabled);
         }
         self.check_permission(meeting, Some(message.participant), Permission::Chat)?;
-        check_size(&message.text, &message.mentions)?;
+        check_size(&message.text, &message.mentions, self.is_encrypted(meeting))?;
         let known = |id| self.participant(meeting, id).ok_or(Rejection::ParticipantNotFound);
         message.to.map(known).transpose()?;
         let mut participant = known(message.participant)?.clone();
@@ -296,7 +300,8 @@ fn text_size(message: &Message) -> usize {
     message.text.len() + message.files.iter().map(|file| file.name.len() + file.media_type.len()).sum::<usize>()
 }
 
-fn check_size(text: &str, mentions: &Mentions) -> Result<(), Rejection> {
-    let is_small = text.len() <= MESSAGE_MAX && mentions.participants.len() <= MENTIONS_MAX;
+fn check_size(text: &str, mentions: &Mentions, is_encrypted: bool) -> Result<(), Rejection> {
+    let limit = if is_encrypted { ENCRYPTED_MESSAGE_MAX } else { MESSAGE_MAX };
+    let is_small = text.len() <= limit && mentions.participants.len() <= MENTIONS_MAX;
     if is_small { Ok(()) } else { Err(Rejection::TooLarge) }
 }

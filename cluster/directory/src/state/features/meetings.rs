@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Room, RoomId, Timestamp};
+use crate::state::features::encryption::check_settings;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::{Applied, EventContent, EventKind, MeetingPatch, NewMeeting, Rejection, State, WebhookEvent};
@@ -51,6 +52,7 @@ impl State {
             return Err(Rejection::AlreadyExists);
         }
         let meeting = self.with_checked_size(self.new_meeting(new.clone()))?;
+        check_settings(&meeting)?;
         self.put_room(Room { id: new.room, meeting: new.id, home: None, home_epoch: 0 }, false);
         self.totals.meetings += 1;
         self.put_meeting(meeting);
@@ -76,6 +78,8 @@ impl State {
             require_host_approval: new.require_host_approval,
             guests_allowed: new.guests_allowed,
             locked: false,
+            e2ee: new.e2ee,
+            last_removal_at: None,
             features: new.features,
             denied: new.denied,
             recording: new.recording,
@@ -111,6 +115,11 @@ impl State {
         if meeting == **old {
             return Ok(Applied::Done);
         }
+        // Connected clients can't switch between clear and encrypted media.
+        if meeting.e2ee != old.e2ee && is_live(old) {
+            return Err(Rejection::MeetingLive);
+        }
+        check_settings(&meeting)?;
         let before = Arc::clone(old);
         let narrowed = meeting.features != old.features;
         let is_permission_changed = meeting.denied != old.denied;
@@ -136,6 +145,9 @@ impl State {
         }
         if self.meeting(id).is_some_and(|record| !record.features.recording_enabled) {
             self.stop_recordings(id, |_| true);
+        }
+        if self.is_encrypted(id) {
+            self.end_live_captions(id);
         }
         if is_stricter {
             self.apply_admission_rules(id);
@@ -300,6 +312,7 @@ impl State {
                 created_at: meeting.created_at.min(to),
                 updated_at: meeting.updated_at.min(to),
                 started_at: meeting.started_at.map(|at| at.min(to)),
+                last_removal_at: meeting.last_removal_at.map(|at| at.min(to)),
                 revision: self.revision,
                 ..Meeting::clone(&meeting)
             };

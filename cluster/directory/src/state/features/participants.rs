@@ -186,6 +186,8 @@ impl State {
         let waited = participant.status == ParticipantStatus::Waiting;
         let keeps_name = participant.joined_at.is_some() && !record.permits(participant.role, Permission::Rename);
         let waits = waits || participant.was_removed && (record.waiting_room_enabled || record.require_host_approval);
+        // The proposer may not have seen the removal that made admission necessary.
+        let waits = waits || record.e2ee && record.require_host_approval;
         if participant.account().is_none() {
             // Only people with an account can be hosts. In cluster version 1, co-hosts need an account too.
             let highest = if self.cluster_version() >= 2 { Role::CoHost } else { Role::Presenter };
@@ -281,14 +283,14 @@ impl State {
     }
 
     /// Whether a participant has been admitted to the current live occurrence and not removed since. False if the
-    /// meeting is not live.
+    /// meeting is not live. In an encrypted meeting, a removal also ends the admission of everyone who has left.
     #[must_use]
     pub fn was_admitted(&self, participant: &Participant) -> bool {
         if participant.was_removed {
             return false;
         }
         let live = self.meeting(participant.meeting).filter(|record| is_live(record));
-        let Some(began) = live.and_then(|record| record.started_at) else { return false };
+        let Some(began) = live.and_then(|record| record.started_at.max(record.last_removal_at)) else { return false };
         participant.joined_at.is_some() && participant.left_at.is_none_or(|left| left >= began)
     }
 

@@ -263,6 +263,7 @@ impl State {
         if !is_live(record) {
             return Err(Rejection::MeetingNotLive);
         }
+        self.check_not_encrypted(meeting)?;
         if !record.features.recording_enabled {
             return Err(Rejection::RecordingDisabled);
         }

@@ -24,7 +24,7 @@ impl State {
             return Err(Rejection::ChatDisabled);
         }
         self.check_permission(meeting, Some(editor), Permission::Chat)?;
-        check_size(text, mentions)?;
+        check_size(text, mentions, self.is_encrypted(meeting))?;
         let (sequence, before) = self.message_for(meeting, id, editor)?;
         if before.participant != editor {
             return Err(Rejection::NotMessageSender);

@@ -39,6 +39,8 @@ pub struct NewMeeting {
     pub require_host_approval: bool,
     /// Whether people without an account may join.
     pub guests_allowed: bool,
+    /// Whether media and chat are end-to-end encrypted.
+    pub e2ee: bool,
     pub features: Features,
     /// The permissions that attendees don't have.
     pub denied: BTreeSet<Permission>,
@@ -77,6 +79,7 @@ impl NewMeeting {
             waiting_room_enabled: false,
             require_host_approval: false,
             guests_allowed: false,
+            e2ee: false,
             features: Features::default(),
             denied: BTreeSet::new(),
             recording: RecordingConfig::default(),
@@ -109,6 +112,8 @@ pub struct MeetingPatch {
     pub require_host_approval: Option<bool>,
     pub guests_allowed: Option<bool>,
     pub locked: Option<bool>,
+    /// Can change only while the meeting is not live.
+    pub e2ee: Option<bool>,
     pub features: Option<Features>,
     /// The attendee permissions to grant (`true`) or revoke (`false`).
     pub permissions: BTreeMap<Permission, bool>,
@@ -162,7 +167,7 @@ struct_layout!(NewMeeting {
     features,
     recording,
     recurrence,
-} since 2 { long, denied });
+} since 2 { long, denied } since 3 { e2ee });
 struct_layout!(MeetingPatch {
     name,
     description,
@@ -180,7 +185,7 @@ struct_layout!(MeetingPatch {
     features,
     recording,
     recurrence,
-} since 2 { removed, long, permissions });
+} since 2 { removed, long, permissions } since 3 { e2ee });
 enum_layout!(OptionalField { 0: StartTime, 1: EndTime, 2: Recurrence });
 
 pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
@@ -198,6 +203,7 @@ pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
         require_host_approval,
         guests_allowed,
         locked,
+        e2ee,
         features,
         permissions,
         recording,
@@ -220,6 +226,7 @@ pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
     set(&mut meeting.recording, recording);
     set(&mut meeting.guests_allowed, guests_allowed);
     set(&mut meeting.locked, locked);
+    set(&mut meeting.e2ee, e2ee);
     set(&mut meeting.recurrence, recurrence.map(Some));
     for (permission, is_granted) in permissions {
         if is_granted {

@@ -38,6 +38,12 @@ impl State {
         }
         let host = removed.iter().any(|id| self.participant(meeting, *id).is_some_and(super::hosts::leads));
         let mut names = invited.to_vec();
+        // Refusing someone in the waiting room changes no setting, because that person never had a media key.
+        let was_inside = |id: &ParticipantId| self.participant(meeting, *id).is_some_and(|one| one.joined_at.is_some());
+        let needs_admission = record.e2ee && removed.iter().any(was_inside);
+        if needs_admission {
+            self.require_admission(&mut record);
+        }
         for id in &removed {
             let Some(participant) = self.participant(meeting, *id).cloned() else { continue };
             let has_come = participant.status != ParticipantStatus::Invited || participant.joined_at.is_some();
@@ -65,6 +71,9 @@ impl State {
         self.cancel_mails(&record, is_gone);
         if self.meeting(meeting) != Some(&record) {
             self.put_meeting(record);
+        }
+        if needs_admission {
+            self.apply_admission_rules(meeting);
         }
         if host {
             self.ensure_host(meeting);
