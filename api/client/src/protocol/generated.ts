@@ -171,6 +171,7 @@ export type ErrorCode =
   | 'MALFORMED_CANDIDATE'
   | 'INVALID_FIELD'
   | 'ACCESS_DENIED'
+  | 'E2EE_REQUIRED'
   | 'NO_QUORUM'
   | 'INSUFFICIENT_STORAGE'
   | 'QUOTA_REACHED'
@@ -256,6 +257,14 @@ export interface Joined {
   time?: string;
 }
 
+/** A key message. Nodes forward it without interpreting it. */
+export interface KeyMessage {
+  /** The content: at most 1,024 bytes. */
+  data: string;
+  /** The participant id of the only recipient. Without it, the message goes to everyone else in the sender's room. */
+  to?: string;
+}
+
 /** The speech recognition settings of a meeting. */
 export interface LiveCaptionsInfo {
   /** The spoken language, as a tag such as `en` (RFC 5646). Absent if it is detected automatically. */
@@ -264,6 +273,8 @@ export interface LiveCaptionsInfo {
 
 /** The meeting. */
 export interface MeetingInfo {
+  /** Present, and `true`, if the meeting is end-to-end encrypted. */
+  e2ee?: boolean;
   /** The id of the meeting. */
   id: string;
   /** The title of the meeting. */
@@ -496,6 +507,7 @@ export type Push =
   | (QuestionList & { type: 'questions' })
   | (BreakoutRooms & { type: 'breakout_rooms' })
   | (DataMessage & { type: 'data' })
+  | { data: string; from: string; type: 'e2ee' }
   | { type: 'whiteboards'; whiteboards: WhiteboardInfo[] }
   | (Drawing & { type: 'drawing' })
   | (RecordingList & { type: 'recordings' })
@@ -609,7 +621,7 @@ export type Reply =
 
 /** A request of a client. */
 export type Request =
-  | { client?: ClientInfo; meeting?: string; redirect?: boolean; resume?: ResumedSession; token?: string; type: 'join' }
+  | { client?: ClientInfo; e2ee?: boolean; meeting?: string; redirect?: boolean; resume?: ResumedSession; token?: string; type: 'join' }
   | { ticket: string; type: 'stand_by' }
   | { sdp: string; slots: string[]; tracks: OfferedTrack[]; type: 'offer' }
   | { candidate?: string; type: 'candidate' }
@@ -622,6 +634,7 @@ export type Request =
   | { body?: unknown; idempotency_key?: string; method?: string; path?: string; type: 'rest' }
   | { active?: boolean; to?: string; type: 'typing' }
   | { payload?: unknown; to?: string; topic: string; type: 'data' }
+  | { messages: KeyMessage[]; type: 'e2ee' }
   | { known?: number[]; type: 'open_whiteboard'; whiteboard: string }
   | { type: 'close_whiteboard'; whiteboard: string }
   | { elements: object[]; type: 'draw'; whiteboard: string }

@@ -24,6 +24,8 @@ export interface AgendaMeeting {
   creator_id: string;
   /** `null` if the cluster knows no name. */
   creator_name: string | null;
+  /** Media and chat are end-to-end encrypted. */
+  e2ee: boolean;
   id: string;
   /** The caller is a host or co-host. */
   is_host: boolean;
@@ -348,6 +350,8 @@ export interface JoinRecordingNotice {
 export type JoinStatus = 'waiting' | 'live' | 'paused' | 'ended';
 
 export interface JoinedMeeting {
+  /** Media and chat are end-to-end encrypted. */
+  e2ee: boolean;
   features_enabled: EnabledFeatures;
   /** The meeting's creator. */
   host: string;
@@ -415,6 +419,8 @@ export interface ListedMeeting {
   creator_id: string;
   /** `null` if the user directory does not know the creator. */
   creator_name: string | null;
+  /** Media and chat are end-to-end encrypted. */
+  e2ee: boolean;
   id: string;
   /** Always true. */
   is_active: boolean;
@@ -469,6 +475,8 @@ export interface Meeting {
   code?: string;
   created_at: string;
   creator_id: string;
+  /** Media and chat are end-to-end encrypted. */
+  e2ee: boolean;
   ended_at: string | null;
   features: Features;
   /** People can join without signing in. */
@@ -545,6 +553,8 @@ export interface MeetingMetadata {
 export interface MeetingPreview {
   /** The short code to pass on. For a visit to a personal room, it is the room's code. */
   code: string;
+  /** The meeting is end-to-end encrypted: the caller needs its key or passphrase, which the server does not have. */
+  e2ee: boolean;
   end_time: string | null;
   has_ended: boolean;
   /** The name of the meeting's creator. */
