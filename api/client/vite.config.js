@@ -1,12 +1,12 @@
 // Builds the library: `plenary.js`, and the workers, models and chunks that it loads on demand. It runs with the tools of
 // the web client.
+import { litert } from '../web/litert.plugin.ts';
 import { precompress } from '../web/precompress.plugin.ts';
 
 export default {
   plugins: [precompress],
   base: './',
-  // LiteRT's loader has a branch for Node.js that a worker never takes.
-  worker: { format: 'es', rollupOptions: { external: [/^node:/u], output: { entryFileNames: '[name].js' } } },
+  worker: { format: 'es', plugins: () => [litert()], rollupOptions: { output: { entryFileNames: '[name].js' } } },
   build: {
     target: 'es2022',
     assetsDir: '.',

@@ -5,6 +5,7 @@ import type { Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
 
 import { excalidraw } from './excalidraw.plugin.ts';
+import { litert } from './litert.plugin.ts';
 import { precompress } from './precompress.plugin.ts';
 import { en } from './src/text/en.ts';
 
@@ -19,10 +20,10 @@ const htmlMessages: Plugin = {
 };
 
 export default defineConfig({
-  plugins: [svelte(), htmlMessages, excalidraw(), precompress],
+  plugins: [svelte(), htmlMessages, excalidraw(), litert(), precompress],
   resolve: { alias: { '@plenary/client': fileURLToPath(new URL('../client/src/index.ts', import.meta.url)) } },
-  // LiteRT's loader has a branch for Node.js that a worker never takes.
-  worker: { format: 'es', rollupOptions: { external: [/^node:/u] } },
+  worker: { format: 'es', plugins: () => [litert()] },
+  optimizeDeps: { exclude: ['@litertjs/core'] },
   experimental: {
     // The site may have a path prefix. The server injects it into the HTML; scripts use relative URLs.
     renderBuiltUrl: (_, { hostType }) => (hostType === 'html' ? undefined : { relative: true }),

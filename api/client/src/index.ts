@@ -18,6 +18,16 @@ export type {
   LiveMeeting,
   PastOccurrence,
 } from './rest/generated';
+export {
+  canChangeBackground,
+  startBackground,
+  type Background,
+  type BackgroundEffect,
+  type BackgroundEvents,
+  type BackgroundStatus,
+} from './features/backgrounds/background';
+export type { EffectQuality } from './features/backgrounds/governor';
+export { readBackgroundImage } from './features/backgrounds/image';
 export { Breakouts, type BreakoutEvents, type BreakoutSettings } from './features/breakouts/breakouts';
 export { Captions, type CaptionEvents } from './features/captions/captions';
 export { Chat, type ChatEvents } from './features/chat/chat';

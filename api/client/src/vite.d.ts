@@ -9,3 +9,9 @@ declare module '*?url' {
   const url: string;
   export default url;
 }
+
+// The loader of LiteRT's WebAssembly, as `litert.plugin.ts` exports it.
+declare module '@litertjs/core/wasm/*.js' {
+  const createRuntime: unknown;
+  export default createRuntime;
+}
