@@ -1,5 +1,6 @@
 <script lang="ts">
   // A banner during a call that explains why a camera or microphone that is turned on sends nothing.
+  import OverloadBanner from '../features/backgrounds/OverloadBanner.svelte';
   import { text } from '../text';
   import Icon from '../ui/Icon.svelte';
   import type { DeviceControls } from './controls.svelte';
@@ -25,10 +26,13 @@
       <Icon name="warning" size={20} />
       <p><strong>{error.cause}</strong> {error.fix}</p>
       <button type="button" class="primary" onclick={tryAgain}>{text.devices.tryAgain}</button>
-      <button type="button" onclick={ondevices}>{text.devices.chooseAnother}</button>
+      <button type="button" data-testid="device-alternative" onclick={error.alternative?.run ?? ondevices}>
+        {error.alternative?.label ?? text.devices.chooseAnother}
+      </button>
       <button type="button" onclick={() => media.turnOffFailed()}>{text.hosts.dismiss}</button>
     </div>
   {:else if awaited.length > 0}
     <div class="banner" data-testid="devices-starting"><p>{text.devices.aboutToStart(awaited)}</p></div>
   {/if}
+  <OverloadBanner backgrounds={devices.backgrounds} />
 </div>

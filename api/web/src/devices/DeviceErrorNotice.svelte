@@ -12,11 +12,17 @@
   {#if onretry}
     <button type="button" onclick={onretry}>{text.devices.tryAgain}</button>
   {/if}
+  {#if error.alternative}
+    <button type="button" data-testid="device-alternative" onclick={error.alternative.run}>
+      {error.alternative.label}
+    </button>
+  {/if}
 </div>
 
 <style>
   .note {
     display: flex;
+    flex-wrap: wrap;
     align-items: flex-start;
     gap: 0.65rem;
     padding: 0.7rem 0.9rem;
@@ -28,6 +34,11 @@
 
   p {
     flex: 1;
+  }
+
+  /* Two buttons get a line of their own. */
+  .note:has(button + button) p {
+    flex-basis: calc(100% - 3rem);
   }
 
   button {

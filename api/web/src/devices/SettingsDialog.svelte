@@ -2,6 +2,7 @@
   // The user's own settings, before and during a call.
   import type { Snippet } from 'svelte';
 
+  import BackgroundPicker from '../features/backgrounds/BackgroundPicker.svelte';
   import { text } from '../text';
   import Dialog from '../ui/Dialog.svelte';
   import Icon from '../ui/Icon.svelte';
@@ -24,6 +25,7 @@
   const TABS: { name: SettingsTab; icon: IconName; content: Snippet }[] = [
     { name: 'audio', icon: 'mic', content: audio },
     { name: 'video', icon: 'camera', content: video },
+    { name: 'backgrounds', icon: 'background', content: backgrounds },
   ];
 
   const { media } = $derived(devices);
@@ -47,6 +49,10 @@
 {#snippet video()}
   <SettingsPreview {media} />
   <DeviceSelect {media} kind="camera" />
+{/snippet}
+
+{#snippet backgrounds()}
+  <BackgroundPicker backgrounds={devices.backgrounds} />
 {/snippet}
 
 <Dialog title={text.settings.title} name="settings" {onclose}>

@@ -8,12 +8,14 @@ import {
   type TrackInfo,
 } from '@plenary/client';
 
+import { Backgrounds } from '../features/backgrounds/backgrounds.svelte';
 import type { Permissions } from '../features/moderation/permissions.svelte';
 import type { LocalMedia } from './media.svelte';
 import { ScreenShare } from './screen-share.svelte';
 
 export class DeviceControls {
   readonly screen = new ScreenShare();
+  readonly backgrounds: Backgrounds;
   /** Whether the browser supports screen sharing. */
   readonly canShareScreen = canOpenScreen();
   /** The local tracks, as confirmed by the server. */
@@ -26,6 +28,7 @@ export class DeviceControls {
     private readonly permissions: Permissions,
     private readonly onTurnOn: () => void,
   ) {
+    this.backgrounds = new Backgrounds(media);
     media.onchange = () => void this.publish();
     this.screen.onended = () => void this.publish();
     meeting.on('published', (tracks) => (this.published = tracks));

@@ -9,6 +9,8 @@ export const DEVICE_KINDS: readonly DeviceKind[] = ['camera', 'microphone'];
 export interface DeviceError {
   cause: string;
   fix: string;
+  /** A way to go on that the user must agree to, such as without an effect. */
+  alternative?: { label: string; run: () => void };
 }
 
 /** `error` is the error from `getUserMedia`, or undefined if the browser has no `mediaDevices`. */

@@ -164,6 +164,12 @@ export class LocalMedia {
     if (this.microphoneError !== undefined) this.micOn = false;
   }
 
+  /** Closes a device whose processor has failed. */
+  fail(kind: DeviceKind, error: DeviceError): void {
+    this.#setTrack(kind, undefined);
+    this.#setError(kind, error);
+  }
+
   close(): void {
     this.#closed = true;
     this.#setTrack('camera', undefined);

@@ -1,5 +1,6 @@
 // The user's preferences, kept in the browser's storage.
 import type { LayoutName, Shares } from '../call/stage/arrangement';
+import type { BackgroundChoice } from '../features/backgrounds/choices';
 import type { CaptionSize } from '../features/captions/captions.svelte';
 
 export interface Prefs {
@@ -12,6 +13,7 @@ export interface Prefs {
   language: string;
   camera: string;
   microphone: string;
+  background: BackgroundChoice;
   cameraOn: boolean;
   micOn: boolean;
   layout: LayoutName;
@@ -32,6 +34,7 @@ const DEFAULTS: Prefs = {
   language: '',
   camera: '',
   microphone: '',
+  background: 'none',
   cameraOn: true,
   micOn: true,
   layout: 'auto',

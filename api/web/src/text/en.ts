@@ -4,6 +4,7 @@
 // Style: short and friendly, sentence case, the reader is "you". An error names its cause and what to do about it.
 import { activities, announcements, call, connection, controls, shortcuts, tiles, view } from '../call/en.ts';
 import { deviceErrors, devices, screenErrors, settings, sharing } from '../devices/en.ts';
+import { backgrounds } from '../features/backgrounds/en.ts';
 import { breakouts } from '../features/breakouts/en.ts';
 import { captions } from '../features/captions/en.ts';
 import { chat } from '../features/chat/en.ts';
@@ -131,6 +132,7 @@ export const en = {
   missing,
   reactions,
   activities,
+  backgrounds,
   breakouts,
   polls,
   questions,

@@ -30,5 +30,7 @@ function reply(message: WorkerReply): void {
 }
 
 self.onmessage = ({ data }: MessageEvent<WorkerRequest>) => {
-  queue = queue.then(async () => reply({ frame: await handle(data) })).catch((error) => reply({ error: String(error) }));
+  queue = queue
+    .then(async () => reply({ frame: await handle(data) }))
+    .catch((error) => reply({ error: String(error) }));
 };

@@ -79,7 +79,8 @@ export class Matte {
     const [colours, mask, sums] = [this.#colours, this.#mask, this.#sums];
     for (let index = 0; index < mask.length; index++) {
       const weight = Math.max(PERSON_WEIGHT, 1 - at(mask, index) / FEATHER.from);
-      for (let channel = 0; channel < 3; channel++) sums[index * 4 + channel] = at(colours, index * 3 + channel) * weight;
+      for (let channel = 0; channel < 3; channel++)
+        sums[index * 4 + channel] = at(colours, index * 3 + channel) * weight;
       sums[index * 4 + 3] = weight;
     }
     // Two box blurs in each direction are close to a Gaussian blur.

@@ -37,8 +37,6 @@ export async function loadSegmenters(files: ModelFiles): Promise<Segmenters> {
     ModuleFactory: createRuntime,
     Module: { locateFile: () => files.runtime, print: ignore, printErr: ignore },
   });
-  // LiteRT would otherwise open a GPU device that it never uses.
-  Object.defineProperty(navigator, 'gpu', { value: { requestAdapter: async () => ({ requestDevice: ignore }) } });
   const [landscape, square] = await Promise.all([download(files.landscape), download(files.square), loadLiteRt('')]);
   return {
     landscape: new Segmenter(await loadAndCompile(landscape, { accelerator: 'wasm' }), 256, 144),
