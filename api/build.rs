@@ -46,7 +46,9 @@ fn build_client() -> Result<PathBuf, String> {
         "docs.html",
         "package-lock.json",
         "vite.config.ts",
+        "early.plugin.ts",
         "excalidraw.plugin.ts",
+        "languages.plugin.ts",
         "precompress.plugin.ts",
         "../client/src",
     ] {

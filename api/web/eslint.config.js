@@ -31,7 +31,7 @@ export default ts.config(
   },
   { files: ['*.config.*'], languageOptions: { globals: globals.node }, rules: { 'no-console': 'off' } },
   { files: ['**/*.test.ts'], rules: { 'max-lines-per-function': 'off' } },
-  { files: ['**/generated.ts'], rules: { 'max-lines': 'off' } },
+  { files: ['**/generated.ts', 'src/text/languages/*.ts'], rules: { 'max-lines': 'off' } },
   {
     files: ['**/*.svelte', '**/*.svelte.ts'],
     languageOptions: { parserOptions: { parser: ts.parser, extraFileExtensions: ['.svelte'], svelteConfig } },

@@ -2,13 +2,13 @@
 // another host, and includes 13 MB of Chinese glyphs, 2 MB of font subsetting code and 50 translations.
 import type { Plugin } from 'vite';
 
-import { whiteboards } from './src/features/whiteboards/en.ts';
+import { translations } from './languages.plugin.ts';
 
 interface Change {
   find: RegExp;
   replace: string;
-  /** The expected number of matches in the package. */
-  count: number;
+  /** The expected number of matches in the package. Without it, there must be at least one. */
+  count?: number;
 }
 
 /** Embeds whole fonts in exported images instead of subsetting them. */
@@ -23,6 +23,8 @@ export { read as subsetToBase64, read as toBase64 };
 export const Commands = {};
 `;
 
+const LANGUAGES = ['en', ...translations.map((tag) => tag.split('-')[0])];
+
 const CHANGES: Change[] = [
   // These writing systems fall back to a system font.
   { find: /=\[(?:\{uri:[\w$]+,descriptors:\{unicodeRange:"[^"]*"\}\},?){100,}\]/gu, replace: '=[]', count: 1 },
@@ -31,12 +33,18 @@ const CHANGES: Change[] = [
   { find: /`https:\/\/esm\.sh\/.*?\/dist\/prod\/`/gu, replace: 'location.origin', count: 1 },
   { find: /=typeof Worker<"u"/gu, replace: '=false', count: 1 },
   { find: /import\("\.\/subset-worker\.chunk\.js"\)/gu, replace: 'Promise.reject()', count: 1 },
-  { find: /import\("\.\/locales\/(?!en-)[^"]*"\)/gu, replace: 'Promise.resolve({default:{}})', count: 54 },
+  // Only the languages that the page has are included.
+  {
+    find: new RegExp(`import\\("\\./locales/(?!(?:${LANGUAGES.join('|')})-)[^"]*"\\)`, 'gu'),
+    replace: 'Promise.resolve({default:{}})',
+  },
+  // Excalidraw sets the language and the direction of the whole page.
+  { find: /document\.documentElement\.(?:dir|lang)=(?!=)/gu, replace: '({}).ignored=', count: 2 },
   { find: /import\("@excalidraw\/mermaid-to-excalidraw"\)/gu, replace: 'Promise.reject()', count: 2 },
   // Excalidraw's menu button has no accessible name.
   {
     find: /"data-testid":"main-menu-trigger"/gu,
-    replace: `$&,"aria-label":${JSON.stringify(whiteboards.editorMenu)}`,
+    replace: '$&,"aria-label":pageTexts.whiteboards.editorMenu',
     count: 1,
   },
 ];
@@ -57,13 +65,16 @@ export function excalidraw(): Plugin {
           found[index] = (found[index] ?? 0) + (code.match(find)?.length ?? 0);
           code = code.replace(find, replace);
         });
+        if (code.includes('pageTexts')) code = `import { text as pageTexts } from '/src/text/index.ts';${code}`;
         return { code, map: null };
       },
     },
     // React's directives, such as "use client", have no effect here.
     onLog: (_, { code }) => (code === 'MODULE_LEVEL_DIRECTIVE' ? false : undefined),
     buildEnd(error) {
-      const other = CHANGES.filter(({ count }, index) => found[index] !== count);
+      const other = CHANGES.filter(({ count }, index) =>
+        count === undefined ? found[index] === 0 : found[index] !== count,
+      );
       if (error === undefined && isUsed && other.length > 0)
         this.error(
           `This version of Excalidraw is different: adapt ${other.map(({ find }) => String(find)).join(', ')}.`,

@@ -4,10 +4,12 @@ import { svelte } from '@sveltejs/vite-plugin-svelte';
 import type { Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
 
+import { early } from './early.plugin.ts';
 import { excalidraw } from './excalidraw.plugin.ts';
 import { litert } from './litert.plugin.ts';
+import { languages } from './languages.plugin.ts';
 import { precompress } from './precompress.plugin.ts';
-import { en } from './src/text/en.ts';
+import { html as messages } from './src/text/en.ts';
 
 /** The node that the dev server proxies to: the node from `scripts/dev`, or else the default of `scripts/up`. */
 const node = process.env['PLENARY_NODE_URL'] ?? 'http://127.0.0.1:4500';
@@ -16,11 +18,11 @@ const node = process.env['PLENARY_NODE_URL'] ?? 'http://127.0.0.1:4500';
 const htmlMessages: Plugin = {
   name: 'html-messages',
   transformIndexHtml: (html) =>
-    html.replace(/\{\{(\w+)\}\}/gu, (_, key: string) => en.html[key as keyof typeof en.html]),
+    html.replace(/\{\{(\w+)\}\}/gu, (_, key: string) => messages[key as keyof typeof messages]),
 };
 
 export default defineConfig({
-  plugins: [svelte(), htmlMessages, excalidraw(), litert(), precompress],
+  plugins: [svelte(), htmlMessages, early, languages, excalidraw(), litert(), precompress],
   resolve: { alias: { '@plenary/client': fileURLToPath(new URL('../client/src/index.ts', import.meta.url)) } },
   worker: { format: 'es', plugins: () => [litert()] },
   optimizeDeps: { exclude: ['@litertjs/core'] },

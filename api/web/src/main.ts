@@ -1,11 +1,8 @@
-import { mount } from 'svelte';
-
-import App from './App.svelte';
-import { language } from './text';
+// Loads the translation before the rest of the page, since many modules read their texts when they are imported. The
+// browser fetches the rest at the same time (`early.plugin.ts`).
+import { loadTranslation } from './text/translation';
 import './styles/tokens.css';
 import './styles/base.css';
 
-const target = document.getElementById('app');
-if (target === null) throw new Error('index.html has no #app');
-document.documentElement.lang = language;
-mount(App, { target });
+// Safari 16 has bugs with top-level `await`.
+void loadTranslation().then(() => import('./start'));

@@ -4,9 +4,11 @@
 
   import BackgroundPicker from '../features/backgrounds/BackgroundPicker.svelte';
   import { text } from '../text';
+  import LanguageChoice from '../text/LanguageChoice.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import Icon from '../ui/Icon.svelte';
   import type { IconName } from '../ui/icons';
+  import ThemeChoice from '../ui/ThemeChoice.svelte';
   import AudioSettings from './AudioSettings.svelte';
   import type { DeviceControls } from './controls.svelte';
   import DeviceSelect from './DeviceSelect.svelte';
@@ -26,6 +28,7 @@
     { name: 'audio', icon: 'mic', content: audio },
     { name: 'video', icon: 'camera', content: video },
     { name: 'backgrounds', icon: 'background', content: backgrounds },
+    { name: 'appearance', icon: 'globe', content: appearance },
   ];
 
   const { media } = $derived(devices);
@@ -53,6 +56,11 @@
 
 {#snippet backgrounds()}
   <BackgroundPicker backgrounds={devices.backgrounds} />
+{/snippet}
+
+{#snippet appearance()}
+  <ThemeChoice />
+  <LanguageChoice />
 {/snippet}
 
 <Dialog title={text.settings.title} name="settings" {onclose}>

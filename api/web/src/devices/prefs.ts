@@ -11,6 +11,9 @@ export interface Prefs {
   timeZone: string;
   /** The language of the signed-in account. Empty for the browser's. */
   language: string;
+  /** The language chosen in this browser, which applies unless the account has one. */
+  chosenLanguage: string;
+  theme: 'system' | 'light' | 'dark';
   camera: string;
   microphone: string;
   background: BackgroundChoice;
@@ -32,6 +35,8 @@ const DEFAULTS: Prefs = {
   account: '',
   timeZone: '',
   language: '',
+  chosenLanguage: '',
+  theme: 'system',
   camera: '',
   microphone: '',
   background: 'none',

@@ -11,8 +11,10 @@
   import { errorMessage } from '../rest/errors';
   import { ROOT } from '../rest/link';
   import { text } from '../text';
+  import LanguageChoice from '../text/LanguageChoice.svelte';
   import Icon from '../ui/Icon.svelte';
   import Logo from '../ui/Logo.svelte';
+  import ThemeChoice from '../ui/ThemeChoice.svelte';
 
   const words = text.landing;
   // The node injects this setting into the HTML.
@@ -99,6 +101,10 @@
     </div>
     <RecentMeetings />
   </main>
+  <aside aria-label={text.settings.title}>
+    <LanguageChoice mayBeInCall={false} />
+    <ThemeChoice />
+  </aside>
   <LegalLinks />
 </div>
 
@@ -109,6 +115,16 @@
     grid-template-rows: auto 1fr;
     min-height: 100%;
     padding: 1.5rem clamp(1.25rem, 4vw, 3rem) 2rem;
+  }
+
+  aside {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(min(14rem, 100%), 18rem));
+    align-items: start;
+    justify-content: center;
+    gap: 0.75rem;
+    margin-top: 2rem;
+    font-size: 0.92rem;
   }
 
   header .button {

@@ -1,6 +1,7 @@
 // Dates and times in the reader's language and time zone.
 import { loadPrefs } from '../devices/prefs';
 import { language } from '../text';
+import { localeOf } from '../text/locale';
 
 /** A `Date`, an RFC 3339 time, or milliseconds since 1970. */
 export type Instant = Date | string | number;
@@ -29,7 +30,7 @@ export function zoneChoices(chosen: string): string[] {
 export const zoneName = (timeZone: string): string => timeZone.replaceAll('_', ' ');
 
 /** The browser's regional variant of the page's language, such as `en-GB`, which decides the order of day and month. */
-const locale = globalThis.navigator?.languages.find((tag) => tag.split('-')[0] === language) ?? language;
+export const locale = localeOf(language);
 
 const DAY = { weekday: 'short', year: 'numeric', month: 'short', day: 'numeric' } as const;
 const CLOCK = { hour: 'numeric', minute: '2-digit' } as const;
@@ -57,6 +58,9 @@ export const time = (at: Instant): string => formatted(at, CLOCK);
 
 /** Such as "Mon, Jan 4, 2027, 9:05 AM". */
 export const dateTime = (at: Instant): string => formatted(at, { ...DAY, ...CLOCK });
+
+/** Such as "Jan 4, 2027, 9:05 AM". */
+export const shortDateTime = (at: Instant): string => formatted(at, { dateStyle: 'medium', timeStyle: 'short' });
 
 /** Such as "Mon, Jan 4, 2027, 9:05 – 9:50 AM". Without an end, it is the start alone. */
 export function range(start: Instant, end: Instant | null | undefined): string {

@@ -1,8 +1,33 @@
 import { ApiError } from '@plenary/client';
 import { expect, it } from 'vitest';
 
+import restCodes from '../../../src/http/problem/code.rs?raw';
+import protocol from '../../../client/src/protocol/generated.ts?raw';
 import { text } from '../text';
 import { callErrorMessage, errorMessage } from './errors';
+
+/** The codes that only other programs get, or a page with a bug. */
+const FOR_PROGRAMS = [
+  'ALREADY_JOINED',
+  'EVENTS_GONE',
+  'IDEMPOTENCY_KEY_REUSED',
+  'MALFORMED_CANDIDATE',
+  'MALFORMED_JSON',
+  'MALFORMED_MESSAGE',
+  'MALFORMED_SDP',
+  'METHOD_NOT_ALLOWED',
+  'NOT_ACCEPTABLE',
+  'RANGE_NOT_SATISFIABLE',
+  // The sign-in page offers the organisations instead.
+  'TENANT_REQUIRED',
+  'UNKNOWN_TYPE',
+];
+
+it('has a text for every code of the server that a person can meet', () => {
+  const signalling = /type ErrorCode =[^;]+/u.exec(protocol)?.[0] ?? '';
+  const codes = new Set((restCodes + signalling).match(/(?<=["'])[A-Z][A-Z\d_]+(?=["'])/gu));
+  expect([...codes].filter((code) => !(code in text.errors)).sort()).toEqual(FOR_PROGRAMS);
+});
 
 it('has a message of its own for a code that it knows', () => {
   const error = new ApiError(401, 'AUTHENTICATION_REQUIRED', 'a user token is needed: send `Authorization`');
@@ -18,7 +43,7 @@ it('shows the details of an error that it does not know', () => {
 
 it.each(['QUOTA_REACHED', 'MEMORY_LOW'])("shows the server's message for %s", (code) => {
   const error = new ApiError(409, code, 'ask the operator to raise `quotas.user_mb`');
-  expect(callErrorMessage(error)).toBe('A limit was reached (ask the operator to raise quotas.user_mb).');
+  expect(callErrorMessage(error)).toMatch(/\. \(Technical details: ask the operator to raise quotas\.user_mb\)$/u);
 });
 
 it('does not speak of joining to somebody who is in the meeting', () => {

@@ -1,4 +1,5 @@
-// Turns errors into user-facing messages, by their code. The server's own messages are meant for developers.
+// Turns errors into user-facing messages, by their code. The server's own messages are in English and meant for
+// developers, so they appear only as technical details.
 import { text } from '../text';
 
 /** The fields common to REST errors, signalling errors and close reasons. */
@@ -10,16 +11,31 @@ interface Coded {
 /** The prefix of the server's message when a host gave a reason for a removal. */
 const REMOVED_BECAUSE = 'a host removed you from the meeting: ';
 
-/** The codes for which only the server's message says which limit was reached and who can raise it. */
-const LIMITS = ['MEMORY_LOW', 'QUOTA_REACHED'];
+/** The codes for which only the server's message says which value, limit or setting is the cause. */
+const DETAILED = [
+  'CONFLICT',
+  'INVALID_FIELD',
+  'ISSUER_UNAVAILABLE',
+  'MEMORY_LOW',
+  'PAYLOAD_TOO_LARGE',
+  'QUOTA_REACHED',
+  'SIGN_IN_FAILED',
+  'UNPROCESSABLE',
+  'VALIDATION_FAILED',
+];
 
-/** The message for an error. If its code has no text, shows the server's or browser's message. */
+/** Adds the server's or the browser's own words to a message. */
+export function withDetails(message: string, details: string): string {
+  return details === '' ? message : text.withDetails(message, details.replaceAll('`', ''));
+}
+
+/** The message for an error. */
 export function errorMessage(error: unknown): string {
   const { code = '', message } = error as Coded;
   if (code === 'removed' && message.startsWith(REMOVED_BECAUSE))
     return text.removedBecause(message.slice(REMOVED_BECAUSE.length));
-  if (LIMITS.includes(code)) return text.limitReached(message);
-  return (text.errors as Partial<Record<string, string>>)[code] ?? text.unknownError(message);
+  const known = (text.errors as Partial<Record<string, string>>)[code];
+  return known === undefined || DETAILED.includes(code) ? withDetails(known ?? text.unknownError, message) : known;
 }
 
 /** The error message for an action during a call, where some codes have a different meaning than before joining. */

@@ -3,28 +3,69 @@
 /** Messages keyed by the error code or close reason from the server or the client library. */
 export const errors = {
   ACCESS_DENIED: "You can't join this meeting. Ask the host for an invitation.",
+  ACCOUNT_NOT_FOUND: 'This account no longer exists. Reload the page.',
+  ADMISSION_REQUIRED: 'A host has to let you in first. Join the meeting and wait to be admitted.',
   AUTHENTICATION_REQUIRED: "Guests can't join this meeting. Sign in first, or ask the host for an invitation.",
+  CONFLICT: 'This conflicts with another change. Reload the page and try again.',
   CONNECTION_LOST: 'The connection was lost. Check your internet connection and try again.',
+  DRAINING: 'The server is restarting. Try again in a moment.',
   EMAIL_TAKEN: 'This email already has an account. Sign in instead.',
+  FILE_NOT_FOUND: 'This file is no longer available.',
+  INSUFFICIENT_STORAGE: 'The server is out of storage space. Contact your administrator.',
+  INTERNAL: "Something went wrong on the server. Try again. If that doesn't help, contact your administrator.",
   INVALID_CREDENTIALS: 'Wrong email or password. Try again.',
+  INVALID_FIELD: "The server didn't accept this. Check what you entered.",
   INVALID_MEETING_PASSWORD: 'Wrong meeting password. Try again.',
+  INVALID_RESET_LINK: 'This link has expired, was already used or is incomplete. Request a new one.',
+  INVALID_TOKEN: 'Your sign-in or link is no longer valid. Sign in again, or ask for a new link.',
   INVITATION_NOT_FOUND:
     'This invitation has expired or was already used. Sign in if you have an account, or ask for a new one.',
+  ISSUER_UNAVAILABLE: "The identity provider can't be reached. Try again later, or contact your administrator.",
+  LAST_HOST: 'A meeting needs a host. Make someone else host first.',
   MEETING_ENDED: 'This meeting has ended.',
   MEETING_FULL: 'This meeting is full. Try again later.',
+  MEETING_LIVE: 'This meeting is in progress. End it first.',
   MEETING_LOCKED: 'This meeting is locked. Ask the host to let you in.',
   MEETING_NOT_FOUND: "We can't find this meeting. Check the link.",
   MEETING_NOT_LIVE: "This meeting hasn't started yet. Try again after the host starts it.",
+  MEMORY_LOW: "The server is low on memory and can't store anything new. Contact your administrator.",
+  MESSAGE_TOO_LARGE: 'This is too large to send. Send it in smaller parts.',
   NODE_FULL: 'The server is full. Try again in a moment.',
+  NOT_CONNECTED: "You're not connected. Wait a moment and try again.",
+  NOT_FOUND: 'This no longer exists. Reload the page.',
+  NOT_JOINED: "You're not connected. Wait a moment and try again.",
+  NOT_SUPPORTED_YET: "The server is being upgraded and can't do this yet. Try again later.",
   NO_QUORUM: 'The server is busy. Try again in a moment.',
+  PARTICIPANT_NOT_FOUND: 'This person has left the meeting.',
+  PAYLOAD_TOO_LARGE: 'This is too large. Make it smaller and try again.',
   POLL_NOT_FOUND: 'The host has deleted this poll.',
   POLL_NOT_OPEN: 'This poll is closed.',
+  PRECONDITION_FAILED: 'Someone has just changed this. Reload the page and try again.',
   QUESTION_NOT_FOUND: 'The host has removed this question.',
+  QUOTA_REACHED: 'A quota has been used up. Delete what is no longer needed, or contact your administrator.',
+  RATE_LIMIT_EXCEEDED: 'Too many attempts. Wait a minute and try again.',
+  RECORDING_DISABLED: "This meeting can't be recorded.",
+  RECORDING_ENDED: 'The recording has ended. Start a new recording.',
   RECORDING_HELD: "An administrator has placed this recording on hold, so it can't be deleted.",
   RECORDING_NOT_FOUND: "This recording no longer exists, or you weren't in the meeting when it was made.",
-  RATE_LIMIT_EXCEEDED: 'Too many attempts. Wait a minute and try again.',
+  REVISION_NOT_REACHED: 'The server is busy. Try again in a moment.',
+  ROOM_CHANGED: "You're in another room now. Try again.",
+  SESSION_REPLACED: 'You joined this meeting from another tab or device.',
+  SIGN_IN_FAILED: "Single sign-on didn't work. Try again. If that doesn't help, contact your administrator.",
+  STORAGE_LIMIT_REACHED: 'The storage limit has been reached. Delete files that are no longer needed.',
+  STORAGE_UNAVAILABLE: "The server can't reach its file storage. Wait a moment and try again.",
+  TOKEN_EXPIRED: 'Your sign-in or link has expired. Sign in again, or ask for a new link.',
+  TOKEN_MEETING_MISMATCH: 'This link is for another meeting. Ask the host for the right one.',
+  UNAUTHORIZED_RECORDING: 'Only hosts can do this.',
+  UNPROCESSABLE: "The server can't do this.",
   UNREACHABLE: "Can't reach the server. Check your internet connection and try again.",
+  UNREADABLE_REPLY: "The server's response can't be read. If your network has a sign-in page, open that first.",
+  UNSUPPORTED_MEDIA_TYPE: "This type of file isn't supported. Choose another file.",
+  UNSUPPORTED_VERSION: 'This page is out of date. Reload it.',
+  VALIDATION_FAILED: "The server didn't accept this. Check what you entered.",
   WAITING_ROOM_FULL: 'The waiting room is full. Try again in a moment.',
+  WHITEBOARD_FULL: 'This whiteboard is full. Delete some content, or use another whiteboard.',
+  WHITEBOARD_NOT_FOUND: 'The whiteboard was deleted.',
   media_failed: "Can't connect audio and video. Try again.",
   meeting_ended: 'The meeting has ended.',
   removed: 'The host removed you from the meeting.',
@@ -33,23 +74,15 @@ export const errors = {
   too_slow: 'Your connection is too slow. Try again, or use another network.',
 };
 
-/** Messages for failed actions during a call, keyed by error code. */
+/** Messages for the codes that mean something else during a call. */
 export const callErrors = {
   ACCESS_DENIED: "You can't do this in this meeting.",
-  LAST_HOST: 'A meeting needs a host. Make someone else host first.',
-  NOT_CONNECTED: "You're not connected. Wait a moment and try again.",
-  PARTICIPANT_NOT_FOUND: 'This person has left the meeting.',
-  RECORDING_DISABLED: "This meeting can't be recorded.",
-  RECORDING_ENDED: 'The recording has ended. Start a new recording.',
-  UNAUTHORIZED_RECORDING: 'Only hosts can do this.',
-  WHITEBOARD_FULL: 'This whiteboard is full. Delete some content, or use another whiteboard.',
-  WHITEBOARD_NOT_FOUND: 'The whiteboard was deleted.',
 };
 
 export const removedBecause = (reason: string): string => `The host removed you from the meeting: ${reason}`;
 
-/** `details` is the server's message, which is always in English. */
-export const limitReached = (details: string): string => `A limit was reached (${details.replaceAll('`', '')}).`;
+/** The message for an error without a text of its own. */
+export const unknownError = 'Something went wrong. Try again.';
 
-/** The fallback message. `details` is technical text and always in English. */
-export const unknownError = (details: string): string => `Something went wrong. Try again. (${details})`;
+/** `details` comes from the server or the browser, and is in English. */
+export const withDetails = (message: string, details: string): string => `${message} (Technical details: ${details})`;

@@ -17,24 +17,21 @@ import { questions } from '../features/questions/en.ts';
 import { hands, reactions } from '../features/reactions/en.ts';
 import { recording, recordings } from '../features/recordings/en.ts';
 import { whiteboards } from '../features/whiteboards/en.ts';
-import { callErrors, errors, limitReached, removedBecause, unknownError } from './en-errors.ts';
+import { callErrors, errors, removedBecause, unknownError, withDetails } from './en-errors.ts';
 import { formatterFor } from './format.ts';
 
 const { number, list } = formatterFor('en');
 
-/** A translation has the same keys and parameters. */
-export type Messages = typeof en;
+/** Inserted into `index.html` and `docs.html` at build time, and therefore not translated. */
+export const html = {
+  title: 'Plenary',
+  description: 'Video meetings in your browser.',
+  noScript: 'Turn on JavaScript to use Plenary.',
+  docsTitle: 'Plenary API',
+  docsNoScript: 'Turn on JavaScript to read this page, or open the API description at /openapi.json.',
+};
 
 export const en = {
-  /** Inserted into `index.html` and `docs.html` at build time. */
-  html: {
-    title: 'Plenary',
-    description: 'Video meetings in your browser.',
-    noScript: 'Turn on JavaScript to use Plenary.',
-    docsTitle: 'Plenary API',
-    docsNoScript: 'Turn on JavaScript to read this page, or open the API description at /openapi.json.',
-  },
-
   app: {
     name: 'Plenary',
     pageTitle: (page: string, product: string) => `${page} – ${product}`,
@@ -63,6 +60,17 @@ export const en = {
     forgetQuestion: 'Everyone who joined it from this browser loses their role in it, and access to its recap.',
     /** The default name of a new meeting. */
     meetingName: (host: string) => (host === '' ? 'Meeting' : `${host}'s meeting`),
+  },
+
+  appearance: {
+    language: 'Language',
+    sameAsBrowser: (current: string) => `Same as the browser (${current})`,
+    machineTranslated: (language: string) => `${language} (machine-translated)`,
+    afterReload: 'The language changes when you reload the page.',
+    afterRejoin: "The language changes when you reload the page. If you're in a meeting, you'll have to join it again.",
+    reload: 'Reload now',
+    theme: 'Theme',
+    themes: { system: 'Same as the system', light: 'Light', dark: 'Dark' },
   },
 
   codes,
@@ -146,7 +154,7 @@ export const en = {
   connection,
   errors,
   callErrors,
-  limitReached,
   removedBecause,
   unknownError,
+  withDetails,
 };

@@ -1,10 +1,6 @@
-// The messages of the portal, in the same language as the other messages.
-import { language } from '.';
+// The texts of the portal, in the page's language. A call doesn't load them, so its code must not import this file.
 import { enPortal } from './en-portal';
+import { translation } from './translation';
+import type { PortalTexts } from './types';
 
-type PortalMessages = typeof enPortal;
-
-/** The catalogues by BCP 47 tag. They are not in `languages.ts`, so that a call doesn't load them. */
-const LANGUAGES: Partial<Record<string, PortalMessages>> = { en: enPortal };
-
-export const portalText: PortalMessages = LANGUAGES[language] ?? enPortal;
+export const portalText: PortalTexts = translation?.portal ?? enPortal;

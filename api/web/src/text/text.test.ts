@@ -1,11 +1,13 @@
 import { parse, type AST } from 'svelte/compiler';
 import { describe, expect, it } from 'vitest';
 
-import { chooseLanguage } from '.';
 import { en } from './en';
+import { formatterFor } from './format';
+import { directionOf, localeOf } from './locale';
+import { chooseLanguage } from './translation';
 
 const SOURCES = import.meta.glob<string>(
-  ['../**/*.{svelte,ts}', '!../**/*.test.ts', '!./*.ts', '!../**/{en,en-portal}.ts'],
+  ['../**/*.{svelte,ts}', '!../**/*.test.ts', '!./**/*.ts', '!../**/{en,en-portal}.ts'],
   {
     query: '?raw',
     import: 'default',
@@ -84,6 +86,21 @@ it('chooses the first preferred language that there is', () => {
   expect(chooseLanguage(['fr-CA', 'de-AT', 'en'], ['en', 'de'])).toBe('de');
   expect(chooseLanguage(['pt-BR'], ['en', 'pt', 'pt-BR'])).toBe('pt-BR');
   expect(chooseLanguage(['fr'], ['en'])).toBe('en');
+});
+
+it("formats as in the browser's region, if that has the same script", () => {
+  const region = (language: string, ...preferred: string[]): string =>
+    new Intl.Locale(localeOf(language, preferred)).baseName;
+  expect(region('de', 'en-US@posix', 'fr-CH', 'de-CH', 'de')).toBe('de-CH');
+  expect(region('zh', 'zh-TW')).toBe('zh');
+  expect(region('pt', 'en-GB')).toBe('pt');
+});
+
+it('isolates names only in languages that run from right to left', () => {
+  expect(['ar', 'he', 'en', 'ja'].map(directionOf)).toEqual(['rtl', 'rtl', 'ltr', 'ltr']);
+  expect(formatterFor('ar').list(['Ada (IT)'])).toBe('\u2068Ada (IT)\u2069');
+  expect(formatterFor('en').list(['Ada', 'Bob', 'Cyd'])).toBe('Ada, Bob, Cyd');
+  expect(formatterFor('zh').list(['Ada', 'Bob'])).toBe('Ada、Bob');
 });
 
 it('counts people as English does', () => {

@@ -1,14 +1,16 @@
 <script lang="ts">
   // My account.
+  import Card from '../../portal/Card.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import Portal from '../../portal/Portal.svelte';
   import { portalText } from '../../text/portal';
+  import ThemeChoice from '../../ui/ThemeChoice.svelte';
   import CalendarFeed from '../scheduling/CalendarFeed.svelte';
   import ChangePassword from './ChangePassword.svelte';
   import MyData from './MyData.svelte';
   import Profile from './Profile.svelte';
 
-  const { title } = portalText.myAccount;
+  const { title, appearance, appearanceHint } = portalText.myAccount;
 </script>
 
 <Portal {title}>
@@ -16,6 +18,7 @@
     <div class="stack">
       <PageHeader {title} />
       <Profile {session} />
+      <Card title={appearance} description={appearanceHint} testid="appearance"><ThemeChoice /></Card>
       {#if session.me.has_password}<ChangePassword {session} />{/if}
       <CalendarFeed {session} />
       <MyData {session} />

@@ -91,7 +91,7 @@
       <div role="alert" data-testid="import-faults">
         <p class="error-text">{error}</p>
         <ul>
-          {#each faults as fault, index (index)}<li>{fault}</li>{/each}
+          {#each faults as fault, index (index)}<li><bdi lang="en">{fault}</bdi></li>{/each}
         </ul>
       </div>
     {/if}
@@ -112,7 +112,7 @@
       </div>
     {:else if preview}
       {@const { file, people, ignored_columns: ignored, is_mailed: canMail } = preview}
-      {#if ignored.length > 0}<p class="quiet wrap-text">{words.ignored(ignored.join(', '))}</p>{/if}
+      {#if ignored.length > 0}<p class="quiet wrap-text">{words.ignored(ignored)}</p>{/if}
       {#if invited.length > 0 && canMail}
         <label><input type="checkbox" data-testid="send-emails" bind:checked={sendsEmail} />{words.send}</label>
       {:else if invited.length > 0}

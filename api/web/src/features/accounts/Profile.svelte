@@ -8,8 +8,10 @@
   import { nameOf, rememberUser, type Session } from '../../portal/session';
   import { zoneChoices, zoneName } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
-  import { availableLanguages, chooseLanguage } from '../../text';
+  import { text } from '../../text';
+  import LanguageSelect from '../../text/LanguageSelect.svelte';
   import { portalText } from '../../text/portal';
+  import { chosenLanguage } from '../../text/translation';
   import { failureMessage } from './entering';
 
   let { session }: { session: Session } = $props();
@@ -19,16 +21,14 @@
   const requests = new Requests(failureMessage);
   const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const zones = zoneChoices(me.timezone ?? 'UTC');
+  const shownLanguage = chosenLanguage(me.language ?? '');
 
   let name = $state(nameOf(me));
-  let language = $state(me.language === null ? '' : chooseLanguage([me.language, ...navigator.languages]));
+  let language = $state(shownLanguage);
   let timezone = $state(me.timezone ?? '');
   // The state of the history entry carries the confirmation across a reload.
   let isSaved = $state(history.state === 'saved');
   history.replaceState(null, '');
-
-  /** A language's name in that language. */
-  const ownName = (tag: string): string => new Intl.DisplayNames(tag, { type: 'language' }).of(tag) ?? tag;
 
   function submit(event: SubmitEvent): void {
     event.preventDefault();
@@ -36,10 +36,11 @@
       const change = { ...(me.has_password && { name }), language: language || null, timezone: timezone || null };
       const saved = await updateProfile(api, change);
       rememberUser(saved);
+      savePrefs({ chosenLanguage: language });
       if (saved.name !== me.name) savePrefs({ name: nameOf(saved) });
       isSaved = true;
       // The header has the name, and a page chooses its language when it loads.
-      if (saved.name === me.name && saved.language === me.language) return;
+      if (saved.name === me.name && language === shownLanguage) return;
       history.replaceState('saved', '');
       location.reload();
     });
@@ -65,17 +66,11 @@
       {/if}
     </div>
     <div class="pair">
-      <label class="field">
-        <span>{words.language}</span>
-        <select bind:value={language} data-testid="language">
-          <option value="">{words.sameAsBrowser(ownName(chooseLanguage(navigator.languages)))}</option>
-          {#each availableLanguages as tag (tag)}<option value={tag} lang={tag}>{ownName(tag)}</option>{/each}
-        </select>
-      </label>
+      <LanguageSelect bind:value={language} testid="language" />
       <label class="field">
         <span>{words.timeZone}</span>
         <select bind:value={timezone} data-testid="time-zone">
-          <option value="">{words.sameAsBrowser(zoneName(browserZone))}</option>
+          <option value="">{text.appearance.sameAsBrowser(zoneName(browserZone))}</option>
           {#each zones as zone (zone)}<option value={zone}>{zoneName(zone)}</option>{/each}
         </select>
       </label>

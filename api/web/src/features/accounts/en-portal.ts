@@ -1,7 +1,7 @@
 // English texts for managing users and invitations.
 import { formatterFor } from '../../text/format.ts';
 
-const { number, plural } = formatterFor('en');
+const { list, number, plural } = formatterFor('en');
 
 const people = (count: number): string =>
   plural(count, { one: `${number(count)} person`, other: `${number(count)} people` });
@@ -117,7 +117,7 @@ export const invitations = {
     summary: (invited: number, skipped: number) =>
       `${people(invited)} will be invited.${skipped > 0 ? ` Skipped rows: ${number(skipped)}.` : ''}`,
     administrators: (count: number) => `Administrators among them: ${number(count)}.`,
-    ignored: (columns: string) => `Columns that aren't used: ${columns}`,
+    ignored: (columns: readonly string[]) => `Columns that aren't used: ${list(columns)}`,
     send: 'Send each person their link by email',
     noMailServer: 'No mail server is configured. You get the links as a file, to pass them on.',
     submit: (count: number) => (count > 0 ? `Invite ${people(count)}` : 'Get the links'),

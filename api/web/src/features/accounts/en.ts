@@ -1,7 +1,7 @@
 // English texts for signing in, for resetting a password, and for the user's own account.
+import { formatterFor } from '../../text/format.ts';
 
-const sentence = (message: string): string =>
-  `${message.charAt(0).toUpperCase()}${message.slice(1).replaceAll('`', '')}.`;
+const { anyOf, number } = formatterFor('en');
 
 export const signIn = {
   title: 'Sign in',
@@ -9,7 +9,7 @@ export const signIn = {
   invited: "You've been invited to create an account. You'll sign in with the email and password you enter here.",
   email: 'Email',
   password: 'Password',
-  newPassword: (minLength: number) => `Password (at least ${String(minLength)} characters)`,
+  newPassword: (minLength: number) => `Password (at least ${number(minLength)} characters)`,
   showPassword: 'Show password',
   submitSignIn: 'Sign in',
   submitCreate: 'Create account',
@@ -22,8 +22,7 @@ export const signIn = {
   backHome: 'Back to the home page',
   backToMeeting: 'Back to the meeting',
   failed: "We couldn't sign you in",
-  /** The server's message names the cause and the fix. It is always in English. */
-  cause: sentence,
+  denied: "This server doesn't allow that. Ask your administrator.",
   otherSite:
     'The link that you opened would lead to another site after signing in, so we ignored that part. You can still sign in here.',
   noCookie: "Your browser didn't keep the sign-in. Allow cookies for this site and try again.",
@@ -32,8 +31,7 @@ export const signIn = {
 export const reset = {
   title: 'Reset your password',
   explanation: "Enter the email of your account. We'll send you a link to choose a new password.",
-  atProvider: (providers: string[]) =>
-    `If you sign in with ${new Intl.ListFormat('en', { type: 'disjunction' }).format(providers)}, reset your password there instead.`,
+  atProvider: (providers: string[]) => `If you sign in with ${anyOf(providers)}, reset your password there instead.`,
   send: 'Send link',
   sentTitle: 'Check your email',
   sent: (email: string) => `If ${email} has an account, a link is on its way. It works once and expires after an hour.`,
@@ -56,15 +54,15 @@ export const myAccount = {
   name: 'Name',
   email: 'Email',
   fromProvider: 'Your name, email and password come from your identity provider. Change them there.',
-  language: 'Language',
   timeZone: 'Time zone',
-  sameAsBrowser: (current: string) => `Same as the browser (${current})`,
+  appearance: 'Appearance',
+  appearanceHint: 'This applies only to this browser.',
   save: 'Save',
   saved: 'Saved.',
   password: 'Password',
   passwordHint: "When you change it, you're signed out on your other devices, and your calendar feed is turned off.",
   currentPassword: 'Current password',
-  newPassword: (minLength: number) => `New password (at least ${String(minLength)} characters)`,
+  newPassword: (minLength: number) => `New password (at least ${number(minLength)} characters)`,
   changePassword: 'Change password',
   passwordChanged: 'Password changed.',
   wrongPassword: 'Your current password is wrong. Try again.',

@@ -3,16 +3,13 @@ import { ApiError } from '@plenary/client';
 
 import { savePrefs, saveReturnPath, saveUserToken, takeReturnPath } from '../../devices/prefs';
 import { forgetLinkToken, nameOf, openSession } from '../../portal/session';
-import { errorMessage } from '../../rest/errors';
+import { errorMessage, withDetails } from '../../rest/errors';
 import { ROOT } from '../../rest/link';
 import { portalText } from '../../text/portal';
 import { forgetChoices } from '../participants/remembered';
 
 /** The minimum password length that the server accepts. */
 export const MIN_PASSWORD_LENGTH = 8;
-
-/** The codes for which only the server's message names the cause and the fix. */
-const EXPLAINED = ['ACCESS_DENIED', 'INVALID_RESET_LINK', 'ISSUER_UNAVAILABLE', 'SIGN_IN_FAILED', 'VALIDATION_FAILED'];
 
 class NoCookie extends Error {}
 
@@ -60,6 +57,6 @@ export async function enter(path: string): Promise<void> {
 
 export function failureMessage(error: unknown): string {
   if (error instanceof NoCookie) return portalText.signIn.noCookie;
-  const isExplained = error instanceof ApiError && EXPLAINED.includes(error.code);
-  return isExplained ? portalText.signIn.cause(error.message) : errorMessage(error);
+  const isDenied = error instanceof ApiError && error.code === 'ACCESS_DENIED';
+  return isDenied ? withDetails(portalText.signIn.denied, error.message) : errorMessage(error);
 }

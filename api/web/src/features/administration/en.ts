@@ -28,8 +28,7 @@ export const administration = {
   signedOut: "You've been signed out. Reload the page to sign in again.",
   denied: 'Only administrators can do this.',
   gone: 'This no longer exists. Reload the page.',
-  /** The server's message is in English. */
-  refused: (details: string) => `This isn't possible: ${details}.`,
+  refused: "This isn't possible right now.",
 
   noMatch: 'Nothing matches.',
   clear: (field: string) => `Clear “${field}”`,

@@ -1,7 +1,7 @@
 // The messages for changes that the server refuses an administrator.
 import type { ApiError } from '@plenary/client';
 
-import { errorMessage } from '../../rest/errors';
+import { errorMessage, withDetails } from '../../rest/errors';
 import { portalText } from '../../text/portal';
 
 export function administrationError(cause: unknown): string {
@@ -10,6 +10,6 @@ export function administrationError(cause: unknown): string {
   if (status === 401) return words.signedOut;
   if (status === 403) return words.denied;
   if (status === 404) return words.gone;
-  // Only the server's message names the cause of an invalid request or a conflict.
-  return status === 400 || status === 409 ? words.refused(message) : errorMessage(cause);
+  // Only the server's message names the cause of a conflict.
+  return status === 409 ? withDetails(words.refused, message) : errorMessage(cause);
 }

@@ -57,7 +57,7 @@
 <svelte:document onvisibilitychange={() => void refresh()} />
 
 {#snippet viewAll(path: string, label: string)}
-  <a class="all" href={ROOT + path} aria-label="{words.viewAll}: {label}">{words.viewAll}</a>
+  <a class="all" href={ROOT + path} aria-label={words.viewAllOf(label)}>{words.viewAll}</a>
 {/snippet}
 
 <PageHeader

@@ -1,6 +1,10 @@
 // The texts of the home page, and of the lists of past meetings and recordings.
+import { formatterFor } from '../../text/format.ts';
 
-const people = (count: number): string => (count === 1 ? '1 participant' : `${count} participants`);
+const { number, plural } = formatterFor('en');
+
+const people = (count: number): string =>
+  plural(count, { one: `${number(count)} participant`, other: `${number(count)} participants` });
 
 export const agenda = {
   greeting: (hour: number, name: string) => {
@@ -19,9 +23,12 @@ export const agenda = {
   today: 'Today',
   tomorrow: 'Tomorrow',
   yesterday: 'Yesterday',
+  /** `day` is a date, or a word such as "Yesterday". */
+  dayAndTime: (day: string, time: string) => `${day}, ${time}`,
   live: {
     title: 'Live now',
     badge: 'Live',
+    /** `time` is a day with a time, such as "Today, 9:05 AM". */
     since: (time: string) => `Started ${time}`,
     nobody: 'Nobody has joined yet',
   },
@@ -41,7 +48,7 @@ export const agenda = {
     empty: 'No meetings are planned for this week.',
     freeDay: 'No meetings',
     ended: 'Ended',
-    tooMany: (count: number) => `Only the first ${count} meetings are shown. The list has all upcoming ones.`,
+    tooMany: (count: number) => `Only the first ${number(count)} meetings are shown. The list has all upcoming ones.`,
     zone: (zone: string) => `Time zone: ${zone.replaceAll('_', ' ')}`,
   },
   past: {
@@ -52,7 +59,7 @@ export const agenda = {
     empty: 'No past meetings yet',
     emptyHint: 'After a meeting has ended, its recap appears here.',
     recording: 'Recording',
-    recordings: (count: number) => `${count} recordings`,
+    recordings: (count: number) => `${number(count)} recordings`,
     recordingOf: (label: string, name: string) => `${label} of ${name}`,
   },
   recordings: {
@@ -73,6 +80,7 @@ export const agenda = {
     status: { active: 'Recording now', paused: 'Paused', processing: 'Processing', failed: 'Failed' },
   },
   viewAll: 'View all',
+  viewAllOf: (list: string) => `View all: ${list}`,
   noMatch: (words: string) => `Nothing matches “${words}”`,
   noMatchHint: 'Check the spelling, or try fewer words.',
 };

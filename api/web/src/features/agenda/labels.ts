@@ -23,7 +23,8 @@ export function dayName(day: Day, now: Instant, style: 'long' | 'short' = 'long'
 }
 
 /** Such as "Yesterday, 9:05 AM". */
-export const dayAndTime = (at: Instant, now: Instant): string => `${dayName(today(at), now, 'short')}, ${time(at)}`;
+export const dayAndTime = (at: Instant, now: Instant): string =>
+  words.dayAndTime(dayName(today(at), now, 'short'), time(at));
 
 /** Such as "9:00 – 9:45 AM". What both times end with is written once. */
 export function clockRange(start: Instant, end: Instant): string {

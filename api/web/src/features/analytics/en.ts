@@ -7,7 +7,7 @@ export const trends = {
   intro:
     'How much your organisation meets. A meeting is counted when it has ended, and each occurrence of a series counts.',
   range: 'Period',
-  lastDays: (days: number) => `Last ${days} days`,
+  lastDays: (days: number) => `Last ${number(days)} days`,
   custom: 'Custom dates',
   interval: 'Group by',
   intervals: { day: 'Day', week: 'Week', month: 'Month' },

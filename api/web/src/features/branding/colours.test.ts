@@ -23,7 +23,7 @@ it.each([
   ['light', 0],
   ['dark', 1],
 ] as const)('keeps links and buttons readable with any colour in the %s theme', (theme, place) => {
-  const styles = tokens.split('prefers-color-scheme')[place] ?? '';
+  const styles = tokens.split("data-theme='dark'")[place] ?? '';
   const backgrounds = BACKGROUNDS.map((name) => new RegExp(`--${name}: (#\\w{6});`, 'u').exec(styles)?.[1] ?? '');
   const isReadable = (text: string): boolean => backgrounds.every((background) => contrast(text, background) >= 4.5);
   const colours = ['#000000', '#ffffff', '#ffff00', '#0000ff', '#808080', ...someColours(500)];

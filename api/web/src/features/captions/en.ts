@@ -1,7 +1,7 @@
 // English texts for captions and the live transcript.
 import { formatterFor } from '../../text/format.ts';
 
-const { number, plural, time } = formatterFor('en');
+const { languageName, number, plural, time } = formatterFor('en');
 
 export const captions = {
   title: 'Captions',
@@ -25,8 +25,7 @@ export const captions = {
   notLive: "Automatic captions aren't available on this server. You can type captions instead.",
   language: 'Spoken language',
   anyLanguage: 'Detect automatically',
-  /** The language's name in English, or its tag if the browser doesn't know it. */
-  languageName: (tag: string) => new Intl.DisplayNames('en', { type: 'language', fallback: 'code' }).of(tag) ?? tag,
+  languageName,
 
   search: 'Search transcript',
   empty: 'The transcript will appear here.',

@@ -1,4 +1,7 @@
 // English texts for API keys.
+import { formatterFor } from '../../text/format.ts';
+
+const { number } = formatterFor('en');
 
 export const keys = {
   intro: 'An API key lets an application, such as your learning platform, create and manage meetings.',
@@ -20,7 +23,7 @@ export const keys = {
   createdBy: (date: string, name: string | null) => (name === null ? date : `${date} by ${name}`),
   expires: 'Expires',
   never: 'Never',
-  inDays: (days: number) => `In ${days} days`,
+  inDays: (days: number) => `In ${number(days)} days`,
   expired: 'Expired',
   secret: (name: string) => `API key for ${name}`,
   secretHint: "Copy this key now. It won't be shown again. Your application sends it as a bearer token.",

@@ -1,10 +1,9 @@
 // When a meeting starts, in the reader's words.
-import { range, zone } from '../../portal/time';
-import { language } from '../../text';
+import { locale, range, zone } from '../../portal/time';
 
 /** Such as "Mon, Jan 4, 2027, 9:00 – 9:50 AM (GMT+1)". The zone is named, because a traveller's clock may differ. */
 export function plannedTime(start: string, end: string | undefined): string {
-  const parts = new Intl.DateTimeFormat(language, { timeZone: zone(), timeZoneName: 'short' }).formatToParts(
+  const parts = new Intl.DateTimeFormat(locale, { timeZone: zone(), timeZoneName: 'short' }).formatToParts(
     new Date(start),
   );
   return `${range(start, end)} (${parts.find(({ type }) => type === 'timeZoneName')?.value ?? zone()})`;
@@ -14,7 +13,7 @@ export function plannedTime(start: string, end: string | undefined): string {
 export function timeUntil(start: string, now: number): string | undefined {
   const minutes = Math.ceil((Date.parse(start) - now) / 60_000);
   if (minutes <= 0) return undefined;
-  const relative = new Intl.RelativeTimeFormat(language);
+  const relative = new Intl.RelativeTimeFormat(locale);
   if (minutes < 120) return relative.format(minutes, 'minute');
   const hours = Math.round(minutes / 60);
   return hours < 48 ? relative.format(hours, 'hour') : relative.format(Math.round(hours / 24), 'day');

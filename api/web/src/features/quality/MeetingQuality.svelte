@@ -10,6 +10,7 @@
   import Dialog from '../../ui/Dialog.svelte';
   import FirstItems from '../administration/FirstItems.svelte';
   import Refreshed from '../administration/Refreshed.svelte';
+  import Conclusion from './Conclusion.svelte';
   import QualityHistory from './QualityHistory.svelte';
   import Rating from './Rating.svelte';
   import { worstFirst } from './worst-first';
@@ -57,7 +58,7 @@
                 {#if live && !one.connected}<span class="badge">{words.left}</span>{/if}
               </td>
               <td><Rating rating={one.rating} /></td>
-              <td>{one.conclusion}</td>
+              <td><Conclusion cause={one.cause} conclusion={one.conclusion} /></td>
               <td>
                 <button
                   type="button"

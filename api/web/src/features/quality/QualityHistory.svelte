@@ -4,6 +4,7 @@
 
   import { time } from '../../portal/time';
   import { portalText } from '../../text/portal';
+  import Conclusion from './Conclusion.svelte';
   import QualityCharts from './QualityCharts.svelte';
   import Rating from './Rating.svelte';
 
@@ -13,10 +14,10 @@
 </script>
 
 <div class="conclusion" data-testid="quality-conclusion">
-  <p><Rating rating={history.rating} /> {history.conclusion}</p>
-  {#if history.advice !== null}<p><strong>{words.advice}</strong> {history.advice}</p>{/if}
+  <p><Rating rating={history.rating} /> <Conclusion cause={history.cause} conclusion={history.conclusion} /></p>
+  {#if history.advice !== null}<p><strong>{words.advice}</strong> <bdi lang="en">{history.advice}</bdi></p>{/if}
   {#if history.transport !== null && history.node_id !== null}
-    <p class="quiet">{words.connection(history.node_id, words.transports[history.transport])}</p>
+    <p class="quiet">{words.connections[history.transport](history.node_id)}</p>
   {/if}
 </div>
 {#if history.periods.length > 0}
@@ -27,7 +28,7 @@
   <section>
     <h3>{words.findings}</h3>
     <ul>
-      {#each history.findings as finding, index (index)}<li>{finding.text}</li>{/each}
+      {#each history.findings as finding, index (index)}<li><bdi lang="en">{finding.text}</bdi></li>{/each}
     </ul>
   </section>
 {/if}

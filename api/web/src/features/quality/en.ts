@@ -19,12 +19,20 @@ export const quality = {
   historyOf: (name: string) => `Details and advice for ${name}`,
   qualityOf: (name: string) => `Call quality of ${name}`,
 
+  /** Where the most important problem arose. */
+  causes: {
+    uplink: 'The cause is their device, or their network when sending.',
+    downlink: 'The cause is their network when receiving.',
+    network: 'The cause is their network.',
+    sender: "The cause is another participant's device or network.",
+    node: 'The cause is an overloaded node.',
+    relay: 'The cause is the connection between nodes.',
+  },
   advice: 'What to do:',
-  connection: (node: number, transport: string) => `Last connected to node ${node} ${transport}.`,
-  transports: {
-    udp: 'over UDP, which works best',
-    tcp: 'over TCP, because their network blocks UDP',
-    turn: 'through the TURN server, because their network blocks UDP',
+  connections: {
+    udp: (node: number) => `Last connected to node ${node} over UDP, which works best.`,
+    tcp: (node: number) => `Last connected to node ${node} over TCP, because their network blocks UDP.`,
+    turn: (node: number) => `Last connected to node ${node} through the TURN server, because their network blocks UDP.`,
   },
   time: 'Time',
   uplink: 'Sent',

@@ -2,6 +2,7 @@
   // The files of a recording, and the progress of its composite video.
   import type { RecordedFile, RecordedTrack, RecordingDetails } from '@plenary/client';
 
+  import { withDetails } from '../../rest/errors';
   import { localUrl } from '../../rest/link';
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
@@ -59,7 +60,7 @@
     {composition.status === 'waiting' ? words.waiting : words.composing(composition.percent)}
   </p>
 {:else if composition.status === 'failed'}
-  <p data-testid="composition">{words.composeFailed(composition.problem ?? '')}</p>
+  <p data-testid="composition">{withDetails(words.composeFailed, composition.problem ?? '')}</p>
 {/if}
 {#if recording.can_change && (composition.status === 'failed' || composition.status === 'none')}
   <button type="button" class="button plain small" data-testid="compose" onclick={() => void requests.run(oncompose())}>

@@ -2,6 +2,7 @@
   // The recording dialog: status and the user's consent, plus the recording controls for hosts.
   import { canModerate } from '@plenary/client';
 
+  import { withDetails } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
@@ -44,7 +45,7 @@
     <p>{headline}</p>
     {#if recordings.problem}
       <p class="problem" role="alert" data-testid="recording-problem">
-        {`${text.recording.problem} ${recordings.problem}`}
+        {withDetails(text.recording.problem, recordings.problem)}
       </p>
     {/if}
     {#if isHost && current}

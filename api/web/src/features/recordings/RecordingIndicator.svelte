@@ -15,7 +15,9 @@
   const state = $derived(isActive ? text.recording.indicator.active : text.recording.indicator.paused);
   const own = $derived(text.recording.you[recordings.consent ?? 'none']);
   /** Include any problem in the label, so that hosts see it immediately. */
-  const label = $derived(recordings.problem === undefined ? `${state}. ${own}` : `${state}. ${text.recording.problem}`);
+  const label = $derived(
+    text.recording.summary(state, recordings.problem === undefined ? own : text.recording.problem),
+  );
 </script>
 
 {#if recordings.current}

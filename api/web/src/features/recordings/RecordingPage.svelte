@@ -4,6 +4,7 @@
   import { onMount } from 'svelte';
 
   import PageHeader from '../../portal/PageHeader.svelte';
+  import { withDetails } from '../../rest/errors';
   import { linkTo } from '../../rest/link';
   import { text } from '../../text';
   import { portalText } from '../../text/portal';
@@ -135,7 +136,9 @@
   {#if recording === undefined}
     <p role="status">{words.loading}</p>
   {:else if recording.status !== 'ready'}
-    <p role="status" data-testid="not-ready">{words.notReady[recording.status]} {recording.problem ?? ''}</p>
+    <p role="status" data-testid="not-ready">
+      {withDetails(words.notReady[recording.status], recording.problem ?? '')}
+    </p>
   {:else if playback}
     <div class="play">
       <Player {playback} {chapters} lines={spoken} />
@@ -181,7 +184,7 @@
     </aside>
     <div class="more outlined">
       <h2 class="visually-hidden">{words.details}</h2>
-      {#if recording.problem}<p class="problem">{text.recording.problem} {recording.problem}</p>{/if}
+      {#if recording.problem}<p class="problem">{withDetails(text.recording.problem, recording.problem)}</p>{/if}
       {#if recording.can_change && !recording.can_share}<p class="note quiet">{portalText.sharing.tooOld}</p>{/if}
       <Section title={words.files.title} testid="downloads">
         <Downloads {recording} renew={look} oncompose={compose} />

@@ -9,8 +9,10 @@ export const recording = {
   /** Shown in the header for the duration of the recording. */
   indicator: { active: 'Recording', paused: 'Recording paused' },
   withoutYou: 'without you',
+  /** The indicator's tooltip: its text, and a sentence. */
+  summary: (state: string, sentence: string) => `${state}. ${sentence}`,
   /** The indicator's label for screen readers. */
-  details: (state: string) => `${state.replace(/\.$/u, '')}. Show details`,
+  details: (summary: string) => `${summary} Show details`,
 
   /** Notices, when the recording of the room changes. */
   changes: {
@@ -178,7 +180,7 @@ export const recordings = {
     composing: (percent: number) => `Creating the combined video: ${number(percent)}%`,
     composed: 'The combined video is ready.',
     playComposed: 'Play it',
-    composeFailed: (problem: string) => `The combined video could not be created. (${problem})`,
+    composeFailed: 'The combined video could not be created.',
     compose: 'Create combined video',
     composeAgain: 'Try again',
     download: (name: string) => `Download ${name}`,

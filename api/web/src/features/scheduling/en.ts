@@ -14,7 +14,9 @@ function place(number: number): string {
   return number > 0 ? name : number === -1 ? 'last' : `${name} to last`;
 }
 
-const FREQUENCIES: Partial<Record<string, [once: string, unit: string]>> = {
+export type Frequency = 'SECONDLY' | 'MINUTELY' | 'HOURLY' | 'DAILY' | 'WEEKLY' | 'MONTHLY' | 'YEARLY';
+
+const FREQUENCIES: Record<Frequency, [once: string, unit: string]> = {
   SECONDLY: ['Every second', 'second'],
   MINUTELY: ['Every minute', 'minute'],
   HOURLY: ['Hourly', 'hour'],
@@ -26,31 +28,37 @@ const FREQUENCIES: Partial<Record<string, [once: string, unit: string]>> = {
 
 /** The parts of a sentence about a rule. Those that the rule doesn't have are empty or 0. */
 interface RuleParts {
-  frequency: string;
+  frequency: Frequency;
   interval: number;
+  /** A list of days, such as "Monday and Friday", "the last Friday", "day 13" or "May 31". */
   on: string;
+  /** A list of months. */
   months: string;
   /** Parts of the rule in iCalendar's notation. */
   rare: string;
   count: number;
+  /** The last date. */
   until: string;
 }
 
 const rules = {
+  /** Any day from Monday to Friday, as the `day` of `nth`. */
   weekday: 'weekday',
+  /** All days from Monday to Friday, as the `on` of a sentence. */
   weekdays: 'weekdays',
+  /** A negative number counts from the end of the month or year, here and in `monthDay`. */
   nth: (number: number, day: string) => `the ${place(number)} ${day}`,
   monthDay: (day: number) => (day > 0 ? `day ${day}` : `the ${place(day)} day`),
   ifItIs: (day: string, weekday: string) => `${day} if it is a ${weekday}`,
   sentence({ frequency, interval, on, months, rare, count, until }: RuleParts): string {
-    const [once, unit] = FREQUENCIES[frequency] ?? [frequency, frequency];
+    const [once, unit] = FREQUENCIES[frequency];
     const isWorkWeek = on === 'weekdays' && interval === 1 && ['DAILY', 'WEEKLY'].includes(frequency);
-    const every = interval === 1 ? once : `Every ${interval} ${unit}s`;
+    const every = interval === 1 ? once : `Every ${format.number(interval)} ${unit}s`;
     return [
       isWorkWeek ? 'Every weekday (Monday to Friday)' : on === '' ? every : `${every} on ${on}`,
       months && ` in ${months}`,
       rare && ` (${rare})`,
-      count > 0 && `, ${count === 1 ? 'once' : `${count} times`}`,
+      count > 0 && `, ${count === 1 ? 'once' : `${format.number(count)} times`}`,
       until && `, until ${until}`,
     ]
       .filter(Boolean)
@@ -92,7 +100,8 @@ export const scheduling = {
     kept: 'Another application set this rule. It stays as it is unless you choose a different one.',
     every: 'Repeat every',
     unit: 'Period',
-    unitName: (frequency: string, count: number) => `${FREQUENCIES[frequency]?.[1] ?? ''}${count === 1 ? '' : 's'}`,
+    /** The unit that follows "Repeat every" and a field with the number. */
+    unitName: (frequency: Frequency, count: number) => `${FREQUENCIES[frequency][1]}${count === 1 ? '' : 's'}`,
     on: 'Repeat on',
     ends: 'Ends',
     endings: { never: 'Never', until: 'On a date', count: 'After a number of times' },
@@ -107,7 +116,9 @@ export const scheduling = {
     hint: 'Search by name, or paste addresses from an email or a spreadsheet.',
     suggestions: 'Suggestions',
     found: (count: number) =>
-      count === 0 ? 'No one found. Enter an email address.' : `${count} ${count === 1 ? 'suggestion' : 'suggestions'}.`,
+      count === 0
+        ? 'No one found. Enter an email address.'
+        : `${format.number(count)} ${format.plural(count, { one: 'suggestion', other: 'suggestions' })}.`,
     added: (count: number) => (count === 0 ? 'No one new was added.' : `Added ${people(count)}.`),
     coHost: 'Co-host',
     isCoHost: (name: string) => `Co-host: ${name}`,
@@ -244,7 +255,7 @@ export const scheduling = {
     turnOff: 'Turn off',
   },
   errors: {
-    refused: (details: string) => `The server refused this: ${details.replaceAll('`', '')}.`,
+    limit: 'A limit was reached. Try again later.',
     byCode: {
       ACCESS_DENIED: 'Your role doesn’t allow this. Ask the host.',
       AUTHENTICATION_REQUIRED: 'You are signed out. Sign in in another tab, and then try again.',

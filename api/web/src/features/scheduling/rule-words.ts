@@ -1,7 +1,7 @@
 // Describes any recurrence rule in words, such as "Weekly on Monday, until Jun 28, 2027".
-import { formatted } from '../../portal/time';
-import { language } from '../../text';
+import { formatted, locale } from '../../portal/time';
 import { portalText } from '../../text/portal';
+import type { Frequency } from './en';
 import { dayOf, lastDate, partsOf, type Start, weekdayOf, WEEKDAYS } from './repeat';
 
 const words = portalText.scheduling.rules;
@@ -15,7 +15,7 @@ const monthName = (month: string): string =>
   formatted(Date.UTC(2024, Number(month) - 1), { month: 'long', timeZone: 'UTC' });
 
 const list = (items: string[], type: Intl.ListFormatType = 'conjunction'): string =>
-  new Intl.ListFormat(language, { type }).format(items);
+  new Intl.ListFormat(locale, { type }).format(items);
 
 /** Such as "Monday" for `MO`, and "the last Friday" for `-1FR`. */
 function weekday(day: string): string {
@@ -49,7 +49,7 @@ export function describeRule(rule: string, start: Start): string {
     ? formatted(start.date, { month: 'long', day: 'numeric', timeZone: 'UTC' })
     : days({ ...parts, ...(!countsWeekdays && { BYSETPOS: undefined }) });
   return words.sentence({
-    frequency: FREQ,
+    frequency: FREQ as Frequency,
     interval: Number(INTERVAL),
     on,
     months: list(BYMONTH?.split(',').map(monthName) ?? []),

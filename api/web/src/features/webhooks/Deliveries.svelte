@@ -3,6 +3,7 @@
   import type { Webhook, WebhookDelivery as Delivery, Webhooks } from '@plenary/client';
   import { onMount } from 'svelte';
 
+  import { shortDateTime } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
   import { DeliveryLog } from './delivery-log.svelte';
@@ -58,7 +59,7 @@
     const parts = [
       words.status[status],
       ...(attempts > 1 ? [words.attempts(attempts)] : []),
-      ...(status === 'waiting' && attempts > 0 && next !== null ? [words.next(new Date(next))] : []),
+      ...(status === 'waiting' && attempts > 0 && next !== null ? [words.next(shortDateTime(next))] : []),
     ];
     const answer = attempts === 0 ? '' : words.response(code, response);
     return [parts.join(', '), ...(answer === '' ? [] : [answer])].join(' · ');
@@ -97,11 +98,11 @@
   {/if}
   <ul class="bare-list" data-testid="deliveries">
     {#each log.list ?? [] as one (one.id)}
-      {@const at = new Date(one.timestamp)}
+      {@const at = shortDateTime(one.timestamp)}
       {@const name = portalText.webhooks.events[one.type] ?? one.type}
       <li data-testid="delivery" data-status={one.status} data-type={one.type}>
         <div>
-          <strong>{name}</strong> <time datetime={one.timestamp}>{words.at(at)}</time>
+          <strong>{name}</strong> <time datetime={one.timestamp}>{at}</time>
           <p class:error={one.status === 'failed'}>{resultOf(one)}</p>
         </div>
         {#if webhook.is_enabled && one.status !== 'waiting'}

@@ -2,6 +2,7 @@
   // A webhook's status and the administrator's actions.
   import type { Webhook, WebhookDraft, Webhooks } from '@plenary/client';
 
+  import { shortDateTime } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
@@ -37,10 +38,10 @@
   const problems = $derived([
     ...(webhook.disabled_by === null ? [] : [words.disabledBy[webhook.disabled_by] ?? '']),
     ...(condition === 'failing' && webhook.failing_since !== null
-      ? [words.failingSince(new Date(webhook.failing_since))]
+      ? [words.failingSince(shortDateTime(webhook.failing_since))]
       : []),
     ...(condition === 'failing' && webhook.paused_until !== null
-      ? [words.nextAttempt(new Date(webhook.paused_until))]
+      ? [words.nextAttempt(shortDateTime(webhook.paused_until))]
       : []),
   ]);
   const counts = $derived([

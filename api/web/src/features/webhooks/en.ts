@@ -1,12 +1,10 @@
 // English texts for webhooks.
-import { formatted } from '../../portal/time.ts';
 import { formatterFor } from '../../text/format.ts';
 
 const { number, plural } = formatterFor('en');
 
 const eventsOf = (count: number): string =>
   plural(count, { one: `${number(count)} event`, other: `${number(count)} events` });
-const when = (at: Date): string => formatted(at, { dateStyle: 'medium', timeStyle: 'short' });
 
 export const webhooks = {
   intro: 'A webhook tells your application what happens in meetings, by sending each event to its URL.',
@@ -25,8 +23,6 @@ export const webhooks = {
   all: 'All events, except chat messages',
   some: 'Selected events:',
   noneChosen: 'Choose at least one event.',
-  /** The server's validation messages are technical, and in English. */
-  invalid: (details: string) => `Check what you entered. (${details})`,
   conflict: 'There are too many webhooks, or this one is disabled. Delete an unused webhook, or enable this one.',
   /** Descriptions, keyed by event type. The page shows the type too. */
   events: {
@@ -54,8 +50,8 @@ export const webhooks = {
   } as Partial<Record<string, string>>,
 
   states: { active: 'Active', failing: 'Failing', disabled: 'Disabled' },
-  failingSince: (at: Date) => `Deliveries have been failing since ${when(at)}.`,
-  nextAttempt: (at: Date) => `The next attempt is on ${when(at)}.`,
+  failingSince: (time: string) => `Deliveries have been failing since ${time}.`,
+  nextAttempt: (time: string) => `The next attempt is on ${time}.`,
   /** Why the webhook is disabled. */
   disabledBy: {
     administrator: 'An administrator disabled this webhook.',
@@ -89,15 +85,14 @@ export const webhooks = {
     noneFailed: 'No failed deliveries.',
     earlier: 'Show older',
     status: { waiting: 'Pending', accepted: 'Delivered', failed: 'Failed' },
-    at: when,
     attempts: (count: number) => plural(count, { one: `${number(count)} attempt`, other: `${number(count)} attempts` }),
-    next: (at: Date) => `next attempt on ${when(at)}`,
+    next: (time: string) => `next attempt on ${time}`,
     /** The last response of the application. */
     response: (status: number | null, details: string) =>
       status === null ? details : `HTTP ${status}${details === '' ? '' : `: ${details}`}`,
     content: 'Payload',
     replay: 'Send again',
-    replayOf: (event: string, at: Date) => `Send again: ${event}, ${when(at)}`,
+    replayOf: (event: string, time: string) => `Send again: ${event}, ${time}`,
     replayAll: (count: number) => `Send ${eventsOf(count)} again`,
   },
 };

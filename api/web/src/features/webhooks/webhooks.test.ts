@@ -64,7 +64,7 @@ it('keeps events that it has no name for', () => {
 });
 
 it('says what is wrong with an address in the words of the server', () => {
-  const details = '`url` must begin with https://';
+  const details = 'url must begin with https://';
   expect(webhookError(new ApiError(400, 'VALIDATION_FAILED', details))).toContain(details);
   expect(webhookError(new ApiError(403, 'ACCESS_DENIED', 'only administrators can do this'))).toBe(
     portalText.administration.denied,

@@ -13,8 +13,7 @@ export function stateOf({ is_enabled: isEnabled, failing_since: since }: Webhook
 
 /** The user-facing message for a failed webhook request. */
 export function webhookError(cause: unknown): string {
-  const { code, message } = cause as ApiError;
-  if (code === 'VALIDATION_FAILED') return portalText.webhooks.invalid(message);
+  const { code } = cause as ApiError;
   return code === 'CONFLICT' ? portalText.webhooks.conflict : administrationError(cause);
 }
 

@@ -1,11 +1,11 @@
 <script lang="ts">
   // The whiteboard editor. Its code is large, so it is loaded lazily.
   import { isPermitted, SignalError, type PlenaryError } from '@plenary/client';
-  import { MediaQuery } from 'svelte/reactivity';
 
   import type { Rect } from '../../call/stage/layout';
   import { callErrorMessage } from '../../rest/errors';
   import { text } from '../../text';
+  import { isDarkTheme } from '../../ui/theme';
   import type { Notices } from '../../ui/notices.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
@@ -35,7 +35,6 @@
    * each roster update.
    */
   const id = $derived(whiteboard);
-  const DARK = new MediaQuery('(prefers-color-scheme: dark)');
 
   /** The width in pixels needed to show all of Excalidraw's tools. Excalidraw itself checks only the window size. */
   const ALL_TOOLS_PX = 450;
@@ -55,7 +54,7 @@
   const settings: EditorSettings = $derived({
     canDraw,
     canAddImages: canShareFiles && over === undefined,
-    isDark: over === undefined && DARK.current,
+    isDark: over === undefined && isDarkTheme(),
     rect,
     over,
     pen: whiteboards.pen,

@@ -2,7 +2,7 @@
 import '@excalidraw/excalidraw/index.css';
 import './editor.css';
 
-import { Excalidraw, MainMenu } from '@excalidraw/excalidraw';
+import { Excalidraw, languages, MainMenu } from '@excalidraw/excalidraw';
 import type {
   AppState,
   ExcalidrawImperativeAPI,
@@ -16,12 +16,21 @@ import { createElement } from 'react';
 import { createRoot, type Root } from 'react-dom/client';
 
 import type { Rect } from '../../../call/stage/layout';
+import { language } from '../../../text';
+import { localeOf } from '../../../text/locale';
 import type { Pen } from '../pen';
 import type { DrawnElement, WhiteboardView } from '../whiteboards.svelte';
 import { Cursors } from './cursors';
 import { Scene } from './scene';
 import { SceneImages, type ImageStore } from './scene-images';
 import { Viewport } from './viewport';
+
+const CODES = languages.map(({ code }) => code);
+/** Excalidraw's translation for the page's language. Its codes include a region, such as `de-DE`. */
+const LANGUAGE =
+  CODES.find((code) => localeOf(language).startsWith(`${code}-`)) ??
+  CODES.find((code) => code.startsWith(`${language}-`)) ??
+  'en';
 
 export interface EditorSettings {
   canDraw: boolean;
@@ -141,6 +150,7 @@ export class Editor implements WhiteboardView {
     const { canDraw, canAddImages, isDark } = this.settings;
     const settings: ExcalidrawProps = {
       viewModeEnabled: !canDraw,
+      langCode: LANGUAGE,
       theme: isDark ? 'dark' : 'light',
       UIOptions: canAddImages ? WITH_IMAGES : WITHOUT_IMAGES,
     };

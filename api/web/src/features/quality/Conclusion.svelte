@@ -1,0 +1,12 @@
+<script lang="ts">
+  // The server's conclusion. It is in English, so other languages first name the cause in their own words.
+  import type { QualityCause } from '@plenary/client';
+
+  import { language } from '../../text';
+  import { portalText } from '../../text/portal';
+
+  let { cause, conclusion }: { cause: QualityCause | null; conclusion: string } = $props();
+</script>
+
+{#if language !== 'en' && cause !== null}{portalText.quality.causes[cause]}{/if}
+<bdi lang="en">{conclusion}</bdi>

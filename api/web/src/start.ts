@@ -1,0 +1,12 @@
+// Shows the page, once `main.ts` has loaded its translation.
+import { mount } from 'svelte';
+
+import App from './App.svelte';
+import { language } from './text';
+import { directionOf } from './text/locale';
+
+const target = document.getElementById('app');
+if (target === null) throw new Error('index.html has no #app');
+document.documentElement.lang = language;
+document.documentElement.dir = directionOf(language);
+mount(App, { target });
