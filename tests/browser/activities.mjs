@@ -75,7 +75,7 @@ test('votes count once and the poll stays open when a node is killed', async () 
   await ada.getByTestId('save-poll').press('Enter');
   await eventually('the focus is on the list again', ada, () => document.activeElement.dataset.testid === 'new-poll');
   await Promise.all([bob, cleo].map((page) => hasShown(page, 'notices', 'Which day?')));
-  await eventually('Bob is reminded', bob, () => document.querySelector('[data-testid=open-activities]').textContent.includes('1'));
+  await eventually('Bob is reminded', bob, () => document.querySelector('[data-testid=open-activities]').ariaLabel.includes('1 new'));
 
   await openPanel(bob, 'activities');
   assert.deepEqual(await bob.locator('[data-testid=vote] label').allTextContents().then((all) => all.map((text) => text.trim())), ['Monday', 'Sunday', 'Friday']);

@@ -21,6 +21,7 @@ test('who is right back has microphone and camera off, and everyone sees it', as
   await bothSee(1);
   await bob.getByRole('button', { name: 'Unmute microphone' }).waitFor();
   await bob.getByRole('button', { name: 'Turn on camera' }).waitFor();
+  await bob.getByTestId('more').click();
   await bob.getByTestId('away').click();
   await bothSee(0);
 

@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { join as joinPath } from 'node:path';
 import { test } from 'node:test';
 
-import { eventually, join, launch, newPage, receivesMedia, until } from './lib/browser.mjs';
+import { endMeeting, eventually, join, launch, newPage, receivesMedia, until } from './lib/browser.mjs';
 import { addInterface, removeInterface } from './lib/card.mjs';
 import { smallCamera } from './lib/devices.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
@@ -181,10 +181,7 @@ async function holdClass(teacher, { mail, open }, look) {
   );
   await Promise.all([receivesMedia(student, 'the student'), look.duringClass()]);
 
-  await pressShortcut(teacher, 'p');
-  await click(teacher, 'everyone', ' summary');
-  await click(teacher, 'end-meeting');
-  await click(teacher, 'end-meeting-now');
+  await endMeeting(teacher);
   await byId(student, 'recap').waitFor();
   await student.context().close();
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
 
-import { eventually, join, launch, newPage, receivesMedia, visit } from './lib/browser.mjs';
+import { eventually, join, launch, leave, newPage, receivesMedia, visit } from './lib/browser.mjs';
 import { drawnScreen, smallCamera } from './lib/devices.mjs';
 import { chatField, openPanel, pressShortcut } from './lib/panels.mjs';
 import { startDev } from './lib/process.mjs';
@@ -55,7 +55,7 @@ test('the chosen devices are sent and remembered, and one that is gone is replac
   await sends(ada, [microphone, camera], 'label');
 
   await ada.keyboard.press('Escape');
-  await ada.getByTestId('leave').click();
+  await leave(ada);
   await ada.getByTestId('rejoin').click();
   await join(ada, 'Ada');
   await sends(ada, [microphone, camera], 'label');

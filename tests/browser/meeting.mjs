@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 
-import { eventually, hasShown, join, signedIn, visit } from './lib/browser.mjs';
+import { endMeeting, eventually, hasShown, join, signedIn, visit } from './lib/browser.mjs';
 import { drawnScreen, smallCamera } from './lib/devices.mjs';
 import {
   act, address, ask, chatField, choose, closePanel, isInCall, knock, namesIn, openActions, openPanel, personRow, pollIn, pressShortcut, questionIn, say, showsMessages, startPoll, vote,
@@ -369,10 +369,8 @@ test('five people use everything in one meeting', async (t) => {
   }
   const pages = Object.values(people);
   const [ada, ...others] = pages;
-  await openPanel(ada, 'people');
-  await toggleControls(ada);
-  await ada.getByTestId('end-meeting').click();
-  await ada.getByTestId('end-meeting-now').click();
+  await endMeeting(ada);
+  await ada.getByRole('heading', { name: 'You ended the meeting' }).waitFor();
   await Promise.all(others.map((page) => page.getByText('The meeting has ended.').waitFor()));
   assert.deepEqual(pages.flatMap(({ faults }) => faults), []);
   await Promise.all(pages.map((page) => page.context().close()));

@@ -5,7 +5,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join as joinPath } from 'node:path';
 import { test } from 'node:test';
 
-import { eventually, hasShown, join, moves, newPage, receivesMedia, signedIn, until, visit } from './lib/browser.mjs';
+import { eventually, hasShown, join, leave, moves, newPage, receivesMedia, signedIn, until, visit } from './lib/browser.mjs';
 import { hasFocus, openPanel, pressShortcut } from './lib/panels.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -159,7 +159,7 @@ test('who agrees is recorded, whatever happens to the nodes, and can play it at 
 
   // Who was there needs no account to play it. The page of the killed node can't load others.
   const guest = victim === 1 ? cleo : bob;
-  await guest.getByTestId('leave').click();
+  await leave(guest);
   await guest.getByTestId('recordings').click();
   await guest.locator('[data-testid=recording][data-status=ready]').click();
   await guest.getByTestId('play').click();

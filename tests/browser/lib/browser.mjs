@@ -162,10 +162,14 @@ export async function moves(page, who, fail) {
   });
 }
 
-export async function leave(page) {
+/** Leaves the call. Hosts have a menu, in which they click `choice`. */
+export async function leave(page, choice = 'leave-now') {
   await page.getByTestId('leave').click();
-  await eventually('the call is over', page, () => document.querySelector('[data-testid=rejoin]') !== null);
+  if (await page.evaluate(() => document.querySelector('[data-testid=leave-now]') !== null)) await page.getByTestId(choice).click();
+  await eventually('the call is over', page, () => document.querySelector('[data-testid=call]') === null);
 }
+
+export const endMeeting = (page) => leave(page, 'end-meeting');
 
 /** Statistics of the received media: one entry for each m-line that ever had packets. */
 export function inbound(page) {

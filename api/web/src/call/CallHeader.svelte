@@ -1,69 +1,97 @@
 <script lang="ts">
-  import type { Snippet } from 'svelte';
-
+  // The meeting's name and state, above the call.
   import CopyLink from '../features/meetings/CopyLink.svelte';
+  import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
   import { text } from '../text';
   import Icon from '../ui/Icon.svelte';
   import Logo from '../ui/Logo.svelte';
+  import type { Call } from './call.svelte';
 
-  /** `children` must always be visible, so it comes first in the header, where notices don't cover it. */
-  let {
-    name,
-    people,
-    audience,
-    link,
-    children,
-  }: { name: string; people: number; audience: number; link: string; children: Snippet } = $props();
+  /** `indicatorWidth` is the width in pixels of the recording indicator, which notices leave uncovered. */
+  let { call, indicatorWidth = $bindable() }: { call: Call; indicatorWidth: number } = $props();
 
-  const count = $derived(text.call.count(people, audience));
+  const { recordings, roster } = $derived(call);
+  const count = $derived(text.call.count(roster.participants.size, roster.audience));
 </script>
 
-<header>
-  {@render children()}
+<header data-region>
+  {#if recordings.current}
+    <div class="recording">
+      <RecordingIndicator {recordings} onopen={() => (call.openDialog = 'recording')} bind:width={indicatorWidth} />
+    </div>
+  {/if}
   <div class="name">
     <span class="mark"><Logo isLink={false} /></span>
-    <span class="title truncate">{name}</span>
+    <h1 class="truncate" dir="auto">{call.meetingName}</h1>
   </div>
-  <span class="people" data-testid="people" aria-label={count} title={count}>
-    <Icon name="people" size={20} />{text.call.countShort(people, audience)}
-  </span>
-  <CopyLink {link} />
-  <p class="visually-hidden" role="status">{count}</p>
+  <button
+    type="button"
+    class="people"
+    aria-label={count}
+    aria-expanded={call.openPanel === 'people'}
+    title={count}
+    data-testid="people"
+    data-count={text.call.countShort(roster.participants.size, roster.audience)}
+    onclick={() => call.togglePanel('people')}
+  >
+    <Icon name="people" size={20} />
+  </button>
+  <CopyLink link={call.link} />
 </header>
 
 <style>
   header {
     display: flex;
     align-items: center;
-    gap: 0.9rem;
-    padding: 0.8rem clamp(0.9rem, 2vw, 1.6rem);
+    gap: 0 0.6rem;
+    padding: 0.65rem clamp(0.6rem, 1.4vw, 1.2rem);
     container-type: inline-size;
   }
 
   .name {
     display: flex;
-    flex: 1;
+    flex: 1 1 0;
     align-items: center;
-    gap: 0.9rem;
+    gap: 0.6rem;
     min-width: 0;
+    padding-inline-start: 0.25rem;
   }
 
   .mark {
     display: flex;
     flex: none;
     max-width: 50%;
+    padding-inline-end: 0.8rem;
+    border-inline-end: 1px solid var(--line);
   }
 
-  .title {
-    color: var(--quiet);
+  h1 {
+    font-size: 1rem;
+    font-weight: 550;
+    line-height: 1.5;
+    letter-spacing: normal;
   }
 
   .people {
     display: inline-flex;
+    flex: none;
     align-items: center;
     gap: 0.4rem;
+    min-height: 40px;
+    padding: 0 0.6rem;
+    border: 0;
+    border-radius: var(--radius-s);
+    background: none;
     color: var(--quiet);
     font-variant-numeric: tabular-nums;
+  }
+
+  .people::after {
+    content: attr(data-count);
+  }
+
+  .people:hover {
+    background: var(--sunken);
   }
 
   /* Hide the count when space is tight, as with large text on a phone. The people panel shows it too. */
@@ -81,12 +109,24 @@
 
   @media (max-width: 560px), (max-height: 480px) {
     header {
-      gap: 0.6rem;
-      padding: 0.3rem clamp(0.6rem, 2vw, 1.6rem);
+      column-gap: 0.3rem;
+      padding-block: 0.3rem;
+    }
+  }
+
+  /* On phones, the indicator has a line of its own, so that the name keeps its room and no notice covers it. */
+  @media (max-width: 30rem) {
+    header {
+      flex-wrap: wrap;
     }
 
-    .mark {
-      display: none;
+    .recording {
+      --indicator: 26px;
+
+      display: flex;
+      flex-basis: 100%;
+      order: 1;
+      margin-top: 3px;
     }
   }
 </style>

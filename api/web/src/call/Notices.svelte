@@ -24,7 +24,7 @@
   }
 </script>
 
-<div class="notices" class:beside={start > 0} style:--start="{start}px" role="status" data-testid="notices">
+<div class="notices" class:beside={start > 0} style:--start="{start}px" role="status" data-region data-testid="notices">
   {#each shown as notice (notice.key)}
     <div class="notice outlined">
       <button type="button" class="body" onclick={() => open(notice)}>
@@ -48,8 +48,7 @@
     position: absolute;
     z-index: 15;
     top: 10px;
-    right: 0;
-    left: 0;
+    inset-inline: 0;
     width: min(26rem, calc(100% - 1rem));
     margin: 0 auto;
   }
@@ -57,9 +56,9 @@
   /* On phones, a notice briefly covers the whole header, because there is no room for both. */
   @media (min-width: 30.01rem) {
     .beside {
-      right: 0.5rem;
+      inset-inline-end: 0.5rem;
       /* Centred, unless that would cover the recording indicator. */
-      left: max((100% - 26rem) / 2, var(--start) + 2.2rem);
+      inset-inline-start: max((100% - 26rem) / 2, var(--start) + 2.2rem);
       width: auto;
       max-width: 26rem;
       margin: 0;
@@ -96,7 +95,8 @@
     align-content: center;
     min-width: 0;
     min-height: 42px;
-    padding: 0.4rem 0 0.4rem 0.9rem;
+    padding-block: 0.4rem;
+    padding-inline: 0.9rem 0;
     font-size: 0.86rem;
     line-height: 1.3;
   }

@@ -1,9 +1,10 @@
 <script lang="ts">
-  // Announces the effects of buttons and shortcuts to screen readers. Muting is announced by the call bar instead.
+  // Announces the effects of buttons and shortcuts to screen readers.
   import { untrack } from 'svelte';
 
   import { isAway } from '../features/participants/away';
   import { text } from '../text';
+  import { micState } from './bar/mic-state';
   import type { Call } from './call.svelte';
 
   let { call }: { call: Call } = $props();
@@ -25,6 +26,16 @@
     fullscreenElement === null ? text.announcements.window : text.announcements.fullScreen,
   ]);
 
+  const micStatus = $derived(
+    {
+      starting: text.devices.starting('microphone'),
+      muted: text.controls.muted,
+      unmuted: text.controls.unmuted,
+      changing: '',
+      unknown: '',
+    }[micState(call.devices)],
+  );
+
   let before = untrack(() => sentences);
   $effect(() => {
     const changed = sentences.filter((sentence, index) => sentence !== before[index]);
@@ -35,3 +46,4 @@
 
 <svelte:document bind:fullscreenElement />
 <p class="visually-hidden" role="status" data-testid="announcements">{announcement}</p>
+<p class="visually-hidden" role="status" data-testid="mic-status">{micStatus}</p>

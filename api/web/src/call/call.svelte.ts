@@ -14,6 +14,7 @@ import {
 import { DeviceControls } from '../devices/controls.svelte';
 import type { LocalMedia } from '../devices/media.svelte';
 import { rememberSecret } from '../devices/prefs';
+import type { SettingsTab } from '../devices/settings-tab';
 import { BreakoutState } from '../features/breakouts/breakouts.svelte';
 import { CaptionState } from '../features/captions/captions.svelte';
 import { CHAT, ChatState } from '../features/chat/chat.svelte';
@@ -29,6 +30,7 @@ import { RecordingState } from '../features/recordings/recordings.svelte';
 import { WhiteboardState } from '../features/whiteboards/whiteboards.svelte';
 import { text } from '../text';
 import { Notices } from '../ui/notices.svelte';
+import type { DialogName } from './dialogs';
 import { explainMediaProblem } from './media-problem';
 import type { ActivityTab } from './panels/panels';
 import { HiddenSlots } from './stage/hidden-slots';
@@ -50,14 +52,20 @@ export class Call {
   slots = $state.raw<readonly ReceivedSlot[]>([]);
   /** The name of the open side panel. */
   openPanel = $state<string | undefined>();
+  openDialog = $state<DialogName | undefined>();
+  /** The tab on which the settings dialog opens. */
+  settingsTab = $state<SettingsTab>('audio');
+  /** The menu that is open at the "More" button. */
+  openMenu = $state<'more' | 'layout' | undefined>();
+  /** The user has asked to end the meeting for everyone. */
+  hasEndedIt = $state(false);
   activityTab = $state<ActivityTab>('polls');
   tiles = $derived.by(() => {
     const { open } = this.whiteboards;
     const { participants, selfId } = this.roster;
-    // Show presenters their own screen while it has annotations, so that they can see the drawing.
-    const isAnnotated =
-      this.devices.screen.video !== undefined && this.whiteboards.annotationOf(selfId ?? '') !== undefined;
-    return [...(open === undefined ? [] : [whiteboardTile(open)]), ...tilesOf(participants, selfId, isAnnotated)];
+    // The local screen disappears immediately when the user stops sharing, before the server has confirmed that.
+    const isSharing = this.devices.screen.video !== undefined;
+    return [...(open === undefined ? [] : [whiteboardTile(open)]), ...tilesOf(participants, selfId, isSharing)];
   });
   readonly notices = new Notices();
   readonly view = new View();
@@ -146,11 +154,29 @@ export class Call {
     const member = this.roster.participants.get(participant);
     if (member === undefined) return name;
     const known = this.roster.nameOf(member);
-    return source === 'screen' ? text.tiles.screen(known) : self ? text.tiles.self(known) : known;
+    if (source === 'screen') return self ? text.tiles.ownScreen : text.tiles.screen(known);
+    return self ? text.tiles.self(known) : known;
   }
 
   togglePanel(name: string): void {
     this.openPanel = this.openPanel === name ? undefined : name;
+  }
+
+  openSettings(tab: SettingsTab): void {
+    this.settingsTab = tab;
+    this.openDialog = 'settings';
+  }
+
+  /** Throws an `ApiError`. */
+  async endForEveryone(): Promise<void> {
+    // Set this first, because the call can end before the response arrives.
+    this.hasEndedIt = true;
+    try {
+      await this.meeting.hostControls.endMeeting();
+    } catch (error) {
+      this.hasEndedIt = false;
+      throw error;
+    }
   }
 
   /** The slot that shows this video. */

@@ -1,7 +1,7 @@
 // English texts for the call page.
 import { formatterFor } from '../text/format.ts';
 
-const { number, list, plural } = formatterFor('en');
+const { number, list, plural, time } = formatterFor('en');
 
 export const controls = {
   toolbar: 'Meeting controls',
@@ -12,7 +12,14 @@ export const controls = {
   shareScreen: 'Share screen',
   stopSharing: 'Stop sharing',
   leave: 'Leave meeting',
+  leaveOrEnd: 'Leave or end meeting',
+  leaveDetails: 'The meeting continues without you.',
+  end: 'End for everyone',
+  endDetails: 'Everyone leaves, and any recording stops.',
+  notEnded: "The meeting wasn't ended.",
   more: 'More',
+  /** The groups of the "More" menu. */
+  groups: { meeting: 'Meeting', view: 'View', settings: 'Settings and help' },
   withShortcut: (label: string, key: string) => `${label} (${key})`,
   withBadge: (label: string, count: number) => `${label} (${number(count)} new)`,
   denied: (label: string, reason: string) => `${label}: ${reason}`,
@@ -24,6 +31,8 @@ export const controls = {
   dismissNotice: 'Dismiss',
   /** The badge on the top notice that counts the notices below it. */
   moreNotices: (count: number) => `+${number(count)}`,
+  /** The title of the hint for someone who talks while muted. The hint follows on the same line. */
+  mutedHint: "You're muted.",
   /** Announced once the server has confirmed the change. */
   muted: "You're muted",
   unmuted: "You're unmuted",
@@ -49,14 +58,53 @@ export const call = {
   /** The short form, shown beside an icon. */
   countShort: (people: number, viewers: number) =>
     viewers === 0 ? number(people) : `${number(people)} + ${number(viewers)}`,
+  clock: (at: Date) => time(at),
+  joined: ([first, second, ...rest]: readonly string[]) => {
+    if (second === undefined) return `${first} joined.`;
+    return rest.length === 0
+      ? `${first} and ${second} joined.`
+      : `${first} and ${number(rest.length + 1)} others joined.`;
+  },
+  othersLeft: ([first, second, ...rest]: readonly string[]) => {
+    if (second === undefined) return `${first} left.`;
+    return rest.length === 0 ? `${first} and ${second} left.` : `${first} and ${number(rest.length + 1)} others left.`;
+  },
+  dialogNotLoaded: "This dialog couldn't be loaded.",
   copyLink: 'Copy link',
   linkCopied: 'Copied',
   copyLinkYourself: 'Copy this meeting link',
   left: 'You left the meeting',
   stillRunning: 'The meeting is still running. If it is being recorded, the recording continues too.',
+  endQuestion: 'End the meeting for everyone?',
+  endNow: 'End meeting',
+  youEnded: 'You ended the meeting',
+  youEndedHint: 'Everyone has left. The recap shows who was there, and what was shared and recorded.',
   over: "You're no longer in the meeting",
   rejoin: 'Rejoin',
   home: 'Home page',
+};
+
+export const invitation = {
+  title: 'Invite people',
+  alone: "You're the only one here",
+  hide: 'Hide invitation',
+  hint: 'Send this link to the people you want to meet.',
+  hintWithKey:
+    'Send the whole link to the people you want to meet. It contains the encryption key, so keep it private.',
+  /** Opens the system's share sheet. */
+  share: 'Share',
+  code: 'Meeting code',
+};
+
+/** The zoom of a shared screen. */
+export const zoom = {
+  title: 'Zoom',
+  in: 'Zoom in',
+  out: 'Zoom out',
+  fit: 'Show the whole screen',
+  /** 1 is the size at which the whole screen is visible. */
+  level: (scale: number) => `${number(Math.round(scale * 100))}%`,
+  keys: 'Press plus or minus to zoom, and the arrow keys to move the picture.',
 };
 
 /** Layouts, pinning and spotlight. */
@@ -76,6 +124,7 @@ export const view = {
     large: 'Large tile size',
   },
   fullScreen: 'Full screen',
+  exitFullScreen: 'Exit full screen',
 };
 
 export const shortcuts = {
@@ -91,9 +140,15 @@ export const shortcuts = {
   chooseLayout: 'Choose a layout',
   toggleCaptions: 'Show or hide captions',
   fullScreen: 'Enter or exit full screen',
+  nextRegion: 'Go to the next area',
+  previousRegion: 'Go to the previous area',
   show: 'Show keyboard shortcuts',
   /** Formats a shortcut key for display. */
-  key: (name: string, isMac: boolean) => name.replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ').replace('Space', 'Space bar'),
+  key: (name: string, isMac: boolean) =>
+    name
+      .replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ')
+      .replace('Shift+', 'Shift + ')
+      .replace('Space', 'Space bar'),
 };
 
 /** Screen reader announcements after a button or a shortcut. */
@@ -114,6 +169,10 @@ export const tiles = {
   you: 'You',
   self: (name: string) => `${name} (you)`,
   screen: (name: string) => `${name}'s screen`,
+  ownScreen: 'Your screen',
+  entireScreen: 'Everyone sees your entire screen.',
+  mirror: 'The preview is hidden, because it would repeat this window like a hall of mirrors.',
+  showAnyway: 'Show preview',
   /** A tile's description for screen readers. */
   description: (name: string, state: { role: string | undefined; muted: boolean; speaking: boolean; away: boolean }) =>
     list([

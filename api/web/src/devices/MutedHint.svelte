@@ -22,7 +22,7 @@
     const hint = matchMedia('(hover: none)').matches ? text.controls.tapToUnmute : text.controls.howToUnmute;
     notices.show({
       key: KEY,
-      title: text.controls.muted,
+      title: text.controls.mutedHint,
       text: permissions.denial('unmute') ?? hint,
       run: () => void devices.chooseMic(true),
     });

@@ -35,8 +35,6 @@
   const requests = new Requests(errorMessage);
   /** The user was in the call as a signed-in host or co-host. The call forgets this when they leave. */
   let wasHost = $state(false);
-  /** The user has ended the meeting after leaving it. */
-  let hasEndedIt = $state(false);
 
   /** Loads while the user looks at the preview, so that it doesn't delay that page. */
   const callView = import('./CallView.svelte');
@@ -72,7 +70,7 @@
 
   async function endMeeting(): Promise<void> {
     await api.inMeeting(meeting, 'POST', 'end');
-    hasEndedIt = true;
+    call.hasEndedIt = true;
   }
 
   /** The meeting has ended while the user was about to join it. In a personal room, they wait for the next visit. */
@@ -148,8 +146,8 @@
 
 {#if call.phase === 'live' || call.phase === 'reconnecting' || isCallViewMissing}
   <Lazy page={callView} props={{ call }} />
-{:else if hasEndedIt}
-  <Message title={text.errors.MEETING_ENDED}>{@render waysOn(true)}</Message>
+{:else if call.hasEndedIt}
+  <Message title={text.call.youEnded} details={text.call.youEndedHint}>{@render waysOn(true)}</Message>
 {:else if call.phase === 'ended'}
   {@const hint = wasHost ? text.call.stillRunning : ''}
   <Message title={left ? text.call.left : text.call.over} details={left ? hint : errorMessage(call.close)}>
@@ -158,9 +156,9 @@
     {/if}
     {#if left && wasHost}
       <ConfirmButton
-        label={text.everyone.end}
-        question={text.everyone.endQuestion}
-        confirm={text.everyone.endNow}
+        label={text.controls.end}
+        question={text.call.endQuestion}
+        confirm={text.call.endNow}
         testid="end-after-leaving"
         confirmtestid="end-after-leaving-now"
         onconfirm={() => void requests.create(endMeeting)}

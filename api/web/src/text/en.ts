@@ -2,7 +2,18 @@
 // folder.
 //
 // Style: short and friendly, sentence case, the reader is "you". An error names its cause and what to do about it.
-import { activities, announcements, call, connection, controls, shortcuts, tiles, view } from '../call/en.ts';
+import {
+  activities,
+  announcements,
+  call,
+  connection,
+  controls,
+  invitation,
+  shortcuts,
+  tiles,
+  view,
+  zoom,
+} from '../call/en.ts';
 import { deviceErrors, devices, screenErrors, settings, sharing } from '../devices/en.ts';
 import { backgrounds } from '../features/backgrounds/en.ts';
 import { breakouts } from '../features/breakouts/en.ts';
@@ -124,7 +135,9 @@ export const en = {
   screenErrors,
   controls,
   call,
+  invitation,
   view,
+  zoom,
   shortcuts,
   sharing,
   announcements,

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A modal dialog. Focus starts on the `autofocus` element or the heading, and is restored on closing.
+  // A modal dialog. Focus starts on its primary field or action, and is restored on closing.
   import { untrack, type Snippet } from 'svelte';
 
   import { text } from '../text';
@@ -15,6 +15,15 @@
 
   let { title, name, onclose, children }: Props = $props();
 
+  /** The elements that can get the first focus, best first. A destructive button must never be one key press away. */
+  const FIRST = [
+    '[autofocus]',
+    '[role=tab][aria-selected=true]',
+    ':is(input:not([type=checkbox], [type=radio], [type=file]), select, textarea):enabled',
+    '.button:not(.plain, .danger, :disabled)',
+    'h2',
+  ];
+
   let dialog: HTMLDialogElement | undefined = $state();
 
   function show(element: HTMLDialogElement): () => void {
@@ -23,7 +32,9 @@
     // Untracked, so that state read by focus listeners doesn't re-run this effect.
     untrack(() => {
       element.showModal();
-      (element.querySelector<HTMLElement>('[autofocus]') ?? element.querySelector('h2'))?.focus();
+      FIRST.flatMap((selector) => [...element.querySelectorAll<HTMLElement>(selector)])
+        .find(({ offsetHeight }) => offsetHeight > 0)
+        ?.focus();
     });
     return stop;
   }

@@ -7,7 +7,7 @@
   import ActionQuestion from './ActionQuestion.svelte';
   import { isComposing } from './composing';
   import Icon from './Icon.svelte';
-  import type { MenuItem } from './menu-item';
+  import { groupsOf, type MenuItem } from './menu-item';
   import { besideParent } from './menu-position';
 
   interface Props {
@@ -16,12 +16,14 @@
     onclose: () => void;
     /** More items above the list, with the role `menuitem`. */
     top?: Snippet;
+    /** Whether the names of the groups are visible. Screen readers always announce them. */
+    headings?: boolean;
     /** Whether the shortcuts of the call work while the menu has the focus. */
     shortcuts?: boolean;
     testid?: string;
   }
 
-  let { label, items, onclose, top, shortcuts = true, testid }: Props = $props();
+  let { label, items, onclose, top, headings = false, shortcuts = true, testid }: Props = $props();
 
   let menu: HTMLElement | undefined = $state();
   /** The chosen item, while its prompt is shown. */
@@ -31,7 +33,7 @@
   onMount(() => {
     // Use the top layer where browsers support it, so that the menu is neither covered nor clipped.
     if (menu !== undefined && 'showPopover' in menu) menu.showPopover();
-    (entries().find((entry) => entry.getAttribute('aria-checked') === 'true') ?? entries()[0])?.focus();
+    (entries().find((entry) => entry.matches('[role=menuitemradio][aria-checked=true]')) ?? entries()[0])?.focus();
   });
 
   function close(): void {
@@ -55,9 +57,15 @@
     if (isComposing(event)) return;
     const all = entries();
     const at = all.findIndex((entry) => entry === document.activeElement);
-    const to = { ArrowDown: at + 1, ArrowRight: at + 1, ArrowUp: at - 1, ArrowLeft: at - 1, Home: 0, End: -1 }[
-      event.key
-    ];
+    const forward = document.dir === 'rtl' ? -1 : 1;
+    const to = {
+      ArrowDown: at + 1,
+      ArrowRight: at + forward,
+      ArrowUp: at - 1,
+      ArrowLeft: at - forward,
+      Home: 0,
+      End: -1,
+    }[event.key];
     if (event.key === 'Escape') close();
     else if (asking !== undefined) return;
     else if (event.key === 'Tab') return close();
@@ -69,6 +77,35 @@
   const isOutside = (target: EventTarget | null): boolean =>
     target instanceof Node && menu?.parentElement?.contains(target) === false;
 </script>
+
+{#snippet entry(item: MenuItem)}
+  {@const checked = item.checked ?? item.isChecked}
+  <button
+    type="button"
+    role={checked === undefined ? 'menuitem' : item.checked === undefined ? 'menuitemcheckbox' : 'menuitemradio'}
+    aria-checked={checked}
+    aria-keyshortcuts={item.shortcut}
+    aria-disabled={item.denied !== undefined}
+    title={item.denied}
+    tabindex="-1"
+    class:severe={item.isSevere}
+    class:denied={item.denied !== undefined}
+    data-testid={item.name}
+    onclick={() => choose(item)}
+  >
+    <Icon name={item.icon} size={20} />
+    <span class="label">
+      {item.label}
+      {#if item.details}<small>{item.details}</small>{/if}
+    </span>
+    {#if item.badge}<span class="badge">{text.controls.badge(item.badge)}</span>{/if}
+    {#if checked}
+      <Icon name="check" size={18} />
+    {:else if item.shortcut}
+      <kbd aria-hidden="true" data-key={item.shortcut}></kbd>
+    {/if}
+  </button>
+{/snippet}
 
 <svelte:window onpointerdown={({ target }) => isOutside(target) && onclose()} />
 
@@ -89,31 +126,11 @@
     <ActionQuestion {item} onanswer={(value) => run(item, value)} oncancel={close} />
   {:else}
     {@render top?.()}
-    {#each items as item (item.name)}
-      <button
-        type="button"
-        role={item.checked === undefined ? 'menuitem' : 'menuitemradio'}
-        aria-checked={item.checked}
-        aria-keyshortcuts={item.shortcut}
-        aria-disabled={item.denied !== undefined}
-        title={item.denied}
-        tabindex="-1"
-        class:severe={item.isSevere}
-        class:denied={item.denied !== undefined}
-        data-testid={item.name}
-        onclick={() => choose(item)}
-      >
-        <Icon name={item.icon} size={20} />
-        <span>{item.label}</span>
-        {#if item.badge}<span class="badge">{text.controls.badge(item.badge)}</span>{/if}
-        {#if item.checked}
-          <Icon name="check" size={18} />
-        {:else if item.shortcut}
-          <kbd aria-hidden="true">
-            {item.shortcut}
-          </kbd>
-        {/if}
-      </button>
+    {#each groupsOf(items) as group, index (index)}
+      <div class="group" role={group.name === undefined ? undefined : 'group'} aria-label={group.name}>
+        {#if headings && group.name !== undefined}<div class="heading" aria-hidden="true">{group.name}</div>{/if}
+        {#each group.items as item (item.name)}{@render entry(item)}{/each}
+      </div>
     {/each}
   {/if}
 </div>
@@ -156,8 +173,39 @@
     outline-offset: -3px;
   }
 
-  span:not(.badge) {
+  /* A mouse needs less room than a finger. */
+  @media (pointer: fine) {
+    button {
+      min-height: 38px;
+    }
+  }
+
+  .group {
+    display: grid;
+  }
+
+  .group:not(:first-child) {
+    margin-top: 0.3rem;
+    padding-top: 0.3rem;
+    border-top: 1px solid var(--line);
+  }
+
+  .heading,
+  small {
+    color: var(--quiet);
+    font-size: 0.8rem;
+  }
+
+  .heading {
+    padding: 0.3rem 0.75rem 0.1rem;
+    font-weight: 600;
+  }
+
+  .label {
+    display: grid;
     flex: 1;
+    padding-block: 0.3rem;
+    overflow-wrap: anywhere;
   }
 
   .severe {
@@ -180,7 +228,12 @@
     text-align: center;
   }
 
+  kbd::after {
+    content: attr(data-key);
+  }
+
   kbd {
+    margin-inline-start: 0.75rem;
     color: var(--quiet);
     font: inherit;
     font-size: 0.86rem;

@@ -3,14 +3,15 @@
   import { text } from '../text';
   import Icon from './Icon.svelte';
   import type { IconName } from './icons';
+  import Tooltip from './Tooltip.svelte';
 
   interface Props {
     icon: IconName;
     /** Describes the button's action. */
     label: string;
     testid: string;
-    shortcut?: string;
-    tone?: 'plain' | 'accent' | 'danger' | 'glass';
+    shortcut?: string | undefined;
+    tone?: 'plain' | 'flat' | 'accent' | 'danger' | 'glass';
     /** Whether the device that the button controls is off. */
     off?: boolean;
     busy?: boolean;
@@ -18,8 +19,9 @@
     denied?: string | undefined;
     /** A number on the button; 0 is not shown. */
     badge?: number;
-    /** Whether the menu of the button is open, if it has one. */
-    expanded?: boolean;
+    hasMenu?: boolean;
+    /** Whether the menu or panel of the button is open, if it has one. */
+    expanded?: boolean | undefined;
     onclick: () => void;
   }
 
@@ -33,9 +35,13 @@
     busy = false,
     denied,
     badge = 0,
+    hasMenu = false,
     expanded,
     onclick,
   }: Props = $props();
+
+  let button: HTMLButtonElement | undefined = $state();
+  const tip = $derived(denied ?? (shortcut === undefined ? label : text.controls.withShortcut(label, shortcut)));
 </script>
 
 <button
@@ -51,15 +57,17 @@
       : text.controls.withBadge(label, badge)}
   aria-keyshortcuts={shortcut}
   aria-busy={busy}
+  aria-haspopup={hasMenu ? 'menu' : undefined}
   aria-expanded={expanded}
   aria-disabled={denied !== undefined}
-  title={denied ?? (shortcut === undefined ? label : text.controls.withShortcut(label, shortcut))}
   data-testid={testid}
+  bind:this={button}
   {onclick}
 >
   <Icon name={icon} size={tone === 'danger' ? 30 : 24} />
-  {#if badge > 0}<span class="badge" aria-hidden="true">{text.controls.badge(badge)}</span>{/if}
+  {#if badge > 0}<span class="badge" data-count={text.controls.badge(badge)}></span>{/if}
 </button>
+{#if button && !expanded}<Tooltip anchor={button} label={tip} />{/if}
 
 <style>
   button {
@@ -76,6 +84,11 @@
     transition:
       background-color 120ms ease,
       color 120ms ease;
+  }
+
+  .flat {
+    border-color: transparent;
+    background: none;
   }
 
   button:hover {
@@ -100,7 +113,7 @@
   }
 
   .danger {
-    width: calc(var(--button, 52px) + 16px);
+    width: var(--leave, 68px);
     border-color: transparent;
     border-radius: 26px;
     background: var(--danger);
@@ -138,8 +151,8 @@
 
   .badge {
     position: absolute;
-    top: -4px;
-    right: -4px;
+    top: -2px;
+    inset-inline-end: -2px;
     min-width: 1.75em;
     padding: 0 0.45em;
     border-radius: 1em;
@@ -150,6 +163,10 @@
     font-weight: 700;
     line-height: 1.75;
     text-align: center;
+  }
+
+  .badge::after {
+    content: attr(data-count);
   }
 
   .accent .badge {

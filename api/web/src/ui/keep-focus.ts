@@ -2,6 +2,15 @@
 
 /** When the focused element is removed, focuses its closest ancestor, unless the focus has moved elsewhere. */
 export function keepFocus(container: HTMLElement): () => void {
+  return watchFocus(container, (restore) => restore());
+}
+
+/** Like `keepFocus`, but for a whole page: it acts last, after the page's parts have had the chance to do better. */
+export function rescueFocus(container: HTMLElement): () => void {
+  return watchFocus(container, (restore) => void setTimeout(restore));
+}
+
+function watchFocus(container: HTMLElement, schedule: (restore: () => void) => void): () => void {
   /** The last focused element and its ancestors, innermost first. */
   let path: HTMLElement[] = [];
   const focused = ({ target }: FocusEvent): void => {
@@ -9,15 +18,21 @@ export function keepFocus(container: HTMLElement): () => void {
     for (let element = target; element instanceof HTMLElement && element !== container; element = element.parentElement)
       path.push(element);
   };
-  const observer = new MutationObserver(() => {
-    const [last] = path;
-    if (last === undefined || last.isConnected || document.activeElement !== document.body) return;
+  const restore = (): void => {
+    if (document.activeElement !== document.body) return;
     const left = path.filter(({ isConnected }) => isConnected);
+    // An element that has only moved, like a tile that changes its place, loses the focus too.
+    if (left[0] === path[0]) return left[0]?.focus({ preventScroll: true });
     // Prefer an ancestor that screen readers can name.
-    const place = left.find((element) => element.matches('article, li, [role], [aria-label]')) ?? left[0] ?? container;
+    const named = left.find((element) => element.matches('article, li, [role]:not([role=status]), [aria-label]'));
+    const place = named ?? container.querySelector('main') ?? left[0] ?? container;
     // Focusable by script, but not by the Tab key.
     place.tabIndex = -1;
     place.focus({ preventScroll: true });
+  };
+  const observer = new MutationObserver((changes) => {
+    const isInPath = (node: Node): boolean => path.includes(node as HTMLElement);
+    if (changes.some(({ removedNodes }) => [...removedNodes].some(isInPath))) schedule(restore);
   });
   container.addEventListener('focusin', focused);
   observer.observe(container, { childList: true, subtree: true });

@@ -5,11 +5,17 @@ export interface MenuItem {
   name: string;
   label: string;
   icon: IconName;
+  /** A second line, which explains the action. */
+  details?: string;
+  /** The translated name of the item's group. Neighbours with the same name form one group. */
+  group?: string;
   shortcut?: string;
   /** A number beside the label; 0 is not shown. */
   badge?: number;
   /** For a radio item: whether it is selected. */
   checked?: boolean;
+  /** For a checkbox item: whether it is on. */
+  isChecked?: boolean;
   /** A destructive action, such as removing a participant. */
   isSevere?: boolean;
   /** Why the action is not allowed now. The item can still be chosen, and then shows the reason. */
@@ -27,4 +33,15 @@ export interface MenuItem {
 /** A menu item that can fail; `ActionMenu` then shows a notice. */
 export interface MenuAction extends MenuItem {
   run: (value: string) => Promise<void> | void;
+}
+
+/** Splits the items wherever the group changes. */
+export function groupsOf(items: readonly MenuItem[]): { name: string | undefined; items: MenuItem[] }[] {
+  const groups: ReturnType<typeof groupsOf> = [];
+  for (const item of items) {
+    const last = groups.at(-1);
+    if (last !== undefined && last.name === item.group) last.items.push(item);
+    else groups.push({ name: item.group, items: [item] });
+  }
+  return groups;
 }

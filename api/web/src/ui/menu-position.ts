@@ -1,12 +1,16 @@
-// Positions menus.
+// Positions menus and tooltips.
 
-/** The distance from the window's edge and from the parent, in pixels. */
+/** The distance from the window's edge and from the anchor, in pixels. */
 const GAP = 8;
 
-/** Places a fixed-position element below its parent, or above it if there is no room, within the visible viewport. */
 export function besideParent(element: HTMLElement): () => void {
+  return beside(element, element.parentElement);
+}
+
+/** Places a fixed-position element below `anchor`, or above it if there is no room, within the visible viewport. */
+export function beside(element: HTMLElement, anchor: HTMLElement | null): () => void {
   const place = (): void => {
-    const at = element.parentElement?.getBoundingClientRect();
+    const at = anchor?.getBoundingClientRect();
     if (at === undefined) return;
     // The visual viewport excludes the area under a phone's keyboard.
     const view = visualViewport ?? { offsetLeft: 0, offsetTop: 0, width: innerWidth, height: innerHeight };
@@ -16,7 +20,7 @@ export function besideParent(element: HTMLElement): () => void {
       view.offsetTop + view.height - height - GAP,
     ];
     const centred = at.left + (at.width - width) / 2;
-    // Near the window's right edge, align the element with its parent's right edge.
+    // Near the window's right edge, align the element with the anchor's right edge.
     const left = centred <= lastLeft ? centred : Math.min(at.right - width, lastLeft);
     const top = at.bottom + GAP <= lastTop ? at.bottom + GAP : Math.min(at.top - height - GAP, lastTop);
     Object.assign(element.style, {

@@ -18,7 +18,7 @@
               <dt>{label}</dt>
               <dd>
                 {#each keys as key, index (key)}
-                  {#if index > 0}<small>{text.shortcuts.or}</small>{/if}<kbd>
+                  {#if index > 0}<small>{text.shortcuts.or}</small>{/if}<kbd dir="ltr">
                     {text.shortcuts.key(key, isMac())}
                   </kbd>
                 {/each}

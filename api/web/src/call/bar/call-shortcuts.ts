@@ -3,51 +3,32 @@ import { toggleAway } from '../../features/participants/away';
 import { text } from '../../text';
 import type { Call } from '../call.svelte';
 import { PANELS } from '../panels/panels';
-import type { ShortcutGroup } from './shortcuts';
+import { focusRegion } from '../regions';
+import { toggleCamera, toggleFullScreen, toggleMenu, toggleMic, toggleScreen } from './actions';
+import type { Shortcut, ShortcutGroup } from './shortcuts';
 
-interface Actions {
-  toggleMic: () => void;
-  toggleCamera: () => void;
-  toggleScreen: () => void;
-  chooseLayout: () => void;
-  /** Undefined if the browser has no full-screen mode. */
-  toggleFullScreen: (() => void) | undefined;
-  showShortcuts: () => void;
-  showBreakouts: () => void;
-  showWhiteboards: () => void;
-  showRecording: () => void;
-}
+const { shortcuts: labels } = text;
 
-export function callShortcuts(call: Call, actions: Actions): ShortcutGroup[] {
-  const { shortcuts: labels } = text;
-  const { toggleFullScreen } = actions;
-  const isMuted = (): boolean => call.devices.media.microphone !== undefined && !call.devices.media.micOn;
-  let talks = false;
-  const talk = (on: boolean): void => {
-    // Push-to-talk does nothing if the user is already unmuted.
-    if (on ? !isMuted() || !call.permissions.allows('unmute') : !talks) return;
-    talks = on;
-    // Push-to-talk is temporary, so it is not saved as a preference.
-    void call.devices.setMic(on);
-  };
+export function callShortcuts(call: Call): ShortcutGroup[] {
+  const open = (dialog: Call['openDialog']) => () => void (call.openDialog = dialog);
   return [
     {
       title: labels.groups.devices,
       shortcuts: [
-        { keys: ['M', 'Ctrl+D'], label: labels.toggleMic, run: actions.toggleMic },
-        { keys: ['Space'], label: labels.talk, run: () => talk(true), release: () => talk(false) },
-        { keys: ['V', 'Ctrl+E'], label: labels.toggleCamera, run: actions.toggleCamera },
+        { keys: ['M', 'Ctrl+D'], label: labels.toggleMic, run: () => toggleMic(call) },
+        pushToTalk(call),
+        { keys: ['V', 'Ctrl+E'], label: labels.toggleCamera, run: () => toggleCamera(call) },
       ],
     },
     {
       title: labels.groups.meeting,
       shortcuts: [
-        { keys: ['S'], label: labels.toggleScreen, run: actions.toggleScreen },
+        { keys: ['S'], label: labels.toggleScreen, run: () => toggleScreen(call) },
         { keys: ['H'], label: labels.toggleHand, run: call.reactions.toggleHand },
         { keys: ['B'], label: labels.toggleAway, run: () => void toggleAway(call.meeting, call.devices) },
-        { keys: ['D'], label: text.whiteboards.title, run: actions.showWhiteboards },
-        { keys: ['R'], label: text.breakouts.title, run: actions.showBreakouts },
-        { keys: ['O'], label: text.recording.title, run: actions.showRecording },
+        { keys: ['D'], label: text.whiteboards.title, run: open('whiteboards') },
+        { keys: ['R'], label: text.breakouts.title, run: open('breakouts') },
+        { keys: ['O'], label: text.recording.title, run: open('recording') },
       ],
     },
     {
@@ -61,11 +42,26 @@ export function callShortcuts(call: Call, actions: Actions): ShortcutGroup[] {
     {
       title: labels.groups.view,
       shortcuts: [
-        { keys: ['W'], label: labels.chooseLayout, run: actions.chooseLayout },
+        { keys: ['W'], label: labels.chooseLayout, run: () => toggleMenu(call, 'layout') },
         { keys: ['L'], label: labels.toggleCaptions, run: call.captions.toggle },
-        ...(toggleFullScreen === undefined ? [] : [{ keys: ['F'], label: labels.fullScreen, run: toggleFullScreen }]),
-        { keys: ['?'], label: labels.show, run: actions.showShortcuts },
+        ...(document.fullscreenEnabled ? [{ keys: ['F'], label: labels.fullScreen, run: toggleFullScreen }] : []),
+        { keys: ['F6'], label: labels.nextRegion, run: () => focusRegion(1) },
+        { keys: ['Shift+F6'], label: labels.previousRegion, run: () => focusRegion(-1) },
+        { keys: ['?'], label: labels.show, run: open('shortcuts') },
       ],
     },
-  ].filter(({ shortcuts }) => shortcuts.length > 0);
+  ];
+}
+
+function pushToTalk({ devices, permissions }: Call): Shortcut {
+  const isMuted = (): boolean => devices.media.microphone !== undefined && !devices.media.micOn;
+  let talks = false;
+  const talk = (on: boolean): void => {
+    // Push-to-talk does nothing if the user is already unmuted.
+    if (on ? !isMuted() || !permissions.allows('unmute') : !talks) return;
+    talks = on;
+    // Push-to-talk is temporary, so it is not saved as a preference.
+    void devices.setMic(on);
+  };
+  return { keys: ['Space'], label: labels.talk, run: () => talk(true), release: () => talk(false) };
 }

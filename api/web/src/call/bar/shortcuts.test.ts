@@ -27,4 +27,7 @@ it('distinguishes shortcuts with a modifier, which are those of the browser othe
   expect(isPressed('Ctrl+D', press('d'))).toBe(false);
   expect(isPressed('C', press('c', { ctrlKey: true }))).toBe(false);
   expect(isPressed('C', press('c', { altKey: true }))).toBe(false);
+  expect(isPressed('F6', press('F6'))).toBe(true);
+  expect(isPressed('F6', press('F6', { shiftKey: true }))).toBe(false);
+  expect(isPressed('Shift+F6', press('F6', { shiftKey: true }))).toBe(true);
 });

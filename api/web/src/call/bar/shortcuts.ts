@@ -1,7 +1,7 @@
-// Keyboard shortcuts. Single keys are ignored while the user types or draws; Ctrl and ⌘ shortcuts always work.
+// Keyboard shortcuts. Single keys are ignored while the user types or draws; Ctrl, ⌘ and F6 always work.
 
 export interface Shortcut {
-  /** Each key is an upper-case character or `Space`, with an optional `Ctrl+` prefix (also ⌘ on a Mac). */
+  /** Each key is an upper-case character with an optional `Ctrl+` (also ⌘ on a Mac), `Space`, `F6` or `Shift+F6`. */
   keys: readonly string[];
   /** The description in the shortcuts dialog. */
   label: string;
@@ -50,7 +50,7 @@ export function useShortcuts(shortcuts: readonly Shortcut[]): () => void {
   };
   const onChord = (event: KeyboardEvent): void => {
     // On a Mac, leave Ctrl+D and Ctrl+E to text fields, where they are editing commands.
-    const isChord = event.metaKey || (event.ctrlKey && !(isMac() && isBusy(event.target)));
+    const isChord = event.key === 'F6' || event.metaKey || (event.ctrlKey && !(isMac() && isBusy(event.target)));
     const shortcut = isChord ? find(event) : undefined;
     if (shortcut === undefined) return;
     // Otherwise, Ctrl+D would also duplicate the whiteboard's selection.
@@ -84,6 +84,7 @@ export function isPressed(
   const withControl = key.startsWith('Ctrl+');
   if (event.altKey || withControl !== (event.ctrlKey || event.metaKey) || (withControl && event.shiftKey)) return false;
   const name = withControl ? key.slice('Ctrl+'.length) : key;
+  if (event.key === 'F6') return name === (event.shiftKey ? 'Shift+F6' : 'F6');
   if (name === 'Space') return event.key === ' ';
   // On non-Latin keyboard layouts, use the key's physical position.
   const isLatin = event.key.charCodeAt(0) < 0x80;

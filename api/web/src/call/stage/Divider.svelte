@@ -25,12 +25,14 @@
   function moveDrag(event: PointerEvent): void {
     const page = line?.parentElement?.getBoundingClientRect();
     if (!dragged || page === undefined) return;
-    const distance = isFlat ? event.clientY - page.top - area.top : event.clientX - page.left - area.left;
+    const fromStart = document.dir === 'rtl' ? page.right - event.clientX : event.clientX - page.left;
+    const distance = isFlat ? event.clientY - page.top - area.top : fromStart - area.left;
     onshare((distance - GAP / 2) / length);
   }
 
   function onkeydown(event: KeyboardEvent): void {
-    const step = { ArrowLeft: -STEP, ArrowUp: -STEP, ArrowRight: STEP, ArrowDown: STEP }[event.key];
+    const forward = document.dir === 'rtl' && !isFlat ? -STEP : STEP;
+    const step = { ArrowLeft: -forward, ArrowUp: -STEP, ArrowRight: forward, ArrowDown: STEP }[event.key];
     if (step === undefined) return;
     event.preventDefault();
     onshare(divider.share + step);
@@ -49,7 +51,7 @@
   aria-valuemax="100"
   aria-valuenow={Math.round(divider.share * 100)}
   data-testid="divider-{divider.name}"
-  style:left="{isFlat ? area.left : area.left + at - 12}px"
+  style:inset-inline-start="{isFlat ? area.left : area.left + at - 12}px"
   style:top="{isFlat ? area.top + at - 12 : area.top}px"
   style:width="{isFlat ? area.width : 24}px"
   style:height="{isFlat ? 24 : area.height}px"

@@ -19,8 +19,8 @@
     mid: string;
     /** The position of the tile; undefined while the slot is empty. */
     rect: Rect | undefined;
-    /** Shows the whole picture instead of cropping it to the tile. */
-    contain: boolean;
+    /** For a shared screen, the position of the picture in the tile. Other videos are cropped to the tile. */
+    picture: Rect | undefined;
     /** The slot is about to switch to another source. */
     frozen: boolean;
     /** The video element may already show the next source. */
@@ -35,7 +35,7 @@
     participantinframe: (rtpTimestamp: number | undefined) => string | undefined;
   }
 
-  let { stream, mid, rect, contain, frozen, uncertain, onratio, onframe, participant, participantinframe }: Props =
+  let { stream, mid, rect, picture, frozen, uncertain, onratio, onframe, participant, participantinframe }: Props =
     $props();
 
   let video: HTMLVideoElement | undefined = $state();
@@ -110,10 +110,14 @@
 
 <div
   class="slot"
-  style:left="{rect?.left ?? 0}px"
+  style:inset-inline-start="{rect?.left ?? 0}px"
   style:top="{rect?.top ?? 0}px"
   style:width="{rect?.width ?? 16}px"
   style:height="{rect?.height ?? 9}px"
+  class:screen={picture !== undefined}
+  style:--picture={picture && `${picture.top}px auto auto ${picture.left}px`}
+  style:--width={picture && `${picture.width}px`}
+  style:--height={picture && `${picture.height}px`}
 >
   <video
     bind:this={video}
@@ -124,14 +128,8 @@
     data-slot-mid={mid}
     onresize={({ currentTarget }) => onratio(currentTarget.videoWidth / currentTarget.videoHeight)}
     class:transparent={rect === undefined || covered}
-    class:contain
   ></video>
-  <canvas
-    bind:this={canvas}
-    aria-hidden="true"
-    data-copy-of={mid}
-    class:hidden={rect === undefined || !covered}
-    class:contain
+  <canvas bind:this={canvas} aria-hidden="true" data-copy-of={mid} class:hidden={rect === undefined || !covered}
   ></canvas>
 </div>
 
@@ -152,7 +150,16 @@
     object-fit: cover;
   }
 
-  .contain {
+  .screen {
+    overflow: hidden;
+    border-radius: var(--radius-m);
+  }
+
+  .screen > * {
+    inset: var(--picture);
+    width: var(--width);
+    height: var(--height);
+    border-radius: 0;
     object-fit: contain;
   }
 

@@ -1,33 +1,38 @@
 <script lang="ts">
   // The visible tiles in three layers: backgrounds, the videos of the slots, and names. All use the same rectangles.
   import { raisedHands } from '@plenary/client';
-  import { SvelteMap } from 'svelte/reactivity';
 
   import { isAway } from '../../features/participants/away';
-  import Annotation from '../../features/whiteboards/Annotation.svelte';
   import WhiteboardTile from '../../features/whiteboards/WhiteboardTile.svelte';
   import type { Call } from '../call.svelte';
   import ParticipantMenu from '../ParticipantMenu.svelte';
-  import type { Arrangement } from './arrangement';
   import Divider from './Divider.svelte';
-  import type { Area } from './layout';
+  import Maximized from './Maximized.svelte';
+  import MirrorCover from './MirrorCover.svelte';
+  import ScreenLayer from './ScreenLayer.svelte';
   import SlotVideo from './SlotVideo.svelte';
+  import type { StageLayout } from './stage-layout.svelte';
   import { followTouches } from './stage-touches';
   import TileBackground from './TileBackground.svelte';
   import TileOverlay from './TileOverlay.svelte';
   import type { Tile } from './tiles';
   import { audioNotice, videoNotice } from './unavailable';
+  import { zoomedPicture } from './zoom';
 
-  let { call, arrangement, onarea }: { call: Call; arrangement: Arrangement; onarea: (area: Area) => void } = $props();
+  let { call, layout }: { call: Call; layout: StageLayout } = $props();
+
+  /** The width in pixels of the buttons on a shared screen. */
+  const ZOOM_BUTTONS_PX = 172;
 
   const { whiteboards, devices, roster, permissions, notices } = $derived(call);
+  const { arrangement } = $derived(layout);
 
   let stage: HTMLDivElement | undefined = $state();
   $effect(() => {
     const element = stage;
     if (element === undefined) return;
     const observer = new ResizeObserver(([entry]) => {
-      if (entry !== undefined) onarea({ width: entry.contentRect.width, height: entry.contentRect.height });
+      if (entry !== undefined) layout.area = { width: entry.contentRect.width, height: entry.contentRect.height };
     });
     observer.observe(element);
     return () => observer.disconnect();
@@ -60,18 +65,22 @@
     new Map(
       tiles.flatMap((tile, index) => {
         const key = tile.self ? undefined : call.slotOf(tile.participant, tile.source);
-        return key === undefined ? [] : [[key, { rect: rects[index], contain: tile.source === 'screen' }] as const];
+        const rect = rects[index];
+        if (key === undefined || rect === undefined) return [];
+        const picture =
+          tile.source === 'screen' ? zoomedPicture(rect, layout.ratioOf(tile), call.view.zoomOf(tile.key)) : undefined;
+        return [[key, { rect, picture }] as const];
       }),
     ),
   );
-  /** The aspect ratios of the videos: remote ones by slot key, local ones by tile key. */
-  const ratios = new SvelteMap<string, number>();
-  const ratioOf = ({ key, self, participant, source }: Tile): number | undefined =>
-    ratios.get(self ? key : (call.slotOf(participant, source) ?? ''));
 
-  function ownVideo({ self, source }: Tile): MediaStreamTrack | undefined {
-    if (!self) return undefined;
-    return source === 'screen' ? devices.screen.video : devices.media.cameraOn ? devices.media.camera : undefined;
+  /** The user's own screen, if they want to see it although it shows this page. */
+  let revealed = $state.raw<MediaStreamTrack | undefined>();
+  /** A whole monitor usually shows this page. The browser doesn't offer this tab, and doesn't say which window it is. */
+  function isMirror({ self, source, participant }: Tile): boolean {
+    const { video } = devices.screen;
+    if (!self || source !== 'screen' || video === revealed) return false;
+    return video?.getSettings().displaySurface === 'monitor' && whiteboards.annotationOf(participant) === undefined;
   }
 
   const hands = $derived(raisedHands(roster.participants));
@@ -86,8 +95,8 @@
         {tile}
         {rect}
         raised={isRaised(tile.self)}
-        video={ownVideo(tile)}
-        onratio={(ratio) => ratios.set(tile.key, ratio)}
+        video={isMirror(tile) ? undefined : layout.ownVideo(tile)}
+        onratio={(ratio) => layout.setRatio(tile.key, ratio)}
       />
     {/if}
   {/each}
@@ -97,10 +106,10 @@
         stream={slot.stream}
         mid={slot.mid}
         rect={placements.get(slot.key)?.rect}
-        contain={placements.get(slot.key)?.contain ?? false}
+        picture={placements.get(slot.key)?.picture}
         frozen={slots.get(slot.key)?.frozen ?? false}
         uncertain={slots.get(slot.key)?.uncertain ?? false}
-        onratio={(ratio) => ratios.set(slot.key, ratio)}
+        onratio={(ratio) => layout.setRatio(slot.key, ratio)}
         onframe={(rtpTimestamp) => call.frameShown(slot.key, rtpTimestamp)}
         participant={slots.get(slot.key)?.shown?.participant}
         participantinframe={(rtpTimestamp) => call.meeting.received.participantInFrame(slot.key, rtpTimestamp)}
@@ -118,7 +127,7 @@
         {rect}
         name={call.titleOf(tile)}
         raised={isRaised(tile.self)}
-        covered={tile.self ? 0 : covered}
+        covered={tile.self ? 0 : tile.source === 'screen' ? Math.min(ZOOM_BUTTONS_PX, rect.width / 2) : covered}
         speaking={tile.source === 'camera' && roster.speakers.includes(tile.participant)}
         handPlace={tile.source === 'camera' ? hands.findIndex(({ id }) => id === tile.participant) + 1 : 0}
         role={tile.source === 'camera' ? member?.role : undefined}
@@ -130,17 +139,10 @@
         touched={touched === tile.key}
       >
         {#snippet layer()}
-          {#if tile.source === 'screen'}
-            <Annotation
-              {whiteboards}
-              {roster}
-              {permissions}
-              {notices}
-              participant={tile.participant}
-              name={call.titleOf(tile)}
-              {rect}
-              ratio={ratioOf(tile)}
-            />
+          {#if isMirror(tile)}
+            <MirrorCover onshow={() => (revealed = devices.screen.video)} />
+          {:else if tile.source === 'screen'}
+            <ScreenLayer {call} {tile} {rect} ratio={layout.ratioOf(tile)} />
           {/if}
         {/snippet}
         {#if member}<ParticipantMenu {call} {member} />{/if}
@@ -151,12 +153,14 @@
     <Divider {divider} onshare={(share) => call.view.setShare(divider.name, share)} />
   {/each}
 </div>
+{#if arrangement.isMaximized}<Maximized onexit={() => (call.view.maximized = undefined)} />{/if}
 
 <style>
   .stage {
     position: relative;
-    width: 100%;
-    height: 100%;
+    flex: 1;
+    min-width: 0;
+    min-height: 0;
     overflow: hidden;
     /* Allow only pinch zoom, so that swipes reach our handler instead of the browser. */
     touch-action: pinch-zoom;

@@ -26,7 +26,7 @@
 <div
   class="tile"
   class:raised
-  style:left="{rect.left}px"
+  style:inset-inline-start="{rect.left}px"
   style:top="{rect.top}px"
   style:width="{rect.width}px"
   style:height="{rect.height}px"

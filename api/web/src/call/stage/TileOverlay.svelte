@@ -13,7 +13,7 @@
     rect: Rect;
     /** Whether the tile floats in the corner of another tile. */
     raised: boolean;
-    /** The width in pixels of the corner tile that overlaps this tile, including its margin; 0 if there is none. */
+    /** The width in pixels that the corner tile or buttons cover beside the name, including their margin. */
     covered: number;
     speaking: boolean;
     /** The raised hand's position in the queue, starting at 1; 0 if it is not raised. */
@@ -74,7 +74,7 @@
   data-key={tile.key}
   data-participant={tile.participant}
   data-source={tile.source}
-  style:left="{rect.left}px"
+  style:inset-inline-start="{rect.left}px"
   style:top="{rect.top}px"
   style:width="{rect.width}px"
   style:height="{rect.height}px"
@@ -90,6 +90,7 @@
     {#if handPlace > 0}
       <span
         class="hand"
+        role="img"
         data-testid="hand-badge"
         title={text.hands.place(handPlace)}
         aria-label={text.hands.place(handPlace)}
@@ -98,11 +99,11 @@
       </span>
     {/if}
   </div>
-  <div class="bottom" style:right="{covered + 6}px">
+  <div class="bottom" style:inset-inline-end="{covered + 6}px">
     <span class="label" data-testid="label">
       {#if tile.muted && tile.source === 'camera'}<Icon name="mic-off" size={16} />{/if}
       {#if pinned}<Icon name="pin" size={16} />{:else if spotlighted}<Icon name="spotlight" size={16} />{/if}
-      <span class="truncate">{title}</span>
+      <span class="truncate" dir="auto">{title}</span>
     </span>
     {#if shownRole && !raised}<span class="role" data-testid="role">{shownRole}</span>{/if}
   </div>
@@ -141,7 +142,7 @@
   .bottom {
     position: absolute;
     bottom: 6px;
-    left: 6px;
+    inset-inline-start: 6px;
     display: flex;
     flex-wrap: wrap;
     align-items: center;
@@ -150,6 +151,7 @@
     /* The name has priority: a role that doesn't fit wraps to a second line, which is clipped. */
     height: 1.6rem;
     overflow: hidden;
+    pointer-events: none;
   }
 
   .label {
@@ -179,7 +181,7 @@
     position: absolute;
     z-index: 1;
     top: 6px;
-    right: 6px;
+    inset-inline-end: 6px;
     display: flex;
     align-items: flex-start;
     gap: 6px;
@@ -224,7 +226,7 @@
     position: absolute;
     z-index: 1;
     top: 8px;
-    left: 8px;
+    inset-inline-start: 8px;
     display: flex;
     max-width: calc(100% - 16px);
     align-items: center;

@@ -18,7 +18,18 @@ function meeting(people: number, sharing: string[] = [], change: Partial<Wanted>
     tracks: sharing.includes(id) ? [{ source: 'screen' }] : [],
   });
   const tiles = tilesOf(participantsOf(ids.map(member)), 'me');
-  return { tiles, layout: 'auto', large: [], speaker: undefined, recent: [], page: 0, shares: {}, ...change };
+  return {
+    tiles,
+    layout: 'auto',
+    large: [],
+    speaker: undefined,
+    recent: [],
+    page: 0,
+    shares: {},
+    maximized: undefined,
+    ratioOf: () => 16 / 9,
+    ...change,
+  };
 }
 
 const size = ({ width, height }: Rect): number => width * height;
@@ -74,6 +85,20 @@ it('shows two people as a pair, unless somebody wants it otherwise', () => {
     pair: false,
     tiles: [{ key: 'me/camera' }, { key: 'p0/camera' }],
   });
+});
+
+it('puts two people in a grid where a pair would leave the stage half empty', () => {
+  const portrait = { ratioOf: () => 9 / 16 };
+  expect(arrange(meeting(1), PHONE).pair).toBe(false);
+  expect(arrange(meeting(1, [], portrait), WIDE).pair).toBe(false);
+  expect(arrange(meeting(1, [], portrait), PHONE).pair).toBe(true);
+  expect(arrange(meeting(1, [], { ratioOf: () => undefined }), PHONE).pair).toBe(true);
+});
+
+it('gives a screen most of a phone, and all of it when maximized', () => {
+  expect(arrange(meeting(3, ['p1']), PHONE).rects[0]?.height).toBeGreaterThan(PHONE.height * 0.65);
+  expect(arrange(meeting(3, ['p1'], { maximized: 'p1/screen' }), PHONE).rects).toEqual([{ left: 0, top: 0, ...PHONE }]);
+  expect(arrange(meeting(3, [], { maximized: 'p1/screen' }), PHONE).isMaximized).toBe(false);
 });
 
 it('shows the speaker large, and never ourselves', () => {

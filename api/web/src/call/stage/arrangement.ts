@@ -1,5 +1,17 @@
 // The layouts of a call: the visible tiles, with their sizes and positions. Pure.
-import { divide, GAP, gridCapacity, gridIn, isPortrait, pairLayout, type Area, type Rect } from './layout';
+import {
+  cameraShape,
+  divide,
+  GAP,
+  gridCapacity,
+  gridIn,
+  isPortrait,
+  pairLayout,
+  WIDESCREEN,
+  type Area,
+  type Rect,
+  type Shape,
+} from './layout';
 import { MAX_TILES, pageOf, withSpeakers, type Tile } from './tiles';
 
 /**
@@ -22,9 +34,9 @@ export type Shares = Partial<Record<DividerName, number | undefined>>;
 
 /** The default divider positions, for landscape and portrait areas. */
 const SHARES: Record<DividerName, [wide: number, tall: number]> = {
-  screens: [0.78, 0.55],
-  side: [0.64, 0.5],
-  large: [0.78, 0.68],
+  screens: [0.8, 0.7],
+  side: [0.64, 0.62],
+  large: [0.78, 0.55],
 };
 
 /** A movable line between two parts of the stage. */
@@ -43,6 +55,8 @@ export interface Arrangement {
   rects: Rect[];
   /** Whether this is a one-to-one call, with a small local tile in the corner of the remote tile. */
   pair: boolean;
+  /** Whether one shared screen has the whole window. */
+  isMaximized: boolean;
   dividers: Divider[];
   page: number;
   pages: number;
@@ -59,15 +73,23 @@ export interface Wanted {
   recent: readonly string[];
   page: number;
   shares: Shares;
+  /** The key of the only tile to show. */
+  maximized: string | undefined;
+  /** The aspect ratio of a tile's video; undefined if the tile shows none. */
+  ratioOf: (tile: Tile) => number | undefined;
 }
 
 /** Small tiles beside a screen and large tiles are dropped unless this many fit, to avoid pages with one person. */
 const MIN_BESIDE = 4;
 
 export function arrange(wanted: Wanted, area: Area): Arrangement {
-  const pair = pairOf(wanted);
-  if (pair !== undefined) return { tiles: pair, rects: pairLayout(area), pair: true, dividers: [], page: 0, pages: 1 };
   const page = { left: 0, top: 0, ...area };
+  const plain = { pair: false, isMaximized: false, dividers: [], page: 0, pages: 1 };
+  const maximized = wanted.tiles.find(({ key }) => key === wanted.maximized);
+  if (maximized !== undefined) return { ...plain, tiles: [maximized], rects: [page], isMaximized: true };
+  const [other, own] = pairOf(wanted) ?? [];
+  const pair = other && own && pairLayout(area, wanted.ratioOf(other), wanted.ratioOf(own));
+  if (pair !== undefined) return { ...plain, tiles: wanted.tiles, rects: pair, pair: true };
   let groups = groupsOf(wanted);
   let { parts, dividers } = place(groups, page, wanted.shares);
   const [, , third] = parts;
@@ -86,10 +108,19 @@ export function arrange(wanted: Wanted, area: Area): Arrangement {
   const rects = [...fixed.map(({ tiles }) => tiles), shown.tiles].flatMap((tiles, index) => {
     const at = parts[index];
     if (at === undefined) return [];
-    // A whiteboard has no fixed aspect ratio.
-    return tiles.length === 1 && tiles[0]?.whiteboard !== undefined ? [at] : gridIn(at, tiles.length);
+    // A lone screen takes its whole part, which is the room for zooming. A whiteboard has no fixed shape anyway.
+    if (tiles.length === 1 && tiles[0]?.source === 'screen') return [at];
+    return gridIn(
+      at,
+      tiles.map((tile) => shapeOf(tile, wanted.ratioOf(tile))),
+    );
   });
-  return { tiles: [...first, ...shown.tiles], rects, pair: false, dividers, page: shown.page, pages: shown.pages };
+  return { ...plain, tiles: [...first, ...shown.tiles], rects, dividers, page: shown.page, pages: shown.pages };
+}
+
+/** A screen is never cropped, so its tile has exactly its shape. */
+function shapeOf({ source }: Tile, ratio = WIDESCREEN): Shape {
+  return source === 'screen' ? { min: ratio, max: ratio } : cameraShape(ratio);
 }
 
 /** The speakers kept on the first page. Small pages keep only the active speaker, so that few tiles move. */

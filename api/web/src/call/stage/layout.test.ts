@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 
-import { divide, GAP, gridCapacity, gridLayout, pairLayout, pictureIn, type Rect } from './layout';
+import { cameraShape, divide, GAP, gridCapacity, gridLayout, pairLayout, type Rect, type Shape } from './layout';
 
 function overlap(a: Rect, b: Rect): boolean {
   return a.left < b.left + b.width && b.left < a.left + a.width && a.top < b.top + b.height && b.top < a.top + a.height;
 }
+
+const cameras = (count: number): Shape[] => Array.from({ length: count }, () => cameraShape());
 
 describe('gridLayout', () => {
   it.each([1, 2, 3, 4, 5, 7, 9, 12, 16, 25])('lays out %i tiles inside the area without overlap', (count) => {
@@ -13,7 +15,7 @@ describe('gridLayout', () => {
       { width: 360, height: 640 },
       { width: 700, height: 700 },
     ]) {
-      const rects = gridLayout(count, area);
+      const rects = gridLayout(cameras(count), area);
       expect(rects).toHaveLength(count);
       for (const rect of rects) {
         expect(rect.left).toBeGreaterThanOrEqual(0);
@@ -27,14 +29,46 @@ describe('gridLayout', () => {
   });
 
   it('puts tiles side by side on a wide stage and one above the other on a narrow one', () => {
-    const [wideA, wideB] = gridLayout(2, { width: 1200, height: 500 });
+    const [wideA, wideB] = gridLayout(cameras(2), { width: 1200, height: 500 });
     expect(wideA?.top).toBe(wideB?.top);
-    const [tallA, tallB] = gridLayout(2, { width: 360, height: 700 });
+    const [tallA, tallB] = gridLayout(cameras(2), { width: 360, height: 700 });
     expect(tallA?.left).toBe(tallB?.left);
   });
 
+  it('shows at least three quarters of every camera, whatever their number and shapes', () => {
+    const areas = [
+      { width: 1400, height: 760 },
+      { width: 370, height: 730 },
+      { width: 820, height: 280 },
+    ];
+    for (const mix of [[16 / 9], [9 / 16], [16 / 9, 9 / 16, 4 / 3]]) {
+      for (let count = 1; count <= 25; count++) {
+        const ratios = Array.from({ length: count }, (_, index) => mix[index % mix.length] ?? 1);
+        for (const area of areas) {
+          const rects = gridLayout(ratios.map(cameraShape), area);
+          for (const [index, rect] of rects.entries()) {
+            const change = rect.width / rect.height / (ratios[index] ?? 1);
+            // Sizes are rounded down to whole pixels.
+            expect(Math.min(change, 1 / change)).toBeGreaterThan(0.73);
+            expect(rect.left + rect.width).toBeLessThanOrEqual(area.width + 1);
+            expect(rects.slice(0, index).some((one) => overlap(one, rect))).toBe(false);
+          }
+        }
+      }
+    }
+  });
+
+  it('shows three people in two rows of uncropped pictures', () => {
+    const rects = gridLayout(cameras(3), { width: 1400, height: 760 });
+    expect(rects.map(({ top, width, height }) => [top, width, height])).toEqual([
+      [0, 666, 375],
+      [0, 666, 375],
+      [385, 666, 375],
+    ]);
+  });
+
   it('centres a last row that is not full', () => {
-    const rects = gridLayout(5, { width: 1280, height: 640 });
+    const rects = gridLayout(cameras(5), { width: 1280, height: 640 });
     const last = rects.slice(3);
     const left = last[0]?.left ?? 0;
     const right = 1280 - ((last[1]?.left ?? 0) + (last[1]?.width ?? 0));
@@ -42,8 +76,8 @@ describe('gridLayout', () => {
   });
 
   it('is empty without tiles or without room', () => {
-    expect(gridLayout(0, { width: 100, height: 100 })).toEqual([]);
-    expect(gridLayout(3, { width: 0, height: 100 })).toEqual([]);
+    expect(gridLayout(cameras(0), { width: 100, height: 100 })).toEqual([]);
+    expect(gridLayout(cameras(3), { width: 0, height: 100 })).toEqual([]);
   });
 });
 
@@ -69,14 +103,9 @@ it('puts as many tiles into an area as can be recognised', () => {
 });
 
 it('puts us in the corner of the other participant', () => {
-  const [large, small] = pairLayout({ width: 1280, height: 640 });
+  const [large, small] = pairLayout({ width: 1280, height: 640 }, 16 / 9, 16 / 9) ?? [];
   if (large === undefined || small === undefined) throw new Error('two rectangles');
   expect(small.left + small.width).toBeLessThan(large.left + large.width);
   expect(small.top + small.height).toBeLessThan(large.top + large.height);
   expect(small.width).toBeLessThan(large.width / 2);
-});
-
-it('finds the picture in a tile with another aspect ratio', () => {
-  expect(pictureIn({ width: 400, height: 300 }, 16 / 9)).toEqual({ left: 0, top: 38, width: 400, height: 225 });
-  expect(pictureIn({ width: 400, height: 300 }, 1)).toEqual({ left: 50, top: 0, width: 300, height: 300 });
 });

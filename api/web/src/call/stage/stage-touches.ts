@@ -31,7 +31,8 @@ export function followTouches(stage: HTMLElement, { ontouch, onpin, onpage }: Ha
       const [x, y] = [event.clientX - from.clientX, event.clientY - from.clientY];
       from = undefined;
       const tile = tileAt(event);
-      if (Math.abs(x) > SWIPE_PX && Math.abs(x) > 2 * Math.abs(y)) onpage(x < 0 ? 1 : -1);
+      if (!isZoomed(event) && Math.abs(x) > SWIPE_PX && Math.abs(x) > 2 * Math.abs(y))
+        onpage(x < 0 === (document.dir !== 'rtl') ? 1 : -1);
       else if (tile !== undefined && Math.hypot(x, y) < SWIPE_PX / 4) touched = tile;
     },
     { signal },
@@ -62,7 +63,12 @@ function tileAt(event: Event): string | undefined {
   return event.target.closest<HTMLElement>('[data-testid=tile]')?.dataset['key'];
 }
 
-function isControl({ target }: Event): boolean {
+/** On a zoomed screen, a swipe moves the picture. */
+function isZoomed({ target }: Event): boolean {
+  return target instanceof Element && target.closest('[data-zoomed]') !== null;
+}
+
+export function isControl({ target }: Event): boolean {
   return (
     target instanceof Element &&
     target.closest('button, [role=menu], [role=dialog], [role=slider], [data-drawable]') !== null

@@ -1,7 +1,8 @@
-// The local view of a call: layout, pins and active speaker.
+// The local view of a call: layout, pins, zoom and active speaker.
 import { loadPrefs, savePrefs } from '../../devices/prefs';
 import { ActiveSpeaker } from './active-speaker';
 import type { DividerName, LayoutName, Shares } from './arrangement';
+import { WHOLE, type Zoom } from './zoom';
 
 /** How many recent speakers are kept on the first page. */
 const RECENT_SPEAKERS = 5;
@@ -11,12 +12,16 @@ export class View {
   /** The keys of the pinned tiles, in order. */
   pins = $state.raw<readonly string[]>([]);
   shares = $state.raw<Shares>(loadPrefs().shares);
+  /** The key of the shared screen that has the whole window. */
+  maximized = $state<string | undefined>();
   /** The requested page, counted from 0. */
   page = $state(0);
   /** The active or most recent speaker; never the local participant. */
   speaker = $state<string | undefined>();
   /** Recent speakers, each at a stable index. */
   recent = $state.raw<readonly string[]>([]);
+  /** The zoom of shared screens, by tile key. */
+  #zooms = $state.raw<Partial<Record<string, Zoom>>>({});
   readonly #active = new ActiveSpeaker();
   /** The participants in `recent`, least recent speaker first. */
   #bySilence: string[] = [];
@@ -34,6 +39,20 @@ export class View {
 
   togglePin(tile: string): void {
     this.pins = this.isPinned(tile) ? this.pins.filter((pin) => pin !== tile) : [...this.pins, tile];
+  }
+
+  zoomOf(tile: string): Zoom {
+    return this.#zooms[tile] ?? WHOLE;
+  }
+
+  setZoom(tile: string, zoom: Zoom): void {
+    if (zoom !== this.zoomOf(tile)) this.#zooms = { ...this.#zooms, [tile]: zoom };
+  }
+
+  /** Forgets how a screen was shown, so that the participant's next screen starts whole and in its usual place. */
+  forgetScreen(tile: string): void {
+    this.setZoom(tile, WHOLE);
+    if (this.maximized === tile) this.maximized = undefined;
   }
 
   /** Moves a divider, or resets it if `share` is undefined. */

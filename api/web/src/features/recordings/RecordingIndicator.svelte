@@ -45,7 +45,7 @@
     flex: 0 1 auto;
     align-items: center;
     gap: 0.45rem;
-    min-height: 36px;
+    min-height: var(--indicator, 36px);
     padding: 0.1rem 0.8rem;
     border: 1px solid var(--line);
     border-radius: 18px;

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The drawing layer over a shared screen, aligned with its video. The tools are in `DrawingTools.svelte`.
-  import { pictureIn, type Rect } from '../../call/stage/layout';
+  import type { Rect } from '../../call/stage/layout';
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import type { Notices } from '../../ui/notices.svelte';
@@ -20,11 +20,11 @@
     name: string;
     /** The tile's rectangle. */
     rect: Rect;
-    /** The video's aspect ratio, once known. */
-    ratio: number | undefined;
+    /** The video's rectangle, relative to the tile. */
+    picture: Rect;
   }
 
-  let { whiteboards, roster, permissions, notices, participant, name, rect, ratio }: Props = $props();
+  let { whiteboards, roster, permissions, notices, participant, name, rect, picture }: Props = $props();
 
   /** The minimum tile width at which the button's label fits beside the tile's menu. */
   const BUTTON_PX = 420;
@@ -33,7 +33,6 @@
   const annotation = $derived(whiteboards.annotationOf(participant));
   const mayDraw = $derived(permissions.denial('draw') === undefined);
   const isDrawing = $derived(mayDraw && whiteboards.drawsOn(participant));
-  const picture = $derived(pictureIn(rect, ratio ?? 16 / 9));
 </script>
 
 {#if annotation}
@@ -80,7 +79,7 @@
   button {
     z-index: 1;
     top: 6px;
-    right: 52px;
+    inset-inline-end: 52px;
     display: flex;
     align-items: center;
     gap: 0.4rem;

@@ -40,7 +40,7 @@
   aria-label={whiteboard.name}
   data-testid="whiteboard"
   data-whiteboard={whiteboard.id}
-  style:left="{rect.left}px"
+  style:inset-inline-start="{rect.left}px"
   style:top="{rect.top}px"
   style:width="{rect.width}px"
   style:height="{rect.height}px"

@@ -1,0 +1,40 @@
+<script lang="ts">
+  // The banners above the tiles. Each needs attention until it is resolved.
+  import DeviceErrorBanner from '../devices/DeviceErrorBanner.svelte';
+  import ScreenErrorBanner from '../devices/ScreenErrorBanner.svelte';
+  import SharingBanner from '../devices/SharingBanner.svelte';
+  import BreakoutBanners from '../features/breakouts/BreakoutBanners.svelte';
+  import HostPrompts from '../features/moderation/HostPrompts.svelte';
+  import ConsentQuestion from '../features/recordings/ConsentQuestion.svelte';
+  import DrawingTools from '../features/whiteboards/DrawingTools.svelte';
+  import { toggleScreen } from './bar/actions';
+  import type { Call } from './call.svelte';
+  import ReconnectBanner from './ReconnectBanner.svelte';
+
+  let { call }: { call: Call } = $props();
+
+  const { breakouts, captions, devices, moderation, notices, permissions, recordings, roster, whiteboards } =
+    $derived(call);
+</script>
+
+{#if call.phase === 'reconnecting' || call.mediaError !== undefined}
+  <ReconnectBanner
+    mediaError={call.mediaError}
+    waitingForHost={call.waitingFor === 'host'}
+    onreconnect={() => call.meeting.reconnectNow()}
+  />
+{/if}
+<ConsentQuestion {recordings} {notices} hasLiveCaptions={captions.isLive} />
+<HostPrompts
+  {moderation}
+  {devices}
+  {roster}
+  {permissions}
+  showsPeople={call.openPanel === 'people'}
+  onshowpeople={() => (call.openPanel = 'people')}
+/>
+<BreakoutBanners {breakouts} {roster} onopen={() => (call.openDialog = 'breakouts')} />
+{#if devices.screen.video}<SharingBanner onstop={() => toggleScreen(call)} />{/if}
+<ScreenErrorBanner {devices} />
+<DrawingTools {whiteboards} {roster} {permissions} />
+<DeviceErrorBanner {devices} ondevices={() => call.openSettings('audio')} />

@@ -1,0 +1,53 @@
+<script lang="ts">
+  // The microphone and camera buttons, each with an arrow that opens its devices.
+  import DeviceMenu from '../../devices/DeviceMenu.svelte';
+  import { text } from '../../text';
+  import RoundButton from '../../ui/RoundButton.svelte';
+  import type { Call } from '../call.svelte';
+  import { toggleCamera, toggleMic } from './actions';
+  import { micState } from './mic-state';
+
+  let { call, hasArrows }: { call: Call; hasArrows: boolean } = $props();
+
+  const { devices, permissions } = $derived(call);
+  const micOn = $derived(devices.media.isOn('microphone'));
+  const cameraOn = $derived(devices.media.isOn('camera'));
+  const mic = $derived(micState(devices));
+</script>
+
+<div class:pill={hasArrows}>
+  <RoundButton
+    icon={micOn ? 'mic' : 'mic-off'}
+    label={micOn ? text.controls.mute : text.controls.unmute}
+    shortcut="M"
+    off={!micOn && (mic === 'muted' || mic === 'starting')}
+    denied={micOn ? undefined : permissions.denial('unmute')}
+    busy={mic === 'starting' || mic === 'changing'}
+    testid="mic"
+    onclick={() => toggleMic(call)}
+  />
+  {#if hasArrows}<DeviceMenu {devices} kind="microphone" onsettings={(tab) => call.openSettings(tab)} />{/if}
+</div>
+<div class:pill={hasArrows}>
+  <RoundButton
+    icon={cameraOn ? 'camera' : 'camera-off'}
+    label={cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
+    shortcut="V"
+    off={!cameraOn}
+    denied={cameraOn ? undefined : permissions.denial('camera')}
+    busy={devices.media.isPending('camera')}
+    testid="camera"
+    onclick={() => toggleCamera(call)}
+  />
+  {#if hasArrows}<DeviceMenu {devices} kind="camera" onsettings={(tab) => call.openSettings(tab)} />{/if}
+</div>
+
+<style>
+  .pill {
+    display: flex;
+    align-items: center;
+    padding-inline-end: 2px;
+    border-radius: calc(var(--button) / 2);
+    background: var(--tile);
+  }
+</style>

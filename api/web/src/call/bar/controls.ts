@@ -1,0 +1,74 @@
+// The optional buttons of the bar. Those that don't fit become entries of "More".
+import { text } from '../../text';
+import type { MenuItem } from '../../ui/menu-item';
+import type { Call } from '../call.svelte';
+import { PANELS, type Panel } from '../panels/panels';
+import { toggleScreen } from './actions';
+
+export interface Control extends MenuItem {
+  isOn?: boolean;
+  run: () => unknown;
+}
+
+/**
+ * The controls of a narrow bar, most important first. The captions button is not among them, because it would shift the
+ * others when it appears.
+ */
+export const RANKING = ['open-chat', 'open-people', 'hand', 'screen', 'react', 'open-host', 'open-activities'];
+
+/** The actions in the middle of the bar. */
+export function actionControls(call: Call): Control[] {
+  const { devices, permissions, reactions, roster } = call;
+  const isSharing = devices.screen.video !== undefined;
+  const isRaised = roster.self?.hand_raised_at !== undefined;
+  const share: Control = {
+    name: 'screen',
+    icon: 'screen',
+    label: isSharing ? text.controls.stopSharing : text.controls.shareScreen,
+    shortcut: 'S',
+    isOn: isSharing,
+    denied: isSharing ? undefined : permissions.denial('share_screen'),
+    run: () => toggleScreen(call),
+  };
+  return [
+    ...(devices.canShareScreen ? [share] : []),
+    // The bar and the menu each show the choice of reactions in their own way.
+    { name: 'react', icon: 'smile', label: text.reactions.choose, run: () => undefined },
+    {
+      name: 'hand',
+      icon: 'hand',
+      label: isRaised ? text.hands.lower : text.hands.raise,
+      shortcut: 'H',
+      isOn: isRaised,
+      denied: isRaised ? undefined : permissions.denial('raise_hand'),
+      run: reactions.toggleHand,
+    },
+  ];
+}
+
+/** The controls at the end of the bar. Those that come and go are first, so that the others keep their places. */
+export function sideControls(call: Call): Control[] {
+  const { captions } = call;
+  const toggleCaptions: Control = {
+    name: 'captions',
+    icon: 'captions',
+    label: captions.isShown ? text.captions.hide : text.captions.show,
+    shortcut: 'L',
+    isOn: captions.isShown,
+    run: captions.toggle,
+  };
+  const panels = PANELS.filter(({ inMenu }) => inMenu === undefined);
+  return [...(captions.isAvailable ? [toggleCaptions] : []), ...panels.map((panel) => panelControl(call, panel))];
+}
+
+export function panelControl(call: Call, { name, title, icon, shortcut, badge }: Panel): Control {
+  return {
+    name: `open-${name}`,
+    icon,
+    label: title,
+    shortcut,
+    badge: badge(call),
+    isOn: call.openPanel === name,
+    run: () => call.togglePanel(name),
+  };
+}

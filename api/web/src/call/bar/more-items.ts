@@ -1,0 +1,50 @@
+// The entries of the "More" menu, in groups.
+import { canModerate } from '@plenary/client';
+
+import { isAway, toggleAway } from '../../features/participants/away';
+import { text } from '../../text';
+import type { MenuItem } from '../../ui/menu-item';
+import type { Call } from '../call.svelte';
+import type { DialogName } from '../dialogs';
+import { PANELS } from '../panels/panels';
+import { toggleFullScreen, toggleMenu } from './actions';
+import { panelControl } from './controls';
+
+/** An entry is left out if `when` is false. */
+type Entry = MenuItem & { when?: boolean };
+
+export function moreItems(call: Call): MenuItem[] {
+  const { devices, permissions, recordings, roster, whiteboards } = call;
+  const open = (dialog: DialogName) => () => (call.openDialog = dialog);
+  // Hosts always get the recording entry; other participants get it once a recording exists.
+  const hasRecording =
+    (canModerate(roster.self) && !permissions.settings.disabled.includes('recording')) || recordings.wasRecorded;
+  const hasWhiteboards = permissions.denial('draw') === undefined || whiteboards.list.length > 0;
+  const hasKeys = !matchMedia('(hover: none)').matches;
+  const panels = PANELS.filter(({ inMenu }) => inMenu?.(call));
+  const { groups } = text.controls;
+
+  // prettier-ignore
+  return [
+    ...group(groups.meeting, [
+      { name: 'away', icon: 'clock', label: isAway(roster.self) ? text.away.back : text.away.leave, shortcut: 'B', run: () => toggleAway(call.meeting, devices) },
+      { name: 'invite', icon: 'link', label: text.invitation.title, run: open('invitation') },
+      { name: 'recording', icon: 'record', label: text.recording.title, shortcut: 'O', when: hasRecording, run: open('recording') },
+      { name: 'whiteboards', icon: 'whiteboard', label: text.whiteboards.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },
+      { name: 'breakouts', icon: 'rooms', label: text.breakouts.title, shortcut: 'R', when: canModerate(roster.self) || call.breakouts.rooms.length > 0, run: open('breakouts') },
+      ...panels.map((panel) => panelControl(call, panel)),
+    ]),
+    ...group(groups.view, [
+      { name: 'layout', icon: 'layout-auto', label: text.view.layout, shortcut: 'W', run: () => toggleMenu(call, 'layout') },
+      { name: 'full-screen', icon: 'full-screen', label: document.fullscreenElement ? text.view.exitFullScreen : text.view.fullScreen, shortcut: 'F', when: document.fullscreenEnabled === true, run: toggleFullScreen },
+    ]),
+    ...group(groups.settings, [
+      { name: 'devices', icon: 'settings', label: text.settings.title, run: () => call.openSettings('audio') },
+      { name: 'shortcuts', icon: 'keyboard', label: text.shortcuts.title, shortcut: '?', when: hasKeys, run: open('shortcuts') },
+    ]),
+  ];
+}
+
+function group(name: string, entries: Entry[]): MenuItem[] {
+  return entries.filter(({ when }) => when !== false).map((entry) => ({ ...entry, group: name }));
+}

@@ -1,0 +1,31 @@
+// The dialogs of a call. Their code is loaded separately from the call. Set `Call.openDialog` to open one.
+import type { Component } from 'svelte';
+
+import { callShortcuts } from './bar/call-shortcuts';
+import type { Call } from './call.svelte';
+
+export interface CallDialog {
+  load: () => Promise<{ default: Component<Record<string, unknown>> }>;
+  /** The dialog's props, except `onclose`. */
+  props: (call: Call) => Record<string, unknown>;
+}
+
+/** Checks that the props fit the component. */
+function dialog<Props extends { onclose: () => void }>(
+  load: () => Promise<{ default: Component<Props> }>,
+  props: (call: Call) => NoInfer<Omit<Props, 'onclose'>>,
+): CallDialog {
+  return { load, props } as unknown as CallDialog;
+}
+
+// prettier-ignore
+export const DIALOGS = {
+  invitation: dialog(() => import('./invitation/InvitationDialog.svelte'), ({ link, meetingName }) => ({ link, meetingName })),
+  recording: dialog(() => import('../features/recordings/RecordingDialog.svelte'), ({ recordings, roster, permissions }) => ({ recordings, roster, permissions })),
+  whiteboards: dialog(() => import('../features/whiteboards/WhiteboardsDialog.svelte'), ({ whiteboards, breakouts, roster, permissions, notices }) => ({ whiteboards, breakouts, roster, permissions, notices })),
+  breakouts: dialog(() => import('../features/breakouts/BreakoutsDialog.svelte'), ({ breakouts, roster }) => ({ breakouts, roster })),
+  settings: dialog(() => import('../devices/SettingsDialog.svelte'), ({ devices, settingsTab }) => ({ devices, tab: settingsTab })),
+  shortcuts: dialog(() => import('./bar/ShortcutsDialog.svelte'), (call) => ({ groups: callShortcuts(call) })),
+};
+
+export type DialogName = keyof typeof DIALOGS;

@@ -1,0 +1,64 @@
+<script lang="ts">
+  // Offers the invitation to someone who is alone in the meeting.
+  import { text } from '../../text';
+  import Icon from '../../ui/Icon.svelte';
+  import Invitation from './Invitation.svelte';
+
+  let { link, meetingName, onclose }: { link: string; meetingName: string; onclose: () => void } = $props();
+</script>
+
+<section class="outlined" aria-labelledby="alone-title" data-testid="alone">
+  <div class="top">
+    <h2 id="alone-title">{text.invitation.alone}</h2>
+    <button
+      type="button"
+      class="icon-button"
+      aria-label={text.invitation.hide}
+      title={text.invitation.hide}
+      data-testid="hide-invitation"
+      onclick={onclose}
+    >
+      <Icon name="close" size={20} />
+    </button>
+  </div>
+  <Invitation {link} {meetingName} />
+</section>
+
+<style>
+  section {
+    flex: none;
+    align-self: center;
+    width: min(22rem, 50%);
+    max-height: 100%;
+    padding: 0.6rem 1.1rem 1rem;
+    overflow: auto;
+  }
+
+  @media (orientation: portrait) {
+    section {
+      width: min(26rem, 100%);
+      max-height: 60%;
+    }
+  }
+
+  .top {
+    display: flex;
+    align-items: center;
+    justify-content: space-between;
+  }
+
+  h2 {
+    font-size: 1.05rem;
+  }
+
+  button {
+    flex: none;
+    width: 40px;
+    height: 40px;
+    margin-inline-end: -10px;
+  }
+
+  button:hover {
+    background: var(--sunken);
+  }
+</style>

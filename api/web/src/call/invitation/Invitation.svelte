@@ -1,0 +1,84 @@
+<script lang="ts">
+  // The ways to invite others: the meeting's link, its code, and the system's share sheet.
+  import { text } from '../../text';
+  import { Copier } from '../../ui/copier.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import { codeIn } from './code';
+
+  let { link, meetingName }: { link: string; meetingName: string } = $props();
+
+  const words = text.invitation;
+  const copier = new Copier(text.call.copyLinkYourself);
+  const canShare = 'share' in navigator;
+  const code = $derived(codeIn(link));
+
+  function share(): void {
+    // The promise is rejected when the user closes the share sheet.
+    navigator.share({ title: meetingName, url: link }).catch(() => undefined);
+  }
+</script>
+
+<div class="invitation">
+  <p class="hint">{link.includes('#') ? words.hintWithKey : words.hint}</p>
+  <p class="link" dir="ltr" data-testid="invitation-link">{link}</p>
+  <div class="button-row">
+    <button type="button" class="button small" data-testid="copy-invitation" onclick={() => void copier.copy(link)}>
+      <Icon name={copier.isCopied ? 'check' : 'copy'} size={18} />
+      <span aria-live="polite">{copier.isCopied ? text.call.linkCopied : text.call.copyLink}</span>
+    </button>
+    {#if canShare}
+      <button type="button" class="button plain small" data-testid="share-invitation" onclick={share}>
+        <Icon name="share" size={18} />{words.share}
+      </button>
+    {/if}
+  </div>
+  {#if code !== undefined}
+    <dl>
+      <dt>{words.code}</dt>
+      <dd dir="ltr" data-testid="invitation-code">{code}</dd>
+    </dl>
+  {/if}
+</div>
+
+<style>
+  .invitation {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 0.7rem;
+    font-size: 0.92rem;
+  }
+
+  .hint,
+  dt {
+    color: var(--quiet);
+  }
+
+  .link {
+    padding: 0.55rem 0.7rem;
+    border-radius: var(--radius-s);
+    background: var(--sunken);
+    overflow-wrap: anywhere;
+    user-select: all;
+  }
+
+  button {
+    flex: 1 0 auto;
+  }
+
+  dl {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: baseline;
+    justify-content: space-between;
+    gap: 0 0.7rem;
+    margin: 0;
+  }
+
+  dd {
+    margin: 0;
+    font-size: 1.05rem;
+    font-weight: 600;
+    letter-spacing: 0.03em;
+    user-select: all;
+  }
+</style>

@@ -1,0 +1,15 @@
+// Moves the focus between the regions of a call: header, stage, notices, panel and bar.
+
+const REGIONS = '[data-region], aside';
+
+/** Focuses the next region (1) or the previous one (-1). */
+export function focusRegion(step: 1 | -1): void {
+  const regions = [...document.querySelectorAll<HTMLElement>(REGIONS)].filter(({ offsetHeight }) => offsetHeight > 0);
+  const at = regions.findIndex((region) => region.contains(document.activeElement));
+  const region = regions.at(at === -1 ? Math.min(0, step) : (at + step) % regions.length);
+  if (region === undefined) return;
+  region.tabIndex = -1;
+  // A first control shows where the focus is. The stage is focused as a whole, since its controls belong to one tile.
+  const first = region.matches('main') ? null : region.querySelector<HTMLElement>('button:enabled');
+  (first ?? region).focus({ preventScroll: true });
+}

@@ -1,0 +1,48 @@
+// The arrangement of the stage, from the call's state, the stage's size and the shapes of the videos.
+import { spotlights } from '@plenary/client';
+import { SvelteMap } from 'svelte/reactivity';
+
+import type { Call } from '../call.svelte';
+import { arrange } from './arrangement';
+import { WIDESCREEN, type Area } from './layout';
+import type { Tile } from './tiles';
+
+/** The minimum stage height for showing tiles. An open panel can leave too little height to show a face. */
+const MIN_HEIGHT_PX = 48;
+const NONE: Area = { width: 0, height: 0 };
+/** The layers of a video differ in shape by rounding. A smaller relative change doesn't move the tiles. */
+const MIN_RATIO_CHANGE = 0.02;
+
+export class StageLayout {
+  area = $state.raw(NONE);
+  readonly arrangement = $derived.by(() => {
+    const { tiles, view, roster } = this.call;
+    const { layout, speaker, recent, page, shares, maximized } = view;
+    const large = [...view.pins, ...spotlights(roster.participants).map(({ id }) => `${id}/camera`)];
+    return arrange(
+      { tiles, large, layout, speaker, recent, page, shares, maximized, ratioOf: (tile) => this.ratioOf(tile) },
+      this.area.height < MIN_HEIGHT_PX ? NONE : this.area,
+    );
+  });
+  /** The aspect ratios of the videos: remote ones by slot key, local ones by tile key. */
+  readonly #ratios = new SvelteMap<string, number>();
+
+  constructor(private readonly call: Call) {}
+
+  /** The aspect ratio of a tile's video; undefined if the tile shows none. */
+  ratioOf(tile: Tile): number | undefined {
+    const key = tile.self ? this.ownVideo(tile) && tile.key : this.call.slotOf(tile.participant, tile.source);
+    return key === undefined ? undefined : (this.#ratios.get(key) ?? WIDESCREEN);
+  }
+
+  setRatio(key: string, ratio: number): void {
+    // A video without frames has the ratio NaN, which fails this comparison.
+    if (Math.abs(ratio / (this.#ratios.get(key) ?? WIDESCREEN) - 1) > MIN_RATIO_CHANGE) this.#ratios.set(key, ratio);
+  }
+
+  ownVideo({ self, source }: Tile): MediaStreamTrack | undefined {
+    const { screen, media } = this.call.devices;
+    if (!self) return undefined;
+    return source === 'screen' ? screen.video : media.cameraOn ? media.camera : undefined;
+  }
+}
