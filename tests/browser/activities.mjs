@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { cuttable, eventually, hasShown, join, moves, signedIn, visit } from './lib/browser.mjs';
-import { closePanel, openPanel } from './lib/panels.mjs';
+import { closePanel, hasFocus, openPanel, vote } from './lib/panels.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 
@@ -82,6 +82,7 @@ test('votes count once and the poll stays open when a node is killed', async () 
   await bob.getByLabel('Sunday').press('Space');
   await bob.getByTestId('submit-vote').press('Enter');
   await bob.getByTestId('counted').waitFor();
+  await hasFocus(bob, '[data-testid=poll]');
   await seesVoters(ada, 'Ada', '1 person voted');
 
   // Cleo votes just when her node fails.
@@ -100,10 +101,12 @@ test('votes count once and the poll stays open when a node is killed', async () 
   await bob.getByTestId('change-vote').click();
   await bob.getByLabel('Friday').click();
   await bob.getByTestId('submit-vote').click();
-  await ada.getByLabel('Monday').click();
-  await ada.getByTestId('submit-vote').click();
+  // The host has no ballot and no reminder until she chooses to vote.
+  assert.deepEqual([await ada.getByTestId('vote').count(), (await ada.getByTestId('tab-polls').textContent()).trim()], [0, 'Polls']);
+  await vote(ada, 'Which day?', 'Monday');
   await seesVoters(ada, 'Ada', '3 people voted');
-  await ada.getByTestId('close-poll').click();
+  await ada.getByTestId('close-poll').press('Enter');
+  await hasFocus(ada, '[data-testid=poll][data-status=closed]');
   for (const [page, who] of [[bob, 'Bob'], [cleo, 'Cleo']]) {
     await seesVoters(page, who, '3 people voted');
     const results = await page.getByTestId('result').allTextContents();

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { eventually, hasShown, join, moves, receivesMedia, signedIn, visit } from './lib/browser.mjs';
 import { camera } from './lib/devices.mjs';
 import { median, quantile, setting, sizeSetting } from './lib/numbers.mjs';
-import { hasFocus, openPanel, pressShortcut, say, showsMessages } from './lib/panels.mjs';
+import { hasFocus, openPanel, say, showsMessages } from './lib/panels.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { CHECK_LIMITS, reportDuration } from './lib/times.mjs';
@@ -77,8 +77,7 @@ test('groups are apart, people change rooms at once, and a killed node takes no 
   // Ada moves Cleo with the keyboard, and Bob with the mouse.
   const refused = [];
   ada.on('response', (response) => response.status() === 403 && refused.push(response.url()));
-  await pressShortcut(ada, 'r');
-  await hasFocus(ada, '[data-testid=create-rooms]');
+  await openPanel(ada, 'breakouts');
   await ada.getByTestId('room-count').fill('2');
   await ada.getByTestId('how-to-assign').selectOption('manual');
   await ada.getByTestId('create-rooms').press('Enter');
@@ -88,11 +87,12 @@ test('groups are apart, people change rooms at once, and a killed node takes no 
   assert.deepEqual(refused, []);
   await ada.getByRole('menuitemradio', { name: 'Room 1' }).press('Enter');
   await room('Room 1').getByText('Cleo').waitFor();
+  await hasFocus(ada, '[data-testid=person]');
   await person('Bob').dragTo(room('Room 1'));
   await room('Room 1').getByText('Bob').waitFor();
   await ada.getByTestId('room-time').selectOption('10');
   await ada.getByTestId('open-rooms').click();
-  await ada.getByTestId('close-breakouts').click();
+  await ada.getByTestId('close-panel').click();
   await Promise.all([isWith(ada, 'Ada', ['Ada']), isWith(bob, 'Bob', ['Bob', 'Cleo']), isWith(cleo, 'Cleo', ['Bob', 'Cleo'])]);
   await Promise.all([ada, bob, cleo].map((page) => page.getByTestId('countdown').first().waitFor()));
   await hasShown(bob, 'breakout-announcements', "You're in Room 1 now.");
@@ -112,10 +112,10 @@ test('groups are apart, people change rooms at once, and a killed node takes no 
   await say(cleo, 'only us');
   await openPanel(bob, 'chat');
   await showsMessages(bob, 'Bob', ['only us']);
-  await pressShortcut(ada, 'r');
+  await openPanel(ada, 'breakouts');
   await ada.getByTestId('broadcast').fill('Two more minutes');
   await ada.getByTestId('send-broadcast').click();
-  await ada.getByTestId('close-breakouts').click();
+  await ada.getByTestId('close-panel').click();
   await showsMessages(bob, 'Bob', ['only us', 'Two more minutes']);
   await openPanel(ada, 'chat');
   await showsMessages(ada, 'Ada', ['Two more minutes']);

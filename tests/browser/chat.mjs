@@ -75,8 +75,8 @@ test('people write to each other on all nodes, also after a crash', async () => 
   assert.deepEqual(atAda, ['hello all', 'psst', ...atCleo.slice(1)]);
   assert.equal(atCleo.length, 4, JSON.stringify(atCleo));
 
-  await ada.getByTestId('save-chat').click();
-  const [download] = await Promise.all([ada.waitForEvent('download'), ada.getByTestId('save-text').click()]);
+  await ada.getByTestId('panel-menu').click();
+  const [download] = await Promise.all([ada.waitForEvent('download'), ada.getByTestId('action-save-text').click()]);
   assert.match(await readFile(await download.path(), 'utf8'), /Bob to Ada, privately: psst/u);
   assert.deepEqual([...ada.faults, ...bob.faults, ...cleo.faults], []);
   await Promise.all([ada, bob, cleo].map((page) => page.context().close()));

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { eventually, join, launch, receivesMedia, until, visit } from './lib/browser.mjs';
 import { addInterface, removeInterface } from './lib/card.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
-import { isInCall, openPanel, pressShortcut, startPoll } from './lib/panels.mjs';
+import { cardAction, isInCall, openPanel, pressShortcut, startPoll } from './lib/panels.mjs';
 import { startDev } from './lib/process.mjs';
 import { ask } from './lib/rest.mjs';
 
@@ -59,10 +59,11 @@ test('both reload, vote once, are recorded, and play the recording afterwards in
   await openPanel(ada, 'activities');
   await startPoll(ada, { question: 'Which day?', options: ['Monday', 'Friday'] });
   await openPolls(fox);
+  await cardAction(ada.getByTestId('poll'), 'cast-vote');
   for (const page of pages) {
     await page.locator('[data-testid=vote] label:first-of-type input').click();
     await page.getByTestId('submit-vote').click();
-    await page.getByTestId('change-vote').waitFor();
+    await page.getByTestId(page === ada ? 'close-poll' : 'change-vote').waitFor();
   }
 
   for (const page of pages) {
@@ -74,7 +75,7 @@ test('both reload, vote once, are recorded, and play the recording afterwards in
     await page.getByTestId('join').click();
     await isInCall(page, 'who has reloaded');
     await openPolls(page);
-    await page.getByTestId('change-vote').click();
+    await (page === ada ? cardAction(ada.getByTestId('poll'), 'change-vote') : page.getByTestId('change-vote').click());
     await page.locator('[data-testid=vote] label:last-of-type input').click();
     await page.getByTestId('submit-vote').click();
   }

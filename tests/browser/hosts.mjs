@@ -94,8 +94,7 @@ test('hosts decide who writes in the chat, and the messages of erased people dis
   const bob = await join(await visit(browser, url, { devices: false, prepare: signedIn(bobs) }), 'Bob');
   await openPanel(bob, 'chat');
   await say(bob, 'My number is 123');
-  await openPanel(ada, 'people');
-  await ada.getByTestId('everyone').locator('summary').click();
+  await openPanel(ada, 'host');
   await ada.getByTestId('permit-chat').click();
   await bob.getByTestId('chat-denied').getByText("doesn't let attendees send chat").waitFor();
   const message = await openActions(bob, 'My number');
@@ -152,4 +151,26 @@ test('somebody stands in for a host who is away', async () => {
   await shows('Host');
   assert.deepEqual([...ada.faults, ...bob.faults, ...cyd.faults, ...again.faults], []);
   await Promise.all([ada, bob, cyd, again].map((page) => page.context().close()));
+});
+
+test('an acting host is not offered what only regular hosts may do', async () => {
+  const { id } = await post('/api/meeting', { meeting_name: 'Stand-in', meeting_type: 'instant', guests_allowed: true, waiting_room_enabled: true });
+  const { token: bobs } = await post('/api/auth/guest', { name: 'Bob' });
+  const url = `${node.origin}/m/${id}`;
+  const ada = await join(await visit(browser, url, { prepare: asHost, devices: false }), 'Ada');
+  const bob = await joinWaitingRoom(url, 'Bob', { prepare: signedIn(bobs), devices: false });
+  await ada.getByTestId('admit').click();
+  await isInCall(bob, 'Bob');
+  await post(`/api/meeting/${id}/polls`, { question: 'Lunch?', options: ['Yes', 'No'], status: 'open' });
+  await openPanel(ada, 'activities');
+  await ada.getByTestId('panel-menu').waitFor();
+  await leave(ada);
+
+  await openPanel(bob, 'activities');
+  await bob.getByTestId('close-poll').waitFor();
+  assert.equal(await bob.getByTestId('panel-menu').count(), 0, 'he is not offered the downloads');
+  await openPanel(bob, 'host');
+  await bob.getByRole('switch', { name: 'Waiting room', exact: true, checked: true, disabled: true }).waitFor();
+  assert.deepEqual([...ada.faults, ...bob.faults], []);
+  await Promise.all([ada, bob].map((page) => page.context().close()));
 });

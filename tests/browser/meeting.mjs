@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { endMeeting, eventually, hasShown, join, signedIn, visit } from './lib/browser.mjs';
 import { drawnScreen, smallCamera } from './lib/devices.mjs';
 import {
-  act, address, ask, chatField, choose, closePanel, isInCall, knock, namesIn, openActions, openPanel, personRow, pollIn, pressShortcut, questionIn, say, showsMessages, startPoll, vote,
+  act, address, ask, cardAction, chatField, choose, closePanel, isInCall, knock, namesIn, openActions, openPanel, personRow, pollIn, pressShortcut, questionIn, say, showsMessages, startPoll, vote,
 } from './lib/panels.mjs';
 import { picture, scaleFor } from './lib/pictures.mjs';
 import { post } from './lib/rest.mjs';
@@ -28,9 +28,6 @@ const tab = (name) => async (page) => {
   await page.getByTestId(`tab-${name}`).click();
 };
 const panel = (name) => ({ open: (page) => openPanel(page, name) });
-
-/** Opens or closes what hosts can do about everyone. */
-const toggleControls = (page) => page.getByTestId('everyone').locator('summary').click();
 
 /** Downloads a file with these buttons, and returns its text. */
 async function download(page, ...buttons) {
@@ -120,7 +117,7 @@ async function chat({ ada, bob, cleo, dan, openForEve }) {
   await picture('chat-emojis', hosts, { open: (page) => page.getByTestId('emoji').click(), close: (page) => page.getByTestId('emoji').click() });
   await picture('chat-actions', hosts, { open: (page) => openActions(page, 'Good morning'), ...escape });
   await picture('chat-recipients', hosts, { open: (page) => page.getByTestId('recipient').click(), ...escape });
-  await picture('chat-save', hosts, { open: (page) => page.getByTestId('save-chat').click(), ...escape });
+  await picture('chat-save', hosts, { open: (page) => page.getByTestId('panel-menu').click(), ...escape });
   await act(ada, 'go ahead', 'Delete');
   await ada.getByTestId('confirm-delete').click();
   const deleted = 'Message deleted by a host';
@@ -138,7 +135,7 @@ async function chat({ ada, bob, cleo, dan, openForEve }) {
   await isInCall(eve, 'Eve');
   await openPanel(eve, 'chat');
   await showsMessages(eve, 'Eve, who came late,', [greeting, 'I have two questions', deleted]);
-  assert.match(await download(ada, 'save-chat', 'save-text'), /Ada to Dan, privately: Can you take the notes\?/u);
+  assert.match(await download(ada, 'panel-menu', 'action-save-text'), /Ada to Dan, privately: Can you take the notes\?/u);
   return eve;
 }
 
@@ -176,7 +173,7 @@ async function hands({ ada, bob, cleo, dan, eve }) {
   await ada.getByTestId('hands').getByText('Cleo').waitFor();
   assert.deepEqual(await namesIn(ada, 'hands'), ['Daniel', 'Cleo']);
   await picture('people', hosts, panel('people'));
-  await picture('people-everyone', hosts, { open: toggleControls, close: toggleControls });
+  await picture('host-controls', hosts, { ...panel('host'), close: panel('people').open });
   await ada.getByTestId('lower-all').click();
   await eventually('no hand is raised', dan, () => document.querySelector('[data-testid=hand-badge]') === null);
 
@@ -204,7 +201,7 @@ async function polls({ ada, bob, cleo, dan, eve }) {
   await pollIn(cleo, where).getByTestId('change-vote').click();
   await vote(cleo, where, 'Here');
   await pollIn(ada, where).getByTestId('result').getByText('2 votes, 100%').waitFor();
-  await pollIn(ada, where).getByTestId('who-voted').click();
+  await cardAction(pollIn(ada, where), 'who-voted');
   await pollIn(ada, where).getByTestId('votes').getByText('Cleo: Here').waitFor();
   await pollIn(ada, where).getByTestId('close-poll').click();
 
@@ -215,9 +212,12 @@ async function polls({ ada, bob, cleo, dan, eve }) {
   await pollIn(ada, days).getByTestId('withheld').waitFor();
   for (const page of [cleo, eve]) await vote(page, days, 'Monday');
   await pollIn(ada, days).getByTestId('result').getByText('3 votes, 100%').waitFor();
-  assert.equal(await pollIn(ada, days).getByTestId('who-voted').count(), 0, 'the poll is anonymous');
+  await pollIn(ada, days).getByTestId('poll-menu').click();
+  await ada.getByTestId('action-share-results').waitFor();
+  assert.equal(await ada.getByTestId('action-who-voted').count(), 0, 'the poll is anonymous');
+  await ada.keyboard.press('Escape');
   await picture('polls', hosts, panel('activities'));
-  await pollIn(ada, days).getByTestId('share-results').click();
+  await cardAction(pollIn(ada, days), 'share-results');
   await sees(dan, days, '3 people voted');
 
   await startPoll(ada, { question: first, kind: 'ranking', options: ['Budget', 'Plans', 'Lunch'], results: 'everyone_afterwards' });
@@ -239,7 +239,7 @@ async function polls({ ada, bob, cleo, dan, eve }) {
   await sees(dan, capital, '2 people voted · 1 correct');
   await picture('quiz', { desktop: dan, phone: bob });
   await picture('new-poll', hosts, { open: (page) => page.getByTestId('new-poll').click(), close: (page) => page.getByTestId('poll-form').getByRole('button', { name: 'Cancel' }).click() });
-  assert.match(await download(ada, 'download-polls'), /Which days suit you\?/u);
+  assert.match(await download(ada, 'panel-menu', 'action-download-polls'), /Which days suit you\?/u);
 }
 
 async function questions({ ada, bob, cleo, dan }) {
@@ -252,7 +252,7 @@ async function questions({ ada, bob, cleo, dan }) {
   await questionIn(bob, slides).getByTestId('upvote').click();
   await questionIn(ada, slides).getByTestId('upvote').getByText('1').waitFor();
   await questionIn(dan, lunch).waitFor();
-  await questionIn(ada, lunch).getByTestId('dismiss-question').click();
+  await cardAction(questionIn(ada, lunch), 'dismiss-question');
   await questionIn(dan, lunch).waitFor({ state: 'detached' });
   await questionIn(ada, slides).getByTestId('write-answer').click();
   await ada.getByTestId('answer-text').fill('Yes, tomorrow.');
@@ -312,16 +312,15 @@ async function layouts({ ada, bob, cleo, dan, eve }) {
 
 /** Locks or unlocks the meeting, and waits until another host sees that. */
 async function setLock(host, other, locked) {
-  await toggleControls(host);
+  for (const page of [host, other]) await openPanel(page, 'host');
   await host.getByTestId('lock').click();
-  await toggleControls(host);
   await eventually(`the lock is ${locked ? 'on' : 'off'}`, other, (expected) => document.querySelector('[data-testid=lock]')?.checked === expected, locked);
+  for (const page of [host, other]) await openPanel(page, 'people');
 }
 
 /** Dan is removed and finds the meeting locked. Eve is blocked until Ada lets her in again. */
 async function lockAndBlock({ ada, bob, dan, eve }) {
   const hosts = { desktop: ada, phone: bob };
-  for (const page of [ada, bob]) await openPanel(page, 'people');
   await setLock(ada, bob, true);
   await choose(ada, 'Daniel', 'remove');
   await ada.getByTestId('confirm').click();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { eventually, hasShown, join, moves, receivesMedia, visit } from './lib/browser.mjs';
-import { choose, isInCall, knock, namesIn, personRow } from './lib/panels.mjs';
+import { choose, isInCall, knock, namesIn, openPanel, personRow } from './lib/panels.mjs';
 import { post as postTo } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 
@@ -70,7 +70,7 @@ test('hosts look after people, also when their node and that of a waiting person
   assert.deepEqual([await namesIn(ada, 'hands'), await namesIn(ada, 'people-list')], [['Bob'], ['Ada (you)', 'Bob']]);
 
   // Only the host decides who speaks.
-  await ada.getByTestId('everyone').locator('summary').click();
+  await openPanel(ada, 'host');
   await ada.getByTestId('permit-unmute').click();
   await ada.getByTestId('mute-all').click();
   await bob.getByTestId('asked').getByText("The host doesn't let attendees unmute").waitFor();
@@ -78,8 +78,7 @@ test('hosts look after people, also when their node and that of a waiting person
   await eventually('Bob sees that he can not unmute', bob, () => document.querySelector('[data-testid=mic]')?.getAttribute('aria-disabled') === 'true');
   await bob.keyboard.press('m');
   await hasShown(bob, 'notices', 'Raise your hand to ask');
-  // The rows below are only there once they are in view.
-  await ada.getByTestId('everyone').locator('summary').click();
+  await openPanel(ada, 'people');
   await choose(ada, 'Bob', 'ask-microphone');
   await bob.getByTestId('unmute').click();
   await receivesMedia(ada, 'Ada');

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 
 import { eventually, hasShown, join, signedIn, visit } from './lib/browser.mjs';
 import { drawnScreen } from './lib/devices.mjs';
-import { closePanel, openPanel, pressShortcut, say } from './lib/panels.mjs';
+import { closePanel, openPanel, panelAction, pressShortcut, say } from './lib/panels.mjs';
 import { scaleFor, screenshot } from './lib/pictures.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -209,8 +209,7 @@ async function secondWhiteboard({ ada, bob, dan, eve }) {
 
 /** Ada decides whether attendees can draw. */
 async function permitDrawing(ada, permitted) {
-  await openPanel(ada, 'people');
-  await ada.getByTestId('everyone').locator('summary').click();
+  await openPanel(ada, 'host');
   await ada.getByTestId('permit-draw').setChecked(permitted);
   await closePanel(ada);
 }
@@ -270,7 +269,7 @@ async function breakouts(people) {
   await bob.getByTestId('breakout').getByText("You're in Room 1.").waitFor();
   await bob.getByTestId('countdown').getByText(/Closes in [45]:\d\d/u).waitFor();
   await screenshot('rooms-open', people);
-  await ada.getByTestId('add-time').click();
+  await panelAction(ada, 'add-time');
   await bob.getByTestId('countdown').getByText(/Closes in (9|10):\d\d/u).waitFor();
 
   await ada.getByTestId('broadcast').fill('Ten more minutes');
@@ -285,7 +284,8 @@ async function breakouts(people) {
   await screenshot('choose-a-room', { dan });
   await dan.getByRole('button', { name: 'Join Room 1' }).click();
   await areIn({ one: ['Bob', 'Cleo', 'Dan'], two: ['Eve'] });
-  await ada.getByTestId('close-breakouts').click();
+  await closePanel(dan);
+  await ada.getByTestId('close-panel').click();
 
   await eve.getByTestId('ask-for-help').click();
   await ada.getByTestId('help-request').getByText('Eve is asking for help in Room 2.').waitFor();
@@ -299,7 +299,7 @@ async function breakouts(people) {
 
   await pressShortcut(ada, 'r');
   await ada.getByTestId('close-rooms').click();
-  await ada.getByTestId('close-breakouts').click();
+  await ada.getByTestId('close-panel').click();
   await areIn({ main: Object.keys(pages) });
   await screenshot('together-again', { ada, eve });
 }

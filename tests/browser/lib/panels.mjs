@@ -1,7 +1,7 @@
 // What people do in the panels of a call: the chat, the list of people, polls and questions.
 import { eventually } from './browser.mjs';
 
-const KEYS = { people: 'p', chat: 'c', activities: 'a', captions: 't' };
+const KEYS = { people: 'p', chat: 'c', activities: 'a', captions: 't', host: 'k', breakouts: 'r' };
 
 /** Presses a shortcut. A field with the focus would take it as text. */
 export async function pressShortcut(page, key) {
@@ -16,7 +16,20 @@ export const hasFocus = (page, selector) => eventually(`${selector} has the focu
 export async function openPanel(page, name) {
   const panel = page.getByTestId(`panel-${name}`);
   if (!(await panel.isVisible())) await pressShortcut(page, KEYS[name]);
-  await panel.waitFor();
+  // Some panels load their content on demand.
+  await panel.locator('.content > *').first().waitFor({ state: 'attached' });
+}
+
+/** Chooses an entry in the menu of the open panel. */
+export async function panelAction(page, action) {
+  await page.getByTestId('panel-menu').click();
+  await page.getByTestId(`action-${action}`).click();
+}
+
+/** Chooses an entry in the menu of a poll or a question. */
+export async function cardAction(card, action) {
+  await card.locator('[aria-haspopup=menu]').click();
+  await card.getByTestId(`action-${action}`).click();
 }
 
 /** Closes the panel, if one is open. */
@@ -109,6 +122,9 @@ export async function startPoll(page, { question, options, kind = 'single', resu
 export async function vote(page, question, ...options) {
   await openPanel(page, 'activities');
   const poll = pollIn(page, question);
+  await poll.locator('[data-testid=vote], [data-testid=close-poll]').waitFor();
+  // Hosts have the ballot in the menu.
+  if (await poll.getByTestId('close-poll').isVisible()) await cardAction(poll, 'cast-vote');
   for (const option of options) await poll.getByLabel(option, { exact: true }).click();
   await poll.getByTestId('submit-vote').click();
 }

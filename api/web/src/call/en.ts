@@ -25,6 +25,9 @@ export const controls = {
   denied: (label: string, reason: string) => `${label}: ${reason}`,
   badge: (count: number) => (count > 99 ? '99+' : number(count)),
   closePanel: 'Close panel',
+  /** The menu in the header of a panel. */
+  panelOptions: (panel: string) => `${panel}: more options`,
+  panelNotLoaded: "This panel couldn't be loaded. Check your internet connection, and reload the page.",
   enlargePanel: 'Enlarge panel',
   shrinkPanel: 'Shrink panel',
   closeDialog: 'Close',
@@ -216,8 +219,6 @@ export const activities = {
   showAll: 'Show older',
   cancel: 'Cancel',
   delete: 'Delete',
-  confirmDelete: 'Delete permanently?',
-  keep: 'Keep',
   moveUp: (name: string) => `Move ${name} up`,
   moveDown: (name: string) => `Move ${name} down`,
   /** Announced by screen readers after moving something in a list. */

@@ -3,21 +3,18 @@ import type { Member } from '@plenary/client';
 
 import { hostActions, ownActions } from '../features/moderation/host-actions';
 import { text } from '../text';
-import type { MenuAction } from '../ui/menu-item';
+import { grouped, type MenuAction } from '../ui/menu-item';
 import type { Call } from './call.svelte';
 import { viewActions } from './stage/view-actions';
 
 /** The actions that are currently allowed, in menu order. */
 export function actionsFor(call: Call, member: Member): MenuAction[] {
-  return SOURCES.flatMap((actions) => actions(call, member));
+  return grouped(
+    [...messageActions(call, member), ...viewActions(call, member)],
+    ownActions(call, member),
+    ...hostActions(call, member),
+  );
 }
-
-const SOURCES: ((call: Call, member: Member) => MenuAction[])[] = [
-  viewActions,
-  messageActions,
-  ownActions,
-  hostActions,
-];
 
 function messageActions(call: Call, { id }: Member): MenuAction[] {
   if (id === call.roster.selfId || call.permissions.denial('chat') !== undefined) return [];

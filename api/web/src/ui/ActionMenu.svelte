@@ -7,7 +7,8 @@
   import type { Notices } from './notices.svelte';
 
   interface Props {
-    notices: Notices;
+    /** Shows the errors of actions. It can be omitted if the actions show their errors themselves. */
+    notices?: Notices;
     label: string;
     actions: readonly MenuAction[];
     testids: { button: string; menu: string };
@@ -21,6 +22,7 @@
     try {
       await action.run(value);
     } catch (cause) {
+      if (notices === undefined) throw cause;
       notices.show({ key: 'action', title: action.label, text: callErrorMessage(cause) });
     }
   }

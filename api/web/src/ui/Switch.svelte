@@ -2,23 +2,41 @@
   // A setting that is on or off.
   interface Props {
     label: string;
+    /** An explanation below the label. */
+    hint?: string;
     on: boolean;
+    /** The user may not change the setting. It stays focusable, so that screen readers find the hint. */
+    isFixed?: boolean;
     testid: string;
     /** Returns whether the change succeeded. */
     onchange: (on: boolean) => Promise<boolean>;
   }
 
-  let { label, on, testid, onchange }: Props = $props();
+  let { label, hint, on, isFixed = false, testid, onchange }: Props = $props();
+
+  const id = $props.id();
 
   async function change(event: Event & { currentTarget: HTMLInputElement }): Promise<void> {
     const input = event.currentTarget;
-    if (!(await onchange(input.checked))) input.checked = on;
+    if (isFixed || !(await onchange(input.checked))) input.checked = on;
   }
 </script>
 
 <label>
-  <span>{label}</span>
-  <input type="checkbox" role="switch" checked={on} data-testid={testid} onchange={(event) => void change(event)} />
+  <span>
+    <span id="label-{id}">{label}</span>
+    {#if hint !== undefined}<small id="hint-{id}">{hint}</small>{/if}
+  </span>
+  <input
+    type="checkbox"
+    role="switch"
+    checked={on}
+    aria-labelledby="label-{id}"
+    aria-describedby={hint === undefined ? undefined : `hint-${id}`}
+    aria-disabled={isFixed || undefined}
+    data-testid={testid}
+    onchange={(event) => void change(event)}
+  />
 </label>
 
 <style>
@@ -29,6 +47,19 @@
     gap: 0.8rem;
     min-height: 40px;
     cursor: pointer;
+  }
+
+  small {
+    display: block;
+    padding-bottom: 0.5rem;
+    color: var(--quiet);
+    font-size: 0.82rem;
+    line-height: 1.35;
+  }
+
+  input[aria-disabled] {
+    opacity: 0.5;
+    cursor: not-allowed;
   }
 
   input {
@@ -47,13 +78,13 @@
   input::before {
     position: absolute;
     top: 3px;
-    left: 3px;
+    inset-inline-start: 3px;
     width: 18px;
     height: 18px;
     border-radius: 50%;
     background: var(--surface);
     content: '';
-    transition: transform 120ms ease;
+    transition: inset-inline-start 120ms ease;
   }
 
   input:checked {
@@ -61,7 +92,7 @@
   }
 
   input:checked::before {
-    transform: translateX(16px);
+    inset-inline-start: 19px;
   }
 
   @media (forced-colors: active) {

@@ -90,8 +90,7 @@
 
   li {
     position: absolute;
-    right: 0;
-    left: 0;
+    inset-inline: 0;
   }
 
   /* Inset the outline: the list and its rows are as wide as the panel, which would clip it. */

@@ -1,7 +1,7 @@
 // The moderation actions of hosts and co-hosts.
 import type { PermissionName, SourceName } from '../../protocol/messages';
 import type { Method } from '../../rest/api';
-import type { RoleName } from '../../rest/generated';
+import type { InviteeList, RoleName } from '../../rest/generated';
 
 type Rest = (method: Method, path: string, body?: object) => Promise<unknown>;
 
@@ -37,6 +37,11 @@ export class HostControls {
   /** Allows or forbids a participant to write captions. Hosts and co-hosts always can. */
   async permitCaptions(participant: string, isPermitted: boolean): Promise<void> {
     await this.rest(isPermitted ? 'PUT' : 'DELETE', `participants/${encodeURIComponent(participant)}/captions`);
+  }
+
+  /** Our role beyond this occurrence, which differs from `me.role` for an acting host. Requires a user token. */
+  async assignedRole(): Promise<RoleName> {
+    return ((await this.rest('GET', 'invitees')) as InviteeList).role;
   }
 
   async setRole(participant: string, role: RoleName): Promise<void> {

@@ -2,13 +2,13 @@
   // Polls and questions, in two tabs.
   import { untrack } from 'svelte';
 
+  import type { Permissions } from '../../features/moderation/permissions.svelte';
   import type { Roster } from '../../features/participants/roster.svelte';
   import type { PollState } from '../../features/polls/polls.svelte';
   import PollsTab from '../../features/polls/PollsTab.svelte';
   import type { QuestionState } from '../../features/questions/questions.svelte';
   import QuestionsTab from '../../features/questions/QuestionsTab.svelte';
   import { text } from '../../text';
-  import { keepFocus } from '../../ui/keep-focus';
   import type { Notices } from '../../ui/notices.svelte';
   import type { ActivityTab } from './panels';
 
@@ -16,9 +16,17 @@
     polls,
     questions,
     roster,
+    permissions,
     notices,
     tab: current = $bindable(),
-  }: { polls: PollState; questions: QuestionState; roster: Roster; notices: Notices; tab: ActivityTab } = $props();
+  }: {
+    polls: PollState;
+    questions: QuestionState;
+    roster: Roster;
+    permissions: Permissions;
+    notices: Notices;
+    tab: ActivityTab;
+  } = $props();
 
   const TABS: ActivityTab[] = ['polls', 'questions'];
 
@@ -65,15 +73,12 @@
     </button>
   {/each}
 </div>
-<div
-  class="tab"
-  bind:this={content}
-  role="tabpanel"
-  id="activities"
-  aria-labelledby="tab-{current}"
-  {@attach keepFocus}
->
-  {#if current === 'polls'}<PollsTab {polls} {roster} />{:else}<QuestionsTab {questions} {roster} />{/if}
+<div class="tab" bind:this={content} role="tabpanel" id="activities" aria-labelledby="tab-{current}">
+  {#if current === 'polls'}<PollsTab {polls} {roster} {permissions} />{:else}<QuestionsTab
+      {questions}
+      {roster}
+      {permissions}
+    />{/if}
 </div>
 
 <style>
@@ -100,6 +105,7 @@
     border-bottom-color: var(--accent);
   }
 
+  .tab:focus-visible,
   button:focus-visible {
     outline-offset: -3px;
   }

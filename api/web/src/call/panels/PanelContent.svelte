@@ -1,17 +1,29 @@
 <script lang="ts">
   // The content of the open side panel.
+  import { canModerate } from '@plenary/client';
+
   import { CAPTIONS } from '../../features/captions/captions.svelte';
-  import CaptionsPanel from '../../features/captions/CaptionsPanel.svelte';
   import { CHAT } from '../../features/chat/chat.svelte';
   import ChatPanel from '../../features/chat/ChatPanel.svelte';
   import PeoplePanel from '../../features/participants/PeoplePanel.svelte';
+  import { text } from '../../text';
   import type { Call } from '../call.svelte';
   import ParticipantMenu from '../ParticipantMenu.svelte';
-  import ActivitiesPanel from './ActivitiesPanel.svelte';
+  import { loadOtherPanels } from './panels';
+  import { SHEET } from './sheet';
 
   let { call }: { call: Call } = $props();
 
   const { polls, questions, chat, captions, breakouts, moderation, roster, permissions, notices } = $derived(call);
+
+  $effect(() => {
+    if (call.openPanel === 'host' && roster.self !== undefined && !canModerate(roster.self)) call.openPanel = undefined;
+  });
+
+  /** On a phone, the panel would cover the people in the new room. */
+  function showRoom(): void {
+    if (SHEET.current) call.openPanel = undefined;
+  }
 </script>
 
 {#if call.openPanel === 'people'}
@@ -20,8 +32,24 @@
   </PeoplePanel>
 {:else if call.openPanel === CHAT}
   <ChatPanel {chat} {breakouts} {roster} {permissions} />
-{:else if call.openPanel === CAPTIONS}
-  <CaptionsPanel {captions} {roster} {permissions} {notices} isConnected={call.phase === 'live'} />
-{:else if call.openPanel === 'activities'}
-  <ActivitiesPanel {polls} {questions} {roster} {notices} bind:tab={call.activityTab} />
+{:else}
+  {#await loadOtherPanels() then { ActivitiesPanel, BreakoutsPanel, CaptionsPanel, HostPanel }}
+    {#if call.openPanel === CAPTIONS}
+      <CaptionsPanel {captions} {roster} {permissions} {notices} isConnected={call.phase === 'live'} />
+    {:else if call.openPanel === 'activities'}
+      <ActivitiesPanel {polls} {questions} {roster} {permissions} {notices} bind:tab={call.activityTab} />
+    {:else if call.openPanel === 'breakouts'}
+      <BreakoutsPanel {breakouts} {roster} {permissions} onentered={showRoom} />
+    {:else if call.openPanel === 'host'}
+      <HostPanel {moderation} {permissions} />
+    {/if}
+  {:catch}
+    <p role="alert">{text.controls.panelNotLoaded}</p>
+  {/await}
 {/if}
+
+<style>
+  p {
+    padding: 1rem;
+  }
+</style>

@@ -1,10 +1,13 @@
 <script lang="ts">
   // The open panel: a column beside the call, or a bottom sheet on phones in portrait mode. Both close by dragging.
-  import type { Snippet } from 'svelte';
+  import { untrack, type Snippet } from 'svelte';
 
   import { text } from '../../text';
+  import ActionMenu from '../../ui/ActionMenu.svelte';
   import { isComposing } from '../../ui/composing';
   import Icon from '../../ui/Icon.svelte';
+  import { keepFocus } from '../../ui/keep-focus';
+  import { providePanelMenu, type PanelActions } from '../../ui/panel-menu';
   import type { Panel } from './panels';
   import { FULL, HALF, settle, SHEET } from './sheet';
 
@@ -23,30 +26,40 @@
 
   let aside: HTMLElement | undefined = $state();
   let heading: HTMLHeadingElement | undefined = $state();
-  let height = $state(HALF);
+  let height = $derived(panel.isTall ? FULL : HALF);
   /** While the user types, the column layout hides the panel's header to leave room for the input. */
   const hasHeader = $derived(!isTyping || SHEET.current);
   /** How far the column has been dragged sideways. */
   let shift = $state(0);
   let drag: { x: number; y: number; height: number } | undefined = $state();
 
-  $effect(() => {
-    const opener = document.activeElement;
+  /** The element outside the panel that had the focus when the panel was opened. */
+  let opener: HTMLElement | undefined;
+  let actions = $state.raw<PanelActions | undefined>();
+
+  providePanelMenu((offered) => {
+    actions = offered;
     return () => {
-      // If the panel had focus, return it to the element that opened the panel.
-      if (
-        opener instanceof HTMLElement &&
-        opener.isConnected &&
-        (document.activeElement === document.body || aside?.contains(document.activeElement) === true)
-      )
-        opener.focus();
+      if (untrack(() => actions) === offered) actions = undefined;
     };
   });
 
+  const hasFocus = (): boolean =>
+    document.activeElement === document.body || aside?.contains(document.activeElement) === true;
+
   $effect(() => {
-    // Focus the heading for screen readers. A panel with a text field then moves the focus to that field.
     void panel.name;
-    heading?.focus();
+    untrack(() => {
+      if (!hasFocus() && document.activeElement instanceof HTMLElement) opener = document.activeElement;
+      // Focus the heading for screen readers. A panel with a text field then moves the focus to that field.
+      heading?.focus();
+    });
+  });
+
+  $effect(() => () => {
+    if (hasFocus()) opener?.focus();
+    // The opener may be gone, like a notice that was clicked.
+    if (hasFocus()) document.querySelector('main')?.focus({ preventScroll: true });
   });
 
   function onkeydown(event: KeyboardEvent): void {
@@ -72,13 +85,14 @@
     event.currentTarget.setPointerCapture(event.pointerId);
     const available = aside?.parentElement?.clientHeight ?? innerHeight;
     if (SHEET.current) height = Math.min(FULL, drag.height + (drag.y - event.clientY) / available);
+    else if (event.currentTarget.matches('[dir=rtl] *')) shift = Math.min(0, event.clientX - drag.x);
     else shift = Math.max(0, event.clientX - drag.x);
   }
 
   function endDrag(): void {
     if (drag === undefined) return;
     drag = undefined;
-    const next = SHEET.current ? settle(height) : shift > CLOSING_PX ? 'closed' : height;
+    const next = SHEET.current ? settle(height) : Math.abs(shift) > CLOSING_PX ? 'closed' : height;
     shift = 0;
     if (next === 'closed') onclose();
     else height = next;
@@ -96,6 +110,7 @@
   style:flex-basis={SHEET.current ? `${(isTyping ? FULL : height) * 100}%` : undefined}
   style:transform={shift === 0 ? undefined : `translateX(${shift}px)`}
   bind:this={aside}
+  {@attach keepFocus}
 >
   {#if hasHeader}
     <!-- Dragging needs no key handler: keyboard users have the header's buttons. -->
@@ -111,6 +126,11 @@
         ></button>
       {/if}
       <h2 tabindex="-1" bind:this={heading}>{panel.title}</h2>
+      <ActionMenu
+        label={text.controls.panelOptions(panel.title)}
+        actions={actions?.() ?? []}
+        testids={{ button: 'panel-menu', menu: 'panel-actions' }}
+      />
       <button
         type="button"
         class="close"
@@ -143,13 +163,20 @@
     position: relative;
     display: flex;
     align-items: center;
-    justify-content: space-between;
-    padding: 0.4rem 0.4rem 0.4rem 1rem;
+    padding-block: 0.4rem;
+    padding-inline: 1rem 0.4rem;
     border-bottom: 1px solid var(--line);
     touch-action: none;
   }
 
+  aside:focus-visible,
+  .content:focus-visible {
+    outline: none;
+  }
+
   h2 {
+    flex: 1;
+    min-width: 0;
     font-size: 1rem;
     outline: none;
   }
@@ -162,6 +189,7 @@
 
   .close {
     display: grid;
+    flex: none;
     place-items: center;
     width: 44px;
     height: 44px;
@@ -173,6 +201,8 @@
   }
 
   .content {
+    /* Contains the texts for screen readers, which would otherwise make the page scroll. */
+    position: relative;
     flex: 1;
     min-height: 0;
     overflow: auto;
@@ -183,7 +213,7 @@
     /* Let the sheet shrink, so that prompts above it stay visible. */
     flex-shrink: 1;
     width: auto;
-    margin: 0.5rem 0 0;
+    margin: 0.3rem 0 0;
     border-width: 1px 0 0;
     border-radius: var(--radius-l) var(--radius-l) 0 0;
     box-shadow: var(--lift);
@@ -202,7 +232,7 @@
   .handle {
     position: absolute;
     top: 0;
-    left: calc(50% - 40px);
+    inset-inline-start: calc(50% - 40px);
     width: 80px;
     height: 24px;
     cursor: grab;

@@ -17,8 +17,12 @@ export interface Panel {
   shortcut: string;
   /** The number of new or unanswered items. */
   badge: (call: Call) => number;
-  /** While this returns true, the panel is listed in the "More" menu instead of the bar. */
-  inMenu?: (call: Call) => boolean;
+  /** Whether the user is offered the panel now. By default, they always are. */
+  isAvailable?: (call: Call) => boolean;
+  /** The panel is listed in the "More" menu instead of the bar. */
+  isInMenu?: true;
+  /** On phones, the panel opens at full height instead of leaving room for the video. */
+  isTall?: true;
 }
 
 /** The panels, in the order of their buttons. */
@@ -30,10 +34,52 @@ export const PANELS: readonly Panel[] = [
     icon: 'chat',
     shortcut: 'C',
     badge: ({ chat }) => chat.unread.length + chat.failed.length,
+    isTall: true,
   },
   { name: 'activities', title: text.activities.title, icon: 'poll', shortcut: 'A', badge: activitiesBadge },
-  { name: CAPTIONS, title: text.captions.title, icon: 'captions', shortcut: 'T', badge: () => 0, inMenu: hasCaptions },
+  {
+    name: 'host',
+    title: text.everyone.title,
+    icon: 'shield',
+    shortcut: 'K',
+    badge: () => 0,
+    isAvailable: ({ roster }) => canModerate(roster.self),
+    isTall: true,
+  },
+  {
+    name: CAPTIONS,
+    title: text.captions.title,
+    icon: 'captions',
+    shortcut: 'T',
+    badge: () => 0,
+    isAvailable: hasCaptions,
+    isInMenu: true,
+  },
+  {
+    name: 'breakouts',
+    title: text.breakouts.title,
+    icon: 'rooms',
+    shortcut: 'R',
+    badge: () => 0,
+    isAvailable: ({ roster, breakouts }) => canModerate(roster.self) || breakouts.rooms.length > 0,
+    isInMenu: true,
+    isTall: true,
+  },
 ];
+
+/** The time after joining at which the remaining panels are fetched, when the media connection has settled. */
+const PREFETCH_MS = 5000;
+
+export const loadOtherPanels = () => import('./other-panels');
+
+/**
+ * Fetches the remaining panels in the background, because the call can outlive the node that served the page. Returns a
+ * function that cancels this.
+ */
+export function prefetchPanels(): () => void {
+  const timer = setTimeout(() => void loadOtherPanels().catch(() => undefined), PREFETCH_MS);
+  return () => clearTimeout(timer);
+}
 
 /** For hosts: the number of waiting people and raised hands. */
 function peopleBadge(call: Call): number {

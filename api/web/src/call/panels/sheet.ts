@@ -7,8 +7,11 @@ export const SHEET = new MediaQuery('(max-width: 760px) and (orientation: portra
 /** Phones in landscape orientation. With a panel open, there is room for the tiles but not for the pager. */
 export const LOW = new MediaQuery('(max-height: 480px)');
 
-/** The heights of a sheet, as fractions of the space between header and controls. */
-export const [HALF, FULL] = [0.6, 0.9];
+/**
+ * The heights of a sheet, as fractions of the space between header and controls. The stage keeps a few pixels, so that
+ * it still has a size and unsubscribes from the videos that are covered.
+ */
+export const [HALF, FULL] = [0.6, 0.98];
 
 /** The height that a sheet snaps to when released at `height`, or `closed`. */
 export function settle(height: number): number | 'closed' {

@@ -4,6 +4,7 @@
 
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
+  import { keepFocus, returnFocus } from '../../ui/keep-focus';
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import Countdown from './Countdown.svelte';
@@ -30,7 +31,13 @@
 
 <div data-testid="breakout-banners">
   {#if breakouts.isOpen}
-    <section class="banner" aria-label={text.breakouts.title} data-testid="breakout">
+    <section
+      class="banner"
+      aria-label={text.breakouts.title}
+      data-testid="breakout"
+      {@attach keepFocus}
+      {@attach returnFocus}
+    >
       <p>
         {breakouts.current === undefined
           ? words.open
@@ -66,7 +73,7 @@
 </div>
 <div role="status">
   {#if first}
-    <section class="banner" data-testid="help-request">
+    <section class="banner" data-testid="help-request" {@attach returnFocus}>
       <p>
         {words.needsHelp(
           roster.nameOf(first),

@@ -48,8 +48,7 @@
     </select>
   </label>
   {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
-  <!-- svelte-ignore a11y_autofocus -->
-  <button class="button" autofocus data-testid="create-rooms">{words.create}</button>
+  <button class="button" data-testid="create-rooms">{words.create}</button>
 </form>
 
 <style>

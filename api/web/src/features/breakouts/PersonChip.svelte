@@ -109,7 +109,7 @@
     onpointercancel={stop}
     {onclick}
   >
-    <Avatar participant={member.id} name={member.name} size="1.5rem" /><span class="truncate">{name}</span>
+    <Avatar participant={member.id} name={member.name} size="1.5rem" /><span class="truncate" dir="auto">{name}</span>
   </button>
   {#if isOpen}
     <Menu
@@ -129,7 +129,8 @@
     gap: 0.4rem;
     max-width: 100%;
     min-height: 36px;
-    padding: 0 0.7rem 0 0.3rem;
+    padding-block: 0;
+    padding-inline: 0.3rem 0.7rem;
     border: 1px solid var(--line);
     border-radius: 18px;
     background: var(--surface);

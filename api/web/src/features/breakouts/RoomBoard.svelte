@@ -4,17 +4,15 @@
 
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
-  import ConfirmButton from '../../ui/ConfirmButton.svelte';
-  import Icon from '../../ui/Icon.svelte';
-  import { saveFile } from '../../ui/save-file';
+  import ActionMenu from '../../ui/ActionMenu.svelte';
+  import type { MenuAction } from '../../ui/menu-item';
   import Section from '../../ui/Section.svelte';
   import Switch from '../../ui/Switch.svelte';
-  import { tableOptions } from '../../ui/table-options';
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import PersonChip from './PersonChip.svelte';
 
-  let { breakouts, roster, onclose }: { breakouts: BreakoutState; roster: Roster; onclose: () => void } = $props();
+  let { breakouts, roster, onentered }: { breakouts: BreakoutState; roster: Roster; onentered: () => void } = $props();
 
   const words = text.breakouts.manage;
   const SETTINGS = ['participants_choose', 'participants_may_return', 'assign_latecomers'] as const;
@@ -26,51 +24,60 @@
   const { client } = $derived(breakouts);
   const mainRoom = $derived(breakouts.isOpen ? text.breakouts.mainRoom : words.unassigned);
   const places = $derived([{ id: undefined, name: mainRoom }, ...breakouts.rooms]);
-  const areAssigned = $derived([...breakouts.everyone.values()].some((member) => member.assigned_room !== undefined));
   /** The room over which a person is dragged. */
   let over = $state<string | undefined>();
   let announcement = $state('');
+  /** The person who was moved last. The focus follows them into their new room. */
+  let followed: string | undefined;
 
   async function move(member: Member, room: string | undefined): Promise<void> {
     over = undefined;
     const before = breakouts.isOpen ? member.breakout_room : member.assigned_room;
-    if (room === before || !(await run(client.assign([member.id], room)))) return;
+    if (room === before) return;
+    followed = member.id;
+    if (!(await run(client.assign([member.id], room)))) return;
     announcement = text.breakouts.announcements.moved(roster.nameOf(member), breakouts.nameOf(room) ?? mainRoom);
   }
 
-  async function rename(input: HTMLInputElement, room: string, name: string): Promise<void> {
-    const wanted = input.value.trim();
-    if (wanted === name) return;
-    if (wanted === '' || !(await run(client.rename(room, wanted)))) input.value = name;
+  function follow(item: HTMLElement, participant: string): void {
+    if (participant !== followed) return;
+    followed = undefined;
+    if (document.activeElement === document.body) item.querySelector('button')?.focus();
   }
+
+  const actionsFor = (room: string, name: string): MenuAction[] => [
+    {
+      name: 'rename-room',
+      label: text.menu.rename,
+      icon: 'edit',
+      question: words.rename(name),
+      value: name,
+      run: (wanted) => void run(client.rename(room, wanted)),
+    },
+    {
+      name: 'delete-room',
+      label: words.delete,
+      icon: 'delete',
+      isSevere: true,
+      run: () => void run(client.delete(room)),
+    },
+  ];
 
   async function visit(room: string | undefined): Promise<void> {
-    if (await run(client.enter(room))) onclose();
-  }
-
-  async function download(): Promise<void> {
-    saveFile(await client.export(tableOptions()), 'breakout-rooms.csv');
+    if (await run(client.enter(room))) onentered();
   }
 </script>
 
-<p class="hint">{words.howToMove}</p>
+{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
 <div class="board" data-testid="room-board">
   {#each places as { id, name } (id ?? '')}
     {@const people = breakouts.groups.get(id) ?? []}
     <section class:over={over === (id ?? '')} aria-label={name} data-room={id ?? ''}>
       <header>
-        {#if id === undefined}
-          <h3>{name}</h3>
-        {:else}
-          <input
-            class="name"
-            value={name}
-            maxlength="60"
-            aria-label={words.rename(name)}
-            data-testid="room-name"
-            onchange={(event) => void rename(event.currentTarget, id, name)}
-          />
-        {/if}
+        <div class="wrap-text">
+          <h3><bdi>{name}</bdi></h3>
+          <p class="count">{people.length === 0 ? words.empty : text.breakouts.people(people.length)}</p>
+        </div>
         {#if breakouts.canEnter(id)}
           <button
             type="button"
@@ -83,22 +90,16 @@
           </button>
         {/if}
         {#if id !== undefined}
-          <button
-            type="button"
-            class="icon icon-button"
-            aria-label={words.delete(name)}
-            title={words.delete(name)}
-            data-testid="delete-room"
-            onclick={() => void run(client.delete(id))}
-          >
-            <Icon name="close" size={18} />
-          </button>
+          <ActionMenu
+            label={text.menu.of(name)}
+            actions={actionsFor(id, name)}
+            testids={{ button: 'room-options', menu: 'room-actions' }}
+          />
         {/if}
       </header>
-      <p class="count">{people.length === 0 ? words.empty : text.breakouts.people(people.length)}</p>
       <ul class="bare-list">
         {#each people.slice(0, MAX_SHOWN) as member (member.id)}
-          <li>
+          <li {@attach (item) => follow(item, member.id)}>
             <PersonChip
               {roster}
               {member}
@@ -115,58 +116,33 @@
   {/each}
 </div>
 <p class="visually-hidden" role="status">{announcement}</p>
-{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
-<div class="buttons button-row">
-  <button
-    type="button"
-    class="button plain small"
-    data-testid="distribute"
-    onclick={() => void run(client.distribute({ everyone: areAssigned }))}
-  >
-    {areAssigned ? words.shuffle : words.distribute}
-  </button>
-  <button
-    type="button"
-    class="button plain small"
-    data-testid="add-room"
-    onclick={() => void requests.create(() => client.create([breakouts.freeName()]))}
-  >
-    {words.add}
-  </button>
-  <button type="button" class="button plain small" data-testid="download-visits" onclick={() => void run(download())}>
-    {words.download}
-  </button>
-  <ConfirmButton
-    label={words.deleteAll}
-    question={words.deleteQuestion}
-    confirm={words.deleteNow}
-    testid="delete-rooms"
-    confirmtestid="delete-rooms-now"
-    onconfirm={() => void run(client.delete())}
-  />
+<p class="hint">{words.howToMove}</p>
+<div class="settings">
+  <Section title={text.breakouts.settings.title} testid="room-settings" open={false}>
+    <div class="switches">
+      {#each SETTINGS as setting (setting)}
+        <Switch
+          label={text.breakouts.settings[setting]}
+          on={breakouts.settings[setting]}
+          testid={setting}
+          onchange={(on) => run(client.change({ [setting]: on }))}
+        />
+      {/each}
+    </div>
+  </Section>
 </div>
-<Section title={text.breakouts.settings.title} testid="room-settings" open={false}>
-  {#each SETTINGS as setting (setting)}
-    <Switch
-      label={text.breakouts.settings[setting]}
-      on={breakouts.settings[setting]}
-      testid={setting}
-      onchange={(on) => run(client.change({ [setting]: on }))}
-    />
-  {/each}
-</Section>
 
 <style>
   .board {
     display: grid;
-    grid-template-columns: repeat(auto-fill, minmax(min(15rem, 100%), 1fr));
-    gap: 0.7rem;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 0.5rem;
   }
 
   section {
     min-width: 0;
-    min-height: 7rem;
-    padding: 0.4rem 0.6rem 0.7rem;
+    padding-block: 0.4rem;
+    padding-inline: 0.8rem 0.4rem;
     border: 1px solid var(--line);
     border-radius: var(--radius-m);
   }
@@ -184,40 +160,21 @@
     min-height: 44px;
   }
 
-  h3,
-  .name {
-    flex: 1;
-    min-width: 0;
+  h3 {
     margin: 0;
     font-size: 0.95rem;
     font-weight: 600;
-  }
-
-  .name {
-    min-height: 36px;
-    margin-inline-start: -0.4rem;
-    padding: 0 0.4rem;
-    border: 1px solid transparent;
-    border-radius: var(--radius-s);
-    background: none;
-  }
-
-  .name:hover,
-  .name:focus {
-    border-color: var(--line);
-    background: var(--ground);
-  }
-
-  .icon {
-    flex: none;
-    width: 40px;
-    height: 40px;
+    line-height: 1.3;
   }
 
   ul {
     display: flex;
     flex-wrap: wrap;
     gap: 0.35rem;
+  }
+
+  ul:has(li) {
+    padding: 0.4rem 0 0.3rem;
   }
 
   li {
@@ -231,8 +188,15 @@
     font-size: 0.86rem;
   }
 
-  .count {
-    padding-bottom: 0.4rem;
+  /* The section reaches the edges of the panel. */
+  .settings {
+    margin: 0 -0.9rem -0.9rem;
+  }
+
+  .switches {
+    display: grid;
+    gap: 0.4rem;
+    padding: 0 1rem 0.9rem;
   }
 
   .error {

@@ -1,13 +1,19 @@
 <script lang="ts">
-  // The hosts' controls to open and close breakout rooms, and to broadcast a message.
+  // The hosts' controls to open and close breakout rooms and to broadcast a message, and the menu of the panel.
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
+  import Icon from '../../ui/Icon.svelte';
+  import { grouped, type MenuAction } from '../../ui/menu-item';
+  import { usePanelMenu } from '../../ui/panel-menu';
+  import { saveFile } from '../../ui/save-file';
+  import { tableOptions } from '../../ui/table-options';
+  import type { Permissions } from '../moderation/permissions.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import Countdown from './Countdown.svelte';
 
-  let { breakouts }: { breakouts: BreakoutState } = $props();
+  let { breakouts, permissions }: { breakouts: BreakoutState; permissions: Permissions } = $props();
 
-  const words = text.breakouts.control;
+  const { control: words, manage } = text.breakouts;
   /** The selectable time limits, in minutes; 0 means no limit. */
   const TIMES = [0, 5, 10, 15, 20, 30, 45, 60, 90];
   const MORE_MINUTES = 5;
@@ -17,106 +23,153 @@
   const requests = new Requests();
   const { run } = requests;
   const { client } = $derived(breakouts);
+  const areAssigned = $derived([...breakouts.everyone.values()].some((member) => member.assigned_room !== undefined));
   let minutes = $state(0);
   let message = $state('');
   let announcement = $state('');
+  let field: HTMLInputElement | undefined = $state();
+
+  const addTime: MenuAction = {
+    name: 'add-time',
+    label: words.addTime(MORE_MINUTES),
+    icon: 'plus',
+    run: () => void run(client.addTime(MORE_MINUTES * 60)),
+  };
+  const closeSoon: MenuAction = {
+    name: 'close-soon',
+    label: words.closeSoon,
+    icon: 'clock',
+    run: () => void run(client.close(GOODBYE_SECONDS)),
+  };
+  const addRoom: MenuAction = {
+    name: 'add-room',
+    label: manage.add,
+    icon: 'rooms',
+    run: () => void requests.create(() => client.create([breakouts.freeName()])),
+  };
+  const distribute: MenuAction = $derived({
+    name: 'distribute',
+    label: areAssigned ? manage.shuffle : manage.distribute,
+    icon: 'repeat',
+    run: () => void run(client.distribute({ everyone: areAssigned })),
+  });
+  const download: MenuAction = {
+    name: 'download-visits',
+    label: manage.download,
+    icon: 'download',
+    run: () => void run(client.export(tableOptions()).then((file) => saveFile(file, 'breakout-rooms.csv'))),
+  };
+  const deleteAll: MenuAction = {
+    name: 'delete-rooms',
+    label: manage.deleteAll,
+    icon: 'delete',
+    isSevere: true,
+    question: manage.deleteQuestion,
+    run: () => void run(client.delete()),
+  };
+
+  usePanelMenu(() =>
+    grouped(
+      breakouts.isOpen ? [...(breakouts.closesAt === undefined ? [] : [addTime]), closeSoon] : [],
+      [addRoom, distribute, ...(permissions.isRegularHost ? [download] : [])],
+      [deleteAll],
+    ),
+  );
+
+  function toggle(): void {
+    void run(breakouts.isOpen ? client.close() : client.open(minutes === 0 ? undefined : minutes * 60));
+  }
 
   async function broadcast(event: SubmitEvent): Promise<void> {
     event.preventDefault();
+    // The send button would lose the focus when it becomes disabled.
+    field?.focus();
     announcement = '';
-    const words = message.trim();
-    if (words === '' || !(await requests.create(() => client.broadcast(words)))) return;
+    const written = message.trim();
+    if (written === '' || !(await requests.create(() => client.broadcast(written)))) return;
     message = '';
-    announcement = text.breakouts.control.sent;
+    announcement = words.sent;
   }
 </script>
 
 <div class="controls" data-testid="room-controls">
-  {#if breakouts.isOpen}
-    {#if breakouts.closesAt !== undefined}
-      <Countdown until={breakouts.closesAt} />
-      <button
-        type="button"
-        class="button plain small"
-        data-testid="add-time"
-        onclick={() => void run(client.addTime(MORE_MINUTES * 60))}
-      >
-        {words.addTime(MORE_MINUTES)}
-      </button>
-    {/if}
-    <button
-      type="button"
-      class="button plain small"
-      data-testid="close-soon"
-      onclick={() => void run(client.close(GOODBYE_SECONDS))}
-    >
-      {words.closeSoon}
-    </button>
-    <button
-      type="button"
-      class="button danger small"
-      data-testid="close-rooms"
-      onclick={() => void run(client.close())}
-    >
-      {words.close}
-    </button>
-  {:else}
-    <label>
-      <span>{words.time}</span>
-      <select class="text-input" bind:value={minutes} data-testid="room-time">
-        {#each TIMES as time (time)}
-          <option value={time}>
-            {time === 0 ? words.noLimit : words.minutes(time)}
-          </option>
-        {/each}
-      </select>
-    </label>
-    <button
-      type="button"
-      class="button small"
-      data-testid="open-rooms"
-      onclick={() => void run(client.open(minutes === 0 ? undefined : minutes * 60))}
-    >
-      {words.open}
-    </button>
+  {#if !breakouts.isOpen}
+    <select class="text-input" aria-label={words.time} bind:value={minutes} data-testid="room-time">
+      {#each TIMES as time (time)}
+        <option value={time}>{time === 0 ? words.noLimit : words.minutes(time)}</option>
+      {/each}
+    </select>
+  {:else if breakouts.closesAt !== undefined}
+    <Countdown until={breakouts.closesAt} />
   {/if}
+  <!-- One button opens and closes the rooms, so that it keeps the focus. The second click of a double click is ignored. -->
+  <button
+    type="button"
+    class="button small"
+    data-testid={breakouts.isOpen ? 'close-rooms' : 'open-rooms'}
+    onclick={({ detail }) => detail < 2 && toggle()}
+  >
+    {breakouts.isOpen ? words.close : words.open}
+  </button>
 </div>
 {#if breakouts.isOpen}
   <form onsubmit={(event) => void broadcast(event)}>
     <input
       class="text-input"
+      dir="auto"
+      bind:this={field}
       bind:value={message}
       maxlength="4000"
       placeholder={words.broadcast}
       aria-label={words.broadcast}
       data-testid="broadcast"
     />
-    <button class="button small" disabled={message.trim() === ''} data-testid="send-broadcast">{words.send}</button>
+    <button
+      class="icon-button"
+      aria-label={words.send}
+      title={words.send}
+      disabled={message.trim() === ''}
+      data-testid="send-broadcast"
+    >
+      <Icon name="send" size={20} />
+    </button>
   </form>
 {/if}
-{#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
 <p class="visually-hidden" role="status">{announcement}</p>
 
 <style>
   .controls,
-  form,
-  label {
+  form {
     display: flex;
-    flex-wrap: wrap;
     align-items: center;
-    gap: 0.6rem;
+    gap: 0.5rem;
   }
 
-  label span {
-    color: var(--quiet);
+  .controls {
+    flex-wrap: wrap;
+    column-gap: 0.8rem;
   }
 
-  input {
-    flex: 1 1 12rem;
+  select,
+  input,
+  .button {
+    flex: 1 1 auto;
     min-width: 0;
   }
 
-  p {
+  .icon-button {
+    flex: none;
+    width: 40px;
+    height: 40px;
+    color: var(--accent);
+  }
+
+  .icon-button:disabled {
+    color: var(--quiet);
+  }
+
+  .error {
     color: var(--danger);
   }
 </style>

@@ -5,7 +5,7 @@
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
 
-  let { breakouts, roster, onclose }: { breakouts: BreakoutState; roster: Roster; onclose: () => void } = $props();
+  let { breakouts, roster, onentered }: { breakouts: BreakoutState; roster: Roster; onentered: () => void } = $props();
 
   const words = text.breakouts;
   /** The maximum number of names listed per room. */
@@ -18,7 +18,7 @@
   );
 
   async function enter(room: string | undefined): Promise<void> {
-    if (await requests.run(breakouts.client.enter(room))) onclose();
+    if (await requests.run(breakouts.client.enter(room))) onentered();
   }
 </script>
 
@@ -33,7 +33,7 @@
       {@const isHere = breakouts.isOpen && breakouts.current?.id === id}
       <li data-room={id ?? ''}>
         <div class="wrap-text">
-          <strong>{name}</strong>
+          <strong><bdi>{name}</bdi></strong>
           {#if isHere}
             <em>{words.here}</em>
           {:else if id !== undefined && breakouts.assigned?.id === id}
@@ -72,6 +72,9 @@
     gap: 0.8rem;
     min-height: 3.5rem;
     padding: 0.5rem 0;
+  }
+
+  li + li {
     border-top: 1px solid var(--line);
   }
 

@@ -53,7 +53,7 @@ export const breakouts = {
       seconds >= 60
         ? `The breakout rooms close in ${minutes(seconds / 60)}.`
         : `The breakout rooms close in ${number(seconds)} seconds.`,
-    moved: (name: string, room: string) => `${name}: ${room}`,
+    moved: (name: string, room: string) => `${name} was moved to ${room}.`,
   },
 
   /** Texts for hosts. */
@@ -68,10 +68,9 @@ export const breakouts = {
   manage: {
     rename: (room: string) => `Name of ${room}`,
     add: 'Add room',
-    delete: (room: string) => `Delete ${room}`,
-    deleteAll: 'Delete rooms',
+    delete: 'Delete room',
+    deleteAll: 'Delete all rooms',
     deleteQuestion: 'Delete all breakout rooms?',
-    deleteNow: 'Delete',
     unassigned: 'Not assigned',
     /** Shown in an empty room. */
     empty: 'No one yet',
@@ -82,13 +81,13 @@ export const breakouts = {
     download: 'Download attendance',
   },
   control: {
-    time: 'Time',
+    time: 'Time limit',
     noLimit: 'No time limit',
     minutes,
     open: 'Open rooms',
     addTime: (count: number) => `Add ${minutes(count)}`,
     closeSoon: 'Close in 1 minute',
-    close: 'Close now',
+    close: 'Close rooms',
     broadcast: 'Message to all rooms',
     send: 'Send to all rooms',
     sent: 'Message sent to all rooms.',

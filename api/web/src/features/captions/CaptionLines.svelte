@@ -18,8 +18,8 @@
     <!-- A long text is clipped at the top, so that the latest words stay visible. -->
     <div class="lines">
       {#each lines as line, index (index)}
-        <p class:interim={line.isInterim}>
-          {#if line.name !== lines[index - 1]?.name}<strong>{line.name}:</strong>{/if}{line.text}
+        <p class:interim={line.isInterim} dir="auto">
+          {#if line.name !== lines[index - 1]?.name}<strong><bdi>{line.name}</bdi>:</strong>{/if}{line.text}
         </p>
       {/each}
     </div>
@@ -30,9 +30,8 @@
   .captions {
     position: absolute;
     z-index: 12;
-    right: 0;
+    inset-inline: 0;
     bottom: 0.8rem;
-    left: 0;
     display: flex;
     flex-direction: column-reverse;
     width: fit-content;

@@ -68,6 +68,7 @@
   </label>
   <div class="line">
     <input
+      dir="auto"
       bind:value={line}
       {oninput}
       maxlength={MAX_LENGTH}
@@ -88,7 +89,8 @@
     display: grid;
     flex: none;
     gap: 0.4rem;
-    padding: 0.6rem 0.8rem 0.8rem 1rem;
+    padding-block: 0.6rem 0.8rem;
+    padding-inline: 1rem 0.8rem;
     border-top: 1px solid var(--line);
   }
 

@@ -99,14 +99,19 @@
           aria-current={row.key === current ? 'true' : undefined}
           data-testid="line"
         >
-          {#if row.name !== found[index - 1]?.name}<h3>{row.name}</h3>{/if}
+          {#if row.name !== found[index - 1]?.name}<h3><bdi>{row.name}</bdi></h3>{/if}
           <time>{row.time}</time>
           {#if onselect}
-            <button type="button" title={text.recordings.transcript.jump(row.time)} onclick={() => onselect(row)}>
+            <button
+              type="button"
+              dir="auto"
+              title={text.recordings.transcript.jump(row.time)}
+              onclick={() => onselect(row)}
+            >
               {@render said(row)}
             </button>
           {:else}
-            <p>{@render said(row)}</p>
+            <p dir="auto">{@render said(row)}</p>
           {/if}
         </li>
       {/each}

@@ -4,7 +4,7 @@ import { formatterFor } from '../../text/format.ts';
 const { languageName, number, plural, time } = formatterFor('en');
 
 export const captions = {
-  title: 'Captions',
+  title: 'Captions and transcript',
   show: 'Show captions',
   hide: 'Hide captions',
   shown: 'Captions are on.',

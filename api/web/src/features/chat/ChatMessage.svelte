@@ -11,6 +11,7 @@
   import { EVERYONE } from './mentions';
   import { rightsFor } from './message-rights';
   import MessageActions from './MessageActions.svelte';
+  import MessageHeader from './MessageHeader.svelte';
   import MessageText from './MessageText.svelte';
   import Quote from './Quote.svelte';
 
@@ -36,7 +37,6 @@
     !isOwn && (entry.mentions.includes(EVERYONE) || (me !== undefined && entry.mentions.includes(me))),
   );
   const may = $derived(rightsFor(roster, permissions, entry));
-  const sentAt = $derived(new Date(entry.timestamp));
   const recipient = $derived(
     entry.to === undefined
       ? entry.to_all_rooms
@@ -61,13 +61,7 @@
   data-testid="message"
   data-message={entry.id}
 >
-  {#if isFirst}
-    <header>
-      <strong>{isOwn ? text.tiles.you : sender}</strong>
-      <time datetime={entry.timestamp}>{text.chat.time(sentAt)}</time>
-      {#if recipient}<em>{recipient}</em>{/if}
-    </header>
-  {/if}
+  {#if isFirst}<MessageHeader sender={isOwn ? text.tiles.you : sender} timestamp={entry.timestamp} {recipient} />{/if}
   {#if entry.deleted_by}
     <p class="deleted">{text.chat.deleted[entry.deleted_by]}</p>
   {:else}
@@ -119,8 +113,13 @@
 
 <style>
   li {
-    padding: 0.1rem 0.8rem 0.1rem 1rem;
+    padding-block: 0.1rem;
+    padding-inline: 1rem 0.8rem;
     list-style: none;
+  }
+
+  li:focus-visible {
+    outline-offset: -3px;
   }
 
   .first {
@@ -128,29 +127,15 @@
   }
 
   .mention {
-    box-shadow: inset 3px 0 var(--accent);
+    padding-inline-start: calc(1rem - 3px);
+    border-inline-start: 3px solid var(--accent);
     background: color-mix(in srgb, var(--accent) 8%, transparent);
   }
 
-  header {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: baseline;
-    gap: 0.1rem 0.5rem;
-    overflow-wrap: anywhere;
-  }
-
-  time,
   small,
   .deleted {
     color: var(--quiet);
     font-size: 0.8rem;
-  }
-
-  em {
-    color: var(--danger);
-    font-size: 0.8rem;
-    font-style: normal;
   }
 
   .deleted {

@@ -5,7 +5,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
-  import { keepFocus } from '../../ui/keep-focus';
+  import { usePanelMenu } from '../../ui/panel-menu';
   import type { BreakoutState } from '../breakouts/breakouts.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
@@ -16,7 +16,7 @@
   import ChatMessage from './ChatMessage.svelte';
   import Composer from './Composer.svelte';
   import OutgoingMessages from './OutgoingMessages.svelte';
-  import SaveChat from './SaveChat.svelte';
+  import { saveActions } from './save-chat';
 
   let {
     chat,
@@ -109,11 +109,23 @@
   }
 
   const attempt = (request: Promise<void>): void => void requests.run(request);
+
+  /** Whether an export, which can take a while, is in progress. */
+  let isSaving = $state(false);
+
+  async function save(download: () => Promise<void>): Promise<void> {
+    if (isSaving) return;
+    isSaving = true;
+    await requests.run(download());
+    isSaving = false;
+  }
+
+  usePanelMenu(() => saveActions(chat, (download) => void save(download)));
 </script>
 
 <svelte:document onvisibilitychange={() => (isVisible = !document.hidden)} />
 
-<div class="chat" {@attach keepFocus}>
+<div class="chat">
   <!-- Focusable, so that the keyboard can scroll it. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div
@@ -134,6 +146,7 @@
     {#if chat.messages.length === 0 && chat.outgoing.length === 0}
       <p class="empty">
         {chat.isLoaded ? text.chat.empty : text.chat.loading}
+        {#if denial === undefined}<small>{text.chat.formatting}</small>{/if}
       </p>
     {/if}
     <ol bind:this={list}>
@@ -156,10 +169,9 @@
       </button>
     </div>
   {/if}
-  <div class="status">
-    <p class="truncate" data-testid="typing">{typing.length === 0 ? '' : text.chat.typing(typing)}</p>
-    <SaveChat {chat} {attempt} />
-  </div>
+  <p class="status truncate" data-testid="typing">
+    {isSaving ? text.chat.savingChat : typing.length === 0 ? '' : text.chat.typing(typing)}
+  </p>
   {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
   {#if denial === undefined}
     <Composer {chat} {breakouts} {roster} {permissions} {attempt} />
@@ -211,6 +223,11 @@
     text-align: center;
   }
 
+  small {
+    display: block;
+    margin-top: 0.4rem;
+  }
+
   .older,
   .newest {
     display: flex;
@@ -249,16 +266,11 @@
     box-shadow: var(--lift);
   }
 
+  /* The line keeps its height while it is empty, so that the messages don't jump. */
   .status {
-    display: flex;
-    align-items: center;
-    /* Aligns the button with the panel's close button. */
-    padding-inline: 1rem 0.4rem;
-  }
-
-  .status p {
-    flex: 1;
-    min-width: 0;
+    flex: none;
+    height: 1.4rem;
+    padding-inline: 1rem;
     color: var(--quiet);
     font-size: 0.8rem;
   }

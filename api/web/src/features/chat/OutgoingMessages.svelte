@@ -1,10 +1,12 @@
 <script lang="ts">
-  // Outgoing messages that the server has not stored yet.
+  // Outgoing messages that the server has not stored yet. Each names the user as its sender, because it would otherwise
+  // read as part of the message above.
   import { text } from '../../text';
   import AttachmentList from '../files/AttachmentList.svelte';
   import type { ChatState } from './chat.svelte';
   import { chatError } from './chat-errors';
-  import { summaryOf } from './chat-view';
+  import MessageHeader from './MessageHeader.svelte';
+  import MessageText from './MessageText.svelte';
 
   let { chat }: { chat: ChatState } = $props();
 
@@ -12,10 +14,17 @@
   const retry = (key: string): void => void chat.client.retry(key).catch(() => undefined);
 </script>
 
+{#snippet header(to: string | undefined)}
+  <MessageHeader
+    sender={text.tiles.you}
+    recipient={to === undefined ? undefined : text.chat.privateTo(chat.recipientOf(to))}
+  />
+{/snippet}
+
 {#each chat.uploading.list as message (message)}
   <li data-testid="uploading">
-    {#if message.options.to !== undefined}<em>{text.chat.privateTo(chat.recipientOf(message.options.to))}</em>{/if}
-    {#if message.text !== ''}<p dir="auto">{message.text}</p>{/if}
+    {@render header(message.options.to)}
+    {#if message.text !== ''}<MessageText entry={{ message: message.text, mentions: [] }} />{/if}
     <AttachmentList attachments={message.attachments} />
     {#if message.isElsewhere}<small role="alert">{text.files.otherRoom}</small>{/if}
     {#if message.isElsewhere || message.attachments.hasFailed}
@@ -32,8 +41,9 @@
 {/each}
 {#each chat.outgoing as { key, text: message, files = [], to, error } (key)}
   <li data-testid="outgoing">
-    {#if to !== undefined}<em>{text.chat.privateTo(chat.recipientOf(to))}</em>{/if}
-    <p dir="auto">{summaryOf({ message, files })}</p>
+    {@render header(to)}
+    {#if message !== ''}<MessageText entry={{ message, mentions: [] }} />{/if}
+    {#each files as { id, name } (id)}<p dir="auto">{name}</p>{/each}
     {#if error}
       <small role="alert">{text.chat.notSent} {chatError(error)}</small>
       <button type="button" data-testid="send-again" onclick={() => retry(key)}>{text.chat.sendAgain}</button>
@@ -46,24 +56,17 @@
 
 <style>
   li {
-    padding: 0.3rem 1rem;
+    padding: 0.6rem 1rem 0.3rem;
     list-style: none;
   }
 
   p {
     overflow-wrap: anywhere;
-    white-space: pre-wrap;
   }
 
   small {
     color: var(--quiet);
     font-size: 0.8rem;
-  }
-
-  em {
-    color: var(--danger);
-    font-size: 0.8rem;
-    font-style: normal;
   }
 
   [role='alert'] {

@@ -18,7 +18,7 @@
     {#if original === null || original.deleted_by !== undefined}
       {text.chat.originalGone}
     {:else}
-      <strong>{chat.senderOf(original)}</strong> {summaryOf(original)}
+      <strong><bdi>{chat.senderOf(original)}</bdi></strong> <bdi>{summaryOf(original)}</bdi>
     {/if}
   </blockquote>
 {/if}

@@ -61,7 +61,7 @@
   >
     <span>{text.chat.to}</span>
     {#if member}<Avatar participant={member.id} name={member.name} size="1.5rem" />{/if}
-    <strong class="truncate">{name ?? everyone}</strong>
+    <strong class="truncate" dir="auto">{name ?? everyone}</strong>
     <Icon name={isOpen ? 'down' : 'up'} size={16} />
   </button>
 </div>

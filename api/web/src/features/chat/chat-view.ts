@@ -1,6 +1,7 @@
 // The rows of the chat panel, from top to bottom. Pure.
 import type { ChatEntry } from '@plenary/client';
 
+import { plainText } from './chat-format';
 import { EVERYONE } from './mentions';
 
 export type Row =
@@ -44,7 +45,7 @@ function belongsTo(entry: ChatEntry, before: ChatEntry | undefined): boolean {
 
 /** A message in one line: its text, and the names of its files. */
 export function summaryOf({ message, files }: Pick<ChatEntry, 'message' | 'files'>): string {
-  return [message, ...files.map(({ name }) => name)].filter((part) => part !== '').join(' · ');
+  return [plainText(message), ...files.map(({ name }) => name)].filter((part) => part !== '').join(' · ');
 }
 
 /**

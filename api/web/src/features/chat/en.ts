@@ -7,6 +7,8 @@ export const chat = {
   title: 'Chat',
   messages: 'Messages',
   empty: 'No messages yet. Say hello!',
+  /** The marks are typed literally, so a translation keeps them. */
+  formatting: 'You can write **bold**, _italic_ and `code`.',
   loading: 'Loading messages…',
   loadOlder: 'Show older messages',
   time,
@@ -67,8 +69,7 @@ export const chat = {
   moreEmojis: 'More emojis',
   reaction: (emoji: string, count: number) => `${emoji} ${number(count)}`,
   messagePrivately: 'Message privately',
-  saveChat: 'Save chat',
   savingChat: 'Saving the chat…',
-  formats: { text: 'Text', csv: 'Spreadsheet (CSV)', json: 'JSON' },
+  saveAs: { text: 'Save chat as text', csv: 'Save chat as spreadsheet (CSV)', json: 'Save chat as JSON' },
   fileName: (format: string) => `chat.${format}`,
 };

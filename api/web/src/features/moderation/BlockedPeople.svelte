@@ -15,7 +15,7 @@
   <ul>
     {#each moderation.blocked as person (person.id)}
       <li>
-        <span>{roster.nameOf(person)}</span>
+        <span><bdi>{roster.nameOf(person)}</bdi></span>
         <button
           type="button"
           class="button plain small"

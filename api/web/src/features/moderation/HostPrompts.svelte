@@ -5,6 +5,7 @@
   import type { DeviceControls } from '../../devices/controls.svelte';
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
+  import { returnFocus } from '../../ui/keep-focus';
   import type { Roster } from '../participants/roster.svelte';
   import type { Moderation } from './moderation.svelte';
   import type { Permissions } from './permissions.svelte';
@@ -55,7 +56,7 @@
     <section class="banner" data-testid="halted"><p>{text.hosts.paused}</p></section>
   {/if}
   {#if first}
-    <section class="banner" data-testid="knocking">
+    <section class="banner" data-testid="knocking" {@attach returnFocus}>
       <p>{text.hosts.wantsToJoin(roster.nameOf(first), count - 1)}</p>
       <button
         type="button"
@@ -81,7 +82,7 @@
     </section>
   {/if}
   {#if request}
-    <section class="banner" data-testid="asked">
+    <section class="banner" data-testid="asked" {@attach returnFocus}>
       <p>{reason}</p>
       {#if !request.muted}
         <button type="button" class="primary" data-testid="unmute" onclick={unmute}>

@@ -10,40 +10,41 @@
   let { moderation, roster }: { moderation: Moderation; roster: Roster } = $props();
 
   let message = $state('');
+  let field: HTMLInputElement | undefined = $state();
   const requests = new Requests();
   const { run } = requests;
   const { hostControls } = $derived(moderation);
 
   async function write(event: SubmitEvent): Promise<void> {
     event.preventDefault();
+    // The send button would lose the focus when it becomes disabled.
+    field?.focus();
     const words = message.trim();
     if (words !== '' && (await run(hostControls.writeToWaitingRoom(words)))) message = '';
   }
 </script>
 
 <Section title={text.waiting.title(moderation.waiting)} testid="waiting-room">
-  <ul class="bare-list">
+  <ul class="bare-list" aria-label={text.waiting.title(moderation.waiting)}>
     {#each moderation.waitingRoom as person (person.id)}
       {@const name = roster.nameOf(person)}
       <li data-participant={person.id}>
-        <span class="name wrap-text">{name}</span>
+        <span class="name wrap-text"><bdi>{name}</bdi></span>
         <button
           type="button"
-          class="icon"
+          class="button plain small"
           aria-label={text.waiting.deny(name)}
-          title={text.waiting.deny(name)}
           onclick={() => void run(hostControls.deny([person.id]))}
         >
-          <Icon name="close" size={20} />
+          {text.hosts.deny(name, 1)}
         </button>
         <button
           type="button"
-          class="icon accent"
+          class="button small"
           aria-label={text.waiting.admit(name)}
-          title={text.waiting.admit(name)}
           onclick={() => void run(hostControls.admit([person.id]))}
         >
-          <Icon name="check" size={20} />
+          {text.hosts.admit(1)}
         </button>
       </li>
     {/each}
@@ -52,7 +53,7 @@
   {#if moderation.waiting > 1}
     <button
       type="button"
-      class="button small all"
+      class="button plain small all"
       data-testid="admit-all"
       onclick={() => void run(moderation.admitAll())}
     >
@@ -76,6 +77,8 @@
   <form onsubmit={write}>
     <input
       class="text-input"
+      dir="auto"
+      bind:this={field}
       bind:value={message}
       maxlength="500"
       placeholder={text.waiting.write}
@@ -109,6 +112,10 @@
     padding-bottom: 0.7rem;
   }
 
+  ul:focus-visible {
+    outline-offset: -3px;
+  }
+
   p {
     padding: 0.2rem 1rem;
     color: var(--quiet);
@@ -132,10 +139,12 @@
     background: none;
   }
 
-  .accent {
-    border-color: transparent;
-    background: var(--accent);
-    color: var(--on-accent);
+  .name {
+    min-width: 5rem;
+  }
+
+  li {
+    flex-wrap: wrap;
   }
 
   .all {

@@ -51,15 +51,20 @@ export const permissions = {
 /** Host controls that affect everyone. */
 export const everyone = {
   title: 'Host controls',
+  audio: 'Microphones',
   mute: 'Mute everyone',
-  askToUnmute: 'Ask everyone to unmute',
+  muted: 'Everyone else is muted.',
+  askToUnmute: 'Ask all to unmute',
+  asked: 'Everyone who is muted was asked to unmute.',
+  access: 'Access',
   lock: 'Lock the meeting',
+  lockHint: 'No one new can join.',
   waitingRoom: 'Waiting room',
-  sound: 'Play a sound when someone enters the waiting room',
+  waitingRoomHint: "People who aren't invited wait until a host admits them.",
+  waitingRoomFixed: "As the acting host, you can't turn the waiting room off.",
+  sound: 'Play a sound when someone is waiting',
   attendeesCan: 'Attendees can',
-  end: 'End meeting for everyone',
-  endQuestion: 'End the meeting for everyone?',
-  endNow: 'End meeting',
+  exceptions: 'Hosts, co-hosts and presenters can always do these things.',
 };
 
 /** The waiting room, as hosts see it. */

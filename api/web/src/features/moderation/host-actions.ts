@@ -45,11 +45,16 @@ export function ownActions(context: Context, member: Member): MenuAction[] {
   ];
 }
 
-export function hostActions(context: Context, member: Member): MenuAction[] {
+/** The actions on another participant, in groups: their devices, their name and role, and removing them. */
+export function hostActions(context: Context, member: Member): MenuAction[][] {
   const me = context.roster.self;
   if (!canModerate(me) || member.id === context.roster.selfId) return [];
   // Hosts can moderate everyone; co-hosts can moderate everyone except hosts.
   const isHost = me?.role === 'host';
+  // An acting host can't change the role of a regular host or co-host, nor remove a regular host,
+  // but can take back a role that they gave.
+  const mayDemote =
+    context.permissions.assignedRole === 'host' || !canModerate(member) || context.moderation.appointed.has(member.id);
   const { hostControls } = context.moderation;
   const lower: MenuAction = {
     name: 'lower-hand',
@@ -58,14 +63,18 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
     run: () => hostControls.lowerHand(member.id),
   };
   return [
-    device(context, member, 'microphone', 'mic'),
-    device(context, member, 'camera', 'camera'),
-    ...(hasTrack(member, 'screen') ? [device(context, member, 'screen', 'screen')] : []),
-    ...(member.hand_raised_at === undefined ? [] : [lower]),
-    { ...renaming(context, member), run: (name: string) => hostControls.rename(member.id, name) },
-    ...(canModerate(member) ? [] : [captioning(context, member)]),
-    ...(isHost ? roles(context, member) : []),
-    ...(isHost || member.role !== 'host' ? removals(context, member) : []),
+    [
+      device(context, member, 'microphone', 'mic'),
+      device(context, member, 'camera', 'camera'),
+      ...(hasTrack(member, 'screen') ? [device(context, member, 'screen', 'screen')] : []),
+      ...(member.hand_raised_at === undefined ? [] : [lower]),
+    ],
+    [
+      { ...renaming(context, member), run: (name: string) => hostControls.rename(member.id, name) },
+      ...(canModerate(member) ? [] : [captioning(context, member)]),
+      ...(isHost && mayDemote ? roles(context, member) : []),
+    ],
+    member.role !== 'host' || (isHost && mayDemote) ? removals(context, member) : [],
   ];
 }
 
@@ -121,7 +130,7 @@ function roles(context: Context, member: Member): MenuAction[] {
     name: `make-${role}`,
     label: text.menu.makeRole[role],
     icon,
-    run: () => context.moderation.hostControls.setRole(member.id, role),
+    run: () => context.moderation.setRole(member.id, role),
   }));
 }
 

@@ -3,10 +3,12 @@ import type {
   HostControls,
   Meeting,
   Notifications,
+  RoleName,
   SourceName,
   WaitingPerson,
   WaitingRoomMessage,
 } from '@plenary/client';
+import { SvelteSet } from 'svelte/reactivity';
 
 import { loadPrefs, savePrefs } from '../../devices/prefs';
 import { playKnock } from './knock';
@@ -27,6 +29,8 @@ export class Moderation {
   muteRequest = $state.raw<{ source: SourceName; muted: boolean } | undefined>();
   /** A host paused the meeting. */
   paused = $state(false);
+  /** The ids of the participants whose role the user has changed. */
+  readonly appointed = new SvelteSet<string>();
   readonly #knocks = new Knocks(() => this.sound && playKnock());
 
   readonly hostControls: HostControls;
@@ -58,6 +62,11 @@ export class Moderation {
   /** Admits the listed people by id, to exclude last-moment arrivals. If the list is truncated, admits everyone. */
   async admitAll(): Promise<void> {
     await this.hostControls.admit(this.moreWaiting === 0 ? this.waitingRoom.map(({ id }) => id) : undefined);
+  }
+
+  async setRole(participant: string, role: RoleName): Promise<void> {
+    await this.hostControls.setRole(participant, role);
+    this.appointed.add(participant);
   }
 
   setSound(on: boolean): void {

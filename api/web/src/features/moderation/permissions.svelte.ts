@@ -1,5 +1,5 @@
 // The local participant's permissions, which follow from their role and the meeting's settings.
-import { OPEN_SETTINGS, type Meeting, type MeetingSettings } from '@plenary/client';
+import { canModerate, OPEN_SETTINGS, type Meeting, type MeetingSettings, type Member } from '@plenary/client';
 
 import { text } from '../../text';
 import type { Notices } from '../../ui/notices.svelte';
@@ -8,6 +8,12 @@ import { denialOf, type Ability } from './denials';
 
 export class Permissions {
   settings = $state.raw<MeetingSettings>(OPEN_SETTINGS);
+  /** The role that the user has beyond this occurrence. For an acting host, it can be lower than the current role. */
+  assignedRole = $state('attendee');
+  /** Whether the user is a host or co-host in their own right, which an acting host need not be. */
+  readonly isRegularHost = $derived(['host', 'co_host'].includes(this.assignedRole));
+  /** The user's state for which `assignedRole` was determined. */
+  #checked: Member | undefined;
 
   constructor(
     meeting: Meeting,
@@ -15,6 +21,20 @@ export class Permissions {
     private readonly notices: Notices,
   ) {
     meeting.on('settings', (settings) => (this.settings = settings));
+    meeting.on('participants', () => void this.#checkRole(meeting));
+  }
+
+  /** Asks the server after each change of role, because the roster shows an acting host as a host after a while. */
+  async #checkRole({ me, hostControls }: Meeting): Promise<void> {
+    const before = this.#checked;
+    if (me === undefined || (me.role === before?.role && me.acting_host === before.acting_host)) return;
+    this.#checked = me;
+    const isActing = me.acting_host === true || (before?.acting_host === true && canModerate(me));
+    if (!isActing) this.assignedRole = me.role;
+    // Only people with an account become acting hosts.
+    if (!canModerate(me) || me.guest === true) return;
+    const role = await hostControls.assignedRole().catch(() => undefined);
+    if (role !== undefined && this.#checked === me) this.assignedRole = role;
   }
 
   /** The reason why an action is not allowed now, or undefined if it is allowed. */

@@ -1,16 +1,14 @@
 <script lang="ts">
-  // The participant list and, for hosts, the waiting room and host controls.
+  // The participant list and, for hosts, the waiting room and the blocked people.
   import { canModerate, raisedHands, type Member } from '@plenary/client';
   import type { Snippet } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
-  import { keepFocus } from '../../ui/keep-focus';
   import Section from '../../ui/Section.svelte';
   import VirtualList from '../../ui/VirtualList.svelte';
   import CopyLink from '../meetings/CopyLink.svelte';
   import BlockedPeople from '../moderation/BlockedPeople.svelte';
-  import EveryoneControls from '../moderation/EveryoneControls.svelte';
   import type { Moderation } from '../moderation/moderation.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import WaitingRoom from '../moderation/WaitingRoom.svelte';
@@ -43,7 +41,7 @@
   const key = ({ id }: Member): string => id;
 </script>
 
-<div {@attach keepFocus}>
+<div>
   <div class="tools button-row">
     <input
       type="search"
@@ -56,7 +54,6 @@
     <CopyLink {link} />
   </div>
   {#if isHost && hasWaitingRoom}<WaitingRoom {moderation} {roster} />{/if}
-  {#if isHost}<EveryoneControls {moderation} {permissions} />{/if}
   {#if people.hands.length > 0}
     <Section title={text.hands.count(places.size)} testid="raised-hands">
       <VirtualList items={people.hands} {key} rowHeight={ROW_HEIGHT} label={text.hands.title} testid="hands">

@@ -22,7 +22,7 @@
 
 <Avatar participant={member.id} name={member.name} />
 <span class="who">
-  <span class="name truncate" title={name} data-testid="person-name">{name}</span>
+  <span class="name truncate" title={name} data-testid="person-name"><bdi>{name}</bdi></span>
   {#if details.length > 0}<span class="details truncate">{text.people.details(details)}</span>{/if}
 </span>
 

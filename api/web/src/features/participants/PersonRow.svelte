@@ -53,7 +53,7 @@
     align-items: center;
     gap: 0.5rem;
     height: 100%;
-    padding: 0 0.6rem 0 1rem;
+    padding-inline: 1rem 0.4rem;
   }
 
   /* With large text on a phone, the avatar is hidden to make room for the name. */

@@ -1,10 +1,13 @@
 <script lang="ts">
-  // A poll: its question, the voting form or the results, and the hosts' actions.
+  // A poll: its question, the ballot or the results, a button for the next step and a menu for the rest.
   import type { NamedVote, PollInfo } from '@plenary/client';
+  import { tick } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
-  import ConfirmDelete from '../../ui/ConfirmDelete.svelte';
+  import ActionMenu from '../../ui/ActionMenu.svelte';
+  import { grouped, type MenuAction } from '../../ui/menu-item';
+  import { actionsOf, type PollAction } from './poll-actions';
   import PollResults from './PollResults.svelte';
   import type { PollState } from './polls.svelte';
   import PollVote from './PollVote.svelte';
@@ -14,20 +17,20 @@
     polls: PollState;
     poll: PollInfo;
     isHost: boolean;
+    isRegularHost: boolean;
     onedit: () => void;
     oncopy: () => void;
   }
 
-  let { polls, poll, isHost, onedit, oncopy }: Props = $props();
+  let { polls, poll, isHost, isRegularHost, onedit, oncopy }: Props = $props();
 
   const isQuiz = $derived(poll.options.some(({ correct }) => correct === true));
-  const isShared = $derived(
-    poll.results_for === 'everyone' || (poll.results_for === 'everyone_afterwards' && poll.status === 'closed'),
-  );
   /** The unsent vote. */
   const begun = $derived(polls.votes.get(poll.id));
   const chosen = $derived(begun ?? startingChoices(poll));
-  const isChanging = $derived(poll.voted === true && begun !== undefined);
+  /** Hosts see the results instead of the ballot, until they choose to vote. */
+  const showsBallot = $derived(poll.status === 'open' && (begun !== undefined || (!isHost && poll.voted !== true)));
+  const canCancel = $derived(isHost || poll.voted === true);
   /** The text that explains why the user can't see the results yet. */
   const unseenResults = $derived(
     poll.voted !== true
@@ -39,6 +42,7 @@
   const requests = new Requests();
   const { run } = requests;
   let votes = $state.raw<NamedVote[] | undefined>();
+  let card: HTMLElement | undefined = $state();
 
   const choose = (choices: readonly number[]): void => void polls.votes.set(poll.id, choices);
 
@@ -46,114 +50,111 @@
     if (await run(polls.client.vote(poll.id, [...choices]))) polls.votes.delete(poll.id);
   }
 
-  async function showVotes(): Promise<void> {
-    votes = await polls.client.votes(poll.id);
+  async function showBallot(): Promise<void> {
+    choose(chosen);
+    await tick();
+    card?.querySelector<HTMLElement>('form :is(input, button:enabled)')?.focus();
   }
+
+  async function toggleVotes(): Promise<void> {
+    votes = votes === undefined ? await polls.client.votes(poll.id) : undefined;
+  }
+
+  const words = text.polls;
+  const { client } = $derived(polls);
+  const all: Record<PollAction, Omit<MenuAction, 'name'>> = $derived({
+    'start-poll': { label: words.start, icon: 'play', run: () => void run(client.open(poll.id)) },
+    'close-poll': { label: words.close, icon: 'stop', run: () => void run(client.close(poll.id)) },
+    'reopen-poll': { label: words.reopen, icon: 'again', run: () => void run(client.open(poll.id)) },
+    'share-results': {
+      label: words.shareResults,
+      icon: 'poll',
+      run: () => void run(client.shareResults(poll.id, true)),
+    },
+    'hide-results': {
+      label: words.hideResults,
+      icon: 'poll',
+      run: () => void run(client.shareResults(poll.id, false)),
+    },
+    'who-voted': {
+      label: votes === undefined ? words.showVoters : words.hideVoters,
+      icon: 'people',
+      run: () => void run(toggleVotes()),
+    },
+    'edit-poll': { label: words.edit, icon: 'edit', run: onedit },
+    'copy-poll': { label: words.copy, icon: 'copy', run: oncopy },
+    'cast-vote': { label: words.vote, icon: 'check', run: showBallot },
+    'change-vote': { label: words.change, icon: 'check', run: showBallot },
+    'withdraw-vote': { label: words.withdraw, icon: 'undo', run: () => vote([]) },
+    delete: {
+      label: text.activities.delete,
+      icon: 'delete',
+      isSevere: true,
+      question: words.deleteQuestion,
+      run: () => void run(client.delete(poll.id)),
+    },
+  });
+  const { primary, menu } = $derived(actionsOf(poll, isHost, isRegularHost));
 </script>
 
-<article aria-labelledby="poll-{poll.id}" data-testid="poll" data-status={poll.status}>
-  <p class="marks">
-    <strong>{text.polls.status[poll.status]}</strong>
-    {#if poll.earlier}<span>{text.polls.earlier}</span>{/if}
-    {#if isQuiz}<span>{text.polls.quiz}</span>{/if}
-    <span>{poll.anonymous ? text.polls.anonymous : text.polls.named}</span>
-  </p>
-  <h3 id="poll-{poll.id}">{poll.question}</h3>
+<article aria-labelledby="poll-{poll.id}" data-testid="poll" data-status={poll.status} bind:this={card}>
+  <header>
+    <div class="wrap-text">
+      <h3 id="poll-{poll.id}" dir="auto">{poll.question}</h3>
+      <p class="marks">
+        <strong>{words.status[poll.status]}</strong>
+        {#if poll.earlier}<span>{words.earlier}</span>{/if}
+        {#if isQuiz}<span>{words.quiz}</span>{/if}
+        {#if poll.anonymous}<span>{words.anonymous}</span>{:else if !isHost}<span>{words.named}</span>{/if}
+      </p>
+    </div>
+    <ActionMenu
+      label={text.menu.of(poll.question)}
+      actions={grouped(...menu.map((group) => group.map((name) => ({ name, ...all[name] }))))}
+      testids={{ button: 'poll-menu', menu: 'poll-actions' }}
+    />
+  </header>
   {#if poll.status === 'draft'}
     <ul>
-      {#each poll.options as option, index (index)}<li>{option.text}</li>{/each}
+      {#each poll.options as option, index (index)}<li><bdi>{option.text}</bdi></li>{/each}
     </ul>
-  {:else if poll.status === 'open' && (poll.voted !== true || isChanging)}
-    <PollVote {poll} {chosen} onchoose={choose} onvote={() => void vote(chosen)} />
+  {:else if showsBallot}
+    <PollVote
+      {poll}
+      {chosen}
+      onchoose={choose}
+      onvote={() => void vote(chosen)}
+      oncancel={canCancel ? () => polls.votes.delete(poll.id) : undefined}
+    />
   {:else if poll.results === undefined}
     <p data-testid="counted">{unseenResults}</p>
   {/if}
   {#if poll.results !== undefined}<PollResults {poll} />{/if}
-  {#if poll.status === 'open' && poll.voted === true}
-    <div class="actions">
+  {#if isHost && votes !== undefined}
+    <ul aria-label={words.votersTitle} data-testid="votes">
+      {#each votes as { participant_id: id, name, choices } (id)}
+        <li>
+          {words.votedFor(
+            name ?? '',
+            choices.map((choice) => poll.options[choice]?.text ?? ''),
+          )}
+        </li>
+      {/each}
+    </ul>
+  {/if}
+  {#if primary !== undefined && !showsBallot}
+    <!-- A new button replaces the old one, so that a repeated key press doesn't take the next step too. -->
+    {#key primary}
       <button
         type="button"
-        class="button plain small"
-        data-testid="change-vote"
-        onclick={() => (isChanging ? polls.votes.delete(poll.id) : choose(chosen))}
+        class="button small"
+        class:plain={!isHost}
+        data-testid={primary}
+        onclick={({ detail }) => detail < 2 && void all[primary].run('')}
       >
-        {isChanging ? text.activities.cancel : text.polls.change}
+        {all[primary].label}
       </button>
-      <button type="button" class="button plain small" data-testid="withdraw-vote" onclick={() => void vote([])}>
-        {text.polls.withdraw}
-      </button>
-    </div>
-  {/if}
-  {#if isHost}
-    <div class="actions">
-      {#if poll.status === 'draft'}
-        <button
-          type="button"
-          class="button small"
-          data-testid="start-poll"
-          onclick={() => void run(polls.client.open(poll.id))}
-        >
-          {text.polls.start}
-        </button>
-        <button type="button" class="button plain small" data-testid="edit-poll" onclick={onedit}>
-          {text.polls.edit}
-        </button>
-      {:else}
-        {#if poll.status === 'open'}
-          <button
-            type="button"
-            class="button small"
-            data-testid="close-poll"
-            onclick={() => void run(polls.client.close(poll.id))}
-          >
-            {text.polls.close}
-          </button>
-        {:else if poll.earlier !== true}
-          <button
-            type="button"
-            class="button plain small"
-            data-testid="reopen-poll"
-            onclick={() => void run(polls.client.open(poll.id))}
-          >
-            {text.polls.reopen}
-          </button>
-        {/if}
-        <button
-          type="button"
-          class="button plain small"
-          data-testid="share-results"
-          onclick={() => void run(polls.client.shareResults(poll.id, !isShared))}
-        >
-          {isShared ? text.polls.hideResults : text.polls.shareResults}
-        </button>
-        {#if !poll.anonymous}
-          <button
-            type="button"
-            class="button plain small"
-            data-testid="who-voted"
-            onclick={() => void run(showVotes())}
-          >
-            {text.polls.whoVoted}
-          </button>
-        {/if}
-        <button type="button" class="button plain small" data-testid="copy-poll" onclick={oncopy}>
-          {text.polls.copy}
-        </button>
-      {/if}
-      <ConfirmDelete ondelete={() => void run(polls.client.delete(poll.id))} />
-    </div>
-    {#if votes !== undefined}
-      <ul data-testid="votes">
-        {#each votes as { participant_id: id, name, choices } (id)}
-          <li>
-            {text.polls.votedFor(
-              name ?? '',
-              choices.map((choice) => poll.options[choice]?.text ?? ''),
-            )}
-          </li>
-        {/each}
-      </ul>
-    {/if}
+    {/key}
   {/if}
   {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
 </article>
@@ -172,6 +173,18 @@
     border-color: var(--accent);
   }
 
+  header {
+    display: flex;
+    align-items: start;
+    gap: 0.4rem;
+  }
+
+  /* The button of the menu sits in the corner of the card. */
+  header > :global(div + div) {
+    margin-block-start: -0.5rem;
+    margin-inline-end: -0.5rem;
+  }
+
   h3 {
     margin: 0;
     font-size: 1rem;
@@ -184,14 +197,14 @@
     overflow-wrap: anywhere;
   }
 
-  .marks,
-  .actions {
-    display: flex;
-    flex-wrap: wrap;
-    gap: 0.4rem;
+  ul:empty {
+    display: none;
   }
 
   .marks {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 0 0.4rem;
     color: var(--quiet);
     font-size: 0.8rem;
   }

@@ -74,7 +74,7 @@
 >
   <label class="field">
     <span>{words.question}</span>
-    <input bind:value={poll.question} maxlength="500" data-testid="poll-question" />
+    <input dir="auto" bind:value={poll.question} maxlength="500" data-testid="poll-question" />
   </label>
   <label class="field">
     <span>{words.kind}</span>
@@ -100,6 +100,7 @@
         {/if}
         <input
           class="text"
+          dir="auto"
           bind:value={one.text}
           maxlength="200"
           aria-label={words.option(index + 1)}

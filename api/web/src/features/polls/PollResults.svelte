@@ -22,7 +22,7 @@
     {#each results as option, index (index)}
       <li>
         <div class="option">
-          <span class="text">{option.text}</span>
+          <span class="text" dir="auto">{option.text}</span>
           {#if option.correct}<span class="mark correct"><Icon name="check" size={16} />{text.polls.correct}</span>{/if}
           {#if option.chosen}<span class="mark">{text.polls.yours}</span>{/if}
         </div>

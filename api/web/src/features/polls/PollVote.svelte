@@ -12,9 +12,11 @@
     chosen: readonly number[];
     onchoose: (chosen: readonly number[]) => void;
     onvote: () => void;
+    /** Undefined if there is nothing to show instead of the ballot. */
+    oncancel: (() => void) | undefined;
   }
 
-  let { poll, chosen, onchoose, onvote }: Props = $props();
+  let { poll, chosen, onchoose, onvote, oncancel }: Props = $props();
 
   const isRanking = $derived(poll.kind === 'ranking');
   let announcement = $state('');
@@ -44,7 +46,7 @@
       <ol class="bare-list">
         {#each chosen as option, place (option)}
           <li>
-            <span class="wrap-text">{nameOf(option)}</span>
+            <span class="wrap-text"><bdi>{nameOf(option)}</bdi></span>
             <MoveButtons
               name={nameOf(option)}
               index={place}
@@ -64,12 +66,17 @@
             checked={chosen.includes(index)}
             onchange={(event) => choose(index, event.currentTarget.checked)}
           />
-          <span class="wrap-text">{option.text}</span>
+          <span class="wrap-text"><bdi>{option.text}</bdi></span>
         </label>
       {/each}
     {/if}
   </fieldset>
-  <button class="button small" data-testid="submit-vote" disabled={chosen.length === 0}>{text.polls.vote}</button>
+  <div class="button-row">
+    <button class="button small" data-testid="submit-vote" disabled={chosen.length === 0}>{text.polls.vote}</button>
+    {#if oncancel}<button type="button" class="button plain small" onclick={oncancel}>
+        {text.activities.cancel}
+      </button>{/if}
+  </div>
 </form>
 
 <style>
@@ -81,6 +88,10 @@
     margin: 0;
     padding: 0;
     border: 0;
+  }
+
+  .button {
+    flex: 1 1 auto;
   }
 
   legend {
@@ -102,7 +113,8 @@
   }
 
   li {
-    padding: 0.2rem 0.2rem 0.2rem 0.6rem;
+    padding-block: 0.2rem;
+    padding-inline: 0.6rem 0.2rem;
     cursor: default;
   }
 

@@ -5,7 +5,10 @@
 
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
+  import Icon from '../../ui/Icon.svelte';
+  import { usePanelMenu } from '../../ui/panel-menu';
   import { saveFile } from '../../ui/save-file';
+  import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { PollDraftState } from './poll-draft.svelte';
   import PollCard from './PollCard.svelte';
@@ -13,7 +16,7 @@
   import type { PollState } from './polls.svelte';
   import { inOrder } from './presentation';
 
-  let { polls, roster }: { polls: PollState; roster: Roster } = $props();
+  let { polls, roster, permissions }: { polls: PollState; roster: Roster; permissions: Permissions } = $props();
 
   const ordered = $derived(inOrder(polls.list));
   const isHost = $derived(canModerate(roster.self));
@@ -52,8 +55,28 @@
   async function download(rows: 'options' | 'votes'): Promise<void> {
     saveFile(await polls.export(rows), `polls-${rows}.csv`);
   }
+
+  usePanelMenu(() =>
+    permissions.isRegularHost && ordered.some(({ status }) => status !== 'draft')
+      ? [
+          {
+            name: 'download-polls',
+            label: text.polls.download,
+            icon: 'download',
+            run: () => void run(download('options')),
+          },
+          {
+            name: 'download-votes',
+            label: text.polls.downloadVotes,
+            icon: 'download',
+            run: () => void run(download('votes')),
+          },
+        ]
+      : [],
+  );
 </script>
 
+{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
 {#if isHost && polls.draft !== undefined}
   {@const poll = polls.draft}
   <PollForm bind:this={form} {poll} onsave={(isDraft) => save(poll, isDraft)} oncancel={() => void finish(poll)} />
@@ -62,11 +85,12 @@
     <button
       type="button"
       class="button small"
+      class:plain={ordered.length > 0}
       data-testid="new-poll"
       bind:this={newButton}
       onclick={() => void write(new PollDraftState())}
     >
-      {text.polls.create}
+      <Icon name="plus" size={18} />{text.polls.create}
     </button>
   {/if}
   {#each ordered as poll (poll.id)}
@@ -74,11 +98,12 @@
       {polls}
       {poll}
       {isHost}
+      isRegularHost={permissions.isRegularHost}
       onedit={() => void write(new PollDraftState(poll, poll.id))}
       oncopy={() => void write(new PollDraftState(poll))}
     />
   {:else}
-    <p>{isHost ? text.polls.noneForHosts : text.polls.none}</p>
+    <p class="empty">{isHost ? text.polls.noneForHosts : text.polls.none}</p>
   {/each}
   {#if polls.hasMore}
     <button
@@ -90,24 +115,12 @@
       {text.activities.showAll}
     </button>
   {/if}
-  {#if isHost && ordered.some(({ status }) => status !== 'draft')}
-    <button
-      type="button"
-      class="button plain small"
-      data-testid="download-polls"
-      onclick={() => void run(download('options'))}
-    >
-      {text.polls.download}
-    </button>
-    <button type="button" class="button plain small" onclick={() => void run(download('votes'))}>
-      {text.polls.downloadVotes}
-    </button>
-  {/if}
-  {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
 {/if}
 
 <style>
-  p {
+  .empty {
+    padding: 1.5rem 0;
+    text-align: center;
     color: var(--quiet);
   }
 

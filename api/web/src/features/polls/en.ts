@@ -47,7 +47,10 @@ export const polls = {
     `${plural(votes, { one: `${number(votes)} vote`, other: `${number(votes)} votes` })}, ${number(percent)}%`,
   /** An option's result in a ranking poll. */
   place: (place: number) => `Average rank ${number(place)}`,
-  whoVoted: 'Who voted?',
+  showVoters: 'Show who voted',
+  hideVoters: 'Hide who voted',
+  votersTitle: 'Votes by name',
+  deleteQuestion: 'Delete this poll and its votes?',
   /** One person's vote. */
   votedFor: (name: string, options: string[]) => `${name}: ${list(options)}`,
   form: {

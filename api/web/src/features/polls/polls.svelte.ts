@@ -1,5 +1,5 @@
 // The polls of a call. Unsent drafts and votes are stored here, so that they survive closing the panel.
-import { Polls, type Meeting, type PollInfo } from '@plenary/client';
+import { canModerate, Polls, type Meeting, type PollInfo } from '@plenary/client';
 import { SvelteMap } from 'svelte/reactivity';
 
 import { exportQuery } from '../../ui/table-options';
@@ -12,8 +12,11 @@ export class PollState {
   draft = $state.raw<PollDraftState | undefined>();
   /** Unsent votes, by poll id. */
   readonly votes = new SvelteMap<string, readonly number[]>();
-  /** The number of open polls in which the user has not voted. */
-  readonly unanswered = $derived(this.list.filter(({ status, voted }) => status === 'open' && voted !== true).length);
+  #isHost = $state(false);
+  /** The number of open polls in which the user has not voted. Hosts run the polls, so none waits for their vote. */
+  readonly unanswered = $derived(
+    this.#isHost ? 0 : this.list.filter(({ status, voted }) => status === 'open' && voted !== true).length,
+  );
 
   constructor(
     private readonly meeting: Meeting,
@@ -24,6 +27,7 @@ export class PollState {
       this.list = list;
       this.hasMore = this.client.hasMore;
     });
+    meeting.on('participants', () => (this.#isHost = canModerate(meeting.me)));
     this.client.on('opened', ({ question }) => onOpened(question));
   }
 

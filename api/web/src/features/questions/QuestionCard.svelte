@@ -5,14 +5,16 @@
 
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
-  import ConfirmDelete from '../../ui/ConfirmDelete.svelte';
+  import ActionMenu from '../../ui/ActionMenu.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import type { MenuAction } from '../../ui/menu-item';
   import type { QuestionState } from './questions.svelte';
 
   interface Props {
     /** Without the state of a call, the card is read-only. */
     questions?: QuestionState;
     question: QuestionInfo;
+    /** Whether the user may answer, dismiss and delete this question. */
     isHost?: boolean;
   }
 
@@ -41,6 +43,31 @@
     if (questions === undefined) return;
     if (await run(questions.client.answer(question.id, answer?.trim() ?? ''))) questions.answers.delete(question.id);
   }
+
+  /** The next step for an open question is its button, so the menu has everything else. */
+  function actionsOf({ client }: QuestionState): MenuAction[] {
+    const { id, status } = question;
+    const words = text.questions;
+    const remove: MenuAction = {
+      name: 'delete',
+      label: text.activities.delete,
+      icon: 'delete',
+      isSevere: true,
+      question: words.deleteQuestion,
+      run: () => void run(client.delete(id)),
+    };
+    if (!isHost) return own ? [remove] : [];
+    if (status === 'dismissed')
+      return [{ name: 'restore', label: words.restore, icon: 'undo', run: () => void run(client.restore(id)) }, remove];
+    const label = question.answer === undefined ? words.writeAnswer : words.editAnswer;
+    return [
+      status === 'open'
+        ? { name: 'answered-live', label: words.markAnswered, icon: 'check', run: () => void run(client.answer(id)) }
+        : { name: 'write-answer', label, icon: 'edit', run: startAnswer },
+      { name: 'dismiss-question', label: words.dismiss, icon: 'close', run: () => void run(client.dismiss(id)) },
+      remove,
+    ];
+  }
 </script>
 
 <article aria-labelledby="question-{question.id}" data-testid="question" data-status={question.status}>
@@ -62,13 +89,24 @@
     </button>
   {/if}
   <div class="content">
-    <p class="name">
-      {name}{#if question.status === 'dismissed'}{` · ${text.questions.dismissed}`}{/if}
-    </p>
-    <p class="text" id="question-{question.id}">{question.text}</p>
+    <header>
+      <p class="name wrap-text">
+        <bdi>{name}</bdi>{#if question.status === 'dismissed'}{` · ${text.questions.dismissed}`}{/if}
+      </p>
+      {#if questions}
+        <ActionMenu
+          label={text.questions.options(name)}
+          actions={actionsOf(questions)}
+          testids={{ button: 'question-menu', menu: 'question-actions' }}
+        />
+      {/if}
+    </header>
+    <p class="text" dir="auto" id="question-{question.id}">{question.text}</p>
     {#if question.answer !== undefined}
       <p class="answer" data-testid="answer">
-        <strong>{text.questions.answeredBy(question.answered_by ?? text.questions.somebody)}</strong>{question.answer}
+        <strong>{text.questions.answeredBy(question.answered_by ?? text.questions.somebody)}</strong><bdi>
+          {question.answer}
+        </bdi>
       </p>
     {:else if question.status === 'answered'}
       <p class="answer"><strong>{text.questions.answeredLive}</strong></p>
@@ -77,6 +115,7 @@
       <form onsubmit={(event) => void sendAnswer(event)}>
         <textarea
           class="text-area"
+          dir="auto"
           bind:value={() => answer, write}
           bind:this={field}
           rows="3"
@@ -92,46 +131,11 @@
           </button>
         </div>
       </form>
-    {:else if questions && (isHost || own)}
+    {:else if isHost && question.status === 'open'}
       <div class="actions">
-        {#if isHost && question.status === 'dismissed'}
-          <button
-            type="button"
-            class="button plain small"
-            data-testid="restore"
-            onclick={() => void run(questions.client.restore(question.id))}
-          >
-            {text.questions.restore}
-          </button>
-        {:else if isHost}
-          <button
-            type="button"
-            class="button plain small"
-            data-testid="write-answer"
-            onclick={() => void startAnswer()}
-          >
-            {question.answer === undefined ? text.questions.answer : text.questions.editAnswer}
-          </button>
-          {#if question.status === 'open'}
-            <button
-              type="button"
-              class="button plain small"
-              data-testid="answered-live"
-              onclick={() => void run(questions.client.answer(question.id))}
-            >
-              {text.questions.answeredLive}
-            </button>
-          {/if}
-          <button
-            type="button"
-            class="button plain small"
-            data-testid="dismiss-question"
-            onclick={() => void run(questions.client.dismiss(question.id))}
-          >
-            {text.questions.dismiss}
-          </button>
-        {/if}
-        <ConfirmDelete ondelete={() => void run(questions.client.delete(question.id))} />
+        <button type="button" class="button plain small" data-testid="write-answer" onclick={() => void startAnswer()}>
+          <Icon name="reply" size={18} />{text.questions.answer}
+        </button>
       </div>
     {/if}
     {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
@@ -174,6 +178,17 @@
     flex: 1;
     gap: 0.4rem;
     min-width: 0;
+  }
+
+  header {
+    display: flex;
+    align-items: start;
+  }
+
+  /* The button of the menu sits in the corner of the card, and doesn't make the line taller. */
+  header > :global(div) {
+    margin-block: -0.5rem -0.7rem;
+    margin-inline-end: -0.5rem;
   }
 
   .name {

@@ -1,15 +1,20 @@
 <script lang="ts">
   // The questions to the hosts, and the form in which people ask them.
   import { canModerate } from '@plenary/client';
+  import { tick } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
+  import type { MenuAction } from '../../ui/menu-item';
+  import { usePanelMenu } from '../../ui/panel-menu';
   import { saveFile } from '../../ui/save-file';
+  import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import QuestionCard from './QuestionCard.svelte';
   import type { QuestionState } from './questions.svelte';
 
-  let { questions, roster }: { questions: QuestionState; roster: Roster } = $props();
+  let { questions, roster, permissions }: { questions: QuestionState; roster: Roster; permissions: Permissions } =
+    $props();
 
   const isHost = $derived(canModerate(roster.self));
 
@@ -23,15 +28,33 @@
   const requests = new Requests();
   const { run } = requests;
   let announcement = $state('');
+  let field: HTMLTextAreaElement | undefined = $state();
+  /** Hosts start with the questions, and open the form from the menu. An unsent question keeps it open. */
+  // svelte-ignore state_referenced_locally
+  let wantsToAsk = $state(questions.draft.text !== '');
 
   async function ask(event: SubmitEvent): Promise<void> {
     event.preventDefault();
     const { text: question, anonymous } = questions.draft;
     announcement = '';
+    // The button would lose the focus when it becomes disabled.
+    field?.focus();
     if (!(await requests.create(() => questions.client.ask(question.trim(), { anonymous })))) return;
     // The user may have started typing another question.
     if (questions.draft.text === question) questions.draft = { text: '', anonymous };
+    wantsToAsk = questions.draft.text !== '';
     announcement = text.questions.sent;
+  }
+
+  async function showForm(): Promise<void> {
+    wantsToAsk = true;
+    await tick();
+    field?.focus();
+  }
+
+  function cancel(): void {
+    questions.draft.text = '';
+    wantsToAsk = false;
   }
 
   async function showMore(): Promise<void> {
@@ -42,14 +65,36 @@
   async function download(): Promise<void> {
     saveFile(await questions.export(), 'questions.csv');
   }
+
+  const words = text.questions;
+  const asking: MenuAction = { name: 'ask-question', label: words.ask, icon: 'edit', run: showForm };
+  const saving: MenuAction = {
+    name: 'download-questions',
+    label: words.download,
+    icon: 'download',
+    run: () => void run(download()),
+  };
+  const toggling: MenuAction = $derived({
+    name: 'toggle-questions',
+    label: questions.isEnabled ? words.turnOff : words.turnOn,
+    icon: questions.isEnabled ? 'block' : 'check',
+    run: () => void run(questions.enable(!questions.isEnabled)),
+  });
+  usePanelMenu(() =>
+    isHost ? [...(questions.isEnabled ? [asking] : []), ...(all.length > 0 ? [saving] : []), toggling] : [],
+  );
 </script>
 
-{#if questions.isEnabled}
+{#if !questions.isEnabled}
+  <p data-testid="questions-off">{isHost ? words.offForHosts : words.off}</p>
+{:else if !isHost || wantsToAsk}
   <form onsubmit={(event) => void ask(event)}>
     <label class="field">
       <span>{text.questions.ask}</span>
       <textarea
         class="text-area"
+        dir="auto"
+        bind:this={field}
         bind:value={questions.draft.text}
         rows="2"
         maxlength="2000"
@@ -59,51 +104,40 @@
       <input type="checkbox" bind:checked={questions.draft.anonymous} data-testid="question-anonymous" />{text.questions
         .anonymous}
     </label>
-    <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === ''}>
-      {text.questions.send}
-    </button>
+    <div class="button-row">
+      <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === ''}>
+        {text.questions.send}
+      </button>
+      {#if isHost}<button type="button" class="button plain small" onclick={cancel}>
+          {text.activities.cancel}
+        </button>{/if}
+    </div>
   </form>
-{:else}
-  <p data-testid="questions-off">{text.questions.off}</p>
 {/if}
 {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
 <p class="visually-hidden" role="status">{announcement}</p>
 {#each shown as question (question.id)}
-  <QuestionCard {questions} {question} {isHost} />
+  <QuestionCard {questions} {question} isHost={isHost && (question.earlier !== true || permissions.isRegularHost)} />
 {:else}
-  {#if questions.isEnabled}<p>{text.questions.none}</p>{/if}
+  {#if questions.isEnabled}<p class="empty">{isHost ? words.noneForHosts : words.none}</p>{/if}
 {/each}
 {#if shown.length < all.length || questions.hasMore}
   <button type="button" class="button plain small" data-testid="more-questions" onclick={() => void showMore()}>
     {text.questions.more}
   </button>
 {/if}
-{#if isHost}
-  <button
-    type="button"
-    class="button plain small"
-    data-testid="toggle-questions"
-    onclick={() => void run(questions.enable(!questions.isEnabled))}
-  >
-    {questions.isEnabled ? text.questions.turnOff : text.questions.turnOn}
-  </button>
-  {#if all.length > 0}
-    <button
-      type="button"
-      class="button plain small"
-      data-testid="download-questions"
-      onclick={() => void run(download())}
-    >
-      {text.questions.download}
-    </button>
-  {/if}
-{/if}
 
 <style>
   form {
-    display: grid;
-    justify-items: start;
+    display: flex;
+    flex-wrap: wrap;
+    justify-content: space-between;
     gap: 0.5rem;
+  }
+
+  .empty {
+    padding: 1.5rem 0;
+    text-align: center;
   }
 
   .field {

@@ -8,6 +8,8 @@ const votes = (count: number): string =>
 
 export const questions = {
   none: 'No questions yet.',
+  noneForHosts: 'Questions from participants appear here, with the most votes first.',
+  offForHosts: "Questions are turned off, so participants can't ask any.",
   more: 'Show more questions',
   off: 'The host has turned off questions.',
   turnOff: 'Turn off questions',
@@ -21,8 +23,12 @@ export const questions = {
   somebody: 'Anonymous',
   self: (name: string) => `${name} (you)`,
   votes,
-  vote: (count: number) => `Vote for this question, ${votes(count)}`,
+  vote: (count: number) => `${votes(count)}. Vote for this question`,
   answer: 'Answer',
+  writeAnswer: 'Write an answer',
+  markAnswered: 'Mark as answered live',
+  options: (name: string) => `Options for the question from ${name}`,
+  deleteQuestion: 'Delete this question for everyone?',
   editAnswer: 'Edit answer',
   answerOf: (text: string) => `Answer to: ${text}`,
   sendAnswer: 'Send answer',

@@ -195,7 +195,8 @@ export const recordings = {
       questions: 'Questions',
     } as Partial<Record<string, string>>,
     /** A file with its format, such as "Chat (TXT)". */
-    withFormat: (name: string, extension: string) => `${name} (${extension.toUpperCase()})`,
+    withFormat: (name: string, extension: string) =>
+      `${name} (${extension === 'excalidraw' ? 'Excalidraw' : extension.toUpperCase()})`,
     size: (bytes: number) => size(bytes),
   },
 

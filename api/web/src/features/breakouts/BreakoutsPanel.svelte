@@ -1,0 +1,42 @@
+<script lang="ts">
+  // Lists all breakout rooms. Hosts manage them; others see their members and can join one.
+  import { canModerate } from '@plenary/client';
+
+  import type { Permissions } from '../moderation/permissions.svelte';
+  import type { Roster } from '../participants/roster.svelte';
+  import type { BreakoutState } from './breakouts.svelte';
+  import NewRooms from './NewRooms.svelte';
+  import RoomBoard from './RoomBoard.svelte';
+  import RoomControls from './RoomControls.svelte';
+  import RoomList from './RoomList.svelte';
+
+  interface Props {
+    breakouts: BreakoutState;
+    roster: Roster;
+    permissions: Permissions;
+    /** Called when the user has joined a room. */
+    onentered: () => void;
+  }
+
+  let { breakouts, roster, permissions, onentered }: Props = $props();
+</script>
+
+<div>
+  {#if !canModerate(roster.self)}
+    <RoomList {breakouts} {roster} {onentered} />
+  {:else if breakouts.rooms.length === 0}
+    <NewRooms {breakouts} />
+  {:else}
+    <RoomControls {breakouts} {permissions} />
+    <RoomBoard {breakouts} {roster} {onentered} />
+  {/if}
+</div>
+
+<style>
+  div {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 0.8rem;
+    padding: 0.9rem;
+  }
+</style>

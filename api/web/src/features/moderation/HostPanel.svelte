@@ -1,0 +1,131 @@
+<script lang="ts">
+  // The host controls: who can join, what attendees can do, and actions that affect everyone.
+  import type { PermissionName } from '@plenary/client';
+
+  import { Requests } from '../../rest/requests.svelte';
+  import { text } from '../../text';
+  import Icon from '../../ui/Icon.svelte';
+  import Switch from '../../ui/Switch.svelte';
+  import type { Moderation } from './moderation.svelte';
+  import type { Permissions } from './permissions.svelte';
+
+  let { moderation, permissions }: { moderation: Moderation; permissions: Permissions } = $props();
+
+  const PERMISSIONS: PermissionName[] = ['unmute', 'share_screen', 'chat', 'share_files', 'react', 'rename', 'draw'];
+
+  const words = text.everyone;
+  const requests = new Requests();
+  const { run } = requests;
+  const { hostControls } = $derived(moderation);
+  const { settings } = $derived(permissions);
+  /** Omits permissions whose feature is disabled for the whole meeting, including hosts. */
+  const available = $derived(PERMISSIONS.filter((permission) => permissions.denial(permission) === undefined));
+  /** An acting host can turn the waiting room on, but not off. */
+  const isWaitingRoomFixed = $derived(settings.waiting_room && !permissions.isRegularHost);
+  /** Confirms an action whose effect is not visible in this panel. */
+  let confirmation = $state('');
+
+  async function act(request: Promise<void>, done: string): Promise<void> {
+    confirmation = '';
+    if (await run(request)) confirmation = done;
+  }
+
+  function playSound(on: boolean): Promise<boolean> {
+    moderation.setSound(on);
+    return Promise.resolve(true);
+  }
+</script>
+
+{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+<section>
+  <h3>{words.audio}</h3>
+  <div class="button-row">
+    <button
+      type="button"
+      class="button small"
+      data-testid="mute-all"
+      onclick={() => void act(hostControls.mute(), words.muted)}
+    >
+      <Icon name="mic-off" size={18} />{words.mute}
+    </button>
+    <button
+      type="button"
+      class="button plain small"
+      data-testid="ask-all"
+      onclick={() => void act(hostControls.askToUnmute(), words.asked)}
+    >
+      {words.askToUnmute}
+    </button>
+  </div>
+  <p role="status" class:visually-hidden={confirmation === ''}>{confirmation}</p>
+</section>
+<section role="group" aria-labelledby="host-access">
+  <h3 id="host-access">{words.access}</h3>
+  <Switch
+    label={words.lock}
+    hint={words.lockHint}
+    on={settings.locked}
+    testid="lock"
+    onchange={(on) => run(hostControls.lock(on))}
+  />
+  <Switch
+    label={words.waitingRoom}
+    hint={isWaitingRoomFixed ? words.waitingRoomFixed : words.waitingRoomHint}
+    on={settings.waiting_room}
+    isFixed={isWaitingRoomFixed}
+    testid="use-waiting-room"
+    onchange={(on) => run(hostControls.setWaitingRoom(on))}
+  />
+  <Switch label={words.sound} on={moderation.sound} testid="knock-sound" onchange={playSound} />
+</section>
+<section role="group" aria-labelledby="host-permissions">
+  <h3 id="host-permissions">{words.attendeesCan}</h3>
+  {#each available as permission (permission)}
+    <Switch
+      label={text.permissions.names[permission]}
+      on={!settings.denied.includes(permission)}
+      testid="permit-{permission}"
+      onchange={(on) => run(hostControls.permit(permission, on))}
+    />
+  {/each}
+  <p>{words.exceptions}</p>
+</section>
+
+<style>
+  section {
+    padding: 0.9rem 1rem;
+  }
+
+  section + section {
+    border-top: 1px solid var(--line);
+  }
+
+  h3 {
+    margin: 0 0 0.4rem;
+    color: var(--quiet);
+    font-size: 0.86rem;
+    font-weight: 600;
+  }
+
+  .button {
+    flex: 1 1 auto;
+  }
+
+  p {
+    margin-top: 0.4rem;
+    color: var(--quiet);
+    font-size: 0.82rem;
+  }
+
+  /* The error stays in view, because the switch that failed can be far down. */
+  .error {
+    position: sticky;
+    z-index: 1;
+    top: 0;
+    margin: 0;
+    padding: 0.6rem 1rem;
+    background: var(--danger-soft);
+    color: var(--text);
+    font-size: 0.92rem;
+  }
+</style>
