@@ -33,7 +33,7 @@
   showsPeople={call.openPanel === 'people'}
   onshowpeople={() => (call.openPanel = 'people')}
 />
-<BreakoutBanners {breakouts} {roster} onopen={() => (call.openDialog = 'breakouts')} />
+<BreakoutBanners {breakouts} {roster} onopen={() => (call.openPanel = 'breakouts')} />
 {#if devices.screen.video}<SharingBanner onstop={() => toggleScreen(call)} />{/if}
 <ScreenErrorBanner {devices} />
 <DrawingTools {whiteboards} {roster} {permissions} />

@@ -23,7 +23,6 @@ export const DIALOGS = {
   invitation: dialog(() => import('./invitation/InvitationDialog.svelte'), ({ link, meetingName }) => ({ link, meetingName })),
   recording: dialog(() => import('../features/recordings/RecordingDialog.svelte'), ({ recordings, roster, permissions }) => ({ recordings, roster, permissions })),
   whiteboards: dialog(() => import('../features/whiteboards/WhiteboardsDialog.svelte'), ({ whiteboards, breakouts, roster, permissions, notices }) => ({ whiteboards, breakouts, roster, permissions, notices })),
-  breakouts: dialog(() => import('../features/breakouts/BreakoutsDialog.svelte'), ({ breakouts, roster }) => ({ breakouts, roster })),
   settings: dialog(() => import('../devices/SettingsDialog.svelte'), ({ devices, settingsTab }) => ({ devices, tab: settingsTab })),
   shortcuts: dialog(() => import('./bar/ShortcutsDialog.svelte'), (call) => ({ groups: callShortcuts(call) })),
 };

@@ -3,17 +3,18 @@ import type { Member } from '@plenary/client';
 
 import { hostActions, ownActions } from '../features/moderation/host-actions';
 import { text } from '../text';
-import { grouped, type MenuAction } from '../ui/menu-item';
+import { inGroup, type MenuAction } from '../ui/menu-item';
 import type { Call } from './call.svelte';
 import { viewActions } from './stage/view-actions';
 
 /** The actions that are currently allowed, in menu order. */
 export function actionsFor(call: Call, member: Member): MenuAction[] {
-  return grouped(
-    [...messageActions(call, member), ...viewActions(call, member)],
-    ownActions(call, member),
+  return [
+    ...messageActions(call, member),
+    ...inGroup(text.menu.groups.view, viewActions(call, member)),
+    ...ownActions(call, member),
     ...hostActions(call, member),
-  );
+  ];
 }
 
 function messageActions(call: Call, { id }: Member): MenuAction[] {

@@ -15,7 +15,7 @@
   import OpenDialog from '../call/OpenDialog.svelte';
   import { KeyboardSpace } from '../call/panels/keyboard-space.svelte';
   import PanelContent from '../call/panels/PanelContent.svelte';
-  import { PANELS } from '../call/panels/panels';
+  import { PANELS, prefetchPanels } from '../call/panels/panels';
   import { LOW, SHEET } from '../call/panels/sheet';
   import SidePanel from '../call/panels/SidePanel.svelte';
   import PresenceNotice from '../call/PresenceNotice.svelte';
@@ -56,6 +56,7 @@
 
   onMount(() => useShortcuts(callShortcuts(call).flatMap((group) => group.shortcuts)));
   onMount(() => keyboard.follow());
+  onMount(prefetchPanels);
   // Focus the stage, because the "Join" button that had focus is gone.
   onMount(() => main?.focus({ preventScroll: true }));
   // Rejoining clears the away status. A reconnect doesn't, because this page stays mounted.

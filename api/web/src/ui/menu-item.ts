@@ -45,3 +45,8 @@ export function groupsOf(items: readonly MenuItem[]): { name: string | undefined
   }
   return groups;
 }
+
+/** Puts items into the group with this name. */
+export function inGroup<Item extends MenuItem>(group: string, items: readonly Item[]): Item[] {
+  return items.map((item) => ({ ...item, group }));
+}

@@ -27,7 +27,6 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
         { keys: ['H'], label: labels.toggleHand, run: call.reactions.toggleHand },
         { keys: ['B'], label: labels.toggleAway, run: () => void toggleAway(call.meeting, call.devices) },
         { keys: ['D'], label: text.whiteboards.title, run: open('whiteboards') },
-        { keys: ['R'], label: text.breakouts.title, run: open('breakouts') },
         { keys: ['O'], label: text.recording.title, run: open('recording') },
       ],
     },

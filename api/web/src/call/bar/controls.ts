@@ -2,7 +2,7 @@
 import { text } from '../../text';
 import type { MenuItem } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
-import { PANELS, type Panel } from '../panels/panels';
+import { availablePanels, type Panel } from '../panels/panels';
 import { toggleScreen } from './actions';
 
 export interface Control extends MenuItem {
@@ -57,7 +57,7 @@ export function sideControls(call: Call): Control[] {
     isOn: captions.isShown,
     run: captions.toggle,
   };
-  const panels = PANELS.filter(({ inMenu }) => inMenu === undefined);
+  const panels = availablePanels(call).filter(({ isInMenu }) => !isInMenu);
   return [...(captions.isAvailable ? [toggleCaptions] : []), ...panels.map((panel) => panelControl(call, panel))];
 }
 

@@ -6,7 +6,7 @@ import { text } from '../../text';
 import type { MenuItem } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
 import type { DialogName } from '../dialogs';
-import { PANELS } from '../panels/panels';
+import { availablePanels } from '../panels/panels';
 import { toggleFullScreen, toggleMenu } from './actions';
 import { panelControl } from './controls';
 
@@ -21,7 +21,7 @@ export function moreItems(call: Call): MenuItem[] {
     (canModerate(roster.self) && !permissions.settings.disabled.includes('recording')) || recordings.wasRecorded;
   const hasWhiteboards = permissions.denial('draw') === undefined || whiteboards.list.length > 0;
   const hasKeys = !matchMedia('(hover: none)').matches;
-  const panels = PANELS.filter(({ inMenu }) => inMenu?.(call));
+  const panels = availablePanels(call).filter(({ isInMenu }) => isInMenu);
   const { groups } = text.controls;
 
   // prettier-ignore
@@ -31,7 +31,6 @@ export function moreItems(call: Call): MenuItem[] {
       { name: 'invite', icon: 'link', label: text.invitation.title, run: open('invitation') },
       { name: 'recording', icon: 'record', label: text.recording.title, shortcut: 'O', when: hasRecording, run: open('recording') },
       { name: 'whiteboards', icon: 'whiteboard', label: text.whiteboards.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },
-      { name: 'breakouts', icon: 'rooms', label: text.breakouts.title, shortcut: 'R', when: canModerate(roster.self) || call.breakouts.rooms.length > 0, run: open('breakouts') },
       ...panels.map((panel) => panelControl(call, panel)),
     ]),
     ...group(groups.view, [

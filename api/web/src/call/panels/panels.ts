@@ -27,6 +27,15 @@ export interface Panel {
 
 /** The panels, in the order of their buttons. */
 export const PANELS: readonly Panel[] = [
+  {
+    name: 'host',
+    title: text.everyone.title,
+    icon: 'shield',
+    shortcut: 'K',
+    badge: () => 0,
+    isAvailable: ({ roster }) => canModerate(roster.self),
+    isTall: true,
+  },
   { name: 'people', title: text.people.title, icon: 'people', shortcut: 'P', badge: peopleBadge },
   {
     name: CHAT,
@@ -38,12 +47,13 @@ export const PANELS: readonly Panel[] = [
   },
   { name: 'activities', title: text.activities.title, icon: 'poll', shortcut: 'A', badge: activitiesBadge },
   {
-    name: 'host',
-    title: text.everyone.title,
-    icon: 'shield',
-    shortcut: 'K',
+    name: 'breakouts',
+    title: text.breakouts.title,
+    icon: 'rooms',
+    shortcut: 'R',
     badge: () => 0,
-    isAvailable: ({ roster }) => canModerate(roster.self),
+    isAvailable: ({ roster, breakouts }) => canModerate(roster.self) || breakouts.rooms.length > 0,
+    isInMenu: true,
     isTall: true,
   },
   {
@@ -55,20 +65,13 @@ export const PANELS: readonly Panel[] = [
     isAvailable: hasCaptions,
     isInMenu: true,
   },
-  {
-    name: 'breakouts',
-    title: text.breakouts.title,
-    icon: 'rooms',
-    shortcut: 'R',
-    badge: () => 0,
-    isAvailable: ({ roster, breakouts }) => canModerate(roster.self) || breakouts.rooms.length > 0,
-    isInMenu: true,
-    isTall: true,
-  },
 ];
 
+export const availablePanels = (call: Call): Panel[] =>
+  PANELS.filter(({ isAvailable }) => isAvailable?.(call) !== false);
+
 /** The time after joining at which the remaining panels are fetched, when the media connection has settled. */
-const PREFETCH_MS = 5000;
+const PREFETCH_MS = 1500;
 
 export const loadOtherPanels = () => import('./other-panels');
 

@@ -3,7 +3,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
-  import { grouped, type MenuAction } from '../../ui/menu-item';
+  import { inGroup, type MenuAction } from '../../ui/menu-item';
   import { usePanelMenu } from '../../ui/panel-menu';
   import { saveFile } from '../../ui/save-file';
   import { tableOptions } from '../../ui/table-options';
@@ -68,13 +68,11 @@
     run: () => void run(client.delete()),
   };
 
-  usePanelMenu(() =>
-    grouped(
-      breakouts.isOpen ? [...(breakouts.closesAt === undefined ? [] : [addTime]), closeSoon] : [],
-      [addRoom, distribute, ...(permissions.isRegularHost ? [download] : [])],
-      [deleteAll],
-    ),
-  );
+  usePanelMenu(() => [
+    ...inGroup(words.time, breakouts.isOpen ? [...(breakouts.closesAt === undefined ? [] : [addTime]), closeSoon] : []),
+    ...inGroup(text.breakouts.title, [addRoom, distribute, ...(permissions.isRegularHost ? [download] : [])]),
+    deleteAll,
+  ]);
 
   function toggle(): void {
     void run(breakouts.isOpen ? client.close() : client.open(minutes === 0 ? undefined : minutes * 60));

@@ -1,6 +1,7 @@
 <script lang="ts">
   // The emoji picker. The arrow keys move the focus within the grid.
   import { text } from '../../text';
+  import { logicalKey } from '../../ui/direction';
   import { EMOJI_COLUMNS, EMOJIS } from './emojis';
 
   let { onpick, onclose }: { onpick: (emoji: string) => void; onclose: () => void } = $props();
@@ -25,7 +26,7 @@
   }
 
   function onkeydown(event: KeyboardEvent): void {
-    const step = STEPS[event.key];
+    const step = STEPS[logicalKey(event)];
     if (event.key === 'Escape') onclose();
     else if (step !== undefined) focus(Math.min(EMOJIS.length - 1, Math.max(0, current + step)));
     else return;

@@ -8,6 +8,8 @@ const { number, plural } = formatterFor('en');
 /** The entries of a participant's menu. */
 export const menu = {
   of: (name: string) => `Options for ${name}`,
+  /** The names of the groups of entries, for screen readers. */
+  groups: { view: 'View', devices: 'Audio and video', role: 'Name and role' },
   cancel: 'Cancel',
   rename: 'Rename',
   newName: (name: string) => `New name for ${name}`,

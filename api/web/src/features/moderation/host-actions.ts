@@ -4,7 +4,7 @@ import { canModerate, hasTrack, type Member, type RoleName } from '@plenary/clie
 import { savePrefs } from '../../devices/prefs';
 import { text } from '../../text';
 import type { IconName } from '../../ui/icons';
-import type { MenuAction } from '../../ui/menu-item';
+import { inGroup, type MenuAction } from '../../ui/menu-item';
 import type { Roster } from '../participants/roster.svelte';
 import type { ReactionState } from '../reactions/reactions.svelte';
 import type { Moderation } from './moderation.svelte';
@@ -46,7 +46,7 @@ export function ownActions(context: Context, member: Member): MenuAction[] {
 }
 
 /** The actions on another participant, in groups: their devices, their name and role, and removing them. */
-export function hostActions(context: Context, member: Member): MenuAction[][] {
+export function hostActions(context: Context, member: Member): MenuAction[] {
   const me = context.roster.self;
   if (!canModerate(me) || member.id === context.roster.selfId) return [];
   // Hosts can moderate everyone; co-hosts can moderate everyone except hosts.
@@ -62,19 +62,20 @@ export function hostActions(context: Context, member: Member): MenuAction[][] {
     icon: 'hand',
     run: () => hostControls.lowerHand(member.id),
   };
+  const { groups } = text.menu;
   return [
-    [
+    ...inGroup(groups.devices, [
       device(context, member, 'microphone', 'mic'),
       device(context, member, 'camera', 'camera'),
       ...(hasTrack(member, 'screen') ? [device(context, member, 'screen', 'screen')] : []),
       ...(member.hand_raised_at === undefined ? [] : [lower]),
-    ],
-    [
+    ]),
+    ...inGroup(groups.role, [
       { ...renaming(context, member), run: (name: string) => hostControls.rename(member.id, name) },
       ...(canModerate(member) ? [] : [captioning(context, member)]),
       ...(isHost && mayDemote ? roles(context, member) : []),
-    ],
-    member.role !== 'host' || (isHost && mayDemote) ? removals(context, member) : [],
+    ]),
+    ...(member.role !== 'host' || (isHost && mayDemote) ? removals(context, member) : []),
   ];
 }
 

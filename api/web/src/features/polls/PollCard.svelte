@@ -6,7 +6,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
-  import { grouped, type MenuAction } from '../../ui/menu-item';
+  import type { MenuAction } from '../../ui/menu-item';
   import { actionsOf, type PollAction } from './poll-actions';
   import PollResults from './PollResults.svelte';
   import type { PollState } from './polls.svelte';
@@ -67,25 +67,28 @@
     'close-poll': { label: words.close, icon: 'stop', run: () => void run(client.close(poll.id)) },
     'reopen-poll': { label: words.reopen, icon: 'again', run: () => void run(client.open(poll.id)) },
     'share-results': {
+      group: words.resultsTitle,
       label: words.shareResults,
       icon: 'poll',
       run: () => void run(client.shareResults(poll.id, true)),
     },
     'hide-results': {
+      group: words.resultsTitle,
       label: words.hideResults,
       icon: 'poll',
       run: () => void run(client.shareResults(poll.id, false)),
     },
     'who-voted': {
+      group: words.resultsTitle,
       label: votes === undefined ? words.showVoters : words.hideVoters,
       icon: 'people',
       run: () => void run(toggleVotes()),
     },
     'edit-poll': { label: words.edit, icon: 'edit', run: onedit },
     'copy-poll': { label: words.copy, icon: 'copy', run: oncopy },
-    'cast-vote': { label: words.vote, icon: 'check', run: showBallot },
-    'change-vote': { label: words.change, icon: 'check', run: showBallot },
-    'withdraw-vote': { label: words.withdraw, icon: 'undo', run: () => vote([]) },
+    'cast-vote': { group: words.yours, label: words.vote, icon: 'check', run: showBallot },
+    'change-vote': { group: words.yours, label: words.change, icon: 'check', run: showBallot },
+    'withdraw-vote': { group: words.yours, label: words.withdraw, icon: 'undo', run: () => vote([]) },
     delete: {
       label: text.activities.delete,
       icon: 'delete',
@@ -110,7 +113,7 @@
     </div>
     <ActionMenu
       label={text.menu.of(poll.question)}
-      actions={grouped(...menu.map((group) => group.map((name) => ({ name, ...all[name] }))))}
+      actions={menu.map((name) => ({ name, ...all[name] }))}
       testids={{ button: 'poll-menu', menu: 'poll-actions' }}
     />
   </header>

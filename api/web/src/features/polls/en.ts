@@ -49,6 +49,7 @@ export const polls = {
   place: (place: number) => `Average rank ${number(place)}`,
   showVoters: 'Show who voted',
   hideVoters: 'Hide who voted',
+  resultsTitle: 'Results',
   votersTitle: 'Votes by name',
   deleteQuestion: 'Delete this poll and its votes?',
   /** One person's vote. */

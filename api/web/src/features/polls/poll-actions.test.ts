@@ -30,12 +30,12 @@ it("makes the next step of a poll the host's only button", () => {
 });
 
 it('lets attendees change or withdraw their vote only while the poll is open', () => {
-  expect(actionsOf(poll({ voted: true }), false, false)).toEqual({ primary: 'change-vote', menu: [['withdraw-vote']] });
+  expect(actionsOf(poll({ voted: true }), false, false)).toEqual({ primary: 'change-vote', menu: ['withdraw-vote'] });
   expect(actionsOf(poll({ voted: true, status: 'closed' }), false, false)).toEqual({ primary: undefined, menu: [] });
 });
 
 it('lets an acting host only duplicate the poll of an earlier occurrence', () => {
   const earlier = poll({ status: 'closed', earlier: true });
-  expect(actionsOf(earlier, true, false)).toEqual({ primary: undefined, menu: [['copy-poll']] });
-  expect(actionsOf(earlier, true, true).menu.flat()).toEqual(['who-voted', 'copy-poll', 'delete']);
+  expect(actionsOf(earlier, true, false)).toEqual({ primary: undefined, menu: ['copy-poll'] });
+  expect(actionsOf(earlier, true, true).menu).toEqual(['who-voted', 'copy-poll', 'delete']);
 });

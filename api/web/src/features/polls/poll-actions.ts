@@ -17,29 +17,27 @@ export type PollAction =
 
 export interface PollActions {
   primary: PollAction | undefined;
-  /** The groups of the menu. */
-  menu: PollAction[][];
+  menu: PollAction[];
 }
 
 /** `isRegularHost` is false for an acting host, who can't change the polls of earlier occurrences. */
 export function actionsOf(poll: PollInfo, isHost: boolean, isRegularHost: boolean): PollActions {
   const { status, results_for: audience } = poll;
   const hasVote = status === 'open' && poll.voted === true;
-  if (!isHost)
-    return hasVote ? { primary: 'change-vote', menu: [['withdraw-vote']] } : { primary: undefined, menu: [] };
-  if (poll.earlier === true && !isRegularHost) return { primary: undefined, menu: [['copy-poll']] };
-  if (status === 'draft') return { primary: 'start-poll', menu: [['edit-poll', 'copy-poll'], ['delete']] };
+  if (!isHost) return hasVote ? { primary: 'change-vote', menu: ['withdraw-vote'] } : { primary: undefined, menu: [] };
+  if (poll.earlier === true && !isRegularHost) return { primary: undefined, menu: ['copy-poll'] };
+  if (status === 'draft') return { primary: 'start-poll', menu: ['edit-poll', 'copy-poll', 'delete'] };
 
   const isShared = audience === 'everyone' || (audience === 'everyone_afterwards' && status === 'closed');
-  const share = isShared ? 'hide-results' : 'share-results';
+  const share: PollAction = isShared ? 'hide-results' : 'share-results';
   const voters: PollAction[] = poll.anonymous ? [] : ['who-voted'];
   if (status === 'open') {
     const voting: PollAction[] = hasVote ? ['change-vote', 'withdraw-vote'] : ['cast-vote'];
-    return { primary: 'close-poll', menu: [[share, ...voters], voting, ['copy-poll', 'delete']] };
+    return { primary: 'close-poll', menu: [share, ...voters, ...voting, 'copy-poll', 'delete'] };
   }
   const again: PollAction[] = poll.earlier === true ? [] : ['reopen-poll'];
   return {
     primary: isShared ? undefined : share,
-    menu: [isShared ? [share, ...voters] : voters, [...again, 'copy-poll', 'delete']],
+    menu: [...(isShared ? [share, ...voters] : voters), ...again, 'copy-poll', 'delete'],
   };
 }
