@@ -5,8 +5,8 @@ import type { ErrorBody } from './protocol/messages';
 export class PlenaryError extends Error {
   constructor(
     /**
-     * An error code of the server, or `UNREACHABLE`, `UNREADABLE_REPLY`, `CONNECTION_LOST`, `NO_WEBSOCKET` or
-     * `NOT_JOINED`.
+     * An error code of the server, or `UNREACHABLE`, `UNREADABLE_REPLY`, `CONNECTION_LOST`, `NO_WEBSOCKET`,
+     * `NOT_JOINED`, `E2EE_UNSUPPORTED`, `E2EE_INVALID_SECRET` or `E2EE_FAILED`.
      */
     readonly code: string,
     message: string,

@@ -1,6 +1,7 @@
 // The events that a meeting emits.
 import type { MediaProblem } from './connection/ice-errors';
 import type { Phase } from './connection/interface';
+import type { Encryption } from './features/encryption/encryption';
 import type { Participants } from './features/participants/roster';
 import type { ReceivedMedia } from './media/received';
 import type { Close, Joined, Member, Push, TrackInfo } from './protocol/messages';
@@ -24,6 +25,8 @@ export interface MeetingEvents extends Notifications {
   room: string | undefined;
   /** A participant in any room arrived, left or changed. The payload lists the participants in our room. */
   participants: Participants;
+  /** The verification code or the state of another participant's encryption has changed. */
+  encryption: Encryption;
   /** The displayed videos or the received streams have changed. */
   media: ReceivedMedia;
   /** The server has confirmed our published tracks. */

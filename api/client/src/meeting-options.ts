@@ -1,4 +1,5 @@
 // The options for opening and joining a meeting.
+import type { MeetingSecret } from './features/encryption/secret';
 import type { ClientInfo } from './protocol/messages';
 import type { SocketClass } from './protocol/socket';
 import type { Api, Fetch } from './rest/api';
@@ -8,6 +9,8 @@ export interface MeetingOptions {
   token?: string;
   /** False for bots without audio and video. Defaults to false where WebRTC is unavailable. */
   media?: boolean;
+  /** Encrypts the call end to end. It takes precedence over a key in the link. */
+  secret?: MeetingSecret | undefined;
   /** Keep an idle media connection to another node, so that audio and video resume sooner after a failover. */
   warmStandby?: boolean;
   /** The name and version of the application, for troubleshooting. */
@@ -23,6 +26,8 @@ export interface JoinOptions {
   name: string;
   /** The password of the meeting. */
   password?: string | undefined;
+  /** Encrypts the call end to end. It replaces the secret that the `Meeting` had before. */
+  secret?: MeetingSecret | undefined;
   /** Join as a viewer, whom nobody sees or hears. */
   audience?: boolean;
   /** The `rejoinToken` of an earlier join, to continue as the same participant. An expired token is ignored. */

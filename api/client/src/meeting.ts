@@ -6,6 +6,8 @@ import { withSlash } from './connection/standby';
 import { PlenaryError } from './errors';
 import { Emitter } from './events';
 import { StatisticsReader, type Statistics } from './features/analytics/statistics';
+import { MeetingEncryption, type Encryption } from './features/encryption/encryption';
+import { secretInLink, type MeetingSecret } from './features/encryption/secret';
 import { HostControls } from './features/moderation/host-controls';
 import { hasSource, isPermitted, OPEN_SETTINGS } from './features/moderation/hosts';
 import {
@@ -63,23 +65,30 @@ export class Meeting extends Emitter<MeetingEvents> {
     () => this.#connection.session,
     (source) => hasSource(source, this.settings),
   );
+  #encryption: MeetingEncryption | undefined;
   #roster: Roster = EMPTY_ROSTER;
   #roommates: Participants = EMPTY_ROSTER.participants;
   #interest: Interest | undefined;
   /** Undefined until the server has sent the settings. */
   #settings: MeetingSettings | undefined;
 
-  /** `link` is the meeting's URL, such as `https://meet.example.org/m/MEETING_ID`. */
+  /**
+   * `link` is the meeting's URL, such as `https://meet.example.org/m/MEETING_ID`. With `#key=KEY`, the call is encrypted
+   * end to end.
+   */
   constructor(link: string, options: MeetingOptions = {}) {
     super();
-    const [, server, id] = /^(https?:\/\/.+?\/)m\/([\w-]+)/u.exec(link) ?? [];
+    // The fragment may hold a secret, which must not get into a request or an error message.
+    const [url = ''] = link.split('#');
+    const [, server, id] = /^(https?:\/\/.+?\/)m\/([\w-]+)/u.exec(url) ?? [];
     if (server === undefined || id === undefined)
-      throw new PlenaryError('INVALID_LINK', `${link}: expected a link such as https://meet.example.org/m/MEETING_ID`);
+      throw new PlenaryError('INVALID_LINK', `${url}: expected a link such as https://meet.example.org/m/MEETING_ID`);
     this.id = id;
     const { token: userToken, fetch, WebSocket } = options;
     const client = { name: 'plenary-client', version: VERSION, ...options.client };
     const media = options.media ?? 'RTCPeerConnection' in globalThis;
-    if (media) frameGates.start();
+    this.#setSecret(options.secret ?? secretInLink(link));
+    if (media && this.#encryption === undefined) frameGates.start();
     this.#api = options.api ?? new Api(withSlash(server), { userToken, fetch });
     this.received = new ReceivedMedia(() => {
       this.#elements.update();
@@ -94,6 +103,8 @@ export class Meeting extends Emitter<MeetingEvents> {
         client,
         media,
         warmStandby: options.warmStandby === true,
+        prepare: () => this.#prepare(media),
+        encryption: () => this.#encryption?.call,
         openTransport,
         tracks: () => this.#tracks.bySource(),
         published: () => this.#tracks.infos(),
@@ -103,7 +114,7 @@ export class Meeting extends Emitter<MeetingEvents> {
       this.received,
       server,
       {
-        phase: (phase) => this.emit('phase', phase),
+        phase: (phase) => this.#phaseChanged(phase),
         joined: (joined) => this.#joined(joined),
         pushed: (push) => this.#pushed(push),
         published: (list) => this.emit('published', list),
@@ -159,6 +170,11 @@ export class Meeting extends Emitter<MeetingEvents> {
     return this.#connection.access?.rejoinToken;
   }
 
+  /** Defined if we have a secret. We then encrypt audio, video and chat end to end, whatever the server says. */
+  get encryption(): Encryption | undefined {
+    return this.#encryption;
+  }
+
   /** Whether hosts can turn on speech recognition: see `Captions`. */
   get recognizesSpeech(): boolean {
     return this.#connection.access?.recognizesSpeech === true;
@@ -196,7 +212,8 @@ export class Meeting extends Emitter<MeetingEvents> {
   }
 
   /** Joins the meeting, waiting for admission or the meeting's start if necessary. Throws a `PlenaryError`. */
-  async join({ name, password, audience = false, rejoinToken }: JoinOptions): Promise<void> {
+  async join({ name, password, audience = false, rejoinToken, secret }: JoinOptions): Promise<void> {
+    this.#setSecret(secret);
     const [video, audio] = [this.#tracks.has('camera'), this.#tracks.has('microphone')];
     await this.#connection.join({
       name,
@@ -322,6 +339,31 @@ export class Meeting extends Emitter<MeetingEvents> {
   }
 
   readonly #isInCall = (): boolean => ['live', 'reconnecting'].includes(this.phase);
+
+  #setSecret(secret: MeetingSecret | undefined): void {
+    if (secret === undefined) return;
+    this.#encryption?.stop();
+    this.#encryption = new MeetingEncryption(this, secret, {
+      changed: (encryption) => this.emit('encryption', encryption),
+      failed: ({ code, message }) => this.#connection.end({ code, message, rejoin: true }),
+    });
+  }
+
+  async #prepare(media: boolean): Promise<boolean> {
+    if (this.#encryption === undefined) {
+      if (media) await frameGates.settled;
+      return true;
+    }
+    return this.#encryption.start(media).catch((error: unknown) => {
+      this.#connection.dispose();
+      throw error;
+    });
+  }
+
+  #phaseChanged(phase: Phase): void {
+    if (phase === 'idle' || phase === 'ended') this.#encryption?.stop();
+    this.emit('phase', phase);
+  }
 
   #joined(joined: Joined): void {
     this.participantId = joined.participant;

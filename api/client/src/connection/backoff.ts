@@ -21,6 +21,7 @@ export const PERMANENT_ERRORS = [
   'ACCESS_DENIED',
   'MEETING_FULL',
   'INVALID_MEETING_PASSWORD',
+  'E2EE_REQUIRED',
 ];
 /** Errors that need a new access token. */
 export const TOKEN_ERRORS = ['TOKEN_EXPIRED', 'INVALID_TOKEN', 'TOKEN_MEETING_MISMATCH'];

@@ -1,7 +1,6 @@
 // A call's connection to its meeting. The connection outlives its sessions: when a session fails or its node requests
 // a move, the call continues with a new session, on another node if possible.
 import { connectionLost, PlenaryError, SignalError } from '../errors';
-import { frameGates } from '../media/frame-gates';
 import type { ReceivedMedia } from '../media/received';
 import { Reception } from '../media/reception';
 import type { Close, Joined, Push, ResumedSession, StandbyNode, TrackInfo, Waiting } from '../protocol/messages';
@@ -80,7 +79,7 @@ export class Connection {
     this.#last.forget();
     this.access = undefined;
     this.#setPhase('joining');
-    if (this.options.media) await frameGates.settled;
+    if (!(await this.options.prepare())) return;
     for (let attempt = 0; this.#isIn('joining'); attempt++) {
       // Reusing an earlier attempt's credentials keeps our position in the waiting room.
       const { access } = this;
@@ -205,6 +204,7 @@ export class Connection {
       new Reception(++this.#sessions),
       iceServers ?? this.access.iceServers,
       this.#request?.audience !== true,
+      this.options.encryption()?.frames,
       lost,
     );
   }
@@ -250,6 +250,7 @@ export class Connection {
       reception,
       tracks,
       this.#sessionEvents(() => session, route),
+      this.options.encryption(),
       prepared,
     );
     // Don't dispose of the current session: it may still be negotiating when its node requests a move.

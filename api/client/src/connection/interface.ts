@@ -3,7 +3,7 @@ import type { ClientInfo, Close, Joined, Push, TrackInfo } from '../protocol/mes
 import type { Transport } from '../protocol/signal';
 import type { MeetingAccess } from '../rest/api';
 import type { MediaProblem } from './ice-errors';
-import type { LocalTracks } from './peer';
+import type { FrameEncryption, LocalTracks } from './peer';
 
 /**
  * `live`: in the meeting, even while the call moves to another node. `reconnecting`: the connection was lost, and is
@@ -22,6 +22,12 @@ export interface ConnectionEvents {
   ended(close: Close): void;
 }
 
+/** The end-to-end encryption of a call. */
+export interface CallEncryption {
+  /** What each media connection must install. Undefined in a call without media. */
+  readonly frames: FrameEncryption | undefined;
+}
+
 /** The parameters of each new session. */
 export interface ConnectionOptions {
   meeting: string;
@@ -30,6 +36,10 @@ export interface ConnectionOptions {
   media: boolean;
   /** Whether to connect media to the standby node in advance, so that media resumes sooner after a failover. */
   warmStandby: boolean;
+  /** Waits for the workers before a join. Resolves with false if the join was cancelled meanwhile. */
+  prepare: () => Promise<boolean>;
+  /** Undefined if the call is not encrypted end to end. */
+  encryption: () => CallEncryption | undefined;
   openTransport: (server: string) => Transport;
   tracks: () => LocalTracks;
   published: () => TrackInfo[];

@@ -2,7 +2,7 @@
 //
 // Except for viewers, it has four sending m-lines (microphone, camera, screen, screen audio). They exist from the
 // start and get their tracks by `replaceTrack`. It also has a pool of receive slots, which only grows.
-import { frameGates } from '../media/frame-gates';
+import { frameGates, type GateListener } from '../media/frame-gates';
 import type { SlotKind } from '../media/slots';
 import type { IceServer, Offer, OfferedTrack, PoolSize, SourceName } from '../protocol/messages';
 import type { LayerRequest } from './encodings';
@@ -21,6 +21,15 @@ export interface PeerEvents {
   sourceChange(mid: string, csrc: number, rtpTimestamp: number, admit: () => void): void;
   connection(state: RTCPeerConnectionState): void;
   turnError(error: TurnError): void;
+}
+
+/** Encrypts the frames of a connection end to end. */
+export interface FrameEncryption {
+  /**
+   * Installs the transform on a new transceiver, and limits its codecs. A video slot also gets its gate this way.
+   * Returns a function to call when the connection is closed.
+   */
+  install(transceiver: RTCRtpTransceiver, sourceChange?: GateListener['sourceChange']): () => void;
 }
 
 /** The slots in the first offer, which is created before the server has sent its pool size. */
@@ -42,7 +51,7 @@ export class Peer {
   readonly pc: RTCPeerConnection;
   readonly #senders = new Map<SourceName, Sender>();
   readonly #slots: Slot[] = [];
-  readonly #uninstallGates: (() => void)[] = [];
+  readonly #uninstallTransforms: (() => void)[] = [];
   readonly #lipSync = new LipSync(() => this.#slotPairs(), PLAYOUT_DELAY_MS.video);
 
   constructor(
@@ -50,6 +59,7 @@ export class Peer {
     /** Undefined for a receive-only connection. */
     tracks: LocalTracks | undefined,
     private events: PeerEvents,
+    private readonly encryption?: FrameEncryption,
   ) {
     this.pc = new RTCPeerConnection(this.#configuration());
     this.pc.onicecandidate = ({ candidate }) => this.events.candidate(candidate?.candidate ?? '');
@@ -145,7 +155,7 @@ export class Peer {
     this.pc.close();
     this.#lipSync.stop();
     for (const sender of this.#senders.values()) sender.close();
-    for (const uninstall of this.#uninstallGates.splice(0)) uninstall();
+    for (const uninstall of this.#uninstallTransforms.splice(0)) uninstall();
   }
 
   #configuration(): RTCConfiguration {
@@ -155,8 +165,12 @@ export class Peer {
   #addSenders(tracks: LocalTracks): void {
     const userMedia = new MediaStream();
     const screenShare = new MediaStream();
-    const add = (source: SourceName, stream: MediaStream): void =>
-      void this.#senders.set(source, new Sender(this.pc, source, tracks[source], stream));
+    const add = (source: SourceName, stream: MediaStream): void => {
+      const sender = new Sender(this.pc, source, tracks[source], stream);
+      this.#senders.set(source, sender);
+      // Nothing can be sent before the first offer, and there is no offer if this throws.
+      if (this.encryption !== undefined) this.#uninstallTransforms.push(this.encryption.install(sender.transceiver));
+    };
     add('microphone', userMedia);
     add('camera', userMedia);
     add('screen', screenShare);
@@ -192,19 +206,21 @@ export class Peer {
       // Browsers without `jitterBufferTarget` ignore it.
       (transceiver.receiver as RTCRtpReceiver & { jitterBufferTarget: number | null }).jitterBufferTarget =
         PLAYOUT_DELAY_MS[kind];
-      if (kind === 'video') this.#installGate(transceiver);
+      this.#installTransform(kind, transceiver);
       this.#slots.push({ kind, transceiver });
     }
     return Math.max(0, missing);
   }
 
-  #installGate(transceiver: RTCRtpTransceiver): void {
-    const uninstall = frameGates.install(transceiver.receiver, {
+  #installTransform(kind: SlotKind, transceiver: RTCRtpTransceiver): void {
+    const listener: GateListener = {
       sourceChange: (csrc, rtpTimestamp, admit) =>
         this.events.sourceChange(midOf(transceiver.mid), csrc, rtpTimestamp, admit),
       failed: () => this.events.connection('failed'),
-    });
-    this.#uninstallGates.push(uninstall);
+    };
+    if (this.encryption !== undefined)
+      this.#uninstallTransforms.push(this.encryption.install(transceiver, listener.sourceChange));
+    else if (kind === 'video') this.#uninstallTransforms.push(frameGates.install(transceiver.receiver, listener));
   }
 
   #trackAdded({ transceiver, track }: RTCTrackEvent): void {

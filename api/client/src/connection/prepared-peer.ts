@@ -2,7 +2,7 @@
 import type { Reception } from '../media/reception';
 import type { IceServer } from '../protocol/messages';
 import type { SignalingClient } from '../protocol/signal';
-import { Peer } from './peer';
+import { Peer, type FrameEncryption, type PeerEvents } from './peer';
 
 export class PreparedPeer {
   readonly peer: Peer;
@@ -21,6 +21,7 @@ export class PreparedPeer {
     readonly reception: Reception,
     iceServers: IceServer[],
     sends: boolean,
+    encryption: FrameEncryption | undefined,
     onLost?: () => void,
   ) {
     let settle: (isConnected: boolean) => void;
@@ -29,7 +30,7 @@ export class PreparedPeer {
       settle(false);
       onLost?.();
     };
-    this.peer = new Peer(iceServers, sends ? {} : undefined, {
+    const events: PeerEvents = {
       candidate: (candidate) => void signaling.request({ type: 'candidate', candidate }).catch(() => undefined),
       slot: (mid, kind, stream) => reception.add({ mid, kind, stream }),
       sourceChange: (_mid, _csrc, _rtpTimestamp, admit) => admit(),
@@ -40,7 +41,8 @@ export class PreparedPeer {
         settle(true);
       },
       turnError: () => undefined,
-    });
+    };
+    this.peer = new Peer(iceServers, sends ? {} : undefined, events, encryption);
     reception.pc = this.peer.pc;
     this.answered = this.#negotiate(signaling);
     this.answered.catch(lost);

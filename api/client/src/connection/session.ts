@@ -19,6 +19,7 @@ import type {
 import type { ReplyTo, SignalingClient } from '../protocol/signal';
 import type { MeetingAccess } from '../rest/api';
 import { explainIceFailure, type MediaProblem, type TurnError } from './ice-errors';
+import type { CallEncryption } from './interface';
 import { Liveness, PATIENCE_MS } from './liveness';
 import { Peer, type LocalTracks, type PeerEvents } from './peer';
 import type { PreparedPeer } from './prepared-peer';
@@ -115,6 +116,7 @@ export class Session {
     readonly reception: Reception | undefined,
     private tracks: LocalTracks | undefined,
     private readonly events: SessionEvents,
+    private readonly encryption: CallEncryption | undefined,
     private readonly prepared?: PreparedPeer,
   ) {
     signaling.handOver({ push: (push) => this.#pushed(push), closed: () => this.#fail() });
@@ -188,6 +190,7 @@ export class Session {
       client,
       ...(continued && { resume: continued }),
       ...(redirect && { redirect }),
+      ...(this.encryption && { e2ee: true }),
     };
     this.#onJoined(await this.request(join));
   }
@@ -241,7 +244,7 @@ export class Session {
   #createPeer(iceServers: MeetingAccess['iceServers']): Peer | undefined {
     const { reception } = this;
     if (reception === undefined) return undefined;
-    const peer = new Peer(iceServers, this.tracks, this.#peerEvents(reception));
+    const peer = new Peer(iceServers, this.tracks, this.#peerEvents(reception), this.encryption?.frames);
     reception.pc = peer.pc;
     return peer;
   }

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 
+import { seededRandom } from '../testing/random';
 import { FrameGate, MAX_QUEUE } from './gate';
 
 const [ADA, BOB, CYD] = [1, 2, 3];
@@ -194,17 +195,6 @@ it('drops a full queue, reports it, and announces the next participant', () => {
   gate.admit(ADA);
   expect(log()).toEqual(['1@600000']);
 });
-
-/** Pseudorandom integers from 0 to below `end` (Mulberry32). */
-function seededRandom(seed: number): (end: number) => number {
-  let state = seed;
-  return (end) => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % end;
-  };
-}
 
 interface SentFrame {
   csrc: number;

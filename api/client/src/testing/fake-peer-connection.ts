@@ -2,6 +2,8 @@
 
 class FakeTransceiver {
   mid: string | null = null;
+  readonly direction: RTCRtpTransceiverDirection | undefined;
+  readonly setCodecPreferences = (): void => undefined;
   readonly receiver: {
     track: { kind: string };
     getSynchronizationSources: () => object[];
@@ -16,6 +18,7 @@ class FakeTransceiver {
 
   constructor(track: { kind: string } | string, init: RTCRtpTransceiverInit | undefined) {
     const kind = typeof track === 'string' ? track : track.kind;
+    this.direction = init?.direction;
     this.receiver = {
       track: { kind },
       getSynchronizationSources: () => [],

@@ -184,7 +184,8 @@ export class Breakouts extends Emitter<BreakoutEvents> {
   }
 
   /** Sends a chat message to all rooms. */
-  async broadcast(message: string): Promise<void> {
+  async broadcast(text: string): Promise<void> {
+    const message = (await this.meeting.encryption?.encryptText(text)) ?? text;
     await this.meeting.rest('POST', 'chat', { message, to_all_rooms: true });
   }
 

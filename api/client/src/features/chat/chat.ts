@@ -5,6 +5,7 @@ import type { Meeting } from '../../meeting';
 import type { ChatMessage, Joined } from '../../protocol/messages';
 import type { TableOptions } from '../../tables';
 import { ChatFiles } from '../files/files';
+import { ChatEncryption } from './chat-encryption';
 import {
   changedBy,
   entryOf,
@@ -45,6 +46,7 @@ export class Chat extends Emitter<ChatEvents> {
   readonly files: ChatFiles;
   readonly #outbox: Outbox;
   readonly #typing: Typing;
+  readonly #encryption: ChatEncryption;
   /** All changes up to this revision are in `messages`. */
   #revision: number | undefined;
   /** Pushes buffered while messages are loading; undefined otherwise. */
@@ -56,6 +58,8 @@ export class Chat extends Emitter<ChatEvents> {
   /** Replied-to messages that are not in `messages`; null if they no longer exist. */
   readonly #originals = new Map<string, ChatEntry | null | undefined>();
   #me: string | undefined;
+  /** What `messages` were decrypted with. */
+  #readWith: Meeting['encryption'];
   /** The breakout room whose chat this is; undefined for the main room. */
   #room: string | undefined;
   /** The last message that was read in each of the other rooms. */
@@ -66,14 +70,18 @@ export class Chat extends Emitter<ChatEvents> {
   constructor(private readonly meeting: Meeting) {
     super();
     this.files = new ChatFiles(meeting);
+    this.#encryption = new ChatEncryption(meeting);
     const changed = (): void => this.emit('changed', this);
     this.#typing = new Typing(changed, (request) => void meeting.request(request).catch(() => undefined));
     this.#outbox = new Outbox({
-      changed,
+      changed: (outgoing) => {
+        this.#encryption.keepOnly(outgoing);
+        changed();
+      },
       post: (message) => this.#post(message),
       synchronised: () => this.#synchronised,
     });
-    const pushed = (push: ChatPush): void => this.#pushed(push);
+    const pushed = (push: ChatPush): void => this.#encryption.readPush(push, (read) => this.#pushed(read));
     this.#removeHandlers = [
       meeting.on('joined', (joined) => this.#joined(joined)),
       meeting.on('room', (room) => {
@@ -165,7 +173,8 @@ export class Chat extends Emitter<ChatEvents> {
 
   /** Replaces the text of one of our messages. Throws a `PlenaryError`. */
   async edit(id: string, text: string, mentions: readonly string[] = []): Promise<void> {
-    await this.meeting.rest('PATCH', `chat/${id}`, { message: text, mentions });
+    const message = this.meeting.encryption === undefined ? text : await this.#encryptEdit(id, text);
+    await this.meeting.rest('PATCH', `chat/${id}`, { message, mentions });
   }
 
   /** Deletes one of our messages. Hosts can delete every public message. Throws a `PlenaryError`. */
@@ -199,7 +208,10 @@ export class Chat extends Emitter<ChatEvents> {
     this.#typing.tell(active, to);
   }
 
-  /** Returns a file with all messages that we can read, with times in `timezone`. Throws a `PlenaryError`. */
+  /**
+   * Returns a file with all messages that we can read, with times in `timezone`. The server writes the file, so encrypted
+   * messages stay encrypted. Throws a `PlenaryError`.
+   */
   async export(
     format: 'text' | 'csv' | 'json' = 'text',
     timezone = Intl.DateTimeFormat().resolvedOptions().timeZone,
@@ -231,8 +243,10 @@ export class Chat extends Emitter<ChatEvents> {
     const room = roster.find(({ id }) => id === participant)?.breakout_room;
     if (room !== this.#room) this.#enter(room);
     // Reload if our participant id has changed, since the visible private messages depend on it.
-    if (this.#me !== participant) this.#revision = undefined;
+    // Also reload with a new secret, which can read other messages.
+    if (this.#me !== participant || this.#readWith !== this.meeting.encryption) this.#revision = undefined;
     this.#me = participant;
+    this.#readWith = this.meeting.encryption;
     this.#typing.reset();
     this.#synchronise(revision);
   }
@@ -318,10 +332,21 @@ export class Chat extends Emitter<ChatEvents> {
       revision,
     } = await this.meeting.rest('GET', `chat?${query}`, undefined, { atLeast });
     return {
-      entries: (messages as unknown[]).map(readEntry),
+      entries: await this.#read(messages as unknown[]),
       total: total as number,
       revision: revision as number | undefined,
     };
+  }
+
+  async #read(messages: unknown[]): Promise<Entries> {
+    return (await this.#encryption.read(messages)).map(readEntry);
+  }
+
+  /** The ciphertext is bound to the message's recipient, so the message is fetched if it isn't loaded. */
+  async #encryptEdit(id: string, text: string): Promise<string | undefined> {
+    const { to } =
+      this.messages.findLast((entry) => entry.id === id) ?? readEntry(await this.meeting.rest('GET', `chat/${id}`));
+    return this.meeting.encryption?.encryptText(text, to);
   }
 
   /** Fetches messages outside `messages`, then applies the pushes that arrived during the request. */
@@ -339,7 +364,7 @@ export class Chat extends Emitter<ChatEvents> {
   async #loadOriginal(id: string): Promise<void> {
     const request = async (): Promise<{ entries: Entries; revision: number | undefined }> => {
       const stored = await this.meeting.rest('GET', `chat/${id}`, undefined, { atLeast: this.#revision });
-      return { entries: [readEntry(stored)], revision: stored['revision'] as number | undefined };
+      return { entries: await this.#read([stored]), revision: stored['revision'] as number | undefined };
     };
     const found = await this.#fetchMissing(request).then(
       ([entry]) => entry ?? null,
@@ -351,9 +376,10 @@ export class Chat extends Emitter<ChatEvents> {
     this.emit('changed', this);
   }
 
-  async #post({ key, text, to, replyTo, mentions = [], files = [], room }: OutgoingMessage): Promise<void> {
+  async #post(outgoing: OutgoingMessage): Promise<void> {
+    const { key, to, replyTo, mentions = [], files = [], room } = outgoing;
     const message = {
-      message: text,
+      message: await this.#encryption.textOf(outgoing),
       to,
       reply_to: replyTo,
       mentions,
@@ -362,8 +388,9 @@ export class Chat extends Emitter<ChatEvents> {
     };
     const stored = await this.meeting.rest('POST', 'chat', message, { idempotencyKey: key });
     // Show the message now instead of waiting for its push, which arrives a moment later.
-    if ('sequence' in stored && this.isLoaded && (to !== undefined || room === this.#roomName))
-      this.messages = withEntries(this.messages, [readEntry(stored)]);
+    const entries = 'sequence' in stored ? await this.#read([stored]) : [];
+    if (this.isLoaded && (to !== undefined || room === this.#roomName))
+      this.messages = withEntries(this.messages, entries);
   }
 
   #pushed(push: ChatPush): void {

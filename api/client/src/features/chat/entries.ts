@@ -1,9 +1,13 @@
 // The messages of a chat, in their order. Pure.
 import type { ChatMessage, DeletedBy, FileInfo, MessageReaction, Push } from '../../protocol/messages';
 import type { Message } from '../../rest/generated';
+import type { TextEncryption } from '../encryption/chat-cipher';
 
 /** A notification of a new or changed message. */
 export type ChatPush = Extract<Push, { type: 'message' | 'message_changed' | 'message_reactions' }>;
+
+/** A message of the server, whose text has been decrypted if necessary. */
+export type ReadMessage = ChatMessage & { encryption?: TextEncryption };
 
 export interface ChatEntry {
   id: string;
@@ -13,6 +17,8 @@ export interface ChatEntry {
   participant_name: string;
   /** The text. Empty if the message was deleted. */
   message: string;
+  /** Set if we have a secret, unless the message was deleted. The text of an unreadable message is empty. */
+  encryption?: TextEncryption;
   /** When the message was sent, as an RFC 3339 time in UTC. */
   timestamp: string;
   /** The participant id of the only recipient; undefined if the message is for everyone. */
@@ -56,6 +62,7 @@ export function entryOf({
   participant_id,
   participant_name,
   message,
+  encryption,
   timestamp,
   to,
   reply_to,
@@ -65,12 +72,13 @@ export function entryOf({
   deleted_by,
   to_all_rooms,
   sequence,
-}: ChatMessage): ChatEntry {
+}: ReadMessage): ChatEntry {
   return {
     id,
     participant_id,
     participant_name,
     message,
+    ...(encryption !== undefined && { encryption }),
     timestamp,
     to: to ?? undefined,
     to_name: undefined,
