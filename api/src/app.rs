@@ -39,6 +39,7 @@ use crate::ports::relays::Relays;
 use crate::ports::storage::Storage;
 use crate::room_bus::RoomBus;
 use crate::settings::Settings;
+use crate::weak_connections::WeakConnections;
 
 /// How often the search index is refreshed.
 const SEARCH_REFRESH: Duration = Duration::from_secs(10);
@@ -68,6 +69,8 @@ pub struct Services {
     pub loads: Loads,
     /// Short-lived notices between the people in a meeting.
     pub room_bus: RoomBus,
+    /// The participants whose connection is weak at the moment.
+    pub weak_connections: WeakConnections,
     /// Forwards client requests to other nodes.
     pub peers: Arc<dyn Peers>,
     /// The media links between the nodes.

@@ -20,6 +20,7 @@ mod routes;
 mod server;
 pub mod settings;
 mod transports;
+pub mod weak_connections;
 
 pub use app::Services;
 pub use history::{History, SealError};

@@ -42,6 +42,8 @@ pub struct Settings {
     pub next_request_within: Duration,
     /// Whether the web client keeps an idle media connection to another node.
     pub warm_standby: bool,
+    /// The largest video that clients should send, as the length of its shorter side in pixels.
+    pub max_video_height: u16,
     /// The public URL of the web client, such as `https://meet.example.org`. If absent, links use the host name of the
     /// request. With a path, such as `https://example.org/video`, all URLs of this server begin with it.
     pub url: Option<String>,
@@ -91,6 +93,7 @@ impl Settings {
             proxies: Vec::new(),
             next_request_within: Duration::from_secs(75),
             warm_standby: false,
+            max_video_height: 2_160,
             url: None,
             sender: "plenary@localhost".to_owned(),
             sends_mails: false,

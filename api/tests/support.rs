@@ -29,6 +29,7 @@ use plenary_api::ports::media::{
 use plenary_api::ports::relays::{RelayStatus, Relays};
 use plenary_api::room_bus::RoomBus;
 use plenary_api::settings::{Settings, Turn};
+use plenary_api::weak_connections::WeakConnections;
 use plenary_api::{History, Server, Services};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, Written};
@@ -213,6 +214,7 @@ impl World {
             problem: Arc::new(|| None),
             loads: Loads::new(LoadLimits::percent(70, 90)),
             room_bus: RoomBus::default(),
+            weak_connections: WeakConnections::default(),
             peers: Arc::clone(&peers) as _,
             relays: Arc::clone(&media) as _,
             storage: Arc::clone(&storage) as _,

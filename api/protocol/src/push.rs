@@ -12,6 +12,7 @@ use crate::moderation::{Waiting, WaitingFor, WaitingPerson, WaitingRoomMessage};
 use crate::nodes::{MoveReason, Resumption, StandbyNode};
 use crate::participants::{RosterChange, SourceName};
 use crate::polls::PollList;
+use crate::quality::ConnectionChange;
 use crate::questions::QuestionList;
 use crate::reactions::ReactionCount;
 use crate::recordings::{ConsentList, RecordingList};
@@ -93,6 +94,13 @@ pub enum Push {
     /// an offer with an ICE restart (RFC 8445 §9) within a few seconds to continue the session on another network
     /// path.
     MediaSilent,
+    /// Connections of participants in the client's room, including its own, have become weak or have recovered. After
+    /// `joined`, assume that all connections are good: the node then lists the weak ones. A participant who leaves the
+    /// room is listed as recovered.
+    ConnectionQuality {
+        /// The connections that have changed.
+        changes: Vec<ConnectionChange>,
+    },
     /// The number of viewers, who watch the meeting without taking part and are not in the roster. Assume 0 until this
     /// message first arrives.
     Audience {

@@ -79,6 +79,10 @@ pub struct Joined {
     /// closing time of breakout rooms, because the client's clock can be wrong.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,
+    /// The largest video that the client should send: the length of the picture's shorter side in pixels, such as 1080.
+    /// The node forwards a larger layer only if it is the smallest one of its track. Absent if there is no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_video_height: Option<u16>,
 }
 
 /// The number of audio slots and video slots.

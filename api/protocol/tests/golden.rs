@@ -189,8 +189,10 @@ fn replies() {
             pool: PoolSize { audio: 3, video: 4 },
             resume: Some(resumption()),
             time: Some(text("2025-07-30T10:05:00Z")),
+            max_video_height: Some(1_080),
         })),
         &json!({"v": 1, "re": 7, "type": "joined", "participant": "participant_1", "session": "session_1", "node": 2,
+                "max_video_height": 1080,
                 "meeting": {"id": "meeting_1", "name": "Weekly"},
                 "roster": [{"id": "participant_1", "name": "Ada", "role": "host", "reconnecting": false,
                             "tracks": [{"source": "screen_audio", "muted": true}]}],
@@ -270,6 +272,14 @@ fn pushes() {
             pictures: vec![PausedPicture { participant: text("participant_1"), source: SourceName::Screen }],
         },
         &json!({"v": 1, "seq": 3, "type": "paused", "pictures": [{"participant": "participant_1", "source": "screen"}]}),
+    );
+    let weakness = plenary_protocol::Weakness { uplink: true, downlink: false, delay: false };
+    push(
+        Push::ConnectionQuality {
+            changes: vec![plenary_protocol::ConnectionChange { participant: text("participant_1"), weakness }],
+        },
+        &json!({"v": 1, "seq": 3, "type": "connection_quality", "changes": [
+                {"participant": "participant_1", "uplink": true, "downlink": false, "delay": false}]}),
     );
     let unsupported =
         UnsupportedTrack { participant: text("participant_1"), source: SourceName::Camera, codec: text("H265") };

@@ -1,5 +1,7 @@
 //! The quality history over REST. `rights` checks who can read it.
 
+mod live;
+
 use axum::http::StatusCode;
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{MediaTransport, NodeId, QualityPeriod, QualityProblem, Timestamp, Traffic};

@@ -435,6 +435,9 @@ pub struct Settings {
     pub host_candidates: Vec<HostCandidate>,
     /// How many of the loudest participants are forwarded.
     pub loudest: u16,
+    /// The largest picture that is forwarded, as the length of its shorter side in pixels. A track's smallest layer is
+    /// forwarded in any size.
+    pub max_video_height: u16,
     /// How long a track's relay stays open after its last subscriber has left.
     pub linger: std::time::Duration,
     /// The seed of all random values.

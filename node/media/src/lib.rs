@@ -17,6 +17,7 @@ pub mod io;
 pub mod layer;
 mod limits;
 pub mod message;
+mod packet_cache;
 mod random;
 pub mod relay;
 mod rtcp;

@@ -296,6 +296,7 @@ impl Sfu {
             location: self.location,
             workers: self.settings.workers,
             loudest: usize::from(self.settings.loudest),
+            max_video_height: self.settings.max_video_height,
             linger: self.settings.linger,
             links: &self.links,
             sessions: &mut self.sessions,

@@ -63,6 +63,7 @@ pub(crate) struct ShardContext<'a> {
     pub(crate) location: WorkerLocation,
     pub(crate) workers: u16,
     pub(crate) loudest: usize,
+    pub(crate) max_video_height: u16,
     pub(crate) linger: Duration,
     /// The nodes with a link to this one.
     pub(crate) links: &'a BTreeSet<NodeId>,

@@ -175,6 +175,7 @@ pub(crate) fn joined() -> Joined {
         pool: PoolSize { audio: 3, video: 4 },
         resume: None,
         time: None,
+        max_video_height: None,
     }
 }
 

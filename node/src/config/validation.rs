@@ -70,6 +70,9 @@ impl Config {
         if media.hard_limit > 0 && media.soft_limit > media.hard_limit {
             return Err(invalid("media.soft_limit", "must not be above `media.hard_limit`"));
         }
+        if !(180..=2_160).contains(&media.max_video_height) {
+            return Err(invalid("media.max_video_height", "must be between 180 and 2160, such as 720 or 1080"));
+        }
         if media.workers > 128 {
             return Err(invalid("media.workers", "must be at most 128; 0 means one per CPU core"));
         }

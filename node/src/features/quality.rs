@@ -3,10 +3,13 @@
 //! ```text
 //! workers ─ every 5 s ─► sampler ─┬─ on a change, each minute, at departure ─► directory
 //!                                 └─ on request ─► `explain` on any node
+//!         ─ every 2 s ─► rating ──► the nodes of the meeting ─► the clients in the room
 //! ```
 
 pub(crate) mod explain;
+pub(crate) mod live;
 pub(crate) mod monitor;
 mod problems;
+mod rating;
 mod sampler;
 pub(crate) mod survey;

@@ -25,5 +25,7 @@ pub(crate) const SPEECH_MODEL: u8 = 0x8d;
 pub(crate) const WORKER_ADDRESSES: u8 = 0x8c;
 /// A node's latest measurements of call quality.
 pub(crate) const QUALITY: u8 = 0x88;
+/// A node reports which of its participants have a weak connection.
+pub(crate) const WEAK_CONNECTIONS: u8 = 0x90;
 /// A step in the replacement of the cluster's keys.
 pub(crate) const KEYS: u8 = 0xaf;

@@ -54,6 +54,7 @@ impl Parts {
             problem: Arc::new(move || connectivity.problem()),
             loads: self.peer_requests.loads.clone(),
             room_bus: self.peer_requests.room_bus.clone(),
+            weak_connections: self.peer_requests.weak_connections.clone(),
             peers: self.peer_streams(StreamKind::Client),
             relays: Arc::new(ClusterRelays {
                 nodes: self.media.others().clone(),
@@ -78,6 +79,7 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         url: http.address(),
         next_request_within: Duration::from_secs(http.idle_timeout.into()),
         warm_standby: http.warm_standby,
+        max_video_height: config.media.max_video_height,
         turn: (!turn.urls.is_empty()).then(|| Turn { urls: turn.urls.clone(), secret: turn.secret.0.clone() }),
         built_in_turn: crate::turn::built_in(config),
         meetings_kept: config.retention.meeting_period(),

@@ -8,6 +8,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use plenary_api::balance::{LoadLimits, Loads};
 use plenary_api::features::whiteboards::Whiteboards;
 use plenary_api::room_bus::RoomBus;
+use plenary_api::weak_connections::WeakConnections;
 use plenary_cluster::raft::{Options, RaftNode};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
@@ -119,6 +120,7 @@ impl Parts {
             bootstrap: bootstrap::responder(&config, &identity, &raft, &connectivity),
             loads: Loads::new(LoadLimits::percent(config.media.soft_limit, config.media.hard_limit)),
             quality: Measurements::default(),
+            weak_connections: WeakConnections::default(),
             whiteboards: Whiteboards::new(room_bus.clone()),
             room_bus,
             media: OnceLock::new(),

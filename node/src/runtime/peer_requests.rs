@@ -9,6 +9,7 @@ use plenary_api::balance::Loads;
 use plenary_api::features::whiteboards::Whiteboards;
 use plenary_api::ports::peers::PeerStream;
 use plenary_api::room_bus::{NoticeContent, RoomBus};
+use plenary_api::weak_connections::WeakConnections;
 use plenary_cluster::raft::RaftNode;
 use plenary_directory::directory::{Directory, ProposeError, Written};
 use plenary_directory::model::NodeId;
@@ -19,6 +20,7 @@ use crate::certificates::challenge;
 use crate::doctor::Doctor;
 use crate::features::audit::keyring::KeyringFile;
 use crate::features::model_status::{self, SharedModelStatus};
+use crate::features::quality::live;
 use crate::features::quality::survey::Measurements;
 use crate::features::whiteboards;
 use crate::link::bootstrap::Responder;
@@ -47,6 +49,7 @@ pub(super) struct PeerRequests {
     pub(super) bootstrap: Option<Responder>,
     pub(super) loads: Loads,
     pub(super) quality: Measurements,
+    pub(super) weak_connections: WeakConnections,
     pub(super) room_bus: RoomBus,
     pub(super) whiteboards: Whiteboards,
     /// Empty until clients can connect.
@@ -110,6 +113,7 @@ impl Handler for PeerRequests {
             Some(&request_tag::ADDRESSES) => self.locator.answer(from, &request),
             Some(&request_tag::LOAD) => load::answer(&self.loads, from, &request),
             Some(&request_tag::QUALITY) => self.quality.answer(&request),
+            Some(&request_tag::WEAK_CONNECTIONS) => live::receive(&self.weak_connections, from, &request),
             Some(&request_tag::NOTICES) => room_bus::receive(&request, |notice, now| {
                 if let NoticeContent::Drawn { whiteboard, elements } = &notice.content {
                     self.whiteboards.receive(*whiteboard, elements, now);

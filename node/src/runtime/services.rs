@@ -26,6 +26,7 @@ use crate::features::captions::{Captioner, Model};
 use crate::features::history::Archiver;
 use crate::features::mail::Mailer;
 use crate::features::privacy::{occurrences, retention};
+use crate::features::quality::live::LiveQuality;
 use crate::features::quality::monitor::QualityMonitor;
 use crate::features::quotas;
 use crate::features::recordings::{self, Recorder};
@@ -302,7 +303,7 @@ impl Parts {
         });
     }
 
-    /// Measures the quality of this node's sessions, and writes their history.
+    /// Measures the quality of this node's sessions, writes their history, and reports weak connections.
     pub(super) fn start_quality(&self, tasks: &mut Tasks, server: &Server) {
         let monitor = QualityMonitor {
             directory: self.directory(),
@@ -314,6 +315,13 @@ impl Parts {
             hard_limit: self.config.media.hard_limit,
         };
         tasks.spawn("quality", |cancelled| monitor.run(cancelled));
+        let live = LiveQuality {
+            directory: self.directory(),
+            media: Arc::clone(&self.media),
+            rpc: Arc::clone(&self.control_link) as _,
+            weak_connections: self.peer_requests.weak_connections.clone(),
+        };
+        tasks.spawn("live quality", |cancelled| live.run(cancelled));
     }
 
     /// Moves the server's clients to other nodes when this one is overloaded or drained.

@@ -51,6 +51,7 @@ impl Server {
             workers: 1,
             host_candidates: vec![HostCandidate::Udp(address)],
             loudest: LOUDEST,
+            max_video_height: 2_160,
             linger: LINGER,
             seed: SEED,
             time: std::time::SystemTime::UNIX_EPOCH,

@@ -60,6 +60,7 @@ impl Node {
             workers: WORKERS,
             host_candidates: vec![path().host_candidate],
             loudest: 3,
+            max_video_height: 2_160,
             linger: Duration::from_secs(1),
             seed: 1,
             time: SystemTime::UNIX_EPOCH,

@@ -165,6 +165,7 @@ impl Simulation {
             workers: 1,
             host_candidates: vec![io::HostCandidate::Udp(node_address(node))],
             loudest: 3,
+            max_video_height: 2_160,
             linger: SECOND,
             seed: node as u64,
             time: std::time::SystemTime::UNIX_EPOCH,
@@ -384,6 +385,7 @@ impl Simulation {
                 pool: self.pool(),
                 resume: None,
                 time: None,
+                max_video_height: None,
             })),
             Request::Offer { sdp, tracks, slots } => {
                 let tracks = tracks.into_iter().map(|track| (track.mid, source_of(track.source))).collect();

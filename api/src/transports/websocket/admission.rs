@@ -302,6 +302,7 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         pool: INITIAL_POOL,
         resume: Some(resumption(app, &grant, session, address)),
         time: Some(app.services.clock.now().to_string()),
+        max_video_height: Some(app.settings.max_video_height),
     };
     let admission = Admission {
         meeting: grant.meeting,

@@ -32,7 +32,8 @@ pub(super) use self::end::close_handshake;
 use self::end::{Disconnect, is_too_long, unreadable};
 use self::measure::MediaSetup;
 use self::wake::{
-    Wake, deadline, drawn, join_overdue, next_frame, ordered, receive, receive_notice, receive_updates, viewer_replaced,
+    Wake, deadline, drawn, join_overdue, next_frame, ordered, receive, receive_notice, receive_updates,
+    viewer_replaced, weak_connections_changed,
 };
 use self::whiteboards::ReadyRequest;
 use super::admission::{Decision, OpenedSession, WaitingClient};
@@ -52,6 +53,7 @@ use crate::limits::connections::ConnectionPermits;
 use crate::ports::media::MediaEvent;
 use crate::room_bus::Listener;
 use crate::transports::node_url::{ForwardedId, SecureSite};
+use crate::weak_connections::WeakInMeeting;
 
 /// The deadline for `join`, counted from connecting or from being asked to move to this node.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -106,6 +108,7 @@ pub(super) struct Connection<Tx, Rx> {
     subscription: Option<Subscription>,
     /// Notices from the room bus.
     notices: Option<Listener>,
+    weak_connections: Option<watch::Receiver<WeakInMeeting>>,
     /// The rate limit state for notices and for data messages. Each field holds the time when all earlier messages of
     /// its kind would have been sent at the allowed rate.
     notices_paid_at: Instant,
@@ -192,6 +195,7 @@ where
             media_setup: MediaSetup::default(),
             subscription: None,
             notices: None,
+            weak_connections: None,
             notices_paid_at: now(),
             data_paid_at: now(),
             data_sent: 0,
@@ -237,6 +241,7 @@ where
                     Wake::Updates(updates)
                 }
                 notice = receive_notice(&mut self.notices), if self.notices.is_some() => Wake::Notice(notice),
+                () = weak_connections_changed(&mut self.weak_connections) => Wake::WeakConnections,
                 () = drawn(&self.whiteboards), if self.whiteboards.is_some() => Wake::Drawn,
                 Some(ready) = self.whiteboard_requests.next() => Wake::Whiteboard(ready),
                 frame = next_frame(self.pace.resumes_at(now()), &mut self.stream), if self.session.wants_input() => {
@@ -279,11 +284,16 @@ where
                 self.session.handle_media_gone();
             }
             Wake::Updates(updates) => {
+                let room = self.session.room();
                 self.updates(&updates);
+                if self.session.room() != room {
+                    self.tell_weak_connections();
+                }
                 self.notices.iter_mut().for_each(|notices| notices.enter(self.session.room()));
                 self.check_owner();
             }
             Wake::Notice(notice) => notice.iter().for_each(|notice| self.session.handle_notice(notice)),
+            Wake::WeakConnections => self.tell_weak_connections(),
             Wake::Drawn => self.drawn(),
             Wake::Whiteboard(ready) => self.use_whiteboard(ready),
             Wake::Ping => self.ping().await?,
@@ -346,6 +356,7 @@ where
                 self.subscription = Some(subscription);
                 let bus = &self.app.services.room_bus;
                 self.notices = Some(bus.listen(admission.meeting, admission.participant, admission.room));
+                self.weak_connections = Some(self.app.services.weak_connections.watch(admission.meeting));
                 self.turn_credentials_at = self.app.services.clock.now();
                 match resumed {
                     Some(resumed) => {
@@ -393,6 +404,12 @@ where
             MeetingUpdate::Events(events) => events.iter(),
             MeetingUpdate::Reset => [].iter(),
         }));
+    }
+
+    fn tell_weak_connections(&mut self) {
+        if let Some(weak) = &self.weak_connections {
+            self.session.handle_weak_connections(&weak.borrow());
+        }
     }
 
     async fn ping(&mut self) -> ControlFlow<Disconnect> {

@@ -15,13 +15,14 @@ mod encryption;
 mod end;
 mod events;
 mod media;
+mod quality;
 mod replies;
 mod requests;
 mod rest;
 mod standby;
 mod whiteboards;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::mem::discriminant;
 use std::sync::Arc;
 
@@ -29,7 +30,7 @@ use plenary_directory::model::{MeetingId, ParticipantId, RoomId, SessionId, Sour
 use plenary_directory::state::{Command, State};
 use plenary_protocol::{
     ErrorCode, IceServer, Joined, MAX_FRAME_BYTES, MeetingState, ProtocolError, Push, PushFrame, Reply, RequestFrame,
-    ResumedSession, ServerFrame, VERSION, Waiting,
+    ResumedSession, ServerFrame, VERSION, Waiting, Weakness,
 };
 use serde_json::Value;
 
@@ -186,6 +187,8 @@ pub(crate) struct Session {
     room: Option<RoomId>,
     /// The last push for each list of the meeting.
     sent_lists: Vec<Push>,
+    /// The weak connections that the client knows of.
+    sent_weaknesses: BTreeMap<ParticipantId, Weakness>,
     /// The connection stands by for a session on another node.
     stands_by: bool,
     /// The client was asked to move: to this node if it is a standby, or to another node if it has joined here.

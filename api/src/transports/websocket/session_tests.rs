@@ -40,6 +40,7 @@ fn admission() -> Admission {
         pool: PoolSize { audio: 3, video: 4 },
         resume: None,
         time: None,
+        max_video_height: None,
     };
     Admission {
         meeting: meeting(),
@@ -123,7 +124,7 @@ fn changed(revision: u64, who: u128, session: Option<u128>) -> SharedEvent {
         reconnecting: session.is_none(),
         hand_raised_at: None,
         spotlighted_at: None,
-        attributes: std::collections::BTreeMap::new(),
+        attributes: BTreeMap::new(),
         is_acting_host: false,
         continues: None,
         is_guest: false,

@@ -41,6 +41,16 @@ fn differs(before: &[LayerShape], now: &[LayerShape]) -> bool {
     before.len() != now.len() || !before.iter().zip(now).all(same)
 }
 
+/// Encoders round sizes up to whole blocks, so a picture may exceed the operator's limit by this many pixels.
+const SIZE_TOLERANCE: u16 = 16;
+
+/// Presents a layer above the operator's limit as one that does not arrive. No shard selects it then, so it becomes
+/// dormant, and its publisher is told to stop sending it.
+fn withhold_above(max_height: u16, shape: LayerShape) -> LayerShape {
+    let is_too_large = shape.size.width.min(shape.size.height) > max_height.saturating_add(SIZE_TOLERANCE);
+    if is_too_large { LayerShape { bitrate: 0, ..shape } } else { shape }
+}
+
 impl Shard {
     /// Measures a packet that a local session published.
     pub(super) fn measure(&mut self, now: Instant, id: LayerId, packet: &Packet) {
@@ -84,7 +94,12 @@ impl Shard {
                 let mut shapes: Vec<LayerShape> = Vec::new();
                 for ((_, layer), size) in track.layers_mut().zip(sizes) {
                     let shape = layer.meter.read(context.now, size, shapes.last().copied());
-                    shapes.push(layer.effective_shape(shape, shapes.last().copied()));
+                    let shape = layer.effective_shape(shape, shapes.last().copied());
+                    shapes.push(if shapes.is_empty() {
+                        shape
+                    } else {
+                        withhold_above(context.max_video_height, shape)
+                    });
                 }
                 if differs(&track.shapes, &shapes) {
                     track.shapes = shapes;
@@ -206,5 +221,28 @@ impl Shard {
             let event = SessionEvent::Paused(paused.into_iter().filter_map(whose).collect());
             context.effects.notify(session.id, event);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use plenary_codec::size::Size;
+
+    use super::*;
+
+    #[test]
+    fn layers_above_the_limit_are_not_selected_for_any_tile() {
+        let selected = |max_height, sizes: [(u16, u16); 3]| {
+            let shapes = sizes.map(|(width, height)| {
+                let (size, bitrate) = (Size { width, height }, u32::from(width) * u32::from(height));
+                withhold_above(max_height, LayerShape { size, bitrate, temporal_savings: [0, 0], active: true })
+            });
+            let wanted = Size { width: 3_840, height: 2_160 };
+            let subscription = Subscription { wanted, shapes: &shapes, current: None, is_new: false, paused: false };
+            allocate(None, &[subscription]).selections[0].map(|selection| selection.layer)
+        };
+        let camera = [(480, 270), (1_280, 720), (3_840, 2_160)];
+        assert_eq!([2_160, 1_080, 360].map(|limit| selected(limit, camera)), [Some(2), Some(1), Some(0)]);
+        assert_eq!(selected(1_080, [(272, 480), (544, 960), (1_088, 1_920)]), Some(2), "portrait, rounded up");
     }
 }

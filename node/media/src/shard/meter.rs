@@ -46,6 +46,8 @@ pub(super) struct LayerMeter {
     failed: Option<(Instant, Duration)>,
     /// The size of the layer below at the last measurement.
     size_below: Option<Size>,
+    /// Whether the layer was last sent before the layer below changed its size, so that its own size is unknown again.
+    is_size_outdated: bool,
 }
 
 impl LayerMeter {
@@ -106,7 +108,12 @@ impl LayerMeter {
         if std::mem::replace(&mut self.size_below, size_below) != size_below {
             // The publisher may have changed to a camera that is large enough for this layer.
             self.failed = None;
+            if self.dormant && bytes == [0; MAX_TEMPORAL] {
+                // With its old size and bitrate, the layer could rank below a smaller one, and never be enabled again.
+                (self.bitrate, self.is_size_outdated) = (0, true);
+            }
         }
+        self.is_size_outdated &= bytes == [0; MAX_TEMPORAL];
         if self.dormant {
             self.estimate_bitrate(now, below);
         } else {
@@ -120,7 +127,7 @@ impl LayerMeter {
             width: width.saturating_mul(2),
             height: height.saturating_mul(2),
         });
-        let size = if size == Size::default() { doubled.unwrap_or_default() } else { size };
+        let size = if size == Size::default() || self.is_size_outdated { doubled.unwrap_or_default() } else { size };
         let active = !self.dormant && !self.activating;
         LayerShape {
             size,
@@ -250,6 +257,21 @@ mod tests {
         assert_eq!(read(&mut meter, now).bitrate, 0);
         let resized = LayerShape { size: Size { width: 480, height: 270 }, ..BELOW };
         assert_eq!(meter.read(now, Size::default(), Some(resized)).bitrate, 1_500_000);
+    }
+
+    #[test]
+    fn a_dormant_layer_is_estimated_anew_when_the_camera_changes_its_size() {
+        let (mut meter, mut now) = (LayerMeter::default(), start());
+        look(&mut meter, &mut now, &[50_000]);
+        meter.set_wanted(now, false);
+        meter.set_wanted(now + DORMANT_AFTER, false);
+        let (hd, ultra_hd) = (Size { width: 1_280, height: 720 }, Size { width: 3_840, height: 2_160 });
+        let below = Some(LayerShape { size: hd, bitrate: 2_000_000, ..BELOW });
+        let estimated = meter.read(now, hd, below);
+        assert_eq!((estimated.size.height, estimated.bitrate), (1_440, 6_000_000));
+        meter.set_wanted(now, true);
+        meter.handle_packet(now, 0, 1_000);
+        assert_eq!(meter.read(now + LOOK, ultra_hd, below).size, ultra_hd);
     }
 
     #[test]

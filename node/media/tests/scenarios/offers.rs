@@ -33,6 +33,7 @@ fn answer(sdp: &str, tracks: &[&str], slots: &[&str]) -> Result<String, OfferErr
         workers: 1,
         host_candidates: vec![HostCandidate::Udp(SocketAddr::from(([127, 0, 0, 1], 4520)))],
         loudest: 3,
+        max_video_height: 2_160,
         linger: secs(1),
         seed: 1,
         time: SystemTime::UNIX_EPOCH,

@@ -165,6 +165,7 @@ fn a_node_keeps_what_others_report_about_a_track_until_it_knows_the_track() {
         workers: 1,
         host_candidates: Vec::new(),
         loudest: 3,
+        max_video_height: 2_160,
         linger: ms(500),
         seed: 18,
         time: SystemTime::UNIX_EPOCH,

@@ -31,6 +31,8 @@ pub struct Media {
     pub hard_limit: u32,
     /// How many of the loudest speakers are forwarded.
     pub loudest: u16,
+    /// The largest video that clients may send, as the length of its shorter side in pixels.
+    pub max_video_height: u16,
     /// Milliseconds that a relayed track is kept after its last subscriber has left.
     pub linger_ms: u64,
 }
@@ -48,6 +50,7 @@ impl Default for Media {
             soft_limit: 70,
             hard_limit: 90,
             loudest: 3,
+            max_video_height: 2_160,
             linger_ms: 500,
         }
     }

@@ -27,7 +27,7 @@ use crate::workers::media_adapter::MediaAdapter;
 const SAMPLE_SECONDS: u32 = 5;
 
 /// A worker that does not respond within this time is overloaded.
-const WORKER_TIMEOUT: Duration = Duration::from_secs(1);
+pub(super) const WORKER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The maximum number of commands per sample. This is enough for 7,200 participants per node; beyond that, each is
 /// reported less often.

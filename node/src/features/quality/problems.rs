@@ -42,21 +42,6 @@ pub(super) fn sample(
     let seconds = small((at.to.millis_since(at.from) + 500) / 1000);
     let uplink = traffic(before.map(|before| before.uplink).unwrap_or_default(), now.uplink, seconds);
     let downlink = traffic(before.map(|before| before.downlink).unwrap_or_default(), now.downlink, seconds);
-    let round_trip_ms = now.path.round_trip.map(|time| u32::try_from(time.as_millis()).unwrap_or(u32::MAX));
-
-    let threshold = |problem, (begins, ends): (u32, u32)| if known.contains(&problem) { ends } else { begins };
-    let is_lossy = |problem, traffic: &Traffic| {
-        traffic.lost >= MIN_LOST && traffic.loss_permille() >= Some(threshold(problem, LOSS_PERMILLE))
-    };
-    let has = |problem: &QualityProblem| match *problem {
-        QualityProblem::Overload => at.load_percent >= OVERLOAD_PERCENT,
-        QualityProblem::UplinkLoss => is_lossy(*problem, &uplink),
-        QualityProblem::UplinkFreezes => uplink.freezes > 0,
-        QualityProblem::DownlinkLoss => is_lossy(*problem, &downlink),
-        // Video is often paused for a moment while the estimate of a new session rises.
-        QualityProblem::LowBandwidth => now.lacks_bandwidth && before.is_some_and(|before| before.lacks_bandwidth),
-        QualityProblem::HighDelay => round_trip_ms >= Some(threshold(*problem, ROUND_TRIP_MS)),
-    };
     #[expect(clippy::cast_possible_truncation, reason = "the estimate is at most 100 Mbit/s")]
     let available_kbps = now.path.estimate.map(|bits| (bits / 1000.0) as u32);
     QualityPeriod {
@@ -71,11 +56,40 @@ pub(super) fn sample(
         },
         uplink,
         downlink,
-        round_trip_ms,
+        round_trip_ms: round_trip_ms(now),
         available_kbps,
         load_percent: at.load_percent,
-        problems: QualityProblem::ALL.into_iter().filter(has).collect(),
+        problems: problems(before, now, at.load_percent, known),
     }
+}
+
+/// The problems between two readings. Those in `known` have a lower threshold, so that they do not come and go.
+pub(super) fn problems(
+    before: Option<&QualityStats>,
+    now: &QualityStats,
+    load_percent: u8,
+    known: &BTreeSet<QualityProblem>,
+) -> BTreeSet<QualityProblem> {
+    let uplink = traffic(before.map(|before| before.uplink).unwrap_or_default(), now.uplink, 0);
+    let downlink = traffic(before.map(|before| before.downlink).unwrap_or_default(), now.downlink, 0);
+    let threshold = |problem, (begins, ends): (u32, u32)| if known.contains(&problem) { ends } else { begins };
+    let is_lossy = |problem, traffic: &Traffic| {
+        traffic.lost >= MIN_LOST && traffic.loss_permille() >= Some(threshold(problem, LOSS_PERMILLE))
+    };
+    let has = |problem: &QualityProblem| match *problem {
+        QualityProblem::Overload => load_percent >= OVERLOAD_PERCENT,
+        QualityProblem::UplinkLoss => is_lossy(*problem, &uplink),
+        QualityProblem::UplinkFreezes => uplink.freezes > 0,
+        QualityProblem::DownlinkLoss => is_lossy(*problem, &downlink),
+        // Video is often paused for a moment while the estimate of a new session rises.
+        QualityProblem::LowBandwidth => now.lacks_bandwidth && before.is_some_and(|before| before.lacks_bandwidth),
+        QualityProblem::HighDelay => round_trip_ms(now) >= Some(threshold(*problem, ROUND_TRIP_MS)),
+    };
+    QualityProblem::ALL.into_iter().filter(has).collect()
+}
+
+fn round_trip_ms(stats: &QualityStats) -> Option<u32> {
+    stats.path.round_trip.map(|time| u32::try_from(time.as_millis()).unwrap_or(u32::MAX))
 }
 
 fn traffic(before: DirectionStats, now: DirectionStats, seconds: u32) -> Traffic {

@@ -109,6 +109,7 @@ impl Workers {
                 workers: count,
                 host_candidates,
                 loudest: config.loudest,
+                max_video_height: config.max_video_height,
                 linger: Duration::from_millis(config.linger_ms),
                 seed: rand::random(),
                 time: wall_clock(),

@@ -141,5 +141,6 @@ fn joined_reply(client: u64, meeting: &str) -> Joined {
         pool: PoolSize { audio: 0, video: 0 },
         resume: None,
         time: None,
+        max_video_height: None,
     }
 }

@@ -3,7 +3,7 @@
 use axum::extract::ws::Message;
 use futures_util::{Stream, StreamExt};
 use plenary_protocol::Reply;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 use super::Completed;
@@ -15,6 +15,7 @@ use crate::hub::{MeetingUpdate, Subscription};
 use crate::ports::media::MediaEvent;
 use crate::room_bus::{Listener, RoomNotice};
 use crate::transports::websocket::session::Session;
+use crate::weak_connections::WeakInMeeting;
 
 /// The maximum number of updates that are handled together, so that one `roster` push can include all of them.
 const MAX_UPDATES_AT_ONCE: usize = 64;
@@ -27,6 +28,7 @@ pub(super) enum Wake {
     Media(Option<MediaEvent>),
     Updates(Vec<MeetingUpdate>),
     Notice(Option<RoomNotice>),
+    WeakConnections,
     /// An open whiteboard has changed.
     Drawn,
     Whiteboard(ReadyRequest),
@@ -91,6 +93,15 @@ pub(super) async fn receive_notice(notices: &mut Option<Listener>) -> Option<Roo
         Some(listener) => listener.notices.recv().await,
         None => None,
     }
+}
+
+pub(super) async fn weak_connections_changed(weak: &mut Option<watch::Receiver<WeakInMeeting>>) {
+    if let Some(weak) = weak
+        && weak.changed().await.is_ok()
+    {
+        return;
+    }
+    std::future::pending().await
 }
 
 pub(super) async fn drawn(whiteboards: &Option<OpenWhiteboards>) {

@@ -14,13 +14,12 @@ use super::header::{FixedHeader, Header, MAX_ONE_BYTE_ID};
 use super::red_encoder::RedEncoder;
 use super::retransmission::RetransmissionBuffer;
 use crate::forwarder::Rewritten;
+use crate::packet_cache::{Cached, PacketCache};
 use crate::rtcp::ReportBlock;
 use crate::session::sdp::formats;
 use crate::session::sdp::formats::PayloadFormat;
 use crate::stats::StreamCounts;
 
-/// The number of packets kept for retransmission: three seconds at 180 per second.
-const HISTORY_LENGTH: usize = 512;
 /// How long a packet can be retransmitted. No jitter buffer waits longer than this.
 const MAX_HISTORY_AGE: Duration = Duration::from_millis(1_500);
 /// Limits retransmitted bytes to 1/`RETRANSMISSION_SHARE` of the bytes sent on the stream.
@@ -55,6 +54,16 @@ pub(crate) struct Sent {
     pub(crate) retransmitted_at: Option<Instant>,
 }
 
+impl Cached for Sent {
+    fn sequence(&self) -> u64 {
+        self.header.sequence
+    }
+
+    fn stored_at(&self) -> Instant {
+        self.at
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct Stream {
     pub(crate) ssrc: u32,
@@ -71,7 +80,7 @@ pub(crate) struct Stream {
     pub(crate) report: Option<ReportBlock>,
     mid: Mid,
     extensions: Extensions,
-    history: Vec<Option<Sent>>,
+    history: PacketCache<Sent>,
     pub(crate) raw_packets: RetransmissionBuffer,
     pub(crate) red_encoder: RedEncoder,
     /// The sequence number of the last keyframe's first packet. Earlier packets are not needed any more.
@@ -106,7 +115,7 @@ impl Stream {
             report: None,
             mid,
             extensions,
-            history: Vec::new(),
+            history: PacketCache::default(),
             raw_packets: RetransmissionBuffer::default(),
             red_encoder: RedEncoder::default(),
             keyframe: 0,
@@ -171,17 +180,13 @@ impl Stream {
         if self.rtx.is_none() || sent.format.rtx.is_none() {
             return;
         }
-        if self.history.is_empty() {
-            self.history.resize(HISTORY_LENGTH, None);
-        }
-        let at = history_index(sent.header.sequence);
-        self.history[at] = Some(sent);
+        self.history.keep(sent);
     }
 
     /// Returns a packet to retransmit, by the low 16 bits of its sequence number. Returns `None` when it is too old, or
     /// was retransmitted within the last round trip.
     pub(crate) fn retransmit(&mut self, now: Instant, sequence: u16, round_trip: Duration) -> Option<Sent> {
-        let kept = self.history.get_mut(history_index(sequence.into()))?.as_mut()?;
+        let kept = self.history.candidate_mut(sequence.into())?;
         let since = |then: Instant| now.saturating_duration_since(then);
         let asked_for = kept.header.sequence & 0xffff == u64::from(sequence);
         if !asked_for
@@ -206,14 +211,14 @@ impl Stream {
     pub(crate) fn largest(&self, now: Instant, count: usize, most: usize) -> Vec<Sent> {
         let young =
             |sent: &&Sent| now.saturating_duration_since(sent.at) <= MAX_HISTORY_AGE && sent.payload.len() <= most;
-        let mut kept: Vec<&Sent> = self.history.iter().flatten().filter(young).collect();
+        let mut kept: Vec<&Sent> = self.history.packets().filter(young).collect();
         kept.sort_by_key(|sent| std::cmp::Reverse(sent.payload.len()));
         if kept.len() < count { Vec::new() } else { kept.into_iter().take(count).cloned().collect() }
     }
 
     /// Frees the memory of stored packets.
     pub(crate) fn forget(&mut self) {
-        self.history = Vec::new();
+        self.history = PacketCache::default();
         self.raw_packets.forget();
         self.red_encoder.forget();
     }
@@ -225,9 +230,4 @@ pub(crate) fn remove_str0m_stream(rtc: &mut Rtc, mid: Mid) -> Option<(u32, Optio
     let (ssrc, rtx) = api.stream_tx_by_mid(mid, None).map(|stream| (stream.ssrc(), stream.rtx()))?;
     api.remove_stream_tx(ssrc);
     Some((*ssrc, rtx.map(|ssrc| *ssrc)))
-}
-
-#[expect(clippy::cast_possible_truncation, reason = "a remainder of 512 fits")]
-const fn history_index(sequence: u64) -> usize {
-    (sequence % HISTORY_LENGTH as u64) as usize
 }

@@ -426,6 +426,7 @@ impl Node {
             workers: 2,
             host_candidates: Vec::new(),
             loudest: 3,
+            max_video_height: 2_160,
             linger: ms(500),
             seed: node as u64,
             time: SystemTime::UNIX_EPOCH,

@@ -119,6 +119,7 @@ impl World {
                     workers: *count,
                     host_candidates: vec![HostCandidate::Udp(address)],
                     loudest: 3,
+                    max_video_height: 2_160,
                     linger: LINGER,
                     seed: seed + u64::from(worker),
                     time: SystemTime::UNIX_EPOCH,
