@@ -151,6 +151,16 @@ export { TenantMeetings, type TenantMeetingsQuery } from './features/meetings/te
 export { isClusterAdministrator, Nodes } from './features/nodes/nodes';
 export { Retention, type RetentionPeriods } from './features/privacy/retention';
 export { CallQuality, type QualitySelection } from './features/quality/call-quality';
+export {
+  CAMERA_HEIGHTS,
+  cameraConstraints,
+  cameraHeights,
+  setScreenContent,
+  type CameraHeight,
+  type CameraQuality,
+  type ScreenContent,
+} from './features/quality/video';
+export type { WeakConnections, Weakness } from './features/quality/weak-connections';
 export { Usage } from './features/quotas/usage';
 export type {
   CreatedApiKey,

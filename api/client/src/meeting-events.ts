@@ -3,6 +3,7 @@ import type { MediaProblem } from './connection/ice-errors';
 import type { Phase } from './connection/interface';
 import type { Encryption } from './features/encryption/encryption';
 import type { Participants } from './features/participants/roster';
+import type { WeakConnections } from './features/quality/weak-connections';
 import type { ReceivedMedia } from './media/received';
 import type { Close, Joined, Member, Push, TrackInfo } from './protocol/messages';
 
@@ -27,6 +28,8 @@ export interface MeetingEvents extends Notifications {
   participants: Participants;
   /** The verification code or the state of another participant's encryption has changed. */
   encryption: Encryption;
+  /** A connection in our room, which may be our own, has become weak or has recovered. */
+  weakConnections: WeakConnections;
   /** The displayed videos or the received streams have changed. */
   media: ReceivedMedia;
   /** The server has confirmed our published tracks. */

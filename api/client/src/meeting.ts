@@ -18,6 +18,8 @@ import {
   type Participants,
   type Roster,
 } from './features/participants/roster';
+import { SupportLog } from './features/quality/support-log';
+import { applyConnectionChanges, type WeakConnections } from './features/quality/weak-connections';
 import { canOpenScreen } from './media/devices';
 import { Elements } from './media/elements';
 import { frameGates } from './media/frame-gates';
@@ -53,6 +55,8 @@ export class Meeting extends Emitter<MeetingEvents> {
   title = '';
   /** Our participant id. */
   participantId: string | undefined;
+  /** The operator's limit for the shorter side of our video in pixels, known after joining. Larger video is scaled down. */
+  maxVideoHeight = Infinity;
   /** The received media, slot by slot, for pages that place videos themselves instead of using `attach`. */
   readonly received: ReceivedMedia;
   /** The moderation actions of hosts and co-hosts. */
@@ -61,6 +65,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   readonly #connection: Connection;
   readonly #elements: Elements;
   readonly #statistics = new StatisticsReader();
+  readonly #supportLog: SupportLog;
   readonly #tracks = new PublishedTracks(
     () => this.#connection.session,
     (source) => hasSource(source, this.settings),
@@ -68,6 +73,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   #encryption: MeetingEncryption | undefined;
   #roster: Roster = EMPTY_ROSTER;
   #roommates: Participants = EMPTY_ROSTER.participants;
+  #weakConnections: WeakConnections = new Map();
   #interest: Interest | undefined;
   /** Undefined until the server has sent the settings. */
   #settings: MeetingSettings | undefined;
@@ -86,6 +92,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     this.id = id;
     const { token: userToken, fetch, WebSocket } = options;
     const client = { name: 'plenary-client', version: VERSION, ...options.client };
+    this.#supportLog = new SupportLog(this, { meeting: id, client });
     const media = options.media ?? 'RTCPeerConnection' in globalThis;
     this.#setSecret(options.secret ?? secretInLink(link));
     if (media && this.#encryption === undefined) frameGates.start();
@@ -149,6 +156,11 @@ export class Meeting extends Emitter<MeetingEvents> {
   /** Like `participants`, plus the people in other rooms, whom we neither see nor hear. */
   get everyone(): Participants {
     return this.#roster.participants;
+  }
+
+  /** Whose connection in our room is weak, including our own, and in which direction. */
+  get weakConnections(): WeakConnections {
+    return this.#weakConnections;
   }
 
   /** The directory revision of `participants`. Pass it to `rest` as `atLeast` to avoid stale responses. */
@@ -338,6 +350,14 @@ export class Meeting extends Emitter<MeetingEvents> {
     });
   }
 
+  /**
+   * A JSON file for someone who helps with a connection problem: the statistics, the browser, our ids and a log of
+   * connection events. It holds no tokens, keys, IP addresses, messages or names. It is also available after the call.
+   */
+  async supportFile(): Promise<Blob> {
+    return this.#supportLog.toFile(await this.statistics().catch(() => ({ sent: [], received: [] })));
+  }
+
   readonly #isInCall = (): boolean => ['live', 'reconnecting'].includes(this.phase);
 
   #setSecret(secret: MeetingSecret | undefined): void {
@@ -368,6 +388,9 @@ export class Meeting extends Emitter<MeetingEvents> {
   #joined(joined: Joined): void {
     this.participantId = joined.participant;
     this.title = joined.meeting.name;
+    this.maxVideoHeight = joined.max_video_height ?? Infinity;
+    // The new node lists the weak connections again.
+    this.#setWeakConnections(new Map());
     if (this.#interest !== undefined) this.#connection.session?.setInterest(this.#interest);
     this.emit('joined', joined);
     this.#setRoster({ revision: joined.revision, participants: participantsOf(joined.roster) });
@@ -392,6 +415,12 @@ export class Meeting extends Emitter<MeetingEvents> {
     this.emit('participants', now);
   }
 
+  #setWeakConnections(weak: WeakConnections): void {
+    if (weak.size === 0 && this.#weakConnections.size === 0) return;
+    this.#weakConnections = weak;
+    this.emit('weakConnections', weak);
+  }
+
   #pushed(push: Push): void {
     if (push.type === 'roster') {
       this.#setRoster(applyRoster(this.#roster, push));
@@ -399,6 +428,8 @@ export class Meeting extends Emitter<MeetingEvents> {
       const before = this.settings.disabled;
       this.#settings = push;
       if (push.disabled.join() !== before.join()) this.#connection.session?.publish(this.#tracks.infos());
+    } else if (push.type === 'connection_quality') {
+      this.#setWeakConnections(applyConnectionChanges(this.#weakConnections, push.changes));
     } else if (push.type === 'mute' && push.muted) {
       this.mute(push.source);
     }
@@ -410,6 +441,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   #ended(close: Close): void {
     this.#tracks.clear();
     this.#setRoster(EMPTY_ROSTER);
+    this.#setWeakConnections(new Map());
     this.emit('ended', close);
   }
 }

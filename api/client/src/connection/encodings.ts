@@ -7,21 +7,30 @@ import type { SourceName } from '../protocol/messages';
  */
 type Encoding = RTCRtpEncodingParameters & { scalabilityMode?: string };
 
-/** The size and the highest bitrate of a layer. */
-type Layer = Pick<Encoding, 'scaleResolutionDownBy'> & { maxBitrate: number };
+/** The size, the highest bitrate and the highest frame rate of a layer. */
+type Layer = Pick<Encoding, 'scaleResolutionDownBy' | 'maxFramerate'> & { maxBitrate: number };
 
-/** The highest bitrates of the sources without simulcast, in bit/s. */
-const MAX_BITRATES: Record<Exclude<SourceName, 'camera'>, number> = {
-  /**
-   * A higher bitrate doesn't make speech clearer. This bitrate leaves bandwidth for the redundant copies that the
-   * server sends after packet loss (RFC 2198).
-   */
-  microphone: 24_000,
-  /** Enough for sharp text at 1080p. */
-  screen: 2_500_000,
-  /** Opus needs 64 to 128 kbit/s for music in stereo (RFC 7587 §3.1.1). */
-  screen_audio: 128_000,
-};
+/** The properties of a track that decide how it is encoded. */
+export interface Content {
+  /** The size of captured video, in pixels. */
+  width: number;
+  height: number;
+  /** The track's `contentHint`. */
+  hint: string;
+  /** The operator's limit for the shorter side of video, in pixels. */
+  maxHeight: number;
+}
+
+/** The assumed content until the real one is known. */
+export const DEFAULT_CONTENT: Content = { width: 1280, height: 720, hint: '', maxHeight: Infinity };
+
+/**
+ * A higher bitrate, in bit/s, doesn't make speech clearer. This one leaves bandwidth for the redundant copies that the
+ * server sends after packet loss (RFC 2198).
+ */
+const SPEECH_BITRATE = 24_000;
+/** Opus needs 64 to 128 kbit/s for music in stereo (RFC 7587 §3.1.1). */
+const MUSIC_BITRATE = 128_000;
 
 /**
  * A camera's simulcast layers, smallest first (RFC 8853). The server picks a layer for each subscriber. All are
@@ -38,14 +47,27 @@ const INITIAL_LAYERS = 2;
  * regardless of their sizes (`LimitSimulcastLayerCount` in libwebrtc's `video/config/simulcast.cc`).
  */
 const MIN_PIXELS = [0, 480 * 270, 960 * 540];
-/** A camera's assumed size until the real one is known. */
-export const DEFAULT_PIXELS = 1280 * 720;
-/** The maximum bitrate of a camera layer in bit/s, by pixel count. Sizes in between are interpolated. */
-const CAMERA_BITRATES = [
+/** The largest heights of the two smaller layers, so that small tiles get small video from a 4K camera too. */
+const MAX_HEIGHTS = [270, 720];
+
+/** Maximum bitrates in bit/s, by pixel count. Sizes in between are interpolated. */
+type BitrateTable = readonly { pixels: number; bitrate: number }[];
+const CAMERA_BITRATES: BitrateTable = [
   { pixels: 320 * 180, bitrate: 150_000 },
   { pixels: 640 * 360, bitrate: 700_000 },
   { pixels: 1280 * 720, bitrate: 2_500_000 },
-] as const;
+  { pixels: 1920 * 1080, bitrate: 4_500_000 },
+  { pixels: 3840 * 2160, bitrate: 12_000_000 },
+];
+/** A screen with video or animations needs as much as a camera of its size. */
+const MOTION_BITRATES = CAMERA_BITRATES.slice(2);
+const TEXT_BITRATES: BitrateTable = [
+  { pixels: 1920 * 1080, bitrate: 2_500_000 },
+  { pixels: 3840 * 2160, bitrate: 6_000_000 },
+];
+/** With half the usual frame rate, each frame of text gets twice the bits, and scrolling is still easy to follow. */
+const TEXT_FRAME_RATE = 15;
+const FULL_FRAME_RATE = 30;
 /**
  * The lower bound for the bitrate limit of a camera's full-size layer, since even a small camera can fill a large
  * tile. Also, Chromium probes bandwidth only up to twice the sum of the layers' limits. With a lower limit, its
@@ -54,25 +76,47 @@ const CAMERA_BITRATES = [
 const FULL_SIZE_BITRATE = 300_000;
 
 /**
- * Returns up to `maxLayers` layers for a source, smallest first. The last layer is full size. `pixels` is the camera's
- * pixel count.
+ * Returns up to `maxLayers` layers for a source, smallest first. The last layer has the track's size, or the largest
+ * that the operator allows.
  */
-export function layersOf(source: SourceName, pixels: number, maxLayers: number): Layer[] {
-  if (source !== 'camera') return [{ maxBitrate: MAX_BITRATES[source] }];
-  const count = Math.min(maxLayers, MIN_PIXELS.filter((min) => pixels >= min).length);
+export function layersOf(source: SourceName, content: Content, maxLayers: number): Layer[] {
+  const { width, height, hint, maxHeight } = content;
+  if (source === 'microphone') return [{ maxBitrate: hint === 'music' ? MUSIC_BITRATE : SPEECH_BITRATE }];
+  if (source === 'screen_audio') return [{ maxBitrate: MUSIC_BITRATE }];
+  const shorterSide = Math.min(width, height);
+  const fullScale = Math.max(1, shorterSide / maxHeight);
+  const pixelsAt = (scale: number): number => (width * height) / scale ** 2;
+  if (source === 'screen') {
+    const maxBitrate = bitrateOf(pixelsAt(fullScale), hint === 'motion' ? MOTION_BITRATES : TEXT_BITRATES);
+    const maxFramerate = isText(hint) ? TEXT_FRAME_RATE : FULL_FRAME_RATE;
+    return [{ scaleResolutionDownBy: fullScale, maxBitrate, maxFramerate }];
+  }
+  const count = Math.min(maxLayers, MIN_PIXELS.filter((min) => pixelsAt(fullScale) >= min).length);
   return Array.from({ length: count }, (_, index) => {
-    const scale = 2 ** (count - 1 - index);
+    const isFull = index === count - 1;
+    const halved = fullScale * 2 ** (count - 1 - index);
+    const scale = isFull ? fullScale : Math.max(halved, shorterSide / (MAX_HEIGHTS[index] ?? Infinity));
     return {
       scaleResolutionDownBy: scale,
-      maxBitrate: Math.max(cameraBitrate(pixels / scale ** 2), scale === 1 ? FULL_SIZE_BITRATE : 0),
+      maxBitrate: Math.max(bitrateOf(pixelsAt(scale), CAMERA_BITRATES), isFull ? FULL_SIZE_BITRATE : 0),
     };
   });
 }
 
-function cameraBitrate(pixels: number): number {
-  const [small, medium, large] = CAMERA_BITRATES;
-  const [from, to] = pixels < medium.pixels ? [small, medium] : [medium, large];
-  const share = Math.min(1, Math.max(0, (pixels - from.pixels) / (to.pixels - from.pixels)));
+/** What the encoder of a screen gives up when it lacks bandwidth or CPU time. */
+export function screenDegradation({ hint }: Content): RTCDegradationPreference {
+  return hint === 'motion' ? 'maintain-framerate' : 'maintain-resolution';
+}
+
+function isText(hint: string): boolean {
+  return hint === 'detail' || hint === 'text';
+}
+
+function bitrateOf(pixels: number, table: BitrateTable): number {
+  const from = table.filter((row) => row.pixels <= pixels).at(-1);
+  const to = table.find((row) => row.pixels > pixels);
+  if (from === undefined || to === undefined) return (from ?? to)?.bitrate ?? 0;
+  const share = (pixels - from.pixels) / (to.pixels - from.pixels);
   return Math.round(from.bitrate + share * (to.bitrate - from.bitrate));
 }
 
@@ -80,9 +124,9 @@ function cameraBitrate(pixels: number): number {
  * The encodings to negotiate. Camera encodings have three temporal layers, so that subscribers with little bandwidth
  * can get half the frame rate.
  */
-export function initialEncodings(source: SourceName, pixels: number): Encoding[] {
+export function initialEncodings(source: SourceName, content: Content): Encoding[] {
   const encodings: Encoding[] = source === 'camera' ? RIDS.map((rid) => ({ rid, scalabilityMode: 'L1T3' })) : [{}];
-  applyLayerRequest(encodings, layersOf(source, pixels, encodings.length), undefined);
+  applyLayerRequest(encodings, layersOf(source, content, encodings.length), undefined);
   return encodings;
 }
 

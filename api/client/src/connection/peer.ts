@@ -135,6 +135,11 @@ export class Peer {
     this.#senders.get(source)?.requestLayers(request);
   }
 
+  /** Scales cameras and screens down, so that their shorter side has at most this many pixels. */
+  limitHeight(maxHeight: number): void {
+    for (const sender of this.#senders.values()) sender.limitHeight(maxHeight);
+  }
+
   /** A counter that grows whenever anything arrives: media, RTCP, or responses to connectivity checks. */
   async received(): Promise<number> {
     const counters = ['bytesReceived', 'packetsReceived', 'responsesReceived', 'lastPacketReceivedTimestamp'];

@@ -29,3 +29,24 @@ it('follows the size of the camera, also on a connection that was prepared witho
   sender.close();
   expect(vi.getTimerCount()).toBe(0);
 });
+
+it('switches a running screen share between text and motion, within the limit of the node', async () => {
+  vi.useFakeTimers();
+  const pc = new FakePeerConnection() as unknown as RTCPeerConnection;
+  const sender = new Sender(pc, 'screen', undefined, {} as MediaStream);
+  const setParameters = vi.spyOn(sender.transceiver.sender, 'setParameters');
+  const track = { contentHint: 'detail', getSettings: () => ({ width: 3840, height: 2160 }) } as MediaStreamTrack;
+  await sender.replaceTrack(track);
+  expect(setParameters.mock.lastCall?.[0]).toMatchObject({
+    degradationPreference: 'maintain-resolution',
+    encodings: [{ scaleResolutionDownBy: 1, maxBitrate: 6_000_000, maxFramerate: 15 }],
+  });
+  sender.limitHeight(1080);
+  track.contentHint = 'motion';
+  await vi.advanceTimersToNextTimerAsync();
+  expect(setParameters.mock.lastCall?.[0]).toMatchObject({
+    degradationPreference: 'maintain-framerate',
+    encodings: [{ scaleResolutionDownBy: 2, maxBitrate: 4_500_000, maxFramerate: 30 }],
+  });
+  sender.close();
+});

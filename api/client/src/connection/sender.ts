@@ -1,18 +1,20 @@
-// The m-line that sends one source. Its encodings follow the track's size and the subscribers' needs.
+// The m-line that sends one source. Its encodings follow the track's content and the subscribers' needs.
 import { LatestQueue } from '../protocol/latest-queue';
 import type { SourceName } from '../protocol/messages';
 import {
   addSender,
   applyLayerRequest,
-  DEFAULT_PIXELS,
+  DEFAULT_CONTENT,
   initialEncodings,
   layersOf,
   requestDependencyDescriptor,
+  screenDegradation,
+  type Content,
   type LayerRequest,
 } from './encodings';
 
-/** The polling interval for the camera's size, which can change without an event (`applyConstraints`). */
-const SIZE_INTERVAL_MS = 1000;
+/** The polling interval for a track's size and `contentHint`, which change without an event. */
+const CONTENT_INTERVAL_MS = 1000;
 
 export class Sender {
   readonly transceiver: RTCRtpTransceiver;
@@ -21,8 +23,9 @@ export class Sender {
   readonly #timer: ReturnType<typeof setInterval> | undefined;
   /** The server's latest layer request, if any. */
   #request: LayerRequest | undefined;
-  /** The frame size for which the encodings were chosen. */
-  #pixels = DEFAULT_PIXELS;
+  /** The content for which the encodings were chosen. */
+  #content = DEFAULT_CONTENT;
+  #maxHeight = DEFAULT_CONTENT.maxHeight;
 
   constructor(
     pc: RTCPeerConnection,
@@ -30,16 +33,16 @@ export class Sender {
     private track: MediaStreamTrack | undefined,
     stream: MediaStream,
   ) {
-    this.#pixels = this.#currentPixels();
+    this.#content = this.#currentContent();
     const kind = source === 'camera' || source === 'screen' ? 'video' : 'audio';
-    this.transceiver = addSender(pc, track ?? kind, stream, initialEncodings(source, this.#pixels));
+    this.transceiver = addSender(pc, track ?? kind, stream, initialEncodings(source, this.#content));
     requestDependencyDescriptor(this.transceiver);
-    if (source === 'camera') this.#timer = setInterval(() => this.#followSize(), SIZE_INTERVAL_MS);
+    if (source !== 'screen_audio') this.#timer = setInterval(() => this.#followContent(), CONTENT_INTERVAL_MS);
   }
 
   async replaceTrack(track: MediaStreamTrack | undefined): Promise<void> {
     this.track = track;
-    this.#followSize();
+    this.#followContent();
     await this.transceiver.sender.replaceTrack(track ?? null);
   }
 
@@ -49,34 +52,49 @@ export class Sender {
     this.#updates.push();
   }
 
+  /** Scales video down, so that its shorter side has at most this many pixels. */
+  limitHeight(maxHeight: number): void {
+    this.#maxHeight = maxHeight;
+    this.#followContent();
+  }
+
   close(): void {
     clearInterval(this.#timer);
   }
 
-  /** The camera's size, or its last size while it is off or unknown. */
-  #currentPixels(): number {
-    const { width = 0, height = 0 } = (this.source === 'camera' ? this.track?.getSettings() : undefined) ?? {};
-    return width * height || this.#pixels;
+  /** The track's content, or its last one while it is off or its size is unknown. */
+  #currentContent(): Content {
+    const { track } = this;
+    if (track === undefined) return this.#content;
+    const hint = track.contentHint;
+    if (this.source !== 'camera' && this.source !== 'screen') return { ...this.#content, hint };
+    const { width = 0, height = 0 } = track.getSettings();
+    return { ...this.#content, ...(width * height > 0 && { width, height }), hint, maxHeight: this.#maxHeight };
   }
 
-  #followSize(): void {
-    if (this.#currentPixels() !== this.#pixels) this.#updates.push();
+  #followContent(): void {
+    // Compare the results, since most changes, such as a limit that the track is below, change no encoding.
+    const [now, before] = [this.#currentContent(), this.#content].map((content) =>
+      JSON.stringify([layersOf(this.source, content, Infinity), screenDegradation(content)]),
+    );
+    if (now !== before) this.#updates.push();
   }
 
   async #update(): Promise<void> {
     const { sender } = this.transceiver;
-    const pixels = this.#currentPixels();
+    const content = this.#currentContent();
     try {
       const parameters = sender.getParameters();
       applyLayerRequest(
         parameters.encodings,
-        layersOf(this.source, pixels, parameters.encodings.length),
+        layersOf(this.source, content, parameters.encodings.length),
         this.#request,
       );
+      if (this.source === 'screen') parameters.degradationPreference = screenDegradation(content);
       await sender.setParameters(parameters);
-      this.#pixels = pixels;
+      this.#content = content;
     } catch {
-      // The connection was closed or renegotiated in the meantime. The next size check applies any new size.
+      // The connection was closed or renegotiated in the meantime. The next check applies any new content.
     }
   }
 }

@@ -274,6 +274,7 @@ export class Session {
   #onJoined(joined: Joined): void {
     this.#joined = true;
     this.#iceServers = joined.ice_servers;
+    this.#peer?.limitHeight(joined.max_video_height ?? Infinity);
     if (this.reception?.isConnected() === true) this.events.mediaProblem(undefined);
     else if (this.reception !== undefined)
       this.#mediaTimer = setTimeout(

@@ -102,6 +102,18 @@ export interface Close {
   rejoin: boolean;
 }
 
+/** The new state of a participant's connection. */
+export interface ConnectionChange {
+  /** The round-trip time is long enough to disturb a conversation. */
+  delay: boolean;
+  /** Packets to the participant are lost, or their bandwidth is too low for video. */
+  downlink: boolean;
+  /** The participant id. */
+  participant: string;
+  /** Packets from the participant are lost, so others may hear and see them badly. */
+  uplink: boolean;
+}
+
 /** The recording consent of the participants. Participants in neither list have not answered and are not recorded. */
 export interface ConsentList {
   /** The ids of the participants who have agreed. */
@@ -237,6 +249,8 @@ export interface Interest {
 export interface Joined {
   /** The ICE servers for the `RTCPeerConnection`. */
   ice_servers: IceServer[];
+  /** The largest video that the client should send: the length of the picture's shorter side in pixels, such as 1080. The node forwards a larger layer only if it is the smallest one of its track. Absent if there is no limit. */
+  max_video_height?: number;
   /** The meeting. */
   meeting: MeetingInfo;
   /** The node that serves the session, for troubleshooting. */
@@ -488,6 +502,7 @@ export type Push =
   | { speakers: string[]; type: 'speakers' }
   | { type: 'media_connected' }
   | { type: 'media_silent' }
+  | { changes: ConnectionChange[]; type: 'connection_quality' }
   | { size: number; type: 'audience' }
   | (Waiting & { type: 'waiting' })
   | { message?: WaitingRoomMessage; more?: number; people: WaitingPerson[]; type: 'waiting_room' }

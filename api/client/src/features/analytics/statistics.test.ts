@@ -72,3 +72,21 @@ it('begins anew when the call has moved to another connection', () => {
   const moved = report(1).map((entry) => ({ ...entry, timestamp: 10_000 }));
   expect(reader.read(second, moved, trackOf).received).toMatchObject([{ bitrate: 0, loss: 0 }]);
 });
+
+it('names the path, the codec and what limits the picture, and ignores layers that are off', () => {
+  const camera = { type: 'outbound-rtp', mid: '1', codecId: 'vp8', qualityLimitationReason: 'cpu' };
+  const entries = [
+    { type: 'transport', id: 'transport', selectedCandidatePairId: 'new' },
+    { type: 'candidate-pair', id: 'old', nominated: true, state: 'succeeded' },
+    { type: 'candidate-pair', id: 'new', localCandidateId: 'relayed' },
+    { type: 'local-candidate', id: 'relayed', candidateType: 'relay', protocol: 'udp' },
+    { type: 'codec', id: 'vp8', mimeType: 'video/VP8' },
+    { ...camera, id: 'small', active: true, frameWidth: 320 },
+    { ...camera, id: 'large', active: false, frameWidth: 1280 },
+  ];
+  expect(new StatisticsReader().read({}, entries, trackOf)).toEqual({
+    path: 'turn',
+    sent: [{ source: 'camera', width: 320, codec: 'VP8', limitedBy: 'cpu', bitrate: 0, loss: 0 }],
+    received: [],
+  });
+});

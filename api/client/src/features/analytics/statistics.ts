@@ -13,9 +13,15 @@ export interface TrackStatistics {
   width?: number;
   height?: number;
   framesPerSecond?: number;
+  /** The codec's name, such as `VP8` or `opus`. */
+  codec?: string;
+  /** Why the browser sends video with a lower size or frame rate. Firefox doesn't tell. */
+  limitedBy?: 'cpu' | 'bandwidth';
 }
 
 export interface Statistics {
+  /** How media reaches the node: directly over UDP or TCP, or through a TURN server. */
+  path?: 'udp' | 'tcp' | 'turn';
   /** The round-trip time to the node, in milliseconds. */
   roundTripMs?: number;
   /** The estimated outgoing bandwidth, in bit/s. */
@@ -46,12 +52,12 @@ export class StatisticsReader {
     const before = connection === this.#connection ? this.#last : new Map<string, Counters>();
     this.#connection = connection;
     this.#last = new Map();
-    const pair = all.find(
-      (entry) => entry['type'] === 'candidate-pair' && entry['nominated'] === true && entry['state'] === 'succeeded',
-    );
+    const pair = selectedPair(all);
+    const path = pathOf(byId(all, pair?.['localCandidateId']));
     const roundTrip = numberIn(pair, 'currentRoundTripTime');
     const available = numberIn(pair, 'availableOutgoingBitrate');
     return {
+      ...(path !== undefined && { path }),
       ...(roundTrip !== undefined && { roundTripMs: Math.round(roundTrip * 1000) }),
       ...(available !== undefined && { availableBitrate: Math.round(available) }),
       sent: this.#tracks(all, 'outbound-rtp', before, trackOf),
@@ -64,8 +70,10 @@ export class StatisticsReader {
     for (const entry of all) {
       const mid = entry['mid'];
       const track = entry['type'] === type && typeof mid === 'string' ? trackOf(mid) : undefined;
-      if (track === undefined) continue;
+      // A layer that is switched off keeps its last size.
+      if (track === undefined || entry['active'] === false) continue;
       const { bitrate, loss } = this.#rates(entry, all, before);
+      const [mimeType, reason] = [byId(all, entry['codecId'])?.['mimeType'], entry['qualityLimitationReason']];
       const [width, height, framesPerSecond] = ['frameWidth', 'frameHeight', 'framesPerSecond'].map((key) =>
         numberIn(entry, key),
       );
@@ -80,6 +88,8 @@ export class StatisticsReader {
       tracks.set(String(mid), {
         ...track,
         ...(isLarger ? size : known),
+        ...(typeof mimeType === 'string' && { codec: mimeType.replace(/^.*\//u, '') }),
+        ...((reason === 'cpu' || reason === 'bandwidth') && { limitedBy: reason }),
         bitrate: bitrate + (known?.bitrate ?? 0),
         loss: Math.max(loss, known?.loss ?? 0),
       });
@@ -111,6 +121,26 @@ export class StatisticsReader {
       loss: total === 0 ? 0 : Math.min(1, lost / total),
     };
   }
+}
+
+/** The network path in use. Firefox marks it, and other browsers name it in the transport. */
+function selectedPair(all: Entry[]): Entry | undefined {
+  const pairs = all.filter((entry) => entry['type'] === 'candidate-pair');
+  return (
+    byId(pairs, all.find((entry) => entry['type'] === 'transport')?.['selectedCandidatePairId']) ??
+    pairs.find((pair) => pair['selected'] === true) ??
+    pairs.find((pair) => pair['nominated'] === true && pair['state'] === 'succeeded')
+  );
+}
+
+function pathOf(candidate: Entry | undefined): Statistics['path'] {
+  if (candidate === undefined) return undefined;
+  if (candidate['candidateType'] === 'relay' || candidate['relayProtocol'] !== undefined) return 'turn';
+  return candidate['protocol'] === 'tcp' ? 'tcp' : 'udp';
+}
+
+function byId(all: Entry[], id: unknown): Entry | undefined {
+  return id === undefined ? undefined : all.find((entry) => entry['id'] === id);
 }
 
 function numberIn(entry: Entry | undefined, key: string): number | undefined {
