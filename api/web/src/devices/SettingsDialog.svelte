@@ -3,6 +3,7 @@
   import type { Snippet } from 'svelte';
 
   import BackgroundPicker from '../features/backgrounds/BackgroundPicker.svelte';
+  import QualityChoice from '../features/connection/QualityChoice.svelte';
   import { text } from '../text';
   import LanguageChoice from '../text/LanguageChoice.svelte';
   import Dialog from '../ui/Dialog.svelte';
@@ -52,6 +53,7 @@
 {#snippet video()}
   <SettingsPreview {media} />
   <DeviceSelect {media} kind="camera" />
+  <QualityChoice {media} size={devices.cameraSize} />
 {/snippet}
 
 {#snippet backgrounds()}

@@ -9,6 +9,7 @@ import {
 } from '@plenary/client';
 
 import { Backgrounds } from '../features/backgrounds/backgrounds.svelte';
+import { CameraSize } from '../features/connection/camera-size.svelte';
 import type { Permissions } from '../features/moderation/permissions.svelte';
 import type { LocalMedia } from './media.svelte';
 import { ScreenShare } from './screen-share.svelte';
@@ -16,6 +17,7 @@ import { ScreenShare } from './screen-share.svelte';
 export class DeviceControls {
   readonly screen = new ScreenShare();
   readonly backgrounds: Backgrounds;
+  readonly cameraSize: CameraSize;
   /** Whether the browser supports screen sharing. */
   readonly canShareScreen = canOpenScreen();
   /** The local tracks, as confirmed by the server. */
@@ -29,6 +31,7 @@ export class DeviceControls {
     private readonly onTurnOn: () => void,
   ) {
     this.backgrounds = new Backgrounds(media);
+    this.cameraSize = new CameraSize(meeting, media);
     media.onchange = () => void this.publish();
     this.screen.onended = () => void this.publish();
     meeting.on('published', (tracks) => (this.published = tracks));

@@ -1,4 +1,6 @@
 // The user's preferences, kept in the browser's storage.
+import type { CameraQuality } from '@plenary/client';
+
 import type { LayoutName, Shares } from '../call/stage/arrangement';
 import type { BackgroundChoice } from '../features/backgrounds/choices';
 import type { CaptionSize } from '../features/captions/captions.svelte';
@@ -15,6 +17,7 @@ export interface Prefs {
   chosenLanguage: string;
   theme: 'system' | 'light' | 'dark';
   camera: string;
+  cameraQuality: CameraQuality;
   microphone: string;
   background: BackgroundChoice;
   cameraOn: boolean;
@@ -38,6 +41,7 @@ const DEFAULTS: Prefs = {
   chosenLanguage: '',
   theme: 'system',
   camera: '',
+  cameraQuality: 'auto',
   microphone: '',
   background: 'none',
   cameraOn: true,

@@ -20,6 +20,7 @@ import { breakouts } from '../features/breakouts/en.ts';
 import { captions } from '../features/captions/en.ts';
 import { chat } from '../features/chat/en.ts';
 import { codes } from '../features/codes/en.ts';
+import { statistics, videoQuality, weakConnection } from '../features/connection/en.ts';
 import { files } from '../features/files/en.ts';
 import { everyone, hosts, menu, missing, permissions, roles, waiting } from '../features/moderation/en.ts';
 import { away, people, returning } from '../features/participants/en.ts';
@@ -165,6 +166,9 @@ export const en = {
   roles,
   hosts,
   connection,
+  weakConnection,
+  statistics,
+  videoQuality,
   errors,
   callErrors,
   removedBecause,

@@ -6,6 +6,7 @@
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import type { IconName } from '../../ui/icons';
+  import QualityIndicator from '../connection/QualityIndicator.svelte';
   import PersonName from './PersonName.svelte';
   import type { Roster } from './roster.svelte';
 
@@ -32,6 +33,7 @@
 
 <div class="person" data-participant={member.id}>
   <PersonName {roster} {member} />
+  <QualityIndicator {roster} participant={member.id} />
   {#if handPlace > 0}
     <span class="state raised" title={text.hands.place(handPlace)} aria-label={text.hands.place(handPlace)} role="img">
       <Icon name="hand" size={18} />{handPlace}

@@ -1,5 +1,5 @@
 // The participants of a call, and the names under which they are shown.
-import { participantsOf, type Meeting } from '@plenary/client';
+import { participantsOf, type Meeting, type WeakConnections } from '@plenary/client';
 
 import { text } from '../../text';
 import { DistinctNames, type Named } from './names';
@@ -12,6 +12,7 @@ export class Roster {
   readonly self = $derived(this.participants.get(this.selfId ?? ''));
   /** The ids of the active speakers. */
   speakers = $state.raw<string[]>([]);
+  weakConnections = $state.raw<WeakConnections>(new Map());
   /** The number of viewers, who are not participants. */
   audience = $state(0);
   readonly #names = new DistinctNames();
@@ -29,6 +30,7 @@ export class Roster {
     });
     meeting.on('participants', (participants) => (this.participants = participants));
     meeting.on('speakers', ({ speakers }) => (this.speakers = speakers));
+    meeting.on('weakConnections', (weak) => (this.weakConnections = weak));
     meeting.on('audience', ({ size }) => (this.audience = size));
   }
 
