@@ -24,6 +24,7 @@ mod quality;
 mod recorders;
 mod recordings;
 mod relay;
+mod sframe;
 mod sfu;
 mod slots;
 mod turn;
