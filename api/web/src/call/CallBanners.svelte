@@ -34,7 +34,7 @@
   onshowpeople={() => (call.openPanel = 'people')}
 />
 <BreakoutBanners {breakouts} {roster} onopen={() => (call.openPanel = 'breakouts')} />
-{#if devices.screen.video}<SharingBanner onstop={() => toggleScreen(call)} />{/if}
+{#if devices.screen.video}<SharingBanner screen={devices.screen.video} onstop={() => toggleScreen(call)} />{/if}
 <ScreenErrorBanner {devices} />
 <DrawingTools {whiteboards} {roster} {permissions} />
 <DeviceErrorBanner {devices} ondevices={() => call.openSettings('audio')} />

@@ -19,6 +19,7 @@ import { BreakoutState } from '../features/breakouts/breakouts.svelte';
 import { CaptionState } from '../features/captions/captions.svelte';
 import { CHAT, ChatState } from '../features/chat/chat.svelte';
 import { EVERYONE } from '../features/chat/mentions';
+import { noticeWeakConnection } from '../features/connection/weak-connection-notice';
 import { Moderation } from '../features/moderation/moderation.svelte';
 import { Permissions } from '../features/moderation/permissions.svelte';
 import { endAway } from '../features/participants/away';
@@ -123,6 +124,7 @@ export class Call {
       this.#announce('questions', text.questions.asked, question),
     );
     this.meeting.received.whenHidden = (key) => this.#hidden.whenHidden(key);
+    noticeWeakConnection(this.meeting, this.notices, () => (this.openDialog = 'statistics'));
     this.#follow();
   }
 

@@ -24,6 +24,7 @@ export const DIALOGS = {
   recording: dialog(() => import('../features/recordings/RecordingDialog.svelte'), ({ recordings, roster, permissions }) => ({ recordings, roster, permissions })),
   whiteboards: dialog(() => import('../features/whiteboards/WhiteboardsDialog.svelte'), ({ whiteboards, breakouts, roster, permissions, notices }) => ({ whiteboards, breakouts, roster, permissions, notices })),
   settings: dialog(() => import('../devices/SettingsDialog.svelte'), ({ devices, settingsTab }) => ({ devices, tab: settingsTab })),
+  statistics: dialog(() => import('../features/connection/StatisticsDialog.svelte'), ({ meeting, roster, phase, mediaError, unavailable }) => ({ meeting, roster, isConnected: phase === 'live' && mediaError === undefined, hasPausedVideo: unavailable.paused.length > 0 })),
   shortcuts: dialog(() => import('./bar/ShortcutsDialog.svelte'), (call) => ({ groups: callShortcuts(call) })),
 };
 

@@ -39,6 +39,7 @@ export function moreItems(call: Call): MenuItem[] {
     ]),
     ...group(groups.settings, [
       { name: 'devices', icon: 'settings', label: text.settings.title, run: () => call.openSettings('audio') },
+      { name: 'statistics', icon: 'signal', label: text.statistics.title, run: open('statistics') },
       { name: 'shortcuts', icon: 'keyboard', label: text.shortcuts.title, shortcut: '?', when: hasKeys, run: open('shortcuts') },
     ]),
   ];

@@ -2,6 +2,7 @@
   // The visible tiles in three layers: backgrounds, the videos of the slots, and names. All use the same rectangles.
   import { raisedHands } from '@plenary/client';
 
+  import QualityIndicator from '../../features/connection/QualityIndicator.svelte';
   import { isAway } from '../../features/participants/away';
   import WhiteboardTile from '../../features/whiteboards/WhiteboardTile.svelte';
   import type { Call } from '../call.svelte';
@@ -138,6 +139,7 @@
         spotlighted={tile.source === 'camera' && member?.spotlighted_at !== undefined}
         touched={touched === tile.key}
       >
+        {#snippet marks()}<QualityIndicator {roster} participant={tile.participant} />{/snippet}
         {#snippet layer()}
           {#if isMirror(tile)}
             <MirrorCover onshow={() => (revealed = devices.screen.video)} />

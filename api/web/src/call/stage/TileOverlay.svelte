@@ -32,6 +32,8 @@
     touched: boolean;
     /** An overlay directly above the video, below the labels. */
     layer?: Snippet;
+    /** Marks in the corner, beside the raised hand. */
+    marks: Snippet;
     /** The menu. */
     children: Snippet;
   }
@@ -52,6 +54,7 @@
     spotlighted,
     touched,
     layer,
+    marks,
     children,
   }: Props = $props();
 
@@ -87,6 +90,7 @@
     </span>{/if}
   <div class="corner">
     <div class="menu" class:touched>{@render children()}</div>
+    {@render marks()}
     {#if handPlace > 0}
       <span
         class="hand"

@@ -1,7 +1,7 @@
 // The texts about video sizes, weak connections and statistics.
 import { formatterFor } from '../../text/format.ts';
 
-const { number } = formatterFor('en');
+const { number, percent } = formatterFor('en');
 
 export const videoQuality = {
   label: 'Video quality you send',
@@ -77,7 +77,7 @@ export const statistics = {
   kilobits: (rate: number) => `${number(rate)} kbit/s`,
   megabits: (rate: number) => `${number(rate)} Mbit/s`,
   milliseconds: (time: number) => `${number(time)} ms`,
-  percent: (share: number) => `${number(share)}%`,
+  percent: (share: number) => percent(share),
   network: 'Network',
   path: 'Route to the server',
   paths: { udp: 'Direct (UDP)', tcp: 'Direct, on a slower fallback (TCP)', turn: 'Through a relay (TURN)' },
