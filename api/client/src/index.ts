@@ -56,6 +56,18 @@ export {
   type ScreenOptions,
 } from './media/devices';
 export { onVideoFrame } from './media/frames';
+export { handleCallActions, showCallState, type CallActions } from './media/media-session';
+export { floatVideo, openPictureInPicture, pictureInPictureSupport } from './media/picture-in-picture';
+export { deviceToFollow } from './media/plugging';
+export { canChooseSpeaker, canPromptForSpeaker, playOnSpeaker, promptForSpeaker, setSpeaker } from './media/speaker';
+export { keepScreenOn } from './media/wake-lock';
+export {
+  microphoneConstraints,
+  suppressNoise,
+  type MicrophoneSettings,
+  type NoiseFailure,
+  type NoiseSuppression,
+} from './features/noise/noise';
 export type { ReceivedMedia, ReceivedSlot, ReceivedStream } from './media/received';
 export { Meeting } from './meeting';
 export type { MeetingEvents, Notifications } from './meeting-events';

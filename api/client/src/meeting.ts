@@ -13,6 +13,7 @@ import { hasSource, isPermitted, OPEN_SETTINGS } from './features/moderation/hos
 import {
   applyRoster,
   EMPTY_ROSTER,
+  hasTrack,
   participantsOf,
   roommatesOf,
   type Participants,
@@ -24,6 +25,7 @@ import { canOpenScreen } from './media/devices';
 import { Elements } from './media/elements';
 import { frameGates } from './media/frame-gates';
 import { ReceivedMedia } from './media/received';
+import { Subscriptions } from './media/subscriptions';
 import type { MeetingEvents } from './meeting-events';
 import type { JoinOptions, MeetingOptions } from './meeting-options';
 import type {
@@ -74,7 +76,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   #roster: Roster = EMPTY_ROSTER;
   #roommates: Participants = EMPTY_ROSTER.participants;
   #weakConnections: WeakConnections = new Map();
-  #interest: Interest | undefined;
+  readonly #subscriptions = new Subscriptions((interest) => this.#connection.session?.setInterest(interest));
   /** Undefined until the server has sent the settings. */
   #settings: MeetingSettings | undefined;
 
@@ -287,8 +289,13 @@ export class Meeting extends Emitter<MeetingEvents> {
 
   /** Chooses the videos to receive and their sizes. By default, the node sends the active speakers. */
   subscribe(interest: Interest): void {
-    this.#interest = interest;
-    this.#connection.session?.setInterest(interest);
+    this.#subscriptions.set(interest);
+  }
+
+  /** Stops sending and receiving cameras; shared screens continue. Turning the mode off doesn't publish the camera. */
+  async setAudioOnly(on: boolean): Promise<void> {
+    this.#subscriptions.setAudioOnly(on);
+    if (on) await this.unpublish('camera');
   }
 
   async raiseHand(raised = true): Promise<void> {
@@ -391,7 +398,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     this.maxVideoHeight = joined.max_video_height ?? Infinity;
     // The new node lists the weak connections again.
     this.#setWeakConnections(new Map());
-    if (this.#interest !== undefined) this.#connection.session?.setInterest(this.#interest);
+    this.#subscriptions.resend();
     this.emit('joined', joined);
     this.#setRoster({ revision: joined.revision, participants: participantsOf(joined.roster) });
   }
@@ -412,6 +419,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     for (const member of [...now.values()].filter(isOther)) {
       if (!before.has(member.id)) this.emit('arrived', member);
     }
+    this.#subscriptions.setScreens([...now.values()].filter((one) => isOther(one) && hasTrack(one, 'screen')).length);
     this.emit('participants', now);
   }
 

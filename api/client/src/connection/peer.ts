@@ -9,7 +9,7 @@ import type { LayerRequest } from './encodings';
 import { hasExpired, type TurnError } from './ice-errors';
 import { LipSync, type SlotPair } from './lip-sync';
 import { Sender } from './sender';
-import { withStereo, type StereoParameter } from './stereo';
+import { withMusic, withStereo, type StereoParameter } from './stereo';
 
 export type LocalTracks = Partial<Record<SourceName, MediaStreamTrack | undefined>>;
 
@@ -53,6 +53,7 @@ export class Peer {
   readonly #slots: Slot[] = [];
   readonly #uninstallTransforms: (() => void)[] = [];
   readonly #lipSync = new LipSync(() => this.#slotPairs(), PLAYOUT_DELAY_MS.video);
+  #negotiatedMusic = false;
 
   constructor(
     private iceServers: IceServer[],
@@ -113,7 +114,14 @@ export class Peer {
   }
 
   async acceptAnswer(sdp: string): Promise<void> {
-    await this.pc.setRemoteDescription({ type: 'answer', sdp });
+    const isMusic = this.#senders.get('microphone')?.isMusic === true;
+    await this.pc.setRemoteDescription({ type: 'answer', sdp: isMusic ? withMusic(sdp) : sdp });
+    this.#negotiatedMusic = isMusic;
+  }
+
+  /** Whether the microphone has changed between speech and music. The encoder follows only at the next answer. */
+  get needsOffer(): boolean {
+    return this.#negotiatedMusic !== (this.#senders.get('microphone')?.isMusic === true);
   }
 
   /** Withdraws an offer that the server rejected. */

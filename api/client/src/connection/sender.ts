@@ -58,6 +58,11 @@ export class Sender {
     this.#followContent();
   }
 
+  /** Whether the track, or the last one, is marked as music. */
+  get isMusic(): boolean {
+    return this.#currentContent().hint === 'music';
+  }
+
   close(): void {
     clearInterval(this.#timer);
   }

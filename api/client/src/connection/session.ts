@@ -141,6 +141,7 @@ export class Session {
     const aborted = new Promise<never>((_, reject) => (this.#abort = reject));
     await Promise.race([this.#joinAndNegotiate(parameters), aborted]);
     this.#negotiated = this.#peer !== undefined;
+    void this.#followMusic();
     this.publish(publish());
   }
 
@@ -218,6 +219,7 @@ export class Session {
     this.tracks &&= { ...this.tracks, [source]: track };
     // Ignore the error if the connection has closed: the next connection starts with the new track.
     await this.#peer?.replaceTrack(source, track).catch(() => undefined);
+    if (source === 'microphone') void this.#followMusic();
   }
 
   async leave(): Promise<void> {
@@ -305,6 +307,13 @@ export class Session {
     });
     this.#negotiation = answered.catch(() => undefined);
     return answered;
+  }
+
+  async #followMusic(): Promise<void> {
+    await this.#negotiation;
+    const peer = this.#peer;
+    if (this.#closed || !this.#negotiated || peer?.needsOffer !== true) return;
+    await this.#negotiate(() => peer.createOffer()).catch(ignoreFailedRequest);
   }
 
   async #growPool(size: PoolSize): Promise<void> {

@@ -19,3 +19,11 @@ export function withStereo(offer: string, parameters: (StereoParameter | undefin
     .map(addTo)
     .join('');
 }
+
+/**
+ * Changes the first audio m-line of an answer, the microphone's, for music: stereo, and no discontinuous transmission,
+ * which would replace quiet passages with noise.
+ */
+export function withMusic(answer: string): string {
+  return answer.replace(';usedtx=1', ';stereo=1');
+}

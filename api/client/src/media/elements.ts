@@ -1,8 +1,9 @@
 // Plays received media in the application's elements. Slots switch participants constantly, but each element stays
 // with its participant.
 import type { VideoSource } from '../protocol/messages';
-import { playStream, playWhenAllowed } from './autoplay';
+import { playWhenAllowed } from './autoplay';
 import type { ReceivedMedia } from './received';
+import { playOnSpeaker } from './speaker';
 
 interface AttachedVideo {
   element: HTMLVideoElement;
@@ -120,7 +121,7 @@ export class Elements {
       let player = this.#players.get(key);
       if (player === undefined) {
         const element = new Audio();
-        player = { element, stop: playStream(element, stream) };
+        player = { element, stop: playOnSpeaker(element, stream) };
         this.#players.set(key, player);
       }
       player.element.muted = !audible;

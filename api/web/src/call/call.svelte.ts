@@ -1,6 +1,7 @@
 // The reactive state of a call. It creates each feature's state on top of the client library's `Meeting`. Only pages
 // and the code in this folder take a `Call`; features take their own state.
 import {
+  hasTrack,
   Meeting,
   type Api,
   type Close,
@@ -32,6 +33,7 @@ import { WhiteboardState } from '../features/whiteboards/whiteboards.svelte';
 import { text } from '../text';
 import { Notices } from '../ui/notices.svelte';
 import type { DialogName } from './dialogs';
+import { Floating } from './floating/floating.svelte';
 import { explainMediaProblem } from './media-problem';
 import type { ActivityTab } from './panels/panels';
 import { HiddenSlots } from './stage/hidden-slots';
@@ -70,6 +72,8 @@ export class Call {
   });
   readonly notices = new Notices();
   readonly view = new View();
+  /** Picture-in-picture. */
+  readonly floating = new Floating(this, this.notices);
   readonly roster: Roster;
   readonly permissions: Permissions;
   readonly devices: DeviceControls;
@@ -179,6 +183,14 @@ export class Call {
       this.hasEndedIt = false;
       throw error;
     }
+  }
+
+  /** Whether a tile has a video to play. The user's own screen doesn't count. */
+  hasVideo({ participant, source, self }: Tile): boolean {
+    const { camera, audioOnly } = this.devices.media;
+    if (self) return source === 'camera' && camera !== undefined;
+    const member = this.roster.participants.get(participant);
+    return member !== undefined && hasTrack(member, source) && !(audioOnly && source === 'camera');
   }
 
   /** The slot that shows this video. */

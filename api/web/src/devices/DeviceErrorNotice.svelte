@@ -43,7 +43,8 @@
 
   button {
     /* A large touch target that doesn't make the notice taller. */
-    margin: -0.7rem -0.6rem -0.7rem 0;
+    margin-block: -0.7rem;
+    margin-inline-end: -0.6rem;
     padding: 0.7rem 0.6rem;
     border: 0;
     background: none;

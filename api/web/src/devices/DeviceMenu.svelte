@@ -27,8 +27,19 @@
       name: `${kind}-${index}`,
       icon: kind === 'camera' ? 'camera' : 'mic',
       label: device.label === '' ? text.devices.numbered(kind, index + 1) : device.label,
+      group: text.devices.name(kind),
       checked: device.deviceId === media.selectedId(kind),
       run: () => media.selectDevice(kind, device.deviceId),
+    })),
+  );
+  const speakers: MenuItem[] = $derived(
+    media.speaker.devices.map((device, index) => ({
+      name: `speaker-${index}`,
+      icon: 'sound',
+      label: device.label || text.speaker.numbered(index + 1),
+      group: text.speaker.name,
+      checked: device.deviceId === media.speaker.selected?.deviceId,
+      run: () => media.speaker.select(device.deviceId),
     })),
   );
   const settings = (tab: SettingsTab, label: string, icon: MenuItem['icon'] = 'settings'): MenuItem => ({
@@ -40,7 +51,7 @@
   const items: MenuItem[] = $derived(
     kind === 'camera'
       ? [...inputs, settings('video', text.settings.videoSettings)]
-      : [...inputs, settings('audio', text.settings.audioSettings)],
+      : [...inputs, ...speakers, settings('audio', text.settings.audioSettings)],
   );
 </script>
 

@@ -4,22 +4,27 @@
   import { initials } from '../ui/avatars';
   import RoundButton from '../ui/RoundButton.svelte';
   import CameraView from './CameraView.svelte';
-  import type { LocalMedia } from './media.svelte';
+  import type { DeviceControls } from './controls.svelte';
+  import DeviceMenu from './DeviceMenu.svelte';
+  import type { SettingsTab } from './settings-tab';
 
   interface Props {
-    media: LocalMedia;
+    devices: DeviceControls;
     name: string;
     ontogglemic: () => void;
     ontogglecamera: () => void;
+    onsettings: (tab: SettingsTab) => void;
   }
 
-  let { media, name, ontogglemic, ontogglecamera }: Props = $props();
+  let { devices, name, ontogglemic, ontogglecamera, onsettings }: Props = $props();
 
+  const { media } = $derived(devices);
   const micOn = $derived(media.isOn('microphone'));
   const cameraOn = $derived(media.isOn('camera'));
-  const note = $derived(
-    cameraOn ? text.devices.starting('camera') : media.cameraOn ? text.prejoin.noVideo : text.prejoin.cameraOff,
-  );
+  const note = $derived.by(() => {
+    if (media.audioOnly) return text.audioOnly.isOn;
+    return cameraOn ? text.devices.starting('camera') : media.cameraOn ? text.prejoin.noVideo : text.prejoin.cameraOff;
+  });
 </script>
 
 <div class="preview" data-testid="preview">
@@ -32,25 +37,38 @@
     </div>
   {/if}
   <div class="buttons">
+    <div class="pair">
+      <RoundButton
+        icon={micOn ? 'mic' : 'mic-off'}
+        label={micOn ? text.controls.mute : text.controls.unmute}
+        shortcut="M"
+        tone="glass"
+        off={!micOn}
+        busy={media.isPending('microphone')}
+        testid="mic"
+        onclick={ontogglemic}
+      />
+      <DeviceMenu {devices} kind="microphone" tone="glass" {onsettings} />
+    </div>
+    <div class="pair">
+      <RoundButton
+        icon={cameraOn ? 'camera' : 'camera-off'}
+        label={cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
+        shortcut="V"
+        tone="glass"
+        off={!cameraOn}
+        busy={media.isPending('camera')}
+        testid="camera"
+        onclick={ontogglecamera}
+      />
+      <DeviceMenu {devices} kind="camera" tone="glass" {onsettings} />
+    </div>
     <RoundButton
-      icon={micOn ? 'mic' : 'mic-off'}
-      label={micOn ? text.controls.mute : text.controls.unmute}
-      shortcut="M"
+      icon="settings"
+      label={text.settings.title}
       tone="glass"
-      off={!micOn}
-      busy={media.isPending('microphone')}
-      testid="mic"
-      onclick={ontogglemic}
-    />
-    <RoundButton
-      icon={cameraOn ? 'camera' : 'camera-off'}
-      label={cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
-      shortcut="V"
-      tone="glass"
-      off={!cameraOn}
-      busy={media.isPending('camera')}
-      testid="camera"
-      onclick={ontogglecamera}
+      testid="open-settings"
+      onclick={() => onsettings('audio')}
     />
   </div>
 </div>
@@ -105,11 +123,17 @@
 
   .buttons {
     position: absolute;
-    right: 0;
+    inset-inline: 0;
     bottom: 1rem;
-    left: 0;
     display: flex;
     justify-content: center;
-    gap: 0.9rem;
+    gap: min(0.9rem, 2.5vw);
+  }
+
+  .pair {
+    display: flex;
+    padding-inline-end: 4px;
+    border-radius: 26px;
+    background: var(--shade);
   }
 </style>

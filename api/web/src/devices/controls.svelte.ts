@@ -22,6 +22,8 @@ export class DeviceControls {
   readonly canShareScreen = canOpenScreen();
   /** The local tracks, as confirmed by the server. */
   published = $state.raw<TrackInfo[] | undefined>();
+  /** Whether audio-only mode has turned the camera off. */
+  #cameraPaused = false;
 
   /** `onTurnOn` is called before the microphone or the camera is turned on. */
   constructor(
@@ -70,6 +72,14 @@ export class DeviceControls {
     await this.setCamera(on);
   }
 
+  /** Ending the mode turns the camera on again if the mode has turned it off. */
+  async setAudioOnly(on: boolean): Promise<void> {
+    const resumesCamera = !on && this.#cameraPaused && this.permissions.denial('camera') === undefined;
+    this.#cameraPaused = on && this.media.isOn('camera');
+    this.media.setAudioOnly(on);
+    if (resumesCamera) await this.setCamera(true);
+  }
+
   async shareScreen(on: boolean, options?: ScreenOptions): Promise<void> {
     if (on && !(this.canShareScreen && this.permissions.allows('share_screen'))) return;
     if (!on) this.screen.stop();
@@ -81,12 +91,15 @@ export class DeviceControls {
 
   /** Publishes the tracks that are turned on, and unpublishes the others. */
   async publish(): Promise<void> {
-    const { microphone, micOn, camera, cameraOn } = this.media;
+    const { microphone, micOn, camera, cameraOn, audioOnly } = this.media;
     const send = async (source: SourceName, track: MediaStreamTrack | undefined, muted = false): Promise<void> => {
       await (track === undefined ? this.meeting.unpublish(source) : this.meeting.publish(source, track, { muted }));
     };
+    // A microphone that restarts stays published, so that the others don't see the user mute and unmute.
+    const restarts = this.media.isStarting('microphone') && this.media.rawTrack('microphone') === undefined;
     await Promise.all([
-      send('microphone', microphone, !micOn),
+      this.meeting.setAudioOnly(audioOnly),
+      restarts ? this.meeting.mute('microphone', !micOn) : send('microphone', microphone, !micOn),
       send('camera', cameraOn ? camera : undefined),
       send('screen', this.screen.video),
       send('screen_audio', this.screen.audio),

@@ -19,9 +19,51 @@ export const devices = {
   /** Shown to a user who joined before the devices were ready. */
   aboutToStart: (devices: readonly Device[]) =>
     `Your ${devices.join(' and ')} will turn on in a moment. If your browser asks, allow access.`,
+  /** A notice after a device was plugged in or removed. The name of the device now in use follows. */
+  switched: { camera: 'Camera changed', microphone: 'Microphone changed', speaker: 'Speaker changed' },
   micLevel: 'Microphone level',
   tryAgain: 'Try again',
   chooseAnother: 'Choose another',
+};
+
+/** The loudspeaker or headphones, not a person. */
+export const speaker = {
+  name: 'Speaker',
+  numbered: (index: number) => `Speaker ${number(index)}`,
+  test: 'Test speaker',
+  other: 'Choose another speaker…',
+};
+
+export const audioProcessing = {
+  noiseSuppression: 'Noise suppression',
+  levels: { off: 'Off', browser: 'Standard', neural: 'Strong' },
+  hints: {
+    off: 'Others hear the sounds around you.',
+    browser: 'Your browser reduces steady noise, such as fans.',
+    neural: 'A neural network on your device reduces most noise, including typing. This uses more battery.',
+  },
+  failures: {
+    unavailable: "Strong noise suppression couldn't start.",
+    overloaded: 'Your device is too busy for strong noise suppression.',
+    stopped: 'Your browser stopped strong noise suppression.',
+  },
+  fellBack: 'Standard noise suppression is on instead.',
+  echoCancellation: 'Echo cancellation',
+  music: 'Music mode',
+  musicHint: 'Sends your sound unfiltered, in high quality and stereo. Use headphones to avoid echo.',
+};
+
+export const audioOnly = {
+  title: 'Audio only',
+  isOn: 'Audio-only mode is on.',
+  explanation: "Your camera is off, and you don't receive other cameras.",
+  end: 'Resume video',
+};
+
+export const floating = {
+  title: 'Picture-in-picture',
+  failed: "Can't open picture-in-picture.",
+  allow: "Try again, or allow it in your browser's settings.",
 };
 
 /** The settings dialog, and the menus that lead to it. */

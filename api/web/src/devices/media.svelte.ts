@@ -1,9 +1,11 @@
 // The user's camera and microphone: opens them, selects devices, turns them on and off.
-import { browserName, openDevices, type DeviceConstraints, type ProcessedTrack } from '@plenary/client';
+import { browserName, deviceToFollow, openDevices, type DeviceConstraints, type ProcessedTrack } from '@plenary/client';
 
 import { text } from '../text';
+import { AudioProcessing } from './audio-processing.svelte';
 import { DEVICE_KINDS, explainDeviceError, type DeviceError, type DeviceKind } from './device-errors';
 import { loadPrefs, savePrefs, type Prefs } from './prefs';
+import { Speaker } from './speaker.svelte';
 
 /** Which devices are turned on. */
 type Choice = Pick<Prefs, 'cameraOn' | 'micOn'>;
@@ -28,6 +30,12 @@ export class LocalMedia {
   opening = $state(false);
   /** Called when a track is replaced or removed. */
   onchange: ((kind: DeviceKind) => void) | undefined;
+  /** Called when another device is used because one was plugged in or removed. */
+  onswitch: ((kind: DeviceKind | 'speaker', name: string) => void) | undefined;
+  /** Whether audio-only mode is on. Turning on the camera ends it. */
+  audioOnly = $state(false);
+  readonly speaker = new Speaker();
+  readonly audio: AudioProcessing;
   #devices = $state.raw<MediaDeviceInfo[]>([]);
   /** The devices' own tracks. */
   readonly #raw = $state<Partial<Record<DeviceKind, MediaStreamTrack | undefined>>>({});
@@ -43,12 +51,17 @@ export class LocalMedia {
   #chosen: Choice;
 
   constructor() {
-    const { cameraOn, micOn, camera, microphone } = loadPrefs();
+    const { cameraOn, micOn, camera, microphone, audioOnly } = loadPrefs();
     this.#chosen = { cameraOn, micOn };
-    this.cameraOn = cameraOn;
+    this.audioOnly = audioOnly;
+    this.cameraOn = cameraOn && !audioOnly;
     this.micOn = micOn;
     this.cameraId = camera;
     this.microphoneId = microphone;
+    this.audio = new AudioProcessing((constraints, processor) => {
+      void this.setConstraints('microphone', constraints);
+      this.setProcessor('microphone', processor);
+    });
   }
 
   /** Opens the devices that the user wants, with a single permission prompt. */
@@ -56,6 +69,7 @@ export class LocalMedia {
     this.opening = true;
     this.#closed = false;
     Object.assign(this, this.#chosen);
+    this.cameraOn &&= !this.audioOnly;
     try {
       if (this.cameraOn) await this.#openBoth();
       else await this.#openOne('microphone');
@@ -101,14 +115,23 @@ export class LocalMedia {
   async setConstraints(kind: DeviceKind, extra: MediaTrackConstraints): Promise<void> {
     if (JSON.stringify(extra) === JSON.stringify(this.#constraints[kind] ?? {})) return;
     this.#constraints[kind] = extra;
-    if (this.#raw[kind] === undefined && !this.isStarting(kind)) return;
-    // Close the device first, because Chromium keeps the size and the audio processing of a device that is open.
-    this.#setTrack(kind, undefined);
-    await this.#openOne(kind);
+    if (this.#raw[kind] !== undefined || this.isStarting(kind)) await this.#restart(kind);
   }
 
   async listDevices(): Promise<void> {
-    if (hasMediaDevices()) this.#devices = await navigator.mediaDevices.enumerateDevices();
+    if (!hasMediaDevices()) return;
+    this.#devices = await navigator.mediaDevices.enumerateDevices();
+    void this.speaker.update(this.#devices);
+  }
+
+  /** Call this when a device is plugged in or removed. See `deviceToFollow` for the rules. */
+  async followDevices(): Promise<void> {
+    const [before, speakers] = [this.#devices, this.speaker.devices];
+    await this.listDevices();
+    if (this.#closed || this.opening) return;
+    const speaker = deviceToFollow(speakers, this.speaker.devices, this.speaker.chosen);
+    if (speaker !== undefined && speakers.length > 0) this.onswitch?.('speaker', speaker.label);
+    await Promise.all(DEVICE_KINDS.map((kind) => this.#follow(kind, before)));
   }
 
   /** The devices to choose from. */
@@ -118,7 +141,7 @@ export class LocalMedia {
 
   /** The id of the device that is open, or else of the chosen one. */
   selectedId(kind: DeviceKind): string {
-    return this.#raw[kind]?.getSettings().deviceId ?? (kind === 'camera' ? this.cameraId : this.microphoneId);
+    return this.#raw[kind]?.getSettings().deviceId ?? this.#chosenId(kind);
   }
 
   /** Whether a device of this kind exists. Browsers reveal this even without permission. */
@@ -151,8 +174,17 @@ export class LocalMedia {
   /** Turning the camera off closes it, so that its light goes out. */
   async setCamera(on: boolean): Promise<void> {
     this.cameraOn = on;
+    if (on) this.setAudioOnly(false);
     if (!on) this.#setTrack('camera', undefined);
     else if (this.camera === undefined && !this.isStarting('camera')) await this.#openOne('camera');
+  }
+
+  setAudioOnly(on: boolean): void {
+    if (on === this.audioOnly) return;
+    this.audioOnly = on;
+    savePrefs({ audioOnly: on });
+    if (on) void this.setCamera(false);
+    this.onchange?.('camera');
   }
 
   /**
@@ -174,6 +206,26 @@ export class LocalMedia {
     this.#closed = true;
     this.#setTrack('camera', undefined);
     this.#setTrack('microphone', undefined);
+  }
+
+  async #follow(kind: DeviceKind, before: readonly MediaDeviceInfo[]): Promise<void> {
+    const ofKind = (devices: readonly MediaDeviceInfo[]): MediaDeviceInfo[] =>
+      devices.filter((device) => device.kind === INPUTS[kind]);
+    const next = deviceToFollow(ofKind(before), ofKind(this.#devices), this.#chosenId(kind));
+    if (next === undefined || (kind === 'camera' && !this.cameraOn)) return;
+    const open = this.#raw[kind]?.getSettings();
+    if (open?.deviceId === next.deviceId && open.groupId === next.groupId) return;
+    await this.#restart(kind);
+    const label = this.#raw[kind]?.label;
+    if (label !== undefined) this.onswitch?.(kind, label);
+  }
+
+  /** Closes the device first, because Chromium would reuse an open one with its old size and audio processing. */
+  async #restart(kind: DeviceKind): Promise<void> {
+    // The device counts as starting already when `onchange` reports that its track is gone.
+    this.#requests[kind] = Symbol();
+    this.#setTrack(kind, undefined);
+    await this.#openOne(kind);
   }
 
   async #openBoth(): Promise<void> {
@@ -224,8 +276,11 @@ export class LocalMedia {
   #failed(kind: DeviceKind, request: symbol, error: unknown): void {
     if (this.#requests[kind] !== request) return;
     this.#requests[kind] = undefined;
+    const hadTrack = this[kind] !== undefined;
     this.#setTrack(kind, undefined);
     this.#setError(kind, explainDeviceError(kind, error, browserName(navigator.userAgent)));
+    // A device that was restarting is still published.
+    if (!hadTrack) this.onchange?.(kind);
   }
 
   #setTrack(kind: DeviceKind, track: MediaStreamTrack | undefined): void {
@@ -272,8 +327,14 @@ export class LocalMedia {
 
   #disconnected(kind: DeviceKind, track: MediaStreamTrack): void {
     if (this.#raw[kind] !== track) return;
+    // Wait for this camera to come back, also if it was only the default one.
+    if (kind === 'camera') this.cameraId ||= track.getSettings().deviceId ?? '';
     this.#setTrack(kind, undefined);
     this.#setError(kind, { cause: text.deviceErrors.disconnected(kind), fix: text.deviceErrors.plugInAgain });
+  }
+
+  #chosenId(kind: DeviceKind): string {
+    return kind === 'camera' ? this.cameraId : this.microphoneId;
   }
 
   #isWanted(kind: DeviceKind): boolean {

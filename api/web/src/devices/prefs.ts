@@ -1,5 +1,5 @@
 // The user's preferences, kept in the browser's storage.
-import type { CameraQuality } from '@plenary/client';
+import type { CameraQuality, MicrophoneSettings } from '@plenary/client';
 
 import type { LayoutName, Shares } from '../call/stage/arrangement';
 import type { BackgroundChoice } from '../features/backgrounds/choices';
@@ -20,6 +20,10 @@ export interface Prefs {
   cameraQuality: CameraQuality;
   microphone: string;
   background: BackgroundChoice;
+  speaker: string;
+  audio: MicrophoneSettings;
+  /** No camera video is sent or received. */
+  audioOnly: boolean;
   cameraOn: boolean;
   micOn: boolean;
   layout: LayoutName;
@@ -44,6 +48,9 @@ const DEFAULTS: Prefs = {
   cameraQuality: 'auto',
   microphone: '',
   background: 'none',
+  speaker: '',
+  audio: { noiseSuppression: 'browser', echoCancellation: true, music: false },
+  audioOnly: false,
   cameraOn: true,
   micOn: true,
   layout: 'auto',

@@ -86,7 +86,7 @@
 
   onMount(() => {
     const uninstall = installDebug(call);
-    const devicesChanged = (): void => void media.listDevices();
+    const devicesChanged = (): void => void media.followDevices();
     // `mediaDevices` is undefined on pages without HTTPS.
     const devices = navigator.mediaDevices as MediaDevices | undefined;
     devices?.addEventListener('devicechange', devicesChanged);

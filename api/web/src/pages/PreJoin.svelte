@@ -10,6 +10,8 @@
   import LevelMeter from '../devices/LevelMeter.svelte';
   import { savePrefs } from '../devices/prefs';
   import Preview from '../devices/Preview.svelte';
+  import type { SettingsTab } from '../devices/settings-tab';
+  import type SettingsDialog from '../devices/SettingsDialog.svelte';
   import { brand } from '../features/branding/brand.svelte';
   import LegalLinks from '../features/branding/LegalLinks.svelte';
   import MeetingFacts from '../features/meetings/MeetingFacts.svelte';
@@ -43,6 +45,8 @@
   let needsPassword = $state(preview?.needsPassword === true);
   let error = $state('');
   let silent = $state(false);
+  /** The open settings dialog, whose code is loaded on demand. */
+  let settings = $state.raw<{ Dialog: typeof SettingsDialog; tab: SettingsTab } | undefined>();
   const joining = $derived(call.phase === 'joining');
   /** Waiting for admission, or for the meeting to start. */
   const isWaiting = $derived(joining && call.waitingFor !== undefined);
@@ -91,6 +95,14 @@
     await call.moderation.startMeeting().catch((cause: unknown) => (error = errorMessage(cause)));
   }
 
+  async function openSettings(tab: SettingsTab): Promise<void> {
+    try {
+      settings = { Dialog: (await import('../devices/SettingsDialog.svelte')).default, tab };
+    } catch {
+      error = text.app.pageNotLoadedHint;
+    }
+  }
+
   function toggleMic(): void {
     const micOn = !media.isOn('microphone');
     media.remember({ micOn });
@@ -115,7 +127,13 @@
   <header><Logo isLink={!joining} /></header>
   <main>
     <section class="preview" aria-label={text.prejoin.preview}>
-      <Preview {media} {name} ontogglemic={toggleMic} ontogglecamera={toggleCamera} />
+      <Preview
+        devices={call.devices}
+        {name}
+        ontogglemic={toggleMic}
+        ontogglecamera={toggleCamera}
+        onsettings={(tab) => void openSettings(tab)}
+      />
       {#if media.cameraError && media.cameraOn}
         <DeviceErrorNotice error={media.cameraError} onretry={() => void media.setCamera(true)} />
       {/if}
@@ -203,6 +221,11 @@
     </form>
   </main>
   <LegalLinks />
+  {#if settings}<settings.Dialog
+      devices={call.devices}
+      tab={settings.tab}
+      onclose={() => (settings = undefined)}
+    />{/if}
 </div>
 
 <style>

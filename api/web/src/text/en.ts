@@ -14,7 +14,17 @@ import {
   view,
   zoom,
 } from '../call/en.ts';
-import { deviceErrors, devices, screenErrors, settings, sharing } from '../devices/en.ts';
+import {
+  audioOnly,
+  audioProcessing,
+  deviceErrors,
+  devices,
+  floating,
+  screenErrors,
+  settings,
+  sharing,
+  speaker,
+} from '../devices/en.ts';
 import { backgrounds } from '../features/backgrounds/en.ts';
 import { breakouts } from '../features/breakouts/en.ts';
 import { captions } from '../features/captions/en.ts';
@@ -132,6 +142,10 @@ export const en = {
 
   devices,
   settings,
+  speaker,
+  audioProcessing,
+  audioOnly,
+  floating,
   deviceErrors,
   screenErrors,
   controls,

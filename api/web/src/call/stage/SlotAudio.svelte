@@ -1,6 +1,6 @@
 <script lang="ts">
   // Plays one audio slot, whichever participant it carries.
-  import { playStream } from '@plenary/client';
+  import { playOnSpeaker } from '@plenary/client';
 
   let { stream, mid, audible }: { stream: MediaStream; mid: string; audible: boolean } = $props();
 
@@ -10,7 +10,7 @@
 
   $effect(() => {
     // Most browsers allow sound after the click on "Join".
-    if (audio !== undefined) return playStream(audio, played);
+    if (audio !== undefined) return playOnSpeaker(audio, played);
   });
 </script>
 

@@ -1,0 +1,124 @@
+// `LocalMedia` with processors, and with devices that come and go.
+import type { ProcessedTrack } from '@plenary/client';
+import { afterEach, expect, it, vi } from 'vitest';
+
+import { text } from '../text';
+import { LocalMedia } from './media.svelte';
+
+afterEach(() => void vi.unstubAllGlobals());
+
+function fakeTrack(label: string): MediaStreamTrack {
+  const track = {
+    label,
+    enabled: true,
+    readyState: 'live',
+    stop: () => (track.readyState = 'ended'),
+    getSettings: () => ({ deviceId: label, groupId: label }),
+  };
+  return track as unknown as MediaStreamTrack;
+}
+
+/** Stubs a browser with devices of one kind. The returned function changes them. */
+function plugged(kind: MediaDeviceKind, ...first: string[]): (...ids: string[]) => void {
+  let ids = first;
+  const getUserMedia = (wanted: Record<string, { deviceId?: { exact: string } }>): Promise<unknown> => {
+    const id = Object.values(wanted)[0]?.deviceId?.exact ?? ids[0] ?? '';
+    if (!ids.includes(id)) return Promise.reject(new DOMException('', 'NotFoundError'));
+    return Promise.resolve({ getTracks: () => [fakeTrack(id)] });
+  };
+  const enumerateDevices = (): Promise<unknown> =>
+    Promise.resolve(ids.map((id) => ({ kind, deviceId: id, groupId: id, label: id })));
+  vi.stubGlobal('navigator', { userAgent: '', mediaDevices: { getUserMedia, enumerateDevices } });
+  return (...next) => (ids = next);
+}
+
+it('never offers the raw track while a processor starts or after it has failed', async () => {
+  plugged('videoinput', 'raw');
+  const media = new LocalMedia();
+  const offered: (string | undefined)[] = [];
+  media.onchange = () => offered.push(media.camera?.label);
+  const stop = vi.fn();
+  media.setProcessor('camera', () => Promise.resolve({ track: fakeTrack('blurred'), stop }));
+  await media.setCamera(true);
+  await vi.waitFor(() => expect(offered).toEqual(['blurred']));
+
+  const raw = media.rawTrack('camera');
+  media.setProcessor('camera', () => Promise.reject(new Error()));
+  expect([media.isPending('camera'), stop.mock.calls.length]).toEqual([true, 1]);
+  await vi.waitFor(() => expect(media.cameraError?.cause).toBe(text.deviceErrors.effectFailed));
+  expect([offered, raw?.readyState, media.isOn('camera')]).toEqual([['blurred', undefined], 'ended', false]);
+
+  media.setProcessor('camera', undefined);
+  await vi.waitFor(() => expect(media.camera?.label).toBe('raw'));
+});
+
+it('mutes the output of a processor that was still starting, and stops an outdated one', async () => {
+  plugged('audioinput', 'raw');
+  const media = new LocalMedia();
+  await media.setMic(true);
+  const starts: ((processed: ProcessedTrack) => void)[] = [];
+  media.setProcessor('microphone', () => new Promise((resolve) => starts.push(resolve)));
+  media.setProcessor('microphone', () => new Promise((resolve) => starts.push(resolve)));
+  await media.setMic(false);
+  const stopped: number[] = [];
+  starts.forEach((start, index) => start({ track: fakeTrack(`output ${index}`), stop: () => stopped.push(index) }));
+  await vi.waitFor(() => expect(media.microphone).toMatchObject({ label: 'output 1', enabled: false }));
+  expect(stopped).toEqual([0]);
+});
+
+it('replaces an unplugged microphone until it comes back, and stays muted', async () => {
+  const plug = plugged('audioinput', 'laptop', 'headset');
+  const media = new LocalMedia();
+  const notices: string[] = [];
+  media.onswitch = (_, name) => notices.push(name);
+  await media.selectDevice('microphone', 'headset');
+  await media.setMic(false);
+  for (const ids of [['laptop'], ['laptop', 'webcam'], ['laptop', 'webcam', 'headset']]) {
+    plug(...ids);
+    await media.followDevices();
+  }
+  expect(notices).toEqual(['laptop', 'headset']);
+  expect(media.microphone).toMatchObject({ label: 'headset', enabled: false });
+});
+
+it('resumes an unplugged camera when it comes back, unless the user has turned it off', async () => {
+  const plug = plugged('videoinput', 'usb', 'laptop');
+  const media = new LocalMedia();
+  await media.setCamera(true);
+  const replug = async (meanwhile?: () => void): Promise<void> => {
+    media.camera?.onended?.(new Event('ended'));
+    plug('laptop');
+    await media.followDevices();
+    expect(media.camera).toBeUndefined();
+    meanwhile?.();
+    plug('usb', 'laptop');
+    await media.followDevices();
+  };
+  await replug();
+  expect([media.camera?.label, media.cameraError]).toEqual(['usb', undefined]);
+  await replug(() => media.turnOffFailed());
+  expect(media.camera).toBeUndefined();
+});
+
+it('plays through the default speaker while the chosen one is unplugged', async () => {
+  const plug = plugged('audiooutput', 'laptop', 'headset');
+  const sinks: string[] = [];
+  class FakeAudio {
+    async setSinkId(id: string): Promise<void> {
+      sinks.push(id);
+    }
+  }
+  vi.stubGlobal('HTMLMediaElement', FakeAudio);
+  vi.stubGlobal('Audio', FakeAudio);
+  const media = new LocalMedia();
+  const notices: string[] = [];
+  media.onswitch = (_, name) => notices.push(name);
+  await media.listDevices();
+  await media.speaker.select('headset');
+  for (const ids of [['laptop'], ['laptop', 'headset'], ['laptop']]) {
+    plug(...ids);
+    await media.followDevices();
+  }
+  expect(sinks).toEqual(['headset', '', 'headset', '']);
+  expect(notices).toEqual(['laptop', 'headset', 'laptop']);
+});
