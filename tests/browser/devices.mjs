@@ -148,10 +148,44 @@ test('a screen share that fails is explained, and works without sound', async ()
   assert.equal(await banner.count(), 0);
 });
 
-test('audio that the system has paused plays again', async () => {
+/** Waits until a page receives this many videos. */
+const receives = (page, count) =>
+  eventually(`${count} videos arrive`, page, (count) => window.plenary.debug().slots.filter(({ kind, shown }) => kind === 'video' && shown !== null).length === count, count);
+
+async function chooseFromMore(page, name) {
+  await page.getByTestId('more').click();
+  await page.getByTestId(name).click();
+}
+
+test('audio-only mode and picture-in-picture', async () => {
   await join(await visit(browser, node.url), 'Ada');
-  const bob = await join(await visit(browser, node.url, { devices: false }), 'Bob');
+  const bob = await join(await visit(browser, node.url), 'Bob');
+  await receives(bob, 1);
+  await chooseFromMore(bob, 'audio-only');
+  await Promise.all([receives(bob, 0), sends(bob, ['audio'])]);
+  await bob.getByTestId('end-audio-only').click();
+  await Promise.all([receives(bob, 1), sends(bob, ['audio', 'video'])]);
+
+  await chooseFromMore(bob, 'picture-in-picture');
+  await eventually("Ada's video floats", bob, () => window.documentPictureInPicture.window?.document.querySelector('video:not(.own)')?.videoWidth > 0);
+  const clickFloating = (name) => bob.evaluate((name) => window.documentPictureInPicture.window.document.querySelector(`[data-testid=floating-${name}]`).click(), name);
+  await clickFloating('mic');
+  await micStatus(bob, "You're muted");
+  await clickFloating('leave');
+  await bob.getByTestId('rejoin').waitFor();
+  await eventually('the window has closed', bob, () => window.documentPictureInPicture.window === null);
+});
+
+test('audio plays through the chosen speaker, and again after the system has paused it', async () => {
+  await join(await visit(browser, node.url), 'Ada');
+  const bob = await join(await visit(browser, node.url), 'Bob');
   await receivesMedia(bob, 'Bob', 1);
+  await bob.getByTestId('microphone-options').click();
+  await bob.getByTestId('speaker-1').click();
+  await eventually('all audio plays through the chosen speaker', bob, () => {
+    const sinks = [...document.querySelectorAll('audio')].map(({ sinkId }) => sinkId);
+    return sinks.length > 0 && sinks.every((id) => id !== '' && id === JSON.parse(localStorage.getItem('plenary.prefs')).speaker);
+  });
   const paused = await bob.evaluate(() => [...document.querySelectorAll('audio')].map((audio) => (audio.pause(), audio.paused)));
   assert.ok(paused.includes(true));
   await eventually('all audio plays', bob, () => [...document.querySelectorAll('audio')].every((audio) => !audio.paused));

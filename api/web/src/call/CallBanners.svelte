@@ -1,5 +1,6 @@
 <script lang="ts">
   // The banners above the tiles. Each needs attention until it is resolved.
+  import AudioOnlyBanner from '../devices/AudioOnlyBanner.svelte';
   import DeviceErrorBanner from '../devices/DeviceErrorBanner.svelte';
   import ScreenErrorBanner from '../devices/ScreenErrorBanner.svelte';
   import SharingBanner from '../devices/SharingBanner.svelte';
@@ -37,4 +38,5 @@
 {#if devices.screen.video}<SharingBanner screen={devices.screen.video} onstop={() => toggleScreen(call)} />{/if}
 <ScreenErrorBanner {devices} />
 <DrawingTools {whiteboards} {roster} {permissions} />
+<AudioOnlyBanner {devices} />
 <DeviceErrorBanner {devices} ondevices={() => call.openSettings('audio')} />

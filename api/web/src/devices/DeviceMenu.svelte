@@ -68,7 +68,7 @@
   >
     <Icon name="up" size={18} />
   </button>
-  {#if open}<Menu {label} {items} testid="{kind}-menu" onclose={() => (open = false)} />{/if}
+  {#if open}<Menu {label} {items} headings testid="{kind}-menu" onclose={() => (open = false)} />{/if}
 </div>
 
 <style>

@@ -7,6 +7,7 @@
   import { text } from '../text';
   import LanguageChoice from '../text/LanguageChoice.svelte';
   import Dialog from '../ui/Dialog.svelte';
+  import { logicalKey } from '../ui/direction';
   import Icon from '../ui/Icon.svelte';
   import type { IconName } from '../ui/icons';
   import ThemeChoice from '../ui/ThemeChoice.svelte';
@@ -35,9 +36,8 @@
   const { media } = $derived(devices);
   let current = $derived(tab);
 
-  function onkeydown(event: KeyboardEvent & { currentTarget: HTMLElement }, at: number): void {
-    const forward = getComputedStyle(event.currentTarget).direction === 'rtl' ? -1 : 1;
-    const to = { ArrowRight: at + forward, ArrowLeft: at - forward, Home: 0, End: -1 }[event.key];
+  function onkeydown(event: KeyboardEvent, at: number): void {
+    const to = { ArrowRight: at + 1, ArrowLeft: at - 1, Home: 0, End: -1 }[logicalKey(event)];
     const next = to === undefined ? undefined : TABS.at(to % TABS.length);
     if (next === undefined) return;
     event.preventDefault();

@@ -36,6 +36,8 @@ export function moreItems(call: Call): MenuItem[] {
     ...group(groups.view, [
       { name: 'layout', icon: 'layout-auto', label: text.view.layout, shortcut: 'W', run: () => toggleMenu(call, 'layout') },
       { name: 'full-screen', icon: 'full-screen', label: document.fullscreenElement ? text.view.exitFullScreen : text.view.fullScreen, shortcut: 'F', when: document.fullscreenEnabled === true, run: toggleFullScreen },
+      { name: 'picture-in-picture', icon: 'picture-in-picture', label: text.floating.title, isChecked: call.floating.isOpen, when: call.floating.isAvailable, run: () => call.floating.toggle() },
+      { name: 'audio-only', icon: 'headphones', label: text.audioOnly.title, isChecked: devices.media.audioOnly, run: () => devices.setAudioOnly(!devices.media.audioOnly) },
     ]),
     ...group(groups.settings, [
       { name: 'devices', icon: 'settings', label: text.settings.title, run: () => call.openSettings('audio') },

@@ -5,6 +5,7 @@
 
   import { Throttle } from '../../ui/throttle';
   import type { Call } from '../call.svelte';
+  import { withFeatured } from '../floating/featured';
   import { watchVisibility } from '../page-visibility';
   import type { StageLayout } from './stage-layout.svelte';
   import { interestOf } from './tiles';
@@ -24,7 +25,8 @@
       const tile = tiles[index];
       return tile?.source === 'screen' ? zoomedPicture(rect, layout.ratioOf(tile), call.view.zoomOf(tile.key)) : rect;
     });
-    interest.push(interestOf(unseen || rects.length === 0 ? [] : tiles, sizes, devicePixelRatio));
+    const onPage = interestOf(unseen || rects.length === 0 ? [] : tiles, sizes, devicePixelRatio);
+    interest.push(withFeatured(onPage, call.floating.tile));
   });
   $effect(() => () => interest.stop());
   onMount(() => watchVisibility((now) => (unseen = now)));
