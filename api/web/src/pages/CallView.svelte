@@ -161,6 +161,11 @@
     border-radius: var(--radius-m);
   }
 
+  main:global([data-chosen]) {
+    outline: 3px solid var(--accent);
+    outline-offset: 2px;
+  }
+
   .maximized main {
     --radius-m: 0px;
 

@@ -4,6 +4,7 @@
 
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import Tooltip from '../../ui/Tooltip.svelte';
 
   let { page, pages, onpage }: { page: number; pages: number; onpage: (page: number) => void } = $props();
 
@@ -23,7 +24,6 @@
   <button
     type="button"
     aria-label={text.controls.previousPage}
-    title={text.controls.previousPage}
     disabled={page === 0}
     data-testid="page-back"
     bind:this={back}
@@ -35,7 +35,6 @@
   <button
     type="button"
     aria-label={text.controls.nextPage}
-    title={text.controls.nextPage}
     disabled={page === pages - 1}
     data-testid="page-next"
     bind:this={next}
@@ -43,6 +42,8 @@
   >
     <Icon name="next" size={20} />
   </button>
+  {#if back}<Tooltip anchor={back} label={text.controls.previousPage} />{/if}
+  {#if next}<Tooltip anchor={next} label={text.controls.nextPage} />{/if}
 </nav>
 
 <style>

@@ -67,8 +67,12 @@
   </button>
 {/snippet}
 
+<!-- A click focuses the picture, so that the keys work. Keyboard users reach the same keys through the buttons. -->
+<!-- svelte-ignore a11y_no_static_element_interactions -->
 <div
   class="surface"
+  tabindex="-1"
+  onkeydown={(event) => !isOwn && event.target === event.currentTarget && onkeydown(event)}
   class:zoomable={!isOwn}
   data-zoomed={zoom.scale > 1 || undefined}
   {@attach (surface) => (isOwn ? undefined : followZoom(surface, { onmove, ontoggle }))}
@@ -111,6 +115,7 @@
     overflow: hidden;
     overflow: clip;
     border-radius: inherit;
+    outline-offset: -3px;
   }
 
   .zoomable {
@@ -134,9 +139,9 @@
     transition: opacity 120ms ease;
   }
 
-  /* With a mouse, the buttons cover the screen only while the pointer or the focus is on its tile. */
+  /* With a mouse, the buttons cover the screen only while the pointer is on its tile or they have the focus. */
   @media (hover: hover) {
-    :global(:not(:hover, :focus-within)) > .buttons {
+    :global(:not(:hover)) > .buttons:not(:focus-within) {
       opacity: 0;
     }
   }
