@@ -6,6 +6,7 @@
   import { text } from '../text';
   import ActionQuestion from './ActionQuestion.svelte';
   import { isComposing } from './composing';
+  import { logicalKey } from './direction';
   import Icon from './Icon.svelte';
   import { groupsOf, type MenuItem } from './menu-item';
   import { besideParent } from './menu-position';
@@ -57,15 +58,13 @@
     if (isComposing(event)) return;
     const all = entries();
     const at = all.findIndex((entry) => entry === document.activeElement);
-    const forward = document.dir === 'rtl' ? -1 : 1;
     const to = {
       ArrowDown: at + 1,
-      ArrowRight: at + forward,
+      ArrowRight: at + 1,
       ArrowUp: at - 1,
-      ArrowLeft: at - forward,
+      ArrowLeft: at - 1,
       Home: 0,
-      End: -1,
-    }[event.key];
+      End: -1 }[logicalKey(event)];
     if (event.key === 'Escape') close();
     else if (asking !== undefined) return;
     else if (event.key === 'Tab') return close();

@@ -1,6 +1,7 @@
 <script lang="ts">
   // The divider between large and small tiles. Dragging or the arrow keys move it; a double click resets it.
   import { text } from '../../text';
+  import { logicalKey } from '../../ui/direction';
   import type { Divider } from './arrangement';
   import { GAP, isPortrait } from './layout';
 
@@ -31,8 +32,7 @@
   }
 
   function onkeydown(event: KeyboardEvent): void {
-    const forward = document.dir === 'rtl' && !isFlat ? -STEP : STEP;
-    const step = { ArrowLeft: -forward, ArrowUp: -STEP, ArrowRight: forward, ArrowDown: STEP }[event.key];
+    const step = { ArrowLeft: -STEP, ArrowUp: -STEP, ArrowRight: STEP, ArrowDown: STEP }[logicalKey(event)];
     if (step === undefined) return;
     event.preventDefault();
     onshare(divider.share + step);
