@@ -10,7 +10,7 @@ export function focusRegion(step: 1 | -1): void {
   if (region === undefined) return;
   region.tabIndex = -1;
   // A first control shows where the focus is. The stage is focused as a whole, since its controls belong to one tile.
-  const first = region.matches('main') ? null : region.querySelector<HTMLElement>('button:enabled');
+  const first = region.localName === 'main' ? null : region.querySelector<HTMLElement>('button:enabled');
   (first ?? region).focus({ preventScroll: true });
   // The stage shows its focus only now, and not when it is the mere fallback for a lost focus.
   region.toggleAttribute('data-chosen', true);

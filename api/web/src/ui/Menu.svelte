@@ -64,7 +64,8 @@
       ArrowUp: at - 1,
       ArrowLeft: at - 1,
       Home: 0,
-      End: -1 }[logicalKey(event)];
+      End: -1,
+    }[logicalKey(event)];
     if (event.key === 'Escape') close();
     else if (asking !== undefined) return;
     else if (event.key === 'Tab') return close();
