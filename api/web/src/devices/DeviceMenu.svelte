@@ -4,6 +4,7 @@
   import Icon from '../ui/Icon.svelte';
   import Menu from '../ui/Menu.svelte';
   import type { MenuItem } from '../ui/menu-item';
+  import Tooltip from '../ui/Tooltip.svelte';
   import type { DeviceControls } from './controls.svelte';
   import type { DeviceKind } from './device-errors';
   import type { SettingsTab } from './settings-tab';
@@ -19,6 +20,7 @@
   let { devices, kind, tone = 'plain', onsettings }: Props = $props();
 
   let open = $state(false);
+  let button: HTMLButtonElement | undefined = $state();
 
   const { media } = $derived(devices);
   const label = $derived(kind === 'camera' ? text.settings.videoOptions : text.settings.audioOptions);
@@ -62,12 +64,13 @@
     aria-haspopup="menu"
     aria-expanded={open}
     aria-label={label}
-    title={label}
+    bind:this={button}
     data-testid="{kind}-options"
     onclick={() => (open = !open)}
   >
     <Icon name="up" size={18} />
   </button>
+  {#if button && !open}<Tooltip anchor={button} {label} />{/if}
   {#if open}<Menu {label} {items} headings testid="{kind}-menu" onclose={() => (open = false)} />{/if}
 </div>
 
