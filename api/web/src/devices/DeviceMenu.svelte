@@ -52,7 +52,11 @@
   });
   const items: MenuItem[] = $derived(
     kind === 'camera'
-      ? [...inputs, settings('video', text.settings.videoSettings)]
+      ? [
+          ...inputs,
+          settings('backgrounds', text.backgrounds.change, 'background'),
+          settings('video', text.settings.videoSettings),
+        ]
       : [...inputs, ...speakers, settings('audio', text.settings.audioSettings)],
   );
 </script>

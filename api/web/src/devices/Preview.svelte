@@ -21,9 +21,10 @@
   const { media } = $derived(devices);
   const micOn = $derived(media.isOn('microphone'));
   const cameraOn = $derived(media.isOn('camera'));
+  const starting = $derived(devices.backgrounds.isLoading ? text.backgrounds.loading : text.devices.starting('camera'));
   const note = $derived.by(() => {
     if (media.audioOnly) return text.audioOnly.isOn;
-    return cameraOn ? text.devices.starting('camera') : media.cameraOn ? text.prejoin.noVideo : text.prejoin.cameraOff;
+    return cameraOn ? starting : media.cameraOn ? text.prejoin.noVideo : text.prejoin.cameraOff;
   });
 </script>
 
@@ -71,6 +72,15 @@
       onclick={() => onsettings('audio')}
     />
   </div>
+  <div class="corner">
+    <RoundButton
+      icon="background"
+      label={text.backgrounds.change}
+      tone="glass"
+      testid="open-backgrounds"
+      onclick={() => onsettings('backgrounds')}
+    />
+  </div>
 </div>
 
 <style>
@@ -95,7 +105,9 @@
   }
 
   .placeholder p {
+    padding-inline: 4rem;
     color: #aab2c0;
+    text-align: center;
   }
 
   .initials {
@@ -128,6 +140,13 @@
     display: flex;
     justify-content: center;
     gap: min(0.9rem, 2.5vw);
+  }
+
+  .corner {
+    --button: 44px;
+    position: absolute;
+    inset-block-start: 0.75rem;
+    inset-inline-end: 0.75rem;
   }
 
   .pair {

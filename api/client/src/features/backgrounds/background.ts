@@ -138,7 +138,7 @@ export class BackgroundEffect extends Emitter<BackgroundEvents> {
     this.#pipe.close();
     this.#worker.close();
     this.#opened?.stop();
-    // `stop` fires no event, but a meeting needs one to unpublish the track.
+    // `stop` fires no event, but a meeting needs one to unpublish the track. Firefox does not deliver this one.
     if (wasLive) this.track.dispatchEvent(new Event('ended'));
     this.emit('status', this.status);
   }

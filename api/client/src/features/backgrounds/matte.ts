@@ -63,9 +63,15 @@ export class Matte {
     for (let y = 0; y < height; y++) {
       for (let x = 0; x < width; x++) {
         const plain = this.#plainOpacity(x, y);
+        if (plain !== undefined) {
+          const upper = y * width * 16 + x * 8 + 3;
+          const lower = upper + width * 8;
+          target[upper] = target[upper + 4] = target[lower] = target[lower + 4] = plain;
+          continue;
+        }
         for (let corner = 0; corner < 4; corner++) {
           const pixel = ((y * 2 + (corner >> 1)) * width * 2 + x * 2 + (corner & 1)) * 4;
-          target[pixel + 3] = plain ?? feather(this.#refine(x, y, corner, picture, pixel));
+          target[pixel + 3] = feather(this.#refine(x, y, corner, picture, pixel));
         }
       }
     }
@@ -142,14 +148,31 @@ function feather(probability: number): number {
 /** Sums each pixel with its neighbours in the row. The result is transposed, so a second call sums the columns. */
 function sumRows(source: Float32Array, target: Float32Array, width: number, height: number, radius: number): void {
   for (let y = 0; y < height; y++) {
-    for (let channel = 0; channel < 4; channel++) {
-      const row = y * width * 4 + channel;
-      let sum = 0;
-      for (let x = -radius; x < width; x++) {
-        if (x + radius < width) sum += at(source, row + (x + radius) * 4);
-        if (x > radius) sum -= at(source, row + (x - radius - 1) * 4);
-        if (x >= 0) target[(x * height + y) * 4 + channel] = sum;
+    let red = 0;
+    let green = 0;
+    let blue = 0;
+    let weight = 0;
+    for (let x = -radius; x < width; x++) {
+      if (x + radius < width) {
+        const entering = (y * width + x + radius) * 4;
+        red += at(source, entering);
+        green += at(source, entering + 1);
+        blue += at(source, entering + 2);
+        weight += at(source, entering + 3);
       }
+      if (x > radius) {
+        const leaving = (y * width + x - radius - 1) * 4;
+        red -= at(source, leaving);
+        green -= at(source, leaving + 1);
+        blue -= at(source, leaving + 2);
+        weight -= at(source, leaving + 3);
+      }
+      if (x < 0) continue;
+      const pixel = (x * height + y) * 4;
+      target[pixel] = red;
+      target[pixel + 1] = green;
+      target[pixel + 2] = blue;
+      target[pixel + 3] = weight;
     }
   }
 }

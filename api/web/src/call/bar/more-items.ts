@@ -40,6 +40,7 @@ export function moreItems(call: Call): MenuItem[] {
       { name: 'audio-only', icon: 'headphones', label: text.audioOnly.title, isChecked: devices.media.audioOnly, run: () => devices.setAudioOnly(!devices.media.audioOnly) },
     ]),
     ...group(groups.settings, [
+      { name: 'backgrounds', icon: 'background', label: text.backgrounds.change, run: () => call.openSettings('backgrounds') },
       { name: 'devices', icon: 'settings', label: text.settings.title, run: () => call.openSettings('audio') },
       { name: 'statistics', icon: 'signal', label: text.statistics.title, run: open('statistics') },
       { name: 'shortcuts', icon: 'keyboard', label: text.shortcuts.title, shortcut: '?', when: hasKeys, run: open('shortcuts') },
