@@ -81,7 +81,9 @@ async fn next_key(client: &mut Client) -> (Value, Value) {
 async fn the_setting_is_shown_everywhere_and_fixed_while_the_meeting_is_live() {
     let scene = Scene::new(json!({"e2ee": false, "meeting_start_time": "2099-01-01T10:00:00Z"})).await;
     assert_eq!(scene.get("PATCH", "", json!({"e2ee": true})).await["e2ee"], true);
-    assert_eq!(data(&scene.ask_with(None, "GET", "preview", Value::Null).await)["e2ee"], true);
+    let preview = data(&scene.ask_with(None, "GET", "preview", Value::Null).await);
+    assert_eq!([&preview["e2ee"], &preview["is_host"]], [true, false]);
+    assert_eq!(scene.get("GET", "preview", Value::Null).await["is_host"], true);
     let calendar = scene.ask("host", "GET", "calendar", Value::Null).await.text.replace("\r\n ", "");
     assert!(calendar.contains("which the host sends separately"), "{calendar}");
 
@@ -173,7 +175,7 @@ async fn key_messages_reach_only_their_recipients_in_the_same_room() {
     let rooms = scene.get("POST", "breakout-rooms", json!({"rooms": ["A"]})).await;
     let room = &rooms["rooms"][0]["id"];
     scene.get("POST", "breakout-rooms/assign", json!({"participant_ids": [cyds], "room_id": room})).await;
-    scene.get("POST", "breakout-rooms/open", json!({})).await;
+    scene.get("PATCH", "breakout-rooms", json!({"open": true})).await;
     let has_moved = |change: &Value| change["member"]["id"] == cyds && change["member"]["breakout_room"] == *room;
     cyd.until("the move", |frame| frame["changes"].as_array().is_some_and(|all| all.iter().any(has_moved))).await;
     cyd.ask(keys(json!([{"to": bobs, "data": "from the room"}, {"data": "from the room"}]))).await;
@@ -231,7 +233,7 @@ async fn after_a_removal_everyone_who_is_not_in_the_meeting_needs_admission() {
     scene.get("DELETE", "participants", json!({"participant_ids": [eves], "block": false})).await;
     assert_eq!(scene.get("GET", "", Value::Null).await["waiting_room_enabled"], true);
     assert_eq!(data(&scene.guest(None).await)["status"], "waiting", "under another name");
-    assert_eq!(data(&scene.guest(Some(&removed["rejoin_token"])).await)["status"], "waiting");
+    assert_eq!(scene.guest(Some(&removed["rejoin_token"])).await.code(), "INVALID_TOKEN");
     assert_eq!(data(&scene.ask("bob", "POST", "join", Value::Null).await)["status"], "waiting", "with an invitation");
     scene.knock(&unused["access_token"], true).await.push("waiting").await;
     assert_eq!(scene.knock(&earlier["access_token"], true).await.reply(1).await["code"], "PARTICIPANT_NOT_FOUND");

@@ -37,6 +37,10 @@ export interface MeetingPreview {
   /** We can't join without signing in. */
   needsAccount: boolean;
   needsPassword: boolean;
+  /** We are a host or co-host. */
+  isHost: boolean;
+  /** The meeting is end-to-end encrypted, so we need its key or passphrase. */
+  e2ee: boolean;
   /** The meeting's name. This and the following fields are set only as far as we may know them. */
   name: string | undefined;
   /** The name of the meeting's creator. */
@@ -173,12 +177,13 @@ export class Api {
   }
 
   /** Creates a meeting that anyone with the link can join, and returns its id. */
-  async createMeeting(name: string): Promise<string> {
+  async createMeeting(name: string, { e2ee = false } = {}): Promise<string> {
     const data = await this.#post('api/meeting', {
       meeting_name: name,
       meeting_type: 'instant',
       guests_allowed: true,
       meeting_meta_data: { virtual: true },
+      ...(e2ee && { e2ee }),
     });
     const id = text(data, 'id');
     if (id === undefined) throw new ApiError(200, 'UNREADABLE_REPLY', 'the response has no meeting id');
@@ -283,6 +288,8 @@ export class Api {
       code: data.code,
       needsAccount: data.needs_account === true,
       needsPassword: data.needs_password === true,
+      isHost: data.is_host === true,
+      e2ee: data.e2ee === true,
       name: data.meeting_name ?? undefined,
       host: data.host_name ?? undefined,
       isLive: data.is_live === true,

@@ -48,6 +48,8 @@ pub(crate) struct MeetingPreview {
     signed_in: bool,
     /// The caller is signed in, or sent a valid rejoin token.
     is_known: bool,
+    /// The caller is a host or co-host.
+    is_host: bool,
     /// The caller's existing participant record.
     participant: Option<OwnParticipant>,
     /// The short code to pass on. For a visit to a personal room, it is the room's code.
@@ -103,6 +105,7 @@ pub(super) async fn read(
         has_ended: meeting.status == MeetingStatus::Ended,
         signed_in: joiner.is_signed_in(),
         is_known: !matches!(joiner, Joiner::Guest),
+        is_host: visitor.is_host,
         participant: record.map(|own| {
             let consent = state.consent(id, own.id).map(|consent| consent_name(consent.answer));
             OwnParticipant { id: own.id, name: own.name.clone(), consent }
@@ -133,6 +136,7 @@ async fn without_invalid_token(app: &App, id: MeetingId, joiner: Joiner) -> Resu
 /// What a visitor needs in order to join, and what they may know before that.
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 struct Visitor {
+    is_host: bool,
     needs_account: bool,
     needs_password: bool,
     sees_time: bool,
@@ -160,7 +164,8 @@ impl Visitor {
         let belongs = member.is_some() || !is_blocked && own.is_some_and(|record| record.joined_at.is_some());
         let can_join = !needs_account && !is_blocked && meeting.status != MeetingStatus::Ended;
         let (sees_time, sees_name) = (belongs || can_join, belongs || can_join && !needs_password);
-        Self { needs_account, needs_password, sees_time, sees_name }
+        let is_host = member.is_some_and(|(_, role)| role.can_moderate());
+        Self { is_host, needs_account, needs_password, sees_time, sees_name }
     }
 }
 

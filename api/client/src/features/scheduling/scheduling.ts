@@ -27,6 +27,8 @@ export interface MeetingPlan {
   guests_allowed?: boolean;
   waiting_room_enabled?: boolean;
   require_host_approval?: boolean;
+  /** End-to-end encryption. It can't change while the meeting is live. */
+  e2ee?: boolean;
   features?: Partial<Features>;
   recording_config?: Partial<RecordingConfig>;
   /** All invited people, by user id or email address. They get no email until `Scheduling.invite` is called. */

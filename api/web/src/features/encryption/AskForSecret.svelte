@@ -1,0 +1,66 @@
+<script lang="ts">
+  // The page for someone who can't join an encrypted meeting yet: they lack its secret, or their browser can't encrypt.
+  import { canEncrypt, type MeetingPreview } from '@plenary/client';
+
+  import Message from '../../pages/Message.svelte';
+  import { text } from '../../text';
+  import type { EncryptionState } from './encryption.svelte';
+  import NewSecretButton from './NewSecretButton.svelte';
+  import SecretForm from './SecretForm.svelte';
+  import { isDamaged } from './secrets';
+
+  interface Props {
+    encryption: EncryptionState;
+    meeting: string;
+    preview: MeetingPreview | undefined;
+  }
+
+  let { encryption, meeting, preview }: Props = $props();
+
+  const words = text.encryption.ask;
+  const isOptional = $derived(preview?.e2ee === false);
+  const problem = $derived(encryption.secret && isDamaged(encryption.secret) ? 'damaged' : undefined);
+</script>
+
+{#snippet withoutEncryption()}
+  {#if isOptional}
+    <button type="button" class="button plain small" data-testid="drop-secret" onclick={() => encryption.use(undefined)}>
+      {words.withoutEncryption}
+    </button>
+  {/if}
+{/snippet}
+
+{#if canEncrypt()}
+  <Message title={isOptional ? text.encryption.title : words.title} details={isOptional ? '' : words.hint}>
+    <div class="form">
+      <SecretForm {meeting} code={preview?.code} {problem} onenter={(secret) => encryption.use(secret)} />
+      <div class="button-row">
+        {#if preview?.isHost && !isOptional}
+          <NewSecretButton replaces onchoose={(secret) => encryption.use(secret)} />
+        {/if}
+        {@render withoutEncryption()}
+        {#if encryption.isChanging}
+          <button type="button" class="button plain small" onclick={() => (encryption.isChanging = false)}>
+            {words.cancel}
+          </button>
+        {/if}
+      </div>
+    </div>
+  </Message>
+{:else}
+  <Message title={words.unsupported} details={isSecureContext ? words.unsupportedHint : words.insecureHint}>
+    {@render withoutEncryption()}
+  </Message>
+{/if}
+
+<style>
+  .form {
+    display: grid;
+    gap: 0.75rem;
+    width: min(28rem, 85vw);
+  }
+
+  .button-row {
+    justify-content: center;
+  }
+</style>

@@ -1,0 +1,66 @@
+// The encryption of a call: this page's secret, and the state of the key exchange with each person.
+import { canEncrypt, type Meeting, type MeetingSecret, type PeerEncryption } from '@plenary/client';
+import { getContext, setContext } from 'svelte';
+
+import { forgetSecret, isDamaged, loadSecret, saveSecret } from './secrets';
+
+export class EncryptionState {
+  secret = $state.raw<MeetingSecret | undefined>();
+  /** The user wants to enter another secret. */
+  isChanging = $state(false);
+  /** The verification code. Empty outside a call. */
+  code = $state('');
+  peers = $state.raw<ReadonlyMap<string, PeerEncryption>>(new Map());
+  /** The participants who have another secret. */
+  readonly strangers = $derived([...this.peers].filter(([, state]) => state === 'other-secret').map(([id]) => id));
+  /** Several people have another secret, and nobody has ours. */
+  readonly isOursWrong = $derived(this.strangers.length > 1 && ![...this.peers.values()].includes('secure'));
+
+  constructor(private readonly meeting: Meeting) {
+    this.secret = loadSecret(meeting.id);
+    meeting.on('encryption', ({ code, peers }) => ([this.code, this.peers] = [code, peers]));
+  }
+
+  /** A page with a secret encrypts, whatever the server says about the meeting. */
+  get isOn(): boolean {
+    return this.secret !== undefined;
+  }
+
+  /** Whether the user can't join yet. `isRequired`: the server says that the meeting is encrypted. */
+  preventsJoining(isRequired: boolean): boolean {
+    return this.secret === undefined ? isRequired : isDamaged(this.secret) || !canEncrypt();
+  }
+
+  /** The secret to join with. It is stored again, in case the user has told the page to forget another person. */
+  secretForJoin(): MeetingSecret | undefined {
+    if (this.secret !== undefined) saveSecret(this.meeting.id, this.secret);
+    return this.secret;
+  }
+
+  /** Sets or removes the secret. */
+  use(secret: MeetingSecret | undefined): void {
+    if (secret === undefined) forgetSecret(this.meeting.id);
+    else saveSecret(this.meeting.id, secret);
+    // After a join, the chat holds messages that were decrypted with the old secret.
+    if (this.meeting.encryption !== undefined) location.reload();
+    else [this.secret, this.isChanging] = [secret, false];
+  }
+
+  /** Leaves the call, and asks for another secret. */
+  change(): void {
+    this.isChanging = true;
+    if (this.meeting.phase !== 'idle') void this.meeting.leave();
+  }
+}
+
+const CONTEXT = Symbol('encryption');
+
+/** Lets the components of all features mark what isn't encrypted. */
+export function provideEncryption(encryption: EncryptionState): void {
+  setContext(CONTEXT, encryption);
+}
+
+/** Undefined outside a meeting's page. */
+export function useEncryption(): EncryptionState | undefined {
+  return getContext(CONTEXT);
+}
