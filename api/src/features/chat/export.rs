@@ -26,7 +26,7 @@ use crate::http::time_range::TimeRange;
 
 /// Explains the ciphertext in the export of an encrypted meeting.
 const ENCRYPTED_NOTE: &str = "This chat is end-to-end encrypted, so the server can't read it. For a readable copy, \
-    save the chat during the meeting.\n";
+    save the chat in the web client.\n";
 
 const FORMATS: [(&str, Format); 3] = [("text", Format::Text), ("csv", Format::Csv), ("json", Format::Json)];
 

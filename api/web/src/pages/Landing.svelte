@@ -1,11 +1,13 @@
 <script lang="ts">
   // The start page for visitors who aren't signed in.
-  import { browserName } from '@plenary/client';
+  import { browserName, type MeetingSecret } from '@plenary/client';
 
   import { loadPrefs, loadUserToken, savePrefs, saveUserToken } from '../devices/prefs';
   import { brand } from '../features/branding/brand.svelte';
   import LegalLinks from '../features/branding/LegalLinks.svelte';
   import JoinField from '../features/codes/JoinField.svelte';
+  import NewSecretButton from '../features/encryption/NewSecretButton.svelte';
+  import { linkWith, saveSecret } from '../features/encryption/secrets';
   import RecentMeetings from '../features/meetings/RecentMeetings.svelte';
   import { PageApi } from '../rest/access';
   import { errorMessage } from '../rest/errors';
@@ -24,27 +26,32 @@
   let busy = $state(false);
   let error = $state('');
 
-  async function create(event: SubmitEvent): Promise<void> {
-    event.preventDefault();
+  async function create(secret?: MeetingSecret): Promise<void> {
     busy = true;
     error = '';
     const host = name.trim();
     savePrefs({ name: host });
     try {
-      location.assign(`${ROOT}m/${await newMeeting(host)}`);
+      location.assign(linkWith(`${ROOT}m/${await newMeeting(host, secret)}`, secret));
     } catch (cause) {
       busy = false;
       error = errorMessage(cause);
     }
   }
 
-  async function newMeeting(host: string): Promise<string> {
+  function submit(event: SubmitEvent): void {
+    event.preventDefault();
+    void create();
+  }
+
+  async function newMeeting(host: string, secret: MeetingSecret | undefined): Promise<string> {
     const api = new PageApi(ROOT, { userToken: loadUserToken() });
     const name = host === '' ? text.profile.guest : host;
     const id = await api.withValidToken(async () => {
       if (api.userToken === undefined) saveUserToken(await api.signInAsGuest(name));
-      return api.createMeeting(words.meetingName(host));
+      return api.createMeeting(words.meetingName(host), { e2ee: secret !== undefined });
     });
+    if (secret !== undefined) saveSecret(id, secret);
     await api.startMeeting(id);
     // Join now to get a rejoin token, since the host may close the tab before connecting. The meeting page joins again
     // in any case.
@@ -73,8 +80,9 @@
         <JoinField />
       </div>
       {#if guestsCanStart}
-        <form class="card" onsubmit={create}>
+        <div class="card">
           <h2>{words.start}</h2>
+          <form onsubmit={submit}>
           <label class="field">
             <span>{text.profile.name}</span>
             <input
@@ -89,8 +97,10 @@
           <button class="button" disabled={busy} data-testid="create">
             <Icon name="video-plus" />{busy ? words.starting : words.newMeeting}
           </button>
+          </form>
+          <NewSecretButton isBusy={busy} onchoose={(secret) => void create(secret)} />
           {#if error !== ''}<p class="error" role="alert">{error}</p>{/if}
-        </form>
+        </div>
       {:else}
         <div class="card">
           <h2>{words.start}</h2>
@@ -175,12 +185,17 @@
     box-shadow: var(--lift);
   }
 
+  form {
+    display: grid;
+    gap: 1rem;
+  }
+
   h2 {
     font-size: 1.1rem;
     font-weight: 620;
   }
 
-  .card :global(input) {
+  .card :global(.field input) {
     background: var(--ground);
   }
 

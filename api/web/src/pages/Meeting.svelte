@@ -7,6 +7,8 @@
   import { installDebug } from '../call/debug';
   import { LocalMedia } from '../devices/media.svelte';
   import { loadPrefs } from '../devices/prefs';
+  import { provideEncryption } from '../features/encryption/encryption.svelte';
+  import { keyIn, linkWith } from '../features/encryption/secrets';
   import { Entry } from '../features/meetings/entry.svelte';
   import ChoosePerson from '../features/participants/ChoosePerson.svelte';
   import { errorMessage } from '../rest/errors';
@@ -30,6 +32,9 @@
   const warmStandby = document.getElementById('app')?.dataset['warmStandby'] !== undefined;
   // svelte-ignore state_referenced_locally
   const call = new Call(linkTo(location.origin, meeting), media, api, { warmStandby });
+  const { encryption } = call;
+  provideEncryption(encryption);
+  const needsSecret = $derived(entry.step === 'ready' && encryption.preventsJoining(entry.preview?.e2ee === true));
   const left = $derived(call.close === undefined || call.close.code === 'left');
   const recap = $derived(`${ROOT}m/${meeting}/recap`);
   const requests = new Requests(errorMessage);
@@ -52,8 +57,7 @@
     if (call.phase === 'live') wasHost = call.meeting.joinedAsHost && entry.preview?.signedIn === true;
   });
   $effect(() => {
-    const code = entry.preview?.code;
-    if (code !== undefined) call.link = linkTo(location.origin, code);
+    call.link = linkWith(linkTo(location.origin, entry.preview?.code ?? meeting), encryption.secret);
   });
   $effect(() => {
     // Ask the server for recordings, since the page doesn't know of those made before a reload.
@@ -91,9 +95,9 @@
     const devices = navigator.mediaDevices as MediaDevices | undefined;
     devices?.addEventListener('devicechange', devicesChanged);
     const pageHidden = (): void => call.dispose();
-    // Reload for a personal link: opening one in a tab that already shows the meeting changes only the fragment.
+    // Reload for a link with a secret: opening one in a tab that already shows the meeting changes only the fragment.
     const hashChanged = (): void => {
-      if (invitationIn(location.hash) !== undefined || userTokenIn(location.hash) !== undefined) location.reload();
+      if ([invitationIn, userTokenIn, keyIn].some((find) => find(location.hash) !== undefined)) location.reload();
     };
     addEventListener('pagehide', pageHidden);
     addEventListener('hashchange', hashChanged);
@@ -144,8 +148,14 @@
   {/if}
 {/snippet}
 
+{#snippet askForSecret()}
+  <Lazy page={import('../features/encryption/AskForSecret.svelte')} props={{ encryption, meeting, preview: entry.preview }} />
+{/snippet}
+
 {#if call.phase === 'live' || call.phase === 'reconnecting' || isCallViewMissing}
   <Lazy page={callView} props={{ call }} />
+{:else if encryption.isChanging}
+  {@render askForSecret()}
 {:else if call.hasEndedIt}
   <Message title={text.call.youEnded} details={text.call.youEndedHint}>{@render waysOn(true)}</Message>
 {:else if call.phase === 'ended'}
@@ -181,6 +191,8 @@
   >
     <a class="button" href={signInLink()} data-testid="sign-in">{text.landing.signIn}</a>
   </Message>
+{:else if needsSecret}
+  {@render askForSecret()}
 {:else if entry.step === 'ready'}
   <PreJoin {call} {api} {recap} preview={entry.preview} suggestedName={entry.name} onended={missed} />
 {/if}

@@ -3,6 +3,7 @@ import { Api, ApiError, type CurrentUser, currentUser } from '@plenary/client';
 
 import { forgetMeeting, loadPrefs, rememberSecret, savePrefs, saveReturnPath } from '../devices/prefs';
 import { PageApi } from '../rest/access';
+import { forgetSecrets } from '../features/encryption/secrets';
 import { ROOT, userTokenIn } from '../rest/link';
 import { knownZone } from './time';
 
@@ -69,5 +70,6 @@ export async function signOut(): Promise<void> {
   forgetLinkToken();
   const atProvider = await new Api(ROOT).signOut();
   savePrefs(SIGNED_OUT);
+  forgetSecrets();
   location.assign(atProvider ?? ROOT);
 }

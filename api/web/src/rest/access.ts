@@ -2,6 +2,7 @@
 import { Api, ApiError, type JoinRequest, type MeetingAccess } from '@plenary/client';
 
 import { forgetUserToken, loadUserToken, rememberSecret } from '../devices/prefs';
+import { saveKeyOfLink } from '../features/encryption/secrets';
 import { loadChoice, rememberPerson, saveChoice, type Choice, type Person } from '../features/participants/remembered';
 import { invitationIn, ROOT, userTokenIn } from './link';
 
@@ -49,7 +50,8 @@ export function openApi(meeting: string): PageApi {
   const person = isPersonal ? null : loadChoice(meeting);
   const invitation = rememberSecret('invitation', meeting, link.invitation);
   const userToken = rememberSecret('token', meeting, link.token) ?? (person ? undefined : loadUserToken());
-  // Remove the invitation and token from the address bar, so that users don't share them when they copy the link.
+  saveKeyOfLink(meeting, location.hash);
+  // Remove the secrets from the address bar, so that users don't pass them on with the link or on a shared screen.
   if (location.hash !== '') history.replaceState(history.state, '', location.pathname + location.search);
   const api = new PageApi(ROOT, { userToken, invitation, usesCookie: true });
   if (person !== undefined) api.become(meeting, person);

@@ -32,9 +32,9 @@ export function codeIn(text: string): string | undefined {
   return parseCode(text) ?? parseCode(/\b[a-z]{3}-[a-z]{4}-[a-z]{3}\b/iu.exec(text)?.[0] ?? '');
 }
 
-/** The personal fragment of a pasted link, with its `#`: an invitation or a user token. Empty if there is none. */
+/** The fragment of a pasted link, with its `#`: an invitation, a user token or a key. Empty if there is none. */
 export function secretIn(text: string): string {
-  return /#(?:invitation|token)=\S+/u.exec(text)?.[0] ?? '';
+  return /#(?:invitation|token|key)=\S*/u.exec(text)?.[0] ?? '';
 }
 
 export type Route =

@@ -9,6 +9,11 @@ export const errors = {
   CONFLICT: 'This conflicts with another change. Reload the page and try again.',
   CONNECTION_LOST: 'The connection was lost. Check your internet connection and try again.',
   DRAINING: 'The server is restarting. Try again in a moment.',
+  E2EE_FAILED:
+    'Encryption failed, so your audio and video were stopped. Nothing was sent unencrypted. Join again, or reload the page.',
+  E2EE_INVALID_SECRET: "The key in this link is damaged. Ask the host to send the link again.",
+  E2EE_REQUIRED: 'This meeting is end-to-end encrypted. Reload the page, and enter the full link or passphrase.',
+  E2EE_UNSUPPORTED: "This browser can't join encrypted meetings. Update it, or use another browser.",
   EMAIL_TAKEN: 'This email already has an account. Sign in instead.',
   FILE_NOT_FOUND: 'This file is no longer available.',
   INSUFFICIENT_STORAGE: 'The server is out of storage space. Contact your administrator.',
@@ -77,6 +82,7 @@ export const errors = {
 /** Messages for the codes that mean something else during a call. */
 export const callErrors = {
   ACCESS_DENIED: "You can't do this in this meeting.",
+  E2EE_REQUIRED: "This isn't available in an end-to-end encrypted meeting.",
 };
 
 export const removedBecause = (reason: string): string => `The host removed you from the meeting: ${reason}`;

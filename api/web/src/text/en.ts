@@ -31,6 +31,7 @@ import { captions } from '../features/captions/en.ts';
 import { chat } from '../features/chat/en.ts';
 import { codes } from '../features/codes/en.ts';
 import { statistics, videoQuality, weakConnection } from '../features/connection/en.ts';
+import { encryption } from '../features/encryption/en.ts';
 import { files } from '../features/files/en.ts';
 import { everyone, hosts, menu, missing, permissions, roles, waiting } from '../features/moderation/en.ts';
 import { away, people, returning } from '../features/participants/en.ts';
@@ -174,6 +175,7 @@ export const en = {
   questions,
   files,
   whiteboards,
+  encryption,
   recording,
   captions,
   recordings,

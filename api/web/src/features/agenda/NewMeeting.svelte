@@ -1,10 +1,14 @@
 <script lang="ts">
   // Starts a meeting immediately, and opens it.
+  import type { MeetingSecret } from '@plenary/client';
+
   import type { Session } from '../../portal/session';
   import { errorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import NewSecretButton from '../encryption/NewSecretButton.svelte';
+  import { linkWith, saveSecret } from '../encryption/secrets';
   import { joinLink } from './links';
 
   let { session }: { session: Session } = $props();
@@ -12,16 +16,17 @@
   const requests = new Requests(errorMessage);
   let isBusy = $state(false);
 
-  async function start({ api, me }: Session): Promise<void> {
-    const id = await api.createMeeting(text.landing.meetingName(me.name ?? ''));
+  async function start({ api, me }: Session, secret: MeetingSecret | undefined): Promise<void> {
+    const id = await api.createMeeting(text.landing.meetingName(me.name ?? ''), { e2ee: secret !== undefined });
+    if (secret !== undefined) saveSecret(id, secret);
     await api.startMeeting(id);
-    location.assign(joinLink(id));
+    location.assign(linkWith(joinLink(id), secret));
   }
 
-  async function click(): Promise<void> {
+  async function click(secret?: MeetingSecret): Promise<void> {
     isBusy = true;
     // After a success, the button stays disabled until the meeting's page has loaded.
-    isBusy = await requests.run(start(session));
+    isBusy = await requests.run(start(session, secret));
   }
 </script>
 
@@ -31,6 +36,7 @@
 <button type="button" class="button" disabled={isBusy} data-testid="create" onclick={() => void click()}>
   <Icon name="video-plus" />{isBusy ? text.landing.starting : text.landing.newMeeting}
 </button>
+<NewSecretButton {isBusy} onchoose={(secret) => void click(secret)} />
 {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 
 <style>

@@ -25,7 +25,7 @@ export const encryption = {
   },
   messages: {
     clear: 'Not encrypted',
-    unreadable: "This message can't be decrypted. It was written with another key or passphrase.",
+    unreadable: "This message can't be decrypted. It needs another key or passphrase.",
   },
   recapWithoutSecret:
     "This chat is end-to-end encrypted, and this browser doesn't have its key. Enter the meeting's full link or passphrase to read it.",
@@ -98,6 +98,5 @@ export const encryption = {
     /** A line in invitations and calendar entries that don't contain the secret. */
     sentSeparately:
       'This meeting is end-to-end encrypted. You also need the full link or the passphrase, which the host sends separately.',
-    passphraseToo: 'People also need the passphrase. Send it separately.',
   },
 };

@@ -4,6 +4,7 @@
   import { ROOT } from '../../rest/link';
   import { text } from '../../text';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
+  import { forgetSecret } from '../encryption/secrets';
   import { rememberedMeetings, rememberedPeople } from '../participants/remembered';
   import { forgetPerson, forgetTabIdentity } from './forget';
 
@@ -15,6 +16,7 @@
   function forget(id: string): void {
     for (const person of rememberedPeople(id)) forgetPerson(person);
     forgetTabIdentity(id);
+    forgetSecret(id);
     meetings = rememberedMeetings();
   }
 </script>

@@ -4,6 +4,7 @@ import { Api, ApiError, StoredRecordings, type MeetingPreview } from '@plenary/c
 import { loadPrefs, rememberSecret, saveConsent } from '../../devices/prefs';
 import { openApi, PageApi } from '../../rest/access';
 import { ROOT } from '../../rest/link';
+import { forgetSecret } from '../encryption/secrets';
 import { forgetPeople, rememberedPeople, type Person } from '../participants/remembered';
 import { forgetPerson, forgetTabIdentity } from './forget';
 
@@ -52,6 +53,7 @@ export class Entry {
   /** Removes a remembered person from this browser. */
   async forget(person: Person): Promise<void> {
     forgetPerson(person);
+    if (rememberedPeople(this.meeting).length === 0) forgetSecret(this.meeting);
     this.people = this.people.filter((one) => one !== person);
     if (person === this.api.person) {
       forgetTabIdentity(this.meeting);

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The chat of an occurrence, oldest first. Older pages are added at the top.
-  import type { ChatEntry, Period, Recap } from '@plenary/client';
+  import type { ChatEntry, MeetingSecret, Period, Recap, RecapPage } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
@@ -12,21 +12,52 @@
   import { portalText } from '../../text/portal';
   import { rowsOf, summaryOf } from '../chat/chat-view';
   import MessageText from '../chat/MessageText.svelte';
+  import { chatFile } from '../encryption/chat-file';
+  import MessageEncryption from '../encryption/MessageEncryption.svelte';
+  import SecretForm from '../encryption/SecretForm.svelte';
+  import { saveSecret } from '../encryption/secrets';
+  import { StoredChat } from '../encryption/stored-chat';
   import type { ImageCache } from '../files/image-cache';
   import MessageFiles from '../files/MessageFiles.svelte';
   import DownloadButton from './DownloadButton.svelte';
   import type { Save } from './downloads';
 
-  let { recap, occurrence, images, save }: { recap: Recap; occurrence: Period; images: ImageCache; save: Save } =
-    $props();
+  interface Props {
+    recap: Recap;
+    meeting: string;
+    occurrence: Period;
+    images: ImageCache;
+    save: Save;
+  }
+
+  let { recap, meeting, occurrence, images, save }: Props = $props();
 
   const words = portalText.recap;
-  const list = new Paged((cursor) => recap.messages(occurrence, { cursor, limit: 200 }));
+  // svelte-ignore state_referenced_locally
+  const stored = new StoredChat(meeting);
+  const list = new Paged(page);
+  const isEncrypted = $derived(list.items.some(({ encryption }) => encryption !== undefined));
   const rows = $derived(rowsOf([...list.items].reverse(), undefined).filter((row) => row.kind === 'message'));
   const byId = $derived(new Map(list.items.map((entry) => [entry.id, entry])));
 
   const download = (name: string, format: 'text' | 'csv'): Promise<void> =>
     save(name, (options) => recap.exportChat(occurrence, { ...options, format }));
+
+  async function page(cursor: string | undefined): Promise<RecapPage<ChatEntry>> {
+    const { items, next } = await recap.messages(occurrence, { cursor, limit: 200 });
+    return { items: await Promise.all(items.map((entry) => stored.decrypt(entry))), next };
+  }
+
+  async function decryptedFile(): Promise<Blob> {
+    const pages = [await page(undefined)];
+    for (let next; (next = pages.at(-1)?.next) !== undefined; ) pages.push(await page(next));
+    return chatFile(pages.flatMap(({ items }) => items).reverse());
+  }
+
+  function use(secret: MeetingSecret): void {
+    saveSecret(meeting, secret);
+    location.reload();
+  }
 
   function recipientOf({ to, to_name: name, to_all_rooms: isBroadcast }: ChatEntry): string {
     if (to !== undefined) return text.chat.privateTo(name ?? text.chat.absent);
@@ -36,9 +67,17 @@
 
 <Card title={words.tabs.chat} testid="recap-chat">
   {#snippet actions()}
+    {#if !isEncrypted}
     <DownloadButton label={words.downloadText} testid="download-chat" save={() => download('chat.txt', 'text')} />
     <DownloadButton label={words.downloadCsv} testid="download-chat-csv" save={() => download('chat.csv', 'csv')} />
+    {:else if stored.hasSecret}
+    <DownloadButton label={words.downloadText} testid="download-chat" save={() => save('chat.txt', decryptedFile)} />
+    {/if}
   {/snippet}
+  {#if isEncrypted && !stored.hasSecret}
+    <p>{text.encryption.recapWithoutSecret}</p>
+    <SecretForm {meeting} code={undefined} onenter={use} />
+  {/if}
   {#if list.error !== undefined}
     <Failure error={list.error} onretry={() => void list.more()} />
   {:else if rows.length === 0}
@@ -72,6 +111,7 @@
           {#if entry.files.length > 0}
             <MessageFiles files={entry.files} {images} link={(file) => recap.fileLink(file)} />
           {/if}
+          <MessageEncryption {entry} />
           {#if entry.edited_at}<small class="quiet">({text.chat.edited})</small>{/if}
           {#each entry.reactions as { reaction, count } (reaction)}
             <span class="badge">{text.chat.reaction(reaction, count)}</span>

@@ -85,7 +85,7 @@
     {:else if tab === 'attendance'}
       <Attendance {recap} {occurrence} {save} />
     {:else if tab === 'chat'}
-      <Chat {recap} {occurrence} {images} {save} />
+      <Chat {recap} {meeting} {occurrence} {images} {save} />
     {:else if tab === 'files'}
       <Files {recap} {occurrence} {images} />
     {:else if tab === 'polls'}

@@ -16,6 +16,7 @@
 </script>
 
 <Card title={words.title}>
+  {#if !form.e2ee}
   <div class="field">
     <label class="field">
       <span>{words.recording}</span>
@@ -25,6 +26,7 @@
     </label>
     {#if form.recording !== 'off'}<p class="quiet">{words.consent}</p>{/if}
   </div>
+  {/if}
   <div class="switches">
     {#each FEATURES as name (name)}
       <Switch

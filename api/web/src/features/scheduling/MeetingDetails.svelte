@@ -12,6 +12,8 @@
   import { portalText } from '../../text/portal';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import SecretCard from '../encryption/SecretCard.svelte';
+  import { linkWith, loadSecret } from '../encryption/secrets';
   import AddToCalendar from './AddToCalendar.svelte';
   import CancelMeeting from './CancelMeeting.svelte';
   import { schedulingError } from './errors';
@@ -29,7 +31,9 @@
   // svelte-ignore state_referenced_locally
   const saved = takeSaved(details.meeting.id);
   const path = $derived(`${ROOT}m/${meeting.id}`);
-  const link = $derived(linkTo(location.origin, meeting.code ?? meeting.id));
+  // svelte-ignore state_referenced_locally
+  let secret = $state.raw(loadSecret(details.meeting.id));
+  const link = $derived(linkWith(linkTo(location.origin, meeting.code ?? meeting.id), secret));
   const hasEnded = $derived(meeting.status === 'ended');
   const next = $derived(details.upcoming[0]);
   const when = $derived.by(() => {
@@ -123,7 +127,7 @@
           {/if}
           {@render fact(access.who, meeting.guests_allowed ? access.anyone : access.signedIn)}
           {@render fact(access.waitingRoom, access.waitingRooms[waitingRoomOf(meeting)])}
-          {@render fact(features.recording, features.recordings[recordingOf(meeting)])}
+          {@render fact(features.recording, features.recordings[meeting.e2ee ? 'off' : recordingOf(meeting)])}
         {/if}
       </dl>
       {#if !hasEnded}
@@ -138,6 +142,8 @@
         </div>
       {/if}
     </Card>
+    {#if meeting.e2ee && !hasEnded}
+<SecretCard meeting={meeting.id} code={meeting.code ?? undefined} isHost={details.canEdit} bind:secret />{/if}
     {#if meeting.recurrence}<Occurrences {details} {sendsMail} recurrence={meeting.recurrence} />{/if}
   </div>
   <Invitees

@@ -6,6 +6,9 @@
   import { zone } from '../../portal/time';
   import { ROOT } from '../../rest/link';
   import { portalText } from '../../text/portal';
+  import EncryptionFields from '../encryption/EncryptionFields.svelte';
+  import { newChoice, secretOf } from '../encryption/new-secret';
+  import { forgetSecret, saveSecret } from '../encryption/secrets';
   import AccessFields from './AccessFields.svelte';
   import { schedulingError } from './errors';
   import FeatureFields from './FeatureFields.svelte';
@@ -32,6 +35,7 @@
   let form = $state(structuredClone(initial));
   /** What the server has. If only the invitations fail, saving again must not create a second meeting. */
   let stored = $state.raw<{ id: string; form: Form } | undefined>(meeting && { id: meeting.id, form: initial });
+  let secretChoice = $state(newChoice());
   let invitees: { settle: () => Promise<boolean> } | undefined = $state();
   let isSaving = $state(false);
   let error = $state('');
@@ -53,6 +57,8 @@
     const changes = stored && changesOf(current, stored.form);
     const id = stored?.id ?? (await scheduling.create(planOf(current))).id;
     if (changes && Object.keys(changes).length > 0) await scheduling.update(id, changes);
+    if (current.e2ee && !initial.e2ee) saveSecret(id, secretOf(secretChoice));
+    else if (!current.e2ee && stored?.form.e2ee) forgetSecret(id);
     stored = { id, form: current };
     return id;
   }
@@ -128,6 +134,7 @@
   {/if}
   <div class="options stack">
     <AccessFields bind:form hasPassword={meeting?.has_password ?? false} />
+    <EncryptionFields bind:isOn={form.e2ee} bind:choice={secretChoice} wasOn={initial.e2ee} isLive={meeting?.status === 'live' || meeting?.status === 'paused'} />
     <FeatureFields bind:form />
   </div>
   <div class="actions button-row">

@@ -34,6 +34,7 @@ export interface Form {
   removesPassword: boolean;
   allowsGuests: boolean;
   waitingRoom: WaitingRoom;
+  e2ee: boolean;
   recording: Recording;
   features: Record<(typeof FEATURES)[number], boolean>;
   /** The data that applications store with the meeting. The form adds the time zone, which emails then use. */
@@ -58,6 +59,7 @@ export function newForm(now: Date, zone: string): Form {
     removesPassword: false,
     allowsGuests: true,
     waitingRoom: 'uninvited',
+    e2ee: false,
     recording: 'allowed',
     metadata: {},
     features: Object.fromEntries(FEATURES.map((name) => [name, true])) as Form['features'],
@@ -106,6 +108,7 @@ export function formOf(meeting: PlannedMeeting, people: Invitee[], readersZone: 
     removesPassword: false,
     allowsGuests: meeting.guests_allowed,
     waitingRoom: waitingRoomOf(meeting),
+    e2ee: meeting.e2ee,
     recording: recordingOf(meeting),
     metadata: { ...meeting.meeting_meta_data },
     features: Object.fromEntries(FEATURES.map((name) => [name, meeting.features[name] !== false])) as Form['features'],
@@ -137,8 +140,9 @@ export function planOf(form: Form): MeetingPlan & { meeting_name: string } {
     guests_allowed: form.allowsGuests,
     waiting_room_enabled: form.waitingRoom !== 'off',
     require_host_approval: form.waitingRoom === 'everyone',
+    e2ee: form.e2ee,
     features: { ...form.features, recording_enabled: form.recording !== 'off' },
-    recording_config: { auto_record: form.recording === 'automatic' },
+    recording_config: { auto_record: form.recording === 'automatic' && !form.e2ee },
     participants: people.map(({ id }) => id),
     co_hosts: people.filter(({ role }) => role === 'co_host').map(({ id }) => id),
   };

@@ -2,7 +2,9 @@
 import type { Occurrence, PlannedMeeting } from '@plenary/client';
 
 import { range, zone, zoneName } from '../../portal/time';
+import { text } from '../../text';
 import { portalText } from '../../text/portal';
+import { keyIn } from '../encryption/secrets';
 import { startOf } from './form';
 import { compact } from './repeat';
 import { describeRule } from './rule-words';
@@ -33,13 +35,16 @@ export function invitationText({ meeting, next, organizer, link, password }: Inv
   const { invitation } = words;
   const when = next && words.inZone(range(next.start_time, next.end_time), zoneName(zone()));
   const unknownPassword = meeting.has_password && invitation.askForPassword;
+  const hasKey = keyIn(link) !== undefined;
   return [
     [invitation.from(organizer)],
     [meeting.meeting_name, when, repetition(meeting), meeting.meeting_location],
     [meeting.meeting_description],
     [
       invitation.join(link),
-      meeting.code && invitation.code(meeting.code),
+      // The code can't replace a link with a key.
+      !hasKey && meeting.code && invitation.code(meeting.code),
+      !hasKey && meeting.e2ee && text.encryption.planned.sentSeparately,
       password === undefined ? unknownPassword : invitation.password(password),
     ],
   ]
@@ -61,7 +66,8 @@ export function calendarLinks(meeting: PlannedMeeting, next: Occurrence, link: s
   const [start, end] = [next.start_time, next.end_time ?? new Date(Date.parse(next.start_time) + HOUR_MS).toJSON()];
   // Servers refuse long URLs.
   const description = meeting.meeting_description.slice(0, 500);
-  const details = [words.invitation.join(link), description].filter(Boolean).join('\n\n');
+  const separately = meeting.e2ee && text.encryption.planned.sentSeparately;
+  const details = [words.invitation.join(link), separately, description].filter(Boolean).join('\n\n');
   const location = meeting.meeting_location || link;
   const hasExceptions = [recurrence?.except ?? [], recurrence?.also ?? []].flat().some((at) => at >= start);
   // `COUNT` would start again with the next occurrence.
