@@ -559,6 +559,8 @@ export interface MeetingPreview {
   has_ended: boolean;
   /** The name of the meeting's creator. */
   host_name: string | null;
+  /** The caller is a host or co-host. */
+  is_host: boolean;
   /** The caller is signed in, or sent a valid rejoin token. */
   is_known: boolean;
   /** The meeting is in progress, as far as the caller may know. */
