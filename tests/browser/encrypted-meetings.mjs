@@ -62,7 +62,7 @@ test('a key travels in the link, and the pages say what is not encrypted', async
   const link = await copied(ada, 'copy-link');
   const [, shortLink, key] = /^(.*\/m\/[a-z-]{12})#key=([\w-]{43})$/u.exec(link);
   await openPanel(ada, 'chat');
-  await shows(ada, 'encryption-note-chat', 'can read earlier messages');
+  await shows(ada, 'encryption-note-messages', 'can read earlier messages');
   await say(ada, 'The offer is 12 million');
 
   const bob = await open(shortLink);

@@ -175,7 +175,7 @@ async fn key_messages_reach_only_their_recipients_in_the_same_room() {
     let rooms = scene.get("POST", "breakout-rooms", json!({"rooms": ["A"]})).await;
     let room = &rooms["rooms"][0]["id"];
     scene.get("POST", "breakout-rooms/assign", json!({"participant_ids": [cyds], "room_id": room})).await;
-    scene.get("PATCH", "breakout-rooms", json!({"open": true})).await;
+    scene.get("PATCH", "breakout-rooms", json!({"open": true, "assign_latecomers": false})).await;
     let has_moved = |change: &Value| change["member"]["id"] == cyds && change["member"]["breakout_room"] == *room;
     cyd.until("the move", |frame| frame["changes"].as_array().is_some_and(|all| all.iter().any(has_moved))).await;
     cyd.ask(keys(json!([{"to": bobs, "data": "from the room"}, {"data": "from the room"}]))).await;

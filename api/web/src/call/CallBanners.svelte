@@ -5,6 +5,7 @@
   import ScreenErrorBanner from '../devices/ScreenErrorBanner.svelte';
   import SharingBanner from '../devices/SharingBanner.svelte';
   import BreakoutBanners from '../features/breakouts/BreakoutBanners.svelte';
+  import MismatchBanner from '../features/encryption/MismatchBanner.svelte';
   import HostPrompts from '../features/moderation/HostPrompts.svelte';
   import ConsentQuestion from '../features/recordings/ConsentQuestion.svelte';
   import DrawingTools from '../features/whiteboards/DrawingTools.svelte';
@@ -37,6 +38,7 @@
 <BreakoutBanners {breakouts} {roster} onopen={() => (call.openPanel = 'breakouts')} />
 {#if devices.screen.video}<SharingBanner screen={devices.screen.video} onstop={() => toggleScreen(call)} />{/if}
 <ScreenErrorBanner {devices} />
+<MismatchBanner encryption={call.encryption} roster={call.roster} onopen={() => (call.openDialog = 'encryption')} />
 <DrawingTools {whiteboards} {roster} {permissions} />
 <AudioOnlyBanner {devices} />
 <DeviceErrorBanner {devices} ondevices={() => call.openSettings('audio')} />

@@ -1,5 +1,6 @@
 <script lang="ts">
   // The meeting's name and state, above the call.
+  import EncryptionBadge from '../features/encryption/EncryptionBadge.svelte';
   import CopyLink from '../features/meetings/CopyLink.svelte';
   import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
   import { text } from '../text';
@@ -24,6 +25,7 @@
     <span class="mark"><Logo isLink={false} /></span>
     <h1 class="truncate" dir="auto">{call.meetingName}</h1>
   </div>
+  <EncryptionBadge encryption={call.encryption} onopen={() => (call.openDialog = 'encryption')} />
   <button
     type="button"
     class="people"

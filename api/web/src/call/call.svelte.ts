@@ -21,6 +21,7 @@ import { CaptionState } from '../features/captions/captions.svelte';
 import { CHAT, ChatState } from '../features/chat/chat.svelte';
 import { EVERYONE } from '../features/chat/mentions';
 import { noticeWeakConnection } from '../features/connection/weak-connection-notice';
+import { EncryptionState } from '../features/encryption/encryption.svelte';
 import { Moderation } from '../features/moderation/moderation.svelte';
 import { Permissions } from '../features/moderation/permissions.svelte';
 import { endAway } from '../features/participants/away';
@@ -86,6 +87,7 @@ export class Call {
   readonly whiteboards: WhiteboardState;
   readonly recordings: RecordingState;
   readonly captions: CaptionState;
+  readonly encryption: EncryptionState;
   readonly meeting: Meeting;
   readonly #hidden = new HiddenSlots();
   #firstFrameShown = false;
@@ -106,6 +108,7 @@ export class Call {
     this.permissions = new Permissions(this.meeting, this.roster, this.notices);
     this.devices = new DeviceControls(this.meeting, media, this.permissions, () => void endAway(this.meeting));
     this.reactions = new ReactionState(this.meeting, this.permissions);
+    this.encryption = new EncryptionState(this.meeting);
     this.moderation = new Moderation(this.meeting);
     this.breakouts = new BreakoutState(this.meeting);
     this.whiteboards = new WhiteboardState(this.meeting);
@@ -138,7 +141,7 @@ export class Call {
     this.devices.published = undefined;
     this.#firstFrameShown = false;
     await this.devices.publish();
-    await this.meeting.join({ name, password });
+    await this.meeting.join({ name, password, secret: this.encryption.secretForJoin() });
   }
 
   /** Cancels a join that waits for a host or for the start of the meeting. */

@@ -83,20 +83,20 @@
         <div class="card">
           <h2>{words.start}</h2>
           <form onsubmit={submit}>
-          <label class="field">
-            <span>{text.profile.name}</span>
-            <input
-              bind:value={name}
-              name="name"
-              autocomplete="name"
-              maxlength="80"
-              placeholder={text.profile.namePlaceholder}
-              data-testid="host-name"
-            />
-          </label>
-          <button class="button" disabled={busy} data-testid="create">
-            <Icon name="video-plus" />{busy ? words.starting : words.newMeeting}
-          </button>
+            <label class="field">
+              <span>{text.profile.name}</span>
+              <input
+                bind:value={name}
+                name="name"
+                autocomplete="name"
+                maxlength="80"
+                placeholder={text.profile.namePlaceholder}
+                data-testid="host-name"
+              />
+            </label>
+            <button class="button" disabled={busy} data-testid="create">
+              <Icon name="video-plus" />{busy ? words.starting : words.newMeeting}
+            </button>
           </form>
           <NewSecretButton isBusy={busy} onchoose={(secret) => void create(secret)} />
           {#if error !== ''}<p class="error" role="alert">{error}</p>{/if}

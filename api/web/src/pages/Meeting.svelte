@@ -149,7 +149,10 @@
 {/snippet}
 
 {#snippet askForSecret()}
-  <Lazy page={import('../features/encryption/AskForSecret.svelte')} props={{ encryption, meeting, preview: entry.preview }} />
+  <Lazy
+    page={import('../features/encryption/AskForSecret.svelte')}
+    props={{ encryption, meeting, preview: entry.preview }}
+  />
 {/snippet}
 
 {#if call.phase === 'live' || call.phase === 'reconnecting' || isCallViewMissing}

@@ -14,6 +14,7 @@
   import type SettingsDialog from '../devices/SettingsDialog.svelte';
   import { brand } from '../features/branding/brand.svelte';
   import LegalLinks from '../features/branding/LegalLinks.svelte';
+  import EncryptionNotice from '../features/encryption/EncryptionNotice.svelte';
   import MeetingFacts from '../features/meetings/MeetingFacts.svelte';
   import JoinNotice from '../features/recordings/JoinNotice.svelte';
   import { errorMessage } from '../rest/errors';
@@ -184,6 +185,7 @@
             {text.prejoin.invitedSignIn}
           </a>{/if}
       {/if}
+      {#if !joining}<EncryptionNotice encryption={call.encryption} isSetUp={preview?.e2ee !== false} />{/if}
       <JoinNotice recordings={call.recordings} meeting={call.meeting.id} {api} />
       {#if isWaiting}
         <div role="status" data-testid="waiting">

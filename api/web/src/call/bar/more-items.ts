@@ -43,6 +43,7 @@ export function moreItems(call: Call): MenuItem[] {
       { name: 'backgrounds', icon: 'background', label: text.backgrounds.change, run: () => call.openSettings('backgrounds') },
       { name: 'devices', icon: 'settings', label: text.settings.title, run: () => call.openSettings('audio') },
       { name: 'statistics', icon: 'signal', label: text.statistics.title, run: open('statistics') },
+      { name: 'encryption', icon: 'lock', label: text.encryption.title, when: call.encryption.isOn, run: open('encryption') },
       { name: 'shortcuts', icon: 'keyboard', label: text.shortcuts.title, shortcut: '?', when: hasKeys, run: open('shortcuts') },
     ]),
   ];

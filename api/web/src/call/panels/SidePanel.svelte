@@ -2,6 +2,7 @@
   // The open panel: a column beside the call, or a bottom sheet on phones in portrait mode. Both close by dragging.
   import { untrack, type Snippet } from 'svelte';
 
+  import EncryptionNote from '../../features/encryption/EncryptionNote.svelte';
   import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import { isComposing } from '../../ui/composing';
@@ -142,6 +143,7 @@
         <Icon name="close" size={20} />
       </button>
     </header>
+    <EncryptionNote about={panel.name} />
   {/if}
   <div class="content">
     {@render children()}

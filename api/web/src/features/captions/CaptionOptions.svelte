@@ -6,6 +6,7 @@
   import { text } from '../../text';
   import Section from '../../ui/Section.svelte';
   import Switch from '../../ui/Switch.svelte';
+  import { useEncryption } from '../encryption/encryption.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import type { CaptionState, CaptionSize } from './captions.svelte';
@@ -15,6 +16,7 @@
     $props();
 
   const words = text.captions;
+  const encryption = useEncryption();
   const requests = new Requests();
   const isHost = $derived(canModerate(roster.self));
   const SIZES = Object.entries(words.sizes) as [CaptionSize, string][];
@@ -69,7 +71,7 @@
         </select>
       </label>
       <p>{words.liveHint}</p>
-    {:else if isHost}
+    {:else if isHost && !encryption?.isOn}
       <p>{words.notLive}</p>
     {/if}
     {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}

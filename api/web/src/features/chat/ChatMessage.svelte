@@ -4,6 +4,7 @@
 
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import MessageEncryption from '../encryption/MessageEncryption.svelte';
   import MessageFiles from '../files/MessageFiles.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
@@ -75,6 +76,7 @@
             link={(file) => chat.client.files.link(file)}
             ondelete={may.delete ? (file) => chat.client.files.delete(file) : undefined}
           />{/if}
+        <MessageEncryption {entry} />
         {#if entry.edited_at}<small>({text.chat.edited})</small>{/if}
       </div>
       {#if Object.values(may).includes(true)}

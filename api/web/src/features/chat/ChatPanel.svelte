@@ -7,6 +7,8 @@
   import Icon from '../../ui/Icon.svelte';
   import { usePanelMenu } from '../../ui/panel-menu';
   import type { BreakoutState } from '../breakouts/breakouts.svelte';
+  import { useEncryption } from '../encryption/encryption.svelte';
+  import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import Announcement from './Announcement.svelte';
@@ -120,7 +122,8 @@
     isSaving = false;
   }
 
-  usePanelMenu(() => saveActions(chat, (download) => void save(download)));
+  const encryption = useEncryption();
+  usePanelMenu(() => saveActions(chat, encryption?.isOn === true, (download) => void save(download)));
 </script>
 
 <svelte:document onvisibilitychange={() => (isVisible = !document.hidden)} />
@@ -138,6 +141,7 @@
     bind:clientHeight={height}
     {onscroll}
   >
+    <EncryptionNote about="messages" />
     {#if hasOlder}
       <button type="button" class="older" data-testid="older" onclick={() => attempt(showOlder())}>
         {text.chat.loadOlder}

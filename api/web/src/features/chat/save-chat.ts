@@ -12,15 +12,27 @@ const FORMATS = [
 ] as const;
 
 /** `attempt` runs a download, and shows its progress and its error. */
-export function saveActions(chat: ChatState, attempt: (save: () => Promise<void>) => void): MenuAction[] {
-  return FORMATS.map(({ format, extension }) => ({
+export function saveActions(
+  chat: ChatState,
+  isEncrypted: boolean,
+  attempt: (save: () => Promise<void>) => void,
+): MenuAction[] {
+  return FORMATS.filter(({ format }) => format === 'text' || !isEncrypted).map(({ format, extension }) => ({
     name: `save-${format}`,
     label: text.chat.saveAs[format],
     icon: 'download',
     run: () =>
       attempt(async () => {
         const { timezone, delimiter } = tableOptions();
-        saveFile(await chat.client.export(format, timezone, delimiter), text.chat.fileName(extension));
+        const file = isEncrypted ? decryptedFile(chat) : chat.client.export(format, timezone, delimiter);
+        saveFile(await file, text.chat.fileName(extension));
       }),
   }));
+}
+
+/** The server's export of an encrypted chat has only ciphertext. */
+async function decryptedFile({ client }: ChatState): Promise<Blob> {
+  const { chatFile } = await import('../encryption/chat-file');
+  while (client.hasOlder && client.messages.length > 0) await client.loadOlder();
+  return chatFile(client.messages);
 }

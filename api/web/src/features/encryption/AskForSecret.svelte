@@ -24,7 +24,12 @@
 
 {#snippet withoutEncryption()}
   {#if isOptional}
-    <button type="button" class="button plain small" data-testid="drop-secret" onclick={() => encryption.use(undefined)}>
+    <button
+      type="button"
+      class="button plain small"
+      data-testid="drop-secret"
+      onclick={() => encryption.use(undefined)}
+    >
       {words.withoutEncryption}
     </button>
   {/if}

@@ -15,7 +15,8 @@ export const encryption = {
 
   /** Shown where a feature is used. */
   notes: {
-    chat: "Messages are end-to-end encrypted. Anyone who has the link or passphrase and can open this chat can read earlier messages, even if they join later. Files and reactions aren't encrypted.",
+    messages:
+      "Messages are end-to-end encrypted. Anyone who has the link or passphrase and can open this chat can read earlier messages, even if they join later. Files and reactions aren't encrypted.",
     files: "Files aren't end-to-end encrypted.",
     people: "Names aren't end-to-end encrypted.",
     activities: "Polls and questions aren't end-to-end encrypted.",
@@ -66,7 +67,8 @@ export const encryption = {
     },
     unsupported: "This browser can't join encrypted meetings",
     unsupportedHint: 'Update it, or open the link in a current version of Chrome, Edge, Firefox or Safari.',
-    insecureHint: 'Browsers can only encrypt on pages that use HTTPS. Ask the host for a link that starts with "https://".',
+    insecureHint:
+      'Browsers can only encrypt on pages that use HTTPS. Ask the host for a link that starts with "https://".',
   },
 
   create: {

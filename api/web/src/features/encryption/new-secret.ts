@@ -42,7 +42,8 @@ export type EntryProblem = 'damaged' | 'noKey' | 'otherMeeting';
 export function readSecret(entered: string, meeting: string, code: string | undefined): MeetingSecret | EntryProblem {
   const isLink = entered.includes('/m/');
   const linkedCode = codeIn(entered);
-  const isThisMeeting = linkedCode === undefined ? meetingIdIn(entered) === meeting : linkedCode === (code ?? linkedCode);
+  const isThisMeeting =
+    linkedCode === undefined ? meetingIdIn(entered) === meeting : linkedCode === (code ?? linkedCode);
   if (isLink && !isThisMeeting) return 'otherMeeting';
   const key = keyIn(entered);
   if (key !== undefined) return isDamaged({ key }) ? 'damaged' : { key };

@@ -59,5 +59,9 @@ it.each([
 it('suggests a usable key and a strong passphrase, and refuses weak ones', () => {
   expect(isDamaged(secretOf(newChoice()))).toBe(false);
   expect(newChoice().passphrase).toMatch(/^[a-z2-9]{4}(?:-[a-z2-9]{4}){4}$/u);
-  expect(['correct horse battery staple', 'Summer2025!', 'abcabc'.repeat(5)].map(isStrong)).toEqual([true, false, false]);
+  expect(['correct horse battery staple', 'Summer2025!', 'abcabc'.repeat(5)].map(isStrong)).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });

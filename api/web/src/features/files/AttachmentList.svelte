@@ -2,6 +2,7 @@
   // The attachments of an unsent message, with their upload progress.
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Attachment, Attachments } from './attachments.svelte';
   import { fileError } from './file-errors';
   import { isPicture } from './image-cache';
@@ -58,6 +59,7 @@
     </li>
   {/each}
 </ul>
+{#if attachments.list.length > 0}<EncryptionNote about="files" />{/if}
 <p class="visually-hidden" role="status">
   {uploading > 0
     ? text.files.allUploading(uploading)

@@ -50,7 +50,7 @@
 
   async function decryptedFile(): Promise<Blob> {
     const pages = [await page(undefined)];
-    for (let next; (next = pages.at(-1)?.next) !== undefined; ) pages.push(await page(next));
+    for (let next; (next = pages.at(-1)?.next) !== undefined;) pages.push(await page(next));
     return chatFile(pages.flatMap(({ items }) => items).reverse());
   }
 
@@ -68,10 +68,10 @@
 <Card title={words.tabs.chat} testid="recap-chat">
   {#snippet actions()}
     {#if !isEncrypted}
-    <DownloadButton label={words.downloadText} testid="download-chat" save={() => download('chat.txt', 'text')} />
-    <DownloadButton label={words.downloadCsv} testid="download-chat-csv" save={() => download('chat.csv', 'csv')} />
+      <DownloadButton label={words.downloadText} testid="download-chat" save={() => download('chat.txt', 'text')} />
+      <DownloadButton label={words.downloadCsv} testid="download-chat-csv" save={() => download('chat.csv', 'csv')} />
     {:else if stored.hasSecret}
-    <DownloadButton label={words.downloadText} testid="download-chat" save={() => save('chat.txt', decryptedFile)} />
+      <DownloadButton label={words.downloadText} testid="download-chat" save={() => save('chat.txt', decryptedFile)} />
     {/if}
   {/snippet}
   {#if isEncrypted && !stored.hasSecret}

@@ -17,15 +17,15 @@
 
 <Card title={words.title}>
   {#if !form.e2ee}
-  <div class="field">
-    <label class="field">
-      <span>{words.recording}</span>
-      <select bind:value={form.recording} data-testid="schedule-recording">
-        {#each Object.entries(words.recordings) as [name, label] (name)}<option value={name}>{label}</option>{/each}
-      </select>
-    </label>
-    {#if form.recording !== 'off'}<p class="quiet">{words.consent}</p>{/if}
-  </div>
+    <div class="field">
+      <label class="field">
+        <span>{words.recording}</span>
+        <select bind:value={form.recording} data-testid="schedule-recording">
+          {#each Object.entries(words.recordings) as [name, label] (name)}<option value={name}>{label}</option>{/each}
+        </select>
+      </label>
+      {#if form.recording !== 'off'}<p class="quiet">{words.consent}</p>{/if}
+    </div>
   {/if}
   <div class="switches">
     {#each FEATURES as name (name)}

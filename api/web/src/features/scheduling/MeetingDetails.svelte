@@ -143,7 +143,7 @@
       {/if}
     </Card>
     {#if meeting.e2ee && !hasEnded}
-<SecretCard meeting={meeting.id} code={meeting.code ?? undefined} isHost={details.canEdit} bind:secret />{/if}
+      <SecretCard meeting={meeting.id} code={meeting.code ?? undefined} isHost={details.canEdit} bind:secret />{/if}
     {#if meeting.recurrence}<Occurrences {details} {sendsMail} recurrence={meeting.recurrence} />{/if}
   </div>
   <Invitees

@@ -134,7 +134,12 @@
   {/if}
   <div class="options stack">
     <AccessFields bind:form hasPassword={meeting?.has_password ?? false} />
-    <EncryptionFields bind:isOn={form.e2ee} bind:choice={secretChoice} wasOn={initial.e2ee} isLive={meeting?.status === 'live' || meeting?.status === 'paused'} />
+    <EncryptionFields
+      bind:isOn={form.e2ee}
+      bind:choice={secretChoice}
+      wasOn={initial.e2ee}
+      isLive={meeting?.status === 'live' || meeting?.status === 'paused'}
+    />
     <FeatureFields bind:form />
   </div>
   <div class="actions button-row">

@@ -2,6 +2,7 @@
   // The toolbar for drawing on a shared screen. It is outside the video, so that it covers nothing.
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { COLOURS, TOOLS } from './pen';
@@ -23,6 +24,7 @@
   {@const label = words.label(text.tiles.screen(roster.nameOf(sharer)))}
   <div class="banner" role="toolbar" aria-label={label} data-testid="drawing-tools">
     <span>{label}</span>
+    <EncryptionNote about="whiteboards" isShort />
     <div>
       {#each TOOLS as { tool, icon } (tool)}
         <button

@@ -8,6 +8,7 @@
   import Icon from '../../ui/Icon.svelte';
   import { returnFocus } from '../../ui/keep-focus';
   import type { Notices } from '../../ui/notices.svelte';
+  import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { whiteboardActions } from './whiteboard-actions';
@@ -51,6 +52,7 @@
     <h2 class="truncate">{whiteboard.name}</h2>
     {#if state}<span class="truncate">{state}</span>{/if}
     {#if denial}<span class="truncate" title={denial}>{words.viewOnly}</span>{/if}
+    <EncryptionNote about="whiteboards" isShort />
     <ActionMenu
       {notices}
       label={words.options(whiteboard.name)}
