@@ -18,6 +18,7 @@ pub(crate) mod history;
 mod http2;
 pub(crate) mod in_process;
 pub(crate) mod listener;
+mod manifest;
 pub(crate) mod measure;
 pub(crate) mod origin;
 pub(crate) mod page;

@@ -3,9 +3,11 @@
 mod account_invitation;
 mod changes;
 pub(crate) mod content;
+mod language;
 mod page;
 mod password_reset;
 pub(crate) mod routes;
+mod texts;
 pub(crate) mod view;
 mod webhooks;
 pub use content::{RenderedEmail, Writer};

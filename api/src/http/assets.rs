@@ -15,6 +15,7 @@ use rust_embed::{EmbeddedFile, RustEmbed};
 
 use super::compression;
 use super::entity_tag::Condition;
+use super::manifest::manifest;
 use super::origin::{is_forwarded_from_https, node_origins};
 use super::path::Path;
 use super::problem::{Code, Problem};
@@ -75,6 +76,13 @@ pub(crate) fn routes() -> Router<App> {
         .route("/invite/{secret}", get(client))
         .route("/docs", docs)
         .route("/favicon.svg", get(async |headers: HeaderMap| file(&headers, "favicon.svg", REVALIDATE)))
+        .route("/manifest.webmanifest", get(manifest))
+        .route(
+            "/icons/{file}",
+            get(async |headers: HeaderMap, Path(name): Path<String>| {
+                file(&headers, &format!("icons/{name}"), REVALIDATE)
+            }),
+        )
         .route(
             "/assets/{*path}",
             get(async |headers: HeaderMap, Path(path): Path<String>| {
@@ -168,6 +176,11 @@ pub(crate) fn font_files(name: &str) -> Vec<Cow<'static, [u8]>> {
     let start = format!("assets/{name}-");
     let files = Dist::iter().filter(|path| path.starts_with(&start) && path.ends_with(".woff2"));
     files.filter_map(|path| Dist::get(&path)).map(|file| file.data).collect()
+}
+
+/// The translations of the emails, as JSON (`languages.plugin.ts`).
+pub(crate) fn mail_translations() -> impl Iterator<Item = Cow<'static, [u8]>> {
+    Dist::iter().filter(|path| path.starts_with("mail/")).filter_map(|path| Dist::get(&path)).map(|file| file.data)
 }
 
 fn find(path: &str) -> Result<EmbeddedFile, Problem> {

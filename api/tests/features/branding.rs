@@ -44,6 +44,19 @@ async fn pages_get_the_branding_of_the_meeting_or_of_the_user_or_the_default() {
 }
 
 #[tokio::test]
+async fn the_installed_app_has_the_name_of_the_default_tenant_and_its_icons_exist() {
+    let world = World::new();
+    let admin = world.token_with("root", "default", Some("admin"));
+    world.ask("PATCH", "/api/branding", Some(&admin), Some(&json!({"name": "North"}))).await;
+    let manifest = world.ask("GET", "/manifest.webmanifest", None, None).await.json();
+    assert_eq!((&manifest["name"], &manifest["start_url"]), (&json!("North"), &json!("./")));
+    for icon in [0, 1, 2].map(|place| &manifest["icons"][place]["src"]) {
+        let path = format!("/{}", icon.as_str().unwrap_or_default());
+        assert_eq!(world.ask("GET", &path, None, None).await.headers["content-type"], "image/png", "{path}");
+    }
+}
+
+#[tokio::test]
 async fn a_logo_is_served_so_that_its_scripts_never_run() {
     let world = World::new();
     let svg = "\u{feff}<?xml version=\"1.0\"?>\n<!-- Generator -->\n<!DOCTYPE svg [<!ENTITY a \"b\">]>\n\

@@ -77,6 +77,44 @@ async fn an_invitation_has_the_host_title_time_and_link() {
 }
 
 #[tokio::test]
+async fn an_email_is_in_the_language_of_its_recipient_or_else_of_its_sender() {
+    let world = World::new();
+    for (user, language) in [("host", "ar-EG"), ("bob", "en-GB"), ("dan", "tlh")] {
+        let token = world.token(user);
+        world.meeting(&token, &json!({"meeting_name": "Their own"})).await;
+        world.ask("PATCH", "/api/me", Some(&token), Some(&json!({"language": language}))).await;
+    }
+    let host = world.token("host");
+    let meeting = json!({"meeting_name": "<b>{host}", "meeting_start_time": "2030-03-25T09:00:00Z"});
+    let id = world.meeting(&host, &meeting).await;
+    invite(&world, &host, &id, "", json!([{"user_id": "bob"}, {"user_id": "dan"}, "cyd@example.org"])).await;
+
+    let mails = outbox(&world, "campus_123", "").await["data"].clone();
+    let to = |address: &str, part: &str| {
+        let mail = mails.as_array().unwrap().iter().find(|mail| mail["mail"]["to"] == address).unwrap();
+        mail["mail"][part].as_str().unwrap()
+    };
+    assert_eq!(to("bob@example.org", "subject"), "Invitation: <b>{host}");
+    for address in ["cyd@example.org", "dan@example.org"] {
+        let (text, html) = (to(address, "text"), to(address, "html"));
+        assert!(html.contains("<html lang=\"ar\" dir=\"rtl\">") && html.contains("&lt;b&gt;{host}"), "{html}");
+        assert!(text.contains("\u{2068}host\u{2069}") && text.contains("25 مارس 2030"), "{text}");
+        let link = text.lines().find(|line| line.contains("/m/")).unwrap();
+        assert!(link.ends_with(|letter: char| letter.is_ascii_graphic()), "a mark would become part of {link}");
+    }
+}
+
+#[tokio::test]
+async fn an_invitation_to_an_encrypted_meeting_says_that_its_link_is_not_enough() {
+    let world = World::new();
+    let host = world.token("host");
+    let id = world.meeting(&host, &json!({"meeting_name": "M", "e2ee": true})).await;
+    invite(&world, &host, &id, "", json!(["cyd@example.org"])).await;
+    let mail = outbox(&world, "campus_123", "").await["data"][0]["mail"].clone();
+    assert!(mail["text"].as_str().unwrap().contains("the full link or the passphrase"), "{mail}");
+}
+
+#[tokio::test]
 async fn user_input_is_escaped_in_mail() {
     let mut settings = World::new().settings;
     settings.url = Some("https://meet.example.org/".to_owned());

@@ -1,7 +1,6 @@
 //! The content of emails. It is rendered from the current state of the meeting or webhook whenever an email is sent or
 //! displayed.
 
-use chrono::{DateTime, Utc};
 use chrono_tz::Tz;
 use plenary_calendar::ical::{Method, Scheduling, calendar};
 use plenary_calendar::occurrences::next_start;
@@ -9,6 +8,7 @@ use plenary_directory::model::{Mail, MailKind, Meeting, MeetingId, RESET_MAIL_LI
 use plenary_directory::state::State;
 
 use super::changes::changes;
+use super::language::{Language, fill_plain};
 use super::page::{Page, one_line};
 use crate::auth::{CodeKey, MeetingCode, ResetLink, Tokens};
 use crate::http::access::invited_by_email;
@@ -53,7 +53,12 @@ impl Writer<'_> {
     pub fn letter_to_send(&self, state: &State, mail: &Mail) -> Option<RenderedEmail> {
         if let MailKind::AccountInvitation { invitation } = &mail.kind {
             let link = format!("{}{}", self.address.trim_end_matches('/'), self.tokens.invitation_path(*invitation));
-            let page = super::account_invitation::page(state, state.invitation(*invitation)?, Some(&link));
+            let page = super::account_invitation::page(
+                Language::of(state, mail),
+                state,
+                state.invitation(*invitation)?,
+                Some(&link),
+            );
             return Some(letter(mail, &page));
         }
         let MailKind::PasswordReset { user, password_revision } = &mail.kind else { return self.letter(state, mail) };
@@ -66,20 +71,22 @@ impl Writer<'_> {
         };
         let (path, _) = self.tokens.issue_reset_link(link, mail.written_at, RESET_MAIL_LIFETIME).ok()?;
         let link = format!("{}{path}", self.address.trim_end_matches('/'));
-        Some(letter(mail, &super::password_reset::page(state.account(&mail.tenant, user)?, Some(&link))))
+        let account = state.account(&mail.tenant, user)?;
+        Some(letter(mail, &super::password_reset::page(Language::of(state, mail), account, Some(&link))))
     }
 
     /// Creates the content of an email as administrators may see it. `None` if what it is about no longer exists.
     #[must_use]
     pub fn letter(&self, state: &State, mail: &Mail) -> Option<RenderedEmail> {
-        let about = |meeting| AboutMeeting::new(self, state, mail, meeting);
+        let language = Language::of(state, mail);
+        let about = |meeting| AboutMeeting::new(self, language, state, mail, meeting);
         Some(match &mail.kind {
             MailKind::Invitation { from, message } => {
                 let about = about(state.meeting(mail.meeting)?);
                 about.letter(self, &about.invitation(from, message), Some(from), Some(Method::Request))
             }
             MailKind::AccountInvitation { invitation } => {
-                letter(mail, &super::account_invitation::page(state, state.invitation(*invitation)?, None))
+                letter(mail, &super::account_invitation::page(language, state, state.invitation(*invitation)?, None))
             }
             MailKind::Reminder { start } => {
                 let about = about(state.meeting(mail.meeting)?);
@@ -94,12 +101,12 @@ impl Writer<'_> {
                 about.letter(self, &about.cancellation(), None, Some(Method::Cancel))
             }
             MailKind::PasswordReset { user, .. } => {
-                letter(mail, &super::password_reset::page(state.account(&mail.tenant, user)?, None))
+                letter(mail, &super::password_reset::page(language, state.account(&mail.tenant, user)?, None))
             }
             MailKind::Webhook { webhook, problem } => {
                 let webhook = state.webhook(&mail.tenant, *webhook)?;
                 let link = format!("{}/webhooks#{}", self.address.trim_end_matches('/'), webhook.id);
-                letter(mail, &super::webhooks::page(state, webhook, *problem, &link))
+                letter(mail, &super::webhooks::page(language, state, webhook, *problem, &link))
             }
         })
     }
@@ -128,11 +135,9 @@ fn letter(mail: &Mail, page: &Page) -> RenderedEmail {
     }
 }
 
-/// The warning for personal links.
-const PERSONAL: &str = "This link is personal: anyone who opens it joins as you.";
-
 /// The data for an email about a meeting.
 struct AboutMeeting<'a> {
+    language: &'static Language,
     state: &'a State,
     mail: &'a Mail,
     meeting: &'a Meeting,
@@ -143,9 +148,15 @@ struct AboutMeeting<'a> {
 }
 
 impl<'a> AboutMeeting<'a> {
-    fn new(writer: &Writer<'_>, state: &'a State, mail: &'a Mail, meeting: &'a Meeting) -> Self {
+    fn new(
+        writer: &Writer<'_>,
+        language: &'static Language,
+        state: &'a State,
+        mail: &'a Mail,
+        meeting: &'a Meeting,
+    ) -> Self {
         let (link, is_personal) = writer.link(state, mail, meeting);
-        Self { state, mail, meeting, link, is_personal, code: writer.codes.of_meeting(meeting.id) }
+        Self { language, state, mail, meeting, link, is_personal, code: writer.codes.of_meeting(meeting.id) }
     }
 
     fn letter(&self, writer: &Writer<'_>, page: &Page, host: Option<&UserId>, method: Option<Method>) -> RenderedEmail {
@@ -160,68 +171,67 @@ impl<'a> AboutMeeting<'a> {
         RenderedEmail { reply_to: host.map_or(creator, address_of).map(str::to_owned), calendar, ..letter(mail, page) }
     }
 
+    fn page(&self, subject: &str) -> Page {
+        Page::new(self.language, subject, "meeting", &self.meeting.name)
+    }
+
     fn invitation(&self, from: &UserId, message: &str) -> Page {
-        let host = inviter_name(self.state, self.meeting, from);
-        let recurs = self.meeting.recurrence.as_ref().map(|_| "This meeting repeats.");
+        let (language, texts) = (self.language, &self.language.texts);
+        let host = inviter_name(self.state, self.meeting, from).unwrap_or_else(|| texts.unknown_host.clone());
         let is_guarded = self.meeting.password_hash.is_some() && !self.is_personal;
-        let brand = self.state.branding(&self.meeting.tenant).and_then(|branding| branding.name.as_ref());
-        let place = brand.map(|name| format!(" on {name}")).unwrap_or_default();
-        Page::new("Invitation", &self.meeting.name)
-            .line(format!("{host} invites you to a meeting{place}."))
-            .title()
-            .lines(self.next())
-            .lines(recurs)
-            .quote(message)
-            .link("Join", &self.link)
+        let opening = match self.state.branding(&self.meeting.tenant).and_then(|branding| branding.name.as_ref()) {
+            Some(site) => language.fill(&texts.invitation_on_site, &[("host", &host), ("site", site)]),
+            None => language.fill(&texts.invitation, &[("host", &host)]),
+        };
+        let page = self.page(&texts.invitation_subject).line(opening).title().lines(self.next());
+        self.with_link(page.lines(self.meeting.recurrence.as_ref().map(|_| &texts.repeats)).quote(message))
             // The code does not replace a personal link, which is the recipient's only credential.
-            .lines((!self.is_personal).then(|| format!("Meeting code: {}", self.code)))
-            .lines(is_guarded.then_some("Sign in to join it. Guests need the meeting password."))
+            .lines((!self.is_personal).then(|| fill_plain(&texts.code, &[("code", &self.code.to_string())])))
+            .lines(is_guarded.then_some(&texts.needs_password))
             .lines(self.warning())
     }
 
     fn reminder(&self, start: Timestamp) -> Page {
-        Page::new("Soon", &self.meeting.name)
-            .line("This meeting starts soon.")
-            .title()
-            .line(when(self.meeting, start))
-            .link("Join", &self.link)
-            .lines(self.warning())
+        let texts = &self.language.texts;
+        let page = self.page(&texts.reminder_subject).line(&texts.reminder).title();
+        self.with_link(page.line(when(self.language, self.meeting, start))).lines(self.warning())
     }
 
     fn change(&self, before: &Meeting) -> Page {
-        Page::new("Changed", &self.meeting.name)
-            .line("This meeting has changed.")
-            .title()
-            .lines(self.next())
-            .lines(changes(before, self.meeting, self.mail.written_at))
-            .link("Join", &self.link)
-            .lines(self.warning())
+        let texts = &self.language.texts;
+        let page = self.page(&texts.change_subject).line(&texts.change).title().lines(self.next());
+        let changes = changes(self.language, before, self.meeting, self.mail.written_at);
+        self.with_link(page.lines(changes)).lines(self.warning())
     }
 
     fn cancellation(&self) -> Page {
-        Page::new("Cancelled", &self.meeting.name)
-            .line("This meeting was cancelled. You do not need to attend.")
-            .title()
-            .lines(self.next())
+        let texts = &self.language.texts;
+        self.page(&texts.cancellation_subject).line(&texts.cancellation).title().lines(self.next())
+    }
+
+    /// Adds the link. Nodes don't know the secret of an encrypted meeting, so its link is not enough to join.
+    fn with_link(&self, page: Page) -> Page {
+        let texts = &self.language.texts;
+        page.link(&texts.join, &self.link).lines(self.meeting.e2ee.then_some(&texts.encrypted))
     }
 
     /// The time of the next occurrence, as text.
     fn next(&self) -> Option<String> {
         let next = next_start(self.meeting, self.mail.written_at).or(self.meeting.start_time);
-        next.map(|start| when(self.meeting, start))
+        next.map(|start| when(self.language, self.meeting, start))
     }
 
     fn warning(&self) -> Option<&'static str> {
-        self.is_personal.then_some(PERSONAL)
+        self.is_personal.then_some(&self.language.texts.personal_link)
     }
 }
 
 /// The display name of the person who sent the invitation.
-fn inviter_name(state: &State, meeting: &Meeting, user: &UserId) -> String {
+fn inviter_name(state: &State, meeting: &Meeting, user: &UserId) -> Option<String> {
     let known = state.person(&meeting.tenant, user).map(|person| &person.name);
     let here = || state.participant_of(meeting.id, user).map(|participant| &participant.name);
     let name = known.filter(|name| !name.is_empty()).or_else(here).filter(|name| !name.is_empty());
-    name.map_or_else(|| "Somebody".to_owned(), |name| one_line(name))
+    name.map(|name| one_line(name))
 }
 
 /// The time zone of a series, or else `timezone` in the metadata, where the web client stores that of a single meeting.
@@ -233,13 +243,8 @@ fn time_zone(meeting: &Meeting) -> Option<Tz> {
 }
 
 /// Start and end as text, in the meeting's time zone or in UTC.
-pub(super) fn when(meeting: &Meeting, start: Timestamp) -> String {
-    let zone = time_zone(meeting).unwrap_or(Tz::UTC);
-    let shown = |time: i64| DateTime::<Utc>::from_timestamp_millis(time).unwrap_or_default().with_timezone(&zone);
+pub(super) fn when(language: &Language, meeting: &Meeting, start: Timestamp) -> String {
     let lasts = meeting.start_time.zip(meeting.end_time).map(|(start, end)| end.millis() - start.millis());
-    let (from, to) = (shown(start.millis()), lasts.map(|lasts| shown(start.millis() + lasts)));
-    let day = "%A, %-d %B %Y, %H:%M";
-    let to = to.map(|to| to.format(if to.date_naive() == from.date_naive() { "%H:%M" } else { day }).to_string());
-    let to = to.map_or_else(String::new, |to| format!(" to {to}"));
-    format!("{}{to} ({})", from.format(day), zone.name())
+    let end = lasts.map(|lasts| Timestamp::from_millis(start.millis() + lasts));
+    language.period(start, end, time_zone(meeting).unwrap_or(Tz::UTC))
 }

@@ -1,8 +1,11 @@
 //! Renders a short message as plain text and as HTML. User input is escaped.
 
+use super::language::{Language, fill_plain};
+
 #[derive(Debug)]
-pub(crate) struct Page {
-    kind: &'static str,
+pub(super) struct Page {
+    language: &'static Language,
+    subject: String,
     name: String,
     parts: Vec<Part>,
 }
@@ -16,31 +19,32 @@ enum Part {
 }
 
 impl Page {
-    /// An empty message about the meeting `name`.
-    pub(crate) fn new(kind: &'static str, name: &str) -> Self {
-        Self { kind, name: one_line(name), parts: Vec::new() }
+    /// An empty message about `name`, such as a meeting. `placeholder` stands for the name in the `subject`.
+    pub(super) fn new(language: &'static Language, subject: &str, placeholder: &str, name: &str) -> Self {
+        let name = one_line(name);
+        Self { language, subject: fill_plain(subject, &[(placeholder, &name)]), name, parts: Vec::new() }
     }
 
-    pub(crate) fn line(self, line: impl Into<String>) -> Self {
+    pub(super) fn line(self, line: impl Into<String>) -> Self {
         self.with(Part::Line(line.into()))
     }
 
-    pub(crate) fn lines<T: Into<String>>(self, lines: impl IntoIterator<Item = T>) -> Self {
+    pub(super) fn lines<T: Into<String>>(self, lines: impl IntoIterator<Item = T>) -> Self {
         lines.into_iter().fold(self, Self::line)
     }
 
     /// Adds the meeting's name.
-    pub(crate) fn title(self) -> Self {
+    pub(super) fn title(self) -> Self {
         self.with(Part::Title)
     }
 
     /// Quotes a user's text, unless it is blank.
-    pub(crate) fn quote(self, said: &str) -> Self {
+    pub(super) fn quote(self, said: &str) -> Self {
         let said = said.trim();
         if said.is_empty() { self } else { self.with(Part::Quote(said.to_owned())) }
     }
 
-    pub(crate) fn link(self, words: &'static str, address: &str) -> Self {
+    pub(super) fn link(self, words: &'static str, address: &str) -> Self {
         self.with(Part::Link { words, address: address.to_owned() })
     }
 
@@ -49,42 +53,49 @@ impl Page {
         self
     }
 
-    pub(crate) fn subject(&self) -> String {
-        format!("{}: {}", self.kind, self.name)
+    pub(super) fn subject(&self) -> String {
+        self.subject.clone()
     }
 
-    pub(crate) fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         let text = |part: &Part| match part {
             Part::Line(line) => format!("{line}\n"),
             Part::Title => format!("\n{}\n", self.name),
             Part::Quote(said) => said.lines().fold("\n".to_owned(), |all, line| format!("{all}> {line}\n")),
-            Part::Link { words, address } => format!("\n{words}: {address}\n"),
+            Part::Link { words, address } => {
+                format!("\n{}\n", fill_plain(&self.language.texts.link, &[("label", words), ("url", address)]))
+            }
         };
         self.parts.iter().map(text).collect()
     }
 
-    pub(crate) fn html(&self) -> String {
+    pub(super) fn html(&self) -> String {
+        // Users' text and links keep their own direction in a right-to-left email.
+        let (dir, auto) = if self.language.is_right_to_left { (" dir=\"rtl\"", " dir=\"auto\"") } else { ("", "") };
+        // Some email programs discard the attributes of the root element, so each paragraph has the direction too.
         let html = |part: &Part| match part {
-            Part::Line(line) => format!("<p>{}</p>\n", escaped(line)),
-            Part::Title => format!("<h1 style=\"font-size: 1.25em\">{}</h1>\n", escaped(&self.name)),
+            Part::Line(line) => format!("<p{dir}>{}</p>\n", escaped(line)),
+            Part::Title => format!("<h1{auto} style=\"font-size: 1.25em\">{}</h1>\n", escaped(&self.name)),
             Part::Quote(said) => {
-                format!("<blockquote style=\"white-space: pre-line\">{}</blockquote>\n", escaped(said))
+                format!("<blockquote{auto} style=\"white-space: pre-line\">{}</blockquote>\n", escaped(said))
             }
             Part::Link { words, address } => {
-                let address = escaped(address);
-                format!("<p><a href=\"{address}\">{words}</a><br>{address}</p>\n")
+                let (words, address) = (escaped(words), escaped(address));
+                let shown =
+                    if dir.is_empty() { address.clone() } else { format!("<span dir=\"ltr\">{address}</span>") };
+                format!("<p{dir}><a href=\"{address}\">{words}</a><br>{shown}</p>\n")
             }
         };
         let parts: String = self.parts.iter().map(html).collect();
-        let title = escaped(&self.subject());
+        let (tag, title) = (&self.language.tag, escaped(&self.subject));
         format!(
-            "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<title>{title}</title>\n{parts}</html>\n"
+            "<!doctype html>\n<html lang=\"{tag}\"{dir}>\n<meta charset=\"utf-8\">\n<title>{title}</title>\n{parts}</html>\n"
         )
     }
 }
 
 /// Replaces line breaks and control characters by spaces, for names and email headers.
-pub(crate) fn one_line(text: &str) -> String {
+pub(super) fn one_line(text: &str) -> String {
     text.split(|letter: char| letter.is_whitespace() || letter.is_control())
         .filter(|word| !word.is_empty())
         .collect::<Vec<_>>()

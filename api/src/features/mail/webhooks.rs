@@ -1,48 +1,46 @@
 //! Tells administrators that a webhook has stopped working, and why.
 
-use chrono::{DateTime, Utc};
-use plenary_directory::model::{Timestamp, WebhookProblem};
+use chrono_tz::Tz;
+use plenary_directory::model::WebhookProblem;
 use plenary_directory::state::{Delivery, State, Webhook};
 use url::Url;
 
+use super::language::Language;
 use super::page::{Page, one_line};
 
-pub(crate) fn page(state: &State, webhook: &Webhook, problem: WebhookProblem, link: &str) -> Page {
+pub(super) fn page(
+    language: &'static Language,
+    state: &State,
+    webhook: &Webhook,
+    problem: WebhookProblem,
+    link: &str,
+) -> Page {
+    let texts = &language.texts;
     let host = host(&webhook.url);
     let description = one_line(&webhook.description);
-    let page = |kind: &'static str, what: String| {
-        Page::new(kind, &host).line(what).title().lines((!description.is_empty()).then_some(description))
+    let page = |subject: &str, what: &str| {
+        Page::new(language, subject, "host", &host)
+            .line(what)
+            .title()
+            .lines((!description.is_empty()).then_some(description))
     };
     let page = match problem {
         WebhookProblem::Failing { since } => {
-            let page =
-                page("Webhook failing", format!("This webhook has not accepted any event since {}.", utc(since)));
-            let page = last_result(state, webhook)
+            let what = language.fill(&texts.webhook_failing, &[("time", &language.period(since, None, Tz::UTC))]);
+            last_result(state, webhook)
                 .into_iter()
-                .fold(page, |page, result| page.line("The last attempt:").quote(&result));
-            page.line(
-                "Its events are queued, and are sent as soon as it accepts them again. Delivery is abandoned \
-                    after several days.",
-            )
+                .fold(page(&texts.webhook_failing_subject, &what), |page, result| {
+                    page.line(&texts.webhook_last_attempt).quote(&result)
+                })
+                .line(&texts.webhook_queued)
         }
-        WebhookProblem::ReceiverGone => page(
-            "Webhook disabled",
-            "This webhook no longer receives events: its receiver responded with 410 Gone.".to_owned(),
-        )
-        .line(
-            "If this was not intended, enable it again. Events that occur while it is disabled are not sent \
-                    later.",
-        ),
-        WebhookProblem::CreatorRemoved => {
-            let what =
-                "This webhook no longer receives events: the account of the administrator who created it was removed.";
-            page("Webhook disabled", what.to_owned()).line(
-                "If its application is still in use, enable it again. Events that occur while it is disabled \
-                    are not sent later.",
-            )
+        WebhookProblem::ReceiverGone => {
+            page(&texts.webhook_disabled_subject, &texts.webhook_gone).line(&texts.webhook_gone_advice)
         }
+        WebhookProblem::CreatorRemoved => page(&texts.webhook_disabled_subject, &texts.webhook_creator_removed)
+            .line(&texts.webhook_creator_removed_advice),
     };
-    page.link("Show the webhook", link)
+    page.link(&texts.webhook_link, link)
 }
 
 /// The host name of the receiver. The rest of the URL can contain a secret.
@@ -59,9 +57,4 @@ fn last_result(state: &State, webhook: &Webhook) -> Option<String> {
     let text = Some(one_line(&last.response_text)).filter(|text| !text.is_empty());
     let parts: Vec<String> = status.into_iter().chain(text).collect();
     Some(parts.join(": "))
-}
-
-fn utc(time: Timestamp) -> String {
-    let time = DateTime::<Utc>::from_timestamp_millis(time.millis()).unwrap_or_default();
-    time.format("%A, %-d %B %Y, %H:%M (UTC)").to_string()
 }
