@@ -78,12 +78,6 @@ pub(crate) fn routes() -> Router<App> {
         .route("/favicon.svg", get(async |headers: HeaderMap| file(&headers, "favicon.svg", REVALIDATE)))
         .route("/manifest.webmanifest", get(manifest))
         .route(
-            "/icons/{file}",
-            get(async |headers: HeaderMap, Path(name): Path<String>| {
-                file(&headers, &format!("icons/{name}"), REVALIDATE)
-            }),
-        )
-        .route(
             "/assets/{*path}",
             get(async |headers: HeaderMap, Path(path): Path<String>| {
                 file(&headers, &format!("assets/{path}"), FOREVER)

@@ -13,7 +13,8 @@ use crate::auth::DEFAULT_TENANT;
 pub(super) async fn manifest(app: App) -> impl IntoResponse {
     let state = app.directory().read_local();
     let branding = DEFAULT_TENANT.parse().ok().and_then(|tenant| state.branding(&tenant));
-    let icon = |file: &str, size: &str, purpose: &str| json!({"src": format!("icons/{file}.png"), "sizes": size, "type": "image/png", "purpose": purpose});
+    // Browsers cache `assets` forever, so a changed icon needs a new name.
+    let icon = |file: &str, size: &str, purpose: &str| json!({"src": format!("assets/icon-{file}.png"), "sizes": size, "type": "image/png", "purpose": purpose});
     let manifest = json!({
         "name": branding.and_then(|branding| branding.name.as_deref()).unwrap_or("Plenary"),
         "start_url": "./",

@@ -52,7 +52,8 @@ async fn the_installed_app_has_the_name_of_the_default_tenant_and_its_icons_exis
     assert_eq!((&manifest["name"], &manifest["start_url"]), (&json!("North"), &json!("./")));
     for icon in [0, 1, 2].map(|place| &manifest["icons"][place]["src"]) {
         let path = format!("/{}", icon.as_str().unwrap_or_default());
-        assert_eq!(world.ask("GET", &path, None, None).await.headers["content-type"], "image/png", "{path}");
+        let response = world.respond(crate::support::request("GET", &path, None, None)).await;
+        assert_eq!(response.headers()["content-type"], "image/png", "{path}");
     }
 }
 

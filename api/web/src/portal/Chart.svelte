@@ -44,7 +44,7 @@
     <span class="title">{title}</span>
     {#if series.length > 1}
       {#each series as { name }, number (name)}
-        <span class="key quiet"><i style:background={COLOURS[number]}></i>{name}</span>
+        <span class="key quiet"><i class="keeps-colours" style:background={COLOURS[number]}></i>{name}</span>
       {/each}
     {/if}
   </figcaption>

@@ -7,7 +7,7 @@
 
 <div class="header">
   <div class="text">
-    <h1>{title}</h1>
+    <h1><bdi>{title}</bdi></h1>
     {#if description}<p class="quiet">{description}</p>{/if}
   </div>
   {#if children}<div class="button-row">{@render children()}</div>{/if}

@@ -59,7 +59,8 @@
 
   th,
   tbody :global(td) {
-    padding: 0.55rem 1rem 0.55rem 0;
+    padding-block: 0.55rem;
+    padding-inline: 0 1rem;
   }
 
   tbody :global(td) {

@@ -44,4 +44,10 @@
     border-bottom-color: var(--accent);
     color: var(--text);
   }
+
+  @media (forced-colors: active) {
+    a {
+      border-color: Canvas;
+    }
+  }
 </style>

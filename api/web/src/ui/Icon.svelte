@@ -2,6 +2,9 @@
   import { ICONS, type IconName } from './icons';
 
   let { name, size = 24 }: { name: IconName; size?: number } = $props();
+
+  /** These icons point along the direction of reading. */
+  const DIRECTED: IconName[] = ['back', 'next', 'send', 'reply', 'undo', 'remove', 'sign-out'];
 </script>
 
 <svg
@@ -10,6 +13,7 @@
   height={size}
   aria-hidden="true"
   class:filled={name === 'leave'}
+  class:directed={DIRECTED.includes(name)}
   class:dots={name === 'more'}
 >
   {#each ICONS[name] as d (d)}
@@ -30,6 +34,10 @@
   .filled {
     fill: currentColor;
     stroke-width: 0.6;
+  }
+
+  .directed {
+    scale: var(--forward) 1;
   }
 
   .dots {

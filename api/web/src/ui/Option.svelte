@@ -28,16 +28,9 @@
     gap: 0.5rem;
     min-height: 44px;
     padding: 0.2rem 0.5rem;
-    /* A transparent outline becomes visible in high contrast modes, which remove backgrounds. */
-    outline: 2px solid transparent;
-    outline-offset: -2px;
     border-radius: var(--radius-s);
     overflow-wrap: anywhere;
     cursor: pointer;
-  }
-
-  li:not([aria-selected='true']) {
-    outline: none;
   }
 
   li[aria-selected='true'],
@@ -46,6 +39,6 @@
   }
 
   li[aria-selected='true'] {
-    box-shadow: inset 3px 0 var(--accent);
+    box-shadow: inset calc(3px * var(--forward)) 0 var(--accent);
   }
 </style>

@@ -84,7 +84,7 @@
           {@const name = user.name || (user.email ?? user.user_id)}
           <td>
             <span>
-              {name}
+              <bdi>{name}</bdi>
               {#if user.user_id === session.me.user_id}<span class="badge">{words.you}</span>{/if}
             </span>
           </td>

@@ -19,7 +19,12 @@
   const { sample, themes } = portalText.branding;
 </script>
 
-<div class="page {theme}" role="img" aria-label={themes[theme]} style:--accent={accentsOf(colour, theme).accent}>
+<div
+  class="page keeps-colours {theme}"
+  role="img"
+  aria-label={themes[theme]}
+  style:--accent={accentsOf(colour, theme).accent}
+>
   <BrandMark {name} {logo} />
   <strong>{sample.title}</strong>
   <span class="link">{sample.link}</span>

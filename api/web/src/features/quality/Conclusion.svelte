@@ -1,11 +1,11 @@
 <script lang="ts">
   // The server's conclusion. It is in English, so other languages first name the cause in their own words.
-  import type { QualityCause } from '@plenary/client';
+  import type { QualityHistory } from '@plenary/client';
 
   import { language } from '../../text';
   import { portalText } from '../../text/portal';
 
-  let { cause, conclusion }: { cause: QualityCause | null; conclusion: string } = $props();
+  let { cause, conclusion }: Pick<QualityHistory, 'cause' | 'conclusion'> = $props();
 </script>
 
 {#if language !== 'en' && cause !== null}{portalText.quality.causes[cause]}{/if}

@@ -54,7 +54,7 @@
           <Table label={words.title} {columns} {rows} key={(one) => one.participant_id} testid="quality">
             {#snippet row(one)}
               <td>
-                {one.name}
+                <bdi>{one.name}</bdi>
                 {#if live && !one.connected}<span class="badge">{words.left}</span>{/if}
               </td>
               <td><Rating rating={one.rating} /></td>

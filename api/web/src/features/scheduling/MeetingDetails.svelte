@@ -117,7 +117,7 @@
         {@render fact(words.description, meeting.meeting_description)}
         {#if !hasEnded}
           <dt>{words.link}</dt>
-          <dd><a href={link} data-testid="details-link">{link}</a></dd>
+          <dd><a href={link} dir="ltr" data-testid="details-link">{link}</a></dd>
           {@render fact(words.code, meeting.code, 'details-code')}
           {#if saved?.password}
             <dt>{access.password}</dt>

@@ -50,7 +50,7 @@
           aria-pressed={whiteboards.pen.colour === colour}
           onclick={() => whiteboards.take({ colour })}
         >
-          <span style:background={colour}></span>
+          <span class="keeps-colours" style:background={colour}></span>
         </button>
       {/each}
     </div>

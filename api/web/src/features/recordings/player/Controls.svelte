@@ -50,7 +50,7 @@
   </button>
 {/snippet}
 
-<div class="controls" role="group" aria-label={words.label}>
+<div class="controls" dir="ltr" role="group" aria-label={words.label}>
   <SeekBar {playback} {chapters} />
   {@render button(
     playback.isPlaying ? 'pause' : 'play',

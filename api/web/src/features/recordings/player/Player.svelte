@@ -196,7 +196,7 @@
 
   .name {
     top: 0.7rem;
-    left: 0.7rem;
+    inset-inline-start: 0.7rem;
     max-width: calc(100% - 1.4rem);
   }
 
@@ -218,7 +218,7 @@
   /* Placed at the right, because names are shown in the middle and on the left. */
   .start {
     position: absolute;
-    right: 0.7rem;
+    inset-inline-end: 0.7rem;
     bottom: 0.7rem;
     display: grid;
     padding: 12px;

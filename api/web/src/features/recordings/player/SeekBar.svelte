@@ -19,7 +19,7 @@
 </script>
 
 {#snippet marks(kinds: Chapter['kind'][])}
-  <div class="marks">
+  <div class="marks keeps-colours">
     {#each chapters.filter((chapter) => kinds.includes(chapter.kind)) as chapter (chapter.key)}
       <span
         title={titleOfChapter(chapter)}
@@ -47,7 +47,7 @@
   {@render marks(['screen', 'whiteboard'])}
   {#each gaps as gap (gap.key)}
     <span
-      class="gap"
+      class="gap keeps-colours"
       title={words.gaps[gap.missing ?? 'none']}
       data-testid="gap"
       style:left={share(gap.start_ms)}
