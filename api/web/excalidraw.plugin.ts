@@ -47,6 +47,10 @@ const CHANGES: Change[] = [
     replace: '$&,"aria-label":pageTexts.whiteboards.editorMenu',
     count: 1,
   },
+  // The editor's footer is not the footer of the page.
+  { find: /role:"contentinfo",/gu, replace: '', count: 1 },
+  // The name of the zoom button must contain its visible text. The title still says what the button does.
+  { find: /"aria-label":[\w$]+\("buttons\.resetZoom"\),/gu, replace: '', count: 1 },
 ];
 
 export function excalidraw(): Plugin {

@@ -164,11 +164,17 @@ test('an acting host is not offered what only regular hosts may do', async () =>
   await post(`/api/meeting/${id}/polls`, { question: 'Lunch?', options: ['Yes', 'No'], status: 'open' });
   await openPanel(ada, 'activities');
   await ada.getByTestId('panel-menu').waitFor();
+  await openPanel(ada, 'chat');
+  await say(ada, 'Back **soon**');
+  await ada.getByTestId('message').locator('p strong', { hasText: 'soon' }).waitFor();
   await leave(ada);
 
   await openPanel(bob, 'activities');
   await bob.getByTestId('close-poll').waitFor();
   assert.equal(await bob.getByTestId('panel-menu').count(), 0, 'he is not offered the downloads');
+  await openPanel(bob, 'chat');
+  // The message is of this occurrence, so he may delete it.
+  await (await openActions(bob, 'Back soon')).getByTestId('delete').waitFor();
   await openPanel(bob, 'host');
   await bob.getByRole('switch', { name: 'Waiting room', exact: true, checked: true, disabled: true }).waitFor();
   assert.deepEqual([...ada.faults, ...bob.faults], []);

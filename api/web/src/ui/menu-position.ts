@@ -21,8 +21,11 @@ export function beside(element: HTMLElement, anchor: HTMLElement | null): () => 
     ];
     const centred = at.left + (at.width - width) / 2;
     // Near the window's right edge, align the element with the anchor's right edge.
-    const left = centred <= lastLeft ? centred : Math.min(at.right - width, lastLeft);
+    const aligned = centred <= lastLeft ? centred : Math.min(at.right - width, lastLeft);
     const top = at.bottom + GAP <= lastTop ? at.bottom + GAP : Math.min(at.top - height - GAP, lastTop);
+    // A tall menu that fits neither below nor above goes to the side, so that a double click doesn't choose an entry.
+    const sides = top < view.offsetTop + GAP ? [at.left - width - GAP, at.right + GAP] : [];
+    const left = sides.find((side) => side >= view.offsetLeft + GAP && side <= lastLeft) ?? aligned;
     Object.assign(element.style, {
       left: `${Math.max(view.offsetLeft + GAP, left)}px`,
       top: `${Math.max(view.offsetTop + GAP, top)}px`,

@@ -74,11 +74,7 @@
   {/each}
 </div>
 <div class="tab" bind:this={content} role="tabpanel" id="activities" aria-labelledby="tab-{current}">
-  {#if current === 'polls'}<PollsTab {polls} {roster} {permissions} />{:else}<QuestionsTab
-      {questions}
-      {roster}
-      {permissions}
-    />{/if}
+  {#if current === 'polls'}<PollsTab {polls} {roster} {permissions} />{:else}<QuestionsTab {questions} {roster} />{/if}
 </div>
 
 <style>

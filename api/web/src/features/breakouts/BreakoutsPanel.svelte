@@ -2,6 +2,7 @@
   // Lists all breakout rooms. Hosts manage them; others see their members and can join one.
   import { canModerate } from '@plenary/client';
 
+  import { text } from '../../text';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
@@ -21,7 +22,7 @@
   let { breakouts, roster, permissions, onentered }: Props = $props();
 </script>
 
-<div>
+<div role="group" aria-label={text.breakouts.title}>
   {#if !canModerate(roster.self)}
     <RoomList {breakouts} {roster} {onentered} />
   {:else if breakouts.rooms.length === 0}
@@ -38,5 +39,6 @@
     grid-template-columns: minmax(0, 1fr);
     gap: 0.8rem;
     padding: 0.9rem;
+    outline-offset: -3px;
   }
 </style>

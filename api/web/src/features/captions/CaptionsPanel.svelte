@@ -60,6 +60,11 @@
     height: 100%;
   }
 
+  /* In a low panel, the whole content scrolls instead of squeezing the transcript. */
+  .panel > :global(.transcript) {
+    min-height: 10rem;
+  }
+
   p {
     padding: 0 1rem 0.5rem;
     color: var(--danger);

@@ -64,7 +64,7 @@
 
   onMount(async () => {
     chat.dismissFailures();
-    chat.dismissBroadcast();
+    chat.dismissReceived();
     await tick();
     const mark = scroller?.querySelector<HTMLElement>('.new');
     // Scroll to the unread marker, unless there are failed messages, which are at the end.

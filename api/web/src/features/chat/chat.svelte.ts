@@ -231,8 +231,9 @@ export class ChatState {
     this.notices.dismiss(NOT_SENT);
   }
 
-  /** Dismisses the notice about a broadcast, which the panel now shows. */
-  dismissBroadcast(): void {
+  /** Dismisses the notices about received messages, which the panel now shows. */
+  dismissReceived(): void {
+    this.notices.dismiss(CHAT);
     this.notices.dismiss(BROADCAST);
   }
 

@@ -16,9 +16,10 @@ function rights(role: string, message: { from: string; to?: string }, settings: 
   const all = { ...OPEN_SETTINGS, ...settings };
   const permissions = {
     settings: all,
+    moderates: () => role === 'host',
     denial: (permission: string) => (isPermitted(permission as PermissionName, all, self) ? undefined : 'no'),
   };
-  const may = rightsFor({ selfId: 'me', self }, permissions, {
+  const may = rightsFor({ selfId: 'me' }, permissions, {
     participant_id: message.from,
     to: message.to,
   } as ChatEntry);

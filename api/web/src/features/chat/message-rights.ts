@@ -1,5 +1,5 @@
 // The user's permitted actions on a chat message.
-import { canModerate, type ChatEntry } from '@plenary/client';
+import type { ChatEntry } from '@plenary/client';
 
 import type { Permissions } from '../moderation/permissions.svelte';
 import type { Roster } from '../participants/roster.svelte';
@@ -12,9 +12,9 @@ export interface MessageRights {
 }
 
 export function rightsFor(
-  { selfId, self }: Pick<Roster, 'selfId' | 'self'>,
-  permissions: Pick<Permissions, 'denial' | 'settings'>,
-  { participant_id, to }: ChatEntry,
+  { selfId }: Pick<Roster, 'selfId'>,
+  permissions: Pick<Permissions, 'denial' | 'moderates' | 'settings'>,
+  { participant_id, to, timestamp }: ChatEntry,
 ): MessageRights {
   const isOwn = participant_id === selfId;
   const writes = permissions.denial('chat') === undefined;
@@ -23,6 +23,6 @@ export function rightsFor(
     reply: writes,
     edit: writes && isOwn,
     // Users can delete their own messages even after losing the chat permission.
-    delete: isOwn || (to === undefined && canModerate(self)),
+    delete: isOwn || (to === undefined && permissions.moderates(timestamp)),
   };
 }

@@ -51,10 +51,10 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
   if (!canModerate(me) || member.id === context.roster.selfId) return [];
   // Hosts can moderate everyone; co-hosts can moderate everyone except hosts.
   const isHost = me?.role === 'host';
-  // An acting host can't change the role of a regular host or co-host, nor remove a regular host,
-  // but can take back a role that they gave.
+  // An acting host can't demote or remove the regular hosts and co-hosts, but can take back a role that they gave.
   const mayDemote =
     context.permissions.assignedRole === 'host' || !canModerate(member) || context.moderation.appointed.has(member.id);
+  const mayRemove = member.role === 'host' ? isHost && mayDemote : mayDemote || context.permissions.isRegularHost;
   const { hostControls } = context.moderation;
   const lower: MenuAction = {
     name: 'lower-hand',
@@ -75,7 +75,7 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
       ...(canModerate(member) ? [] : [captioning(context, member)]),
       ...(isHost && mayDemote ? roles(context, member) : []),
     ]),
-    ...(member.role !== 'host' || (isHost && mayDemote) ? removals(context, member) : []),
+    ...(mayRemove ? removals(context, member) : []),
   ];
 }
 

@@ -12,6 +12,8 @@ export class Permissions {
   assignedRole = $state('attendee');
   /** Whether the user is a host or co-host in their own right, which an acting host need not be. */
   readonly isRegularHost = $derived(['host', 'co_host'].includes(this.assignedRole));
+  /** When this occurrence began, as a `Date.now()` timestamp. It is loaded only for an acting host. */
+  #startedAt = $state(Infinity);
   /** The user's state for which `assignedRole` was determined. */
   #checked: Member | undefined;
 
@@ -25,7 +27,8 @@ export class Permissions {
   }
 
   /** Asks the server after each change of role, because the roster shows an acting host as a host after a while. */
-  async #checkRole({ me, hostControls }: Meeting): Promise<void> {
+  async #checkRole(meeting: Meeting): Promise<void> {
+    const { me, hostControls } = meeting;
     const before = this.#checked;
     if (me === undefined || (me.role === before?.role && me.acting_host === before.acting_host)) return;
     this.#checked = me;
@@ -35,6 +38,14 @@ export class Permissions {
     if (!canModerate(me) || me.guest === true) return;
     const role = await hostControls.assignedRole().catch(() => undefined);
     if (role !== undefined && this.#checked === me) this.assignedRole = role;
+    if (this.isRegularHost) return;
+    const details = await meeting.rest('GET', '').catch(() => undefined);
+    if (typeof details?.['started_at'] === 'string') this.#startedAt = Date.parse(details['started_at']);
+  }
+
+  /** Whether the user may change or delete what someone else contributed at this RFC 3339 time. */
+  moderates(contributedAt: string): boolean {
+    return canModerate(this.roster.self) && (this.isRegularHost || Date.parse(contributedAt) >= this.#startedAt);
   }
 
   /** The reason why an action is not allowed now, or undefined if it is allowed. */

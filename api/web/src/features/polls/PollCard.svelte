@@ -17,12 +17,11 @@
     polls: PollState;
     poll: PollInfo;
     isHost: boolean;
-    isRegularHost: boolean;
     onedit: () => void;
     oncopy: () => void;
   }
 
-  let { polls, poll, isHost, isRegularHost, onedit, oncopy }: Props = $props();
+  let { polls, poll, isHost, onedit, oncopy }: Props = $props();
 
   const isQuiz = $derived(poll.options.some(({ correct }) => correct === true));
   /** The unsent vote. */
@@ -97,7 +96,7 @@
       run: () => void run(client.delete(poll.id)),
     },
   });
-  const { primary, menu } = $derived(actionsOf(poll, isHost, isRegularHost));
+  const { primary, menu } = $derived(actionsOf(poll, isHost));
 </script>
 
 <article aria-labelledby="poll-{poll.id}" data-testid="poll" data-status={poll.status} bind:this={card}>
@@ -151,7 +150,7 @@
       <button
         type="button"
         class="button small"
-        class:plain={!isHost}
+        class:plain={!isHost || poll.status === 'closed'}
         data-testid={primary}
         onclick={({ detail }) => detail < 2 && void all[primary].run('')}
       >

@@ -98,7 +98,6 @@
       {polls}
       {poll}
       {isHost}
-      isRegularHost={permissions.isRegularHost}
       onedit={() => void write(new PollDraftState(poll, poll.id))}
       oncopy={() => void write(new PollDraftState(poll))}
     />

@@ -21,7 +21,7 @@ it("makes the next step of a poll the host's only button", () => {
     poll({ status: 'closed' }),
     poll({ status: 'closed', results_for: 'everyone_afterwards' }),
   ];
-  expect(steps.map((step) => actionsOf(step, true, true).primary)).toEqual([
+  expect(steps.map((step) => actionsOf(step, true).primary)).toEqual([
     'start-poll',
     'close-poll',
     'share-results',
@@ -30,12 +30,11 @@ it("makes the next step of a poll the host's only button", () => {
 });
 
 it('lets attendees change or withdraw their vote only while the poll is open', () => {
-  expect(actionsOf(poll({ voted: true }), false, false)).toEqual({ primary: 'change-vote', menu: ['withdraw-vote'] });
-  expect(actionsOf(poll({ voted: true, status: 'closed' }), false, false)).toEqual({ primary: undefined, menu: [] });
+  expect(actionsOf(poll({ voted: true }), false)).toEqual({ primary: 'change-vote', menu: ['withdraw-vote'] });
+  expect(actionsOf(poll({ voted: true, status: 'closed' }), false)).toEqual({ primary: undefined, menu: [] });
 });
 
-it('lets an acting host only duplicate the poll of an earlier occurrence', () => {
+it("doesn't reopen the poll of an earlier occurrence", () => {
   const earlier = poll({ status: 'closed', earlier: true });
-  expect(actionsOf(earlier, true, false)).toEqual({ primary: undefined, menu: ['copy-poll'] });
-  expect(actionsOf(earlier, true, true).menu).toEqual(['who-voted', 'copy-poll', 'delete']);
+  expect(actionsOf(earlier, true).menu).toEqual(['who-voted', 'copy-poll', 'delete']);
 });

@@ -20,12 +20,10 @@ export interface PollActions {
   menu: PollAction[];
 }
 
-/** `isRegularHost` is false for an acting host, who can't change the polls of earlier occurrences. */
-export function actionsOf(poll: PollInfo, isHost: boolean, isRegularHost: boolean): PollActions {
+export function actionsOf(poll: PollInfo, isHost: boolean): PollActions {
   const { status, results_for: audience } = poll;
   const hasVote = status === 'open' && poll.voted === true;
   if (!isHost) return hasVote ? { primary: 'change-vote', menu: ['withdraw-vote'] } : { primary: undefined, menu: [] };
-  if (poll.earlier === true && !isRegularHost) return { primary: undefined, menu: ['copy-poll'] };
   if (status === 'draft') return { primary: 'start-poll', menu: ['edit-poll', 'copy-poll', 'delete'] };
 
   const isShared = audience === 'everyone' || (audience === 'everyone_afterwards' && status === 'closed');

@@ -14,7 +14,6 @@
     /** Without the state of a call, the card is read-only. */
     questions?: QuestionState;
     question: QuestionInfo;
-    /** Whether the user may answer, dismiss and delete this question. */
     isHost?: boolean;
   }
 

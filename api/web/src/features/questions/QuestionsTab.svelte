@@ -8,13 +8,11 @@
   import type { MenuAction } from '../../ui/menu-item';
   import { usePanelMenu } from '../../ui/panel-menu';
   import { saveFile } from '../../ui/save-file';
-  import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import QuestionCard from './QuestionCard.svelte';
   import type { QuestionState } from './questions.svelte';
 
-  let { questions, roster, permissions }: { questions: QuestionState; roster: Roster; permissions: Permissions } =
-    $props();
+  let { questions, roster }: { questions: QuestionState; roster: Roster } = $props();
 
   const isHost = $derived(canModerate(roster.self));
 
@@ -117,7 +115,7 @@
 {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
 <p class="visually-hidden" role="status">{announcement}</p>
 {#each shown as question (question.id)}
-  <QuestionCard {questions} {question} isHost={isHost && (question.earlier !== true || permissions.isRegularHost)} />
+  <QuestionCard {questions} {question} {isHost} />
 {:else}
   {#if questions.isEnabled}<p class="empty">{isHost ? words.noneForHosts : words.none}</p>{/if}
 {/each}

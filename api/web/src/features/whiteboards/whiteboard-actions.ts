@@ -1,5 +1,5 @@
 // The entries of a whiteboard's menu.
-import { canModerate, type WhiteboardInfo } from '@plenary/client';
+import type { WhiteboardInfo } from '@plenary/client';
 
 import { callErrorMessage } from '../../rest/errors';
 import { text } from '../../text';
@@ -22,7 +22,7 @@ export function drawOnScreen(whiteboards: WhiteboardState, participant: string, 
 
 export function whiteboardActions(
   { whiteboards, roster, permissions }: { whiteboards: WhiteboardState; roster: Roster; permissions: Permissions },
-  { id, name, created_by: creator }: WhiteboardInfo,
+  { id, name, created_by: creator, created_at: createdAt }: WhiteboardInfo,
 ): MenuAction[] {
   const { client, shown } = whiteboards;
   const words = text.whiteboards.actions;
@@ -54,7 +54,7 @@ export function whiteboardActions(
     const file = await client.export(id);
     saveFile(extension === 'excalidraw' ? file : await converted(file, extension), `${name}.${extension}`);
   };
-  const isOurs = canModerate(roster.self) || (creator !== undefined && creator === roster.selfId);
+  const isOurs = permissions.moderates(createdAt) || (creator !== undefined && creator === roster.selfId);
   return [
     ...(permissions.denial('draw') === undefined ? [show] : []),
     ...(isOurs ? [rename] : []),
