@@ -1,5 +1,6 @@
 // The user's camera and microphone: opens them, selects devices, turns them on and off.
 import { browserName, deviceToFollow, openDevices, type DeviceConstraints, type ProcessedTrack } from '@plenary/client';
+import { tick } from 'svelte';
 
 import { text } from '../text';
 import { AudioProcessing } from './audio-processing.svelte';
@@ -223,9 +224,11 @@ export class LocalMedia {
   /** Closes the device first, because Chromium would reuse an open one with its old size and audio processing. */
   async #restart(kind: DeviceKind): Promise<void> {
     // The device counts as starting already when `onchange` reports that its track is gone.
-    this.#requests[kind] = Symbol();
+    const request = (this.#requests[kind] = Symbol());
     this.#setTrack(kind, undefined);
-    await this.#openOne(kind);
+    // Level meters keep the device open with their clones of its track until the page has updated.
+    await tick();
+    if (this.#requests[kind] === request) await this.#openOne(kind);
   }
 
   async #openBoth(): Promise<void> {
