@@ -66,9 +66,7 @@
           ...(framesPerSecond === undefined ? [] : [words.frameRate(Math.round(framesPerSecond))]),
           rate(bitrate),
         ];
-        // Isolate each part, so that "1280 × 720" keeps its order in right-to-left languages.
-        const value = parts.map((part) => `\u2068${part}\u2069`).join(' · ');
-        return [name === undefined ? words.sources[source] : words.sourcesOf[source](name), value];
+        return [name === undefined ? words.sources[source] : words.sourcesOf[source](name), words.measures(parts)];
       });
   }
 

@@ -1,7 +1,7 @@
 // The texts about video sizes, weak connections and statistics.
 import { formatterFor } from '../../text/format.ts';
 
-const { number, percent } = formatterFor('en');
+const { list, number, percent } = formatterFor('en');
 
 export const videoQuality = {
   label: 'Video quality you send',
@@ -72,6 +72,8 @@ export const statistics = {
     screen: (name: string) => `${name}'s screen`,
     screen_audio: (name: string) => `${name}'s screen sound`,
   },
+  /** The size, frame rate and bitrate of a track. */
+  measures: (parts: readonly string[]) => list(parts),
   size: (width: number, height: number) => `${String(width)} × ${String(height)}`,
   frameRate: (frames: number) => `${number(frames)} fps`,
   kilobits: (rate: number) => `${number(rate)} kbit/s`,
