@@ -2,6 +2,8 @@
 
 /** The distance from the window's edge and from the anchor, in pixels. */
 const GAP = 8;
+/** The fraction of the window's height in which a long menu scrolls, rather than cover its own button. */
+const MIN_ROOM = 0.7;
 
 export function besideParent(element: HTMLElement): () => void {
   return beside(element, element.parentElement);
@@ -14,6 +16,8 @@ export function beside(element: HTMLElement, anchor: HTMLElement | null): () => 
     if (at === undefined) return;
     // The visual viewport excludes the area under a phone's keyboard.
     const view = visualViewport ?? { offsetLeft: 0, offsetTop: 0, width: innerWidth, height: innerHeight };
+    const room = Math.max(at.top - view.offsetTop, view.offsetTop + view.height - at.bottom) - 2 * GAP;
+    element.style.maxHeight = room > MIN_ROOM * view.height ? `${room}px` : '';
     const { offsetWidth: width, offsetHeight: height } = element;
     const [lastLeft, lastTop] = [
       view.offsetLeft + view.width - width - GAP,

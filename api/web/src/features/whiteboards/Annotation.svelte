@@ -33,6 +33,8 @@
   const annotation = $derived(whiteboards.annotationOf(participant));
   const mayDraw = $derived(permissions.denial('draw') === undefined);
   const isDrawing = $derived(mayDraw && whiteboards.drawsOn(participant));
+  /** The editor measures its position again when this changes, which it must also do after panning. */
+  const placed = $derived({ ...rect, left: rect.left + picture.left, top: rect.top + picture.top });
 </script>
 
 {#if annotation}
@@ -52,7 +54,7 @@
       whiteboard={annotation.id}
       label={words.label(name)}
       canDraw={isDrawing}
-      {rect}
+      rect={placed}
       over={picture.width}
     />
   </div>
