@@ -28,7 +28,7 @@
 <style>
   p {
     /* The choices must not move under the pointer when a note appears. */
-    min-height: 1.4em;
+    min-height: 2.8em;
     color: var(--quiet);
     font-size: 0.85rem;
     line-height: 1.4;

@@ -22,10 +22,10 @@ export const backgrounds = {
   hint: 'Your images stay in this browser. Others see your background the right way round.',
   showPreview: 'Show a preview that only you see',
   onlyYou: 'Only you see this preview. Your camera stays off in the meeting.',
-  loading: 'Loading your background. Your video starts when it is ready.',
+  loading: 'Loading your background…',
   reduced: 'Your device is busy, so your video has a lower quality for now.',
   overloaded:
-    'Your background is slowing down this device. The call may run better without it, or with your camera off.',
+    'Your background is slowing down this device.',
 
   unsupported: "This browser can't show backgrounds, so your video is off.",
   unsupportedFix: 'Use a current version of Chrome, Edge, Firefox or Safari.',
