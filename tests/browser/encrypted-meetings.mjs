@@ -6,15 +6,14 @@ import { after, before, test } from 'node:test';
 import { eventually, join, launch, leave, newPage, until } from './lib/browser.mjs';
 import { inspect } from './lib/inspect.mjs';
 import { openPanel, panelAction, say } from './lib/panels.mjs';
-import { startDev } from './lib/process.mjs';
-import { post } from './lib/rest.mjs';
+import { runCommand, startNode } from './lib/process.mjs';
 
 let node;
 let browser;
 /** Everything that the pages have sent to the node. */
 const sent = [];
 before(async () => {
-  node = await startDev();
+  node = await startNode('');
   browser = await launch();
 });
 after(async () => {
@@ -102,9 +101,12 @@ test('a key travels in the link, and the pages say what is not encrypted', async
 
 test('a scheduled meeting has a passphrase, and someone with a wrong one is named', async () => {
   const PASSPHRASE = 'purple walrus tunes nine violins';
-  const { token } = await post(node.origin, '/api/auth/guest', { name: 'Ada' });
-  const asAda = (page) => page.addInitScript((mine) => sessionStorage.setItem('plenary.user', mine), token);
-  const ada = await open(`${node.origin}/schedule`, asAda);
+  const ada = await open(JSON.parse(await runCommand('init', '--data-dir', node.data, '--json')).link);
+  for (const [field, value] of Object.entries({ name: 'Ada', email: 'ada@example.org', password: 'correct horse' })) await ada.getByTestId(field).fill(value);
+  await ada.getByTestId('submit').click();
+  await ada.getByTestId('create-encrypted').waitFor();
+  await isAccessible(ada, 'home');
+  await ada.getByTestId('schedule').click();
   await ada.getByTestId('schedule-title').fill('Board');
   await ada.getByTestId('schedule-waiting-room').selectOption('off');
   await ada.getByTestId('schedule-encryption').check();
@@ -112,6 +114,7 @@ test('a scheduled meeting has a passphrase, and someone with a wrong one is name
   await ada.getByTestId('new-passphrase').fill('secret');
   assert.equal(await ada.getByTestId('schedule-form').evaluate((form) => form.checkValidity()), false);
   await ada.getByTestId('new-passphrase').fill(PASSPHRASE);
+  await isAccessible(ada, 'schedule');
   await ada.getByTestId('schedule-save').click();
   await shows(ada, 'passphrase', PASSPHRASE);
   await isAccessible(ada, 'details');
@@ -125,6 +128,8 @@ test('a scheduled meeting has a passphrase, and someone with a wrong one is name
 
   const bob = await open(link);
   await enterSecret(bob, 'purple walrus');
+  await shows(bob, 'encryption-notice', 'end-to-end encrypted');
+  await isAccessible(bob, 'prejoin');
   await join(bob, 'Bob');
   await shows(ada, 'encryption-mismatch', 'Bob');
   await openPanel(bob, 'chat');
@@ -141,15 +146,22 @@ test('a scheduled meeting has a passphrase, and someone with a wrong one is name
   await eventually('the warning is gone', ada, () => document.querySelector('[data-testid=encryption-mismatch]') === null);
 
   const path = `/api/meeting/${/meeting_\w+/u.exec(recap)[0]}`;
-  await post(node.origin, `${path}/chat`, { message: 'From a program' }, token);
+  const asAda = (what, body) =>
+    ada.evaluate(([url, json]) => fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: json }).then(() => {}), [`${path}/${what}`, JSON.stringify(body)]);
+  await asAda('chat', { message: 'From a program' });
   await shows(bob, 'message-encryption', 'Not encrypted');
-  await post(node.origin, `${path}/end`, {}, token);
+  await asAda('end', {});
   await ada.goto(`${recap}?tab=chat`);
   await shows(ada, 'recap-chat', 'We vote at noon');
-  const otherDevice = await open(`${recap}?tab=chat`, asAda);
+  const otherDevice = await open(`${recap}?tab=chat`, async (page) => page.context().addCookies(await ada.context().cookies()));
   await shows(otherDevice, 'recap-chat', "can't be decrypted");
   assert.doesNotMatch(await otherDevice.getByTestId('recap-chat').textContent(), /e2ee:/u);
   await enterSecret(otherDevice, PASSPHRASE);
   await shows(otherDevice, 'recap-chat', 'We vote at noon');
   assert.equal(wasSent('walrus'), false);
+
+  await ada.getByTestId('account').click();
+  await ada.getByTestId('sign-out').click();
+  await ada.getByTestId('sign-in').waitFor();
+  assert.doesNotMatch(await ada.evaluate(() => JSON.stringify({ ...localStorage })), /walrus/u);
 });

@@ -1,5 +1,6 @@
 <script lang="ts">
   // The ways to invite others: the meeting's link, its code, and the system's share sheet.
+  import EncryptionNote from '../../features/encryption/EncryptionNote.svelte';
   import { text } from '../../text';
   import { Copier } from '../../ui/copier.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -21,6 +22,7 @@
 <div class="invitation">
   <p class="hint">{link.includes('#') ? words.hintWithKey : words.hint}</p>
   <p class="link" dir="ltr" data-testid="invitation-link">{link}</p>
+  {#if !link.includes('#')}<EncryptionNote about="passphrase" --note-margin="0" />{/if}
   <div class="button-row">
     <button type="button" class="button small" data-testid="copy-invitation" onclick={() => void copier.copy(link)}>
       <Icon name={copier.isCopied ? 'check' : 'copy'} size={18} />

@@ -3,6 +3,7 @@
   import type { Interest } from '@plenary/client';
   import { onMount } from 'svelte';
 
+  import { withoutPeople } from '../../features/encryption/interest';
   import { Throttle } from '../../ui/throttle';
   import type { Call } from '../call.svelte';
   import { withFeatured } from '../floating/featured';
@@ -26,7 +27,7 @@
       return tile?.source === 'screen' ? zoomedPicture(rect, layout.ratioOf(tile), call.view.zoomOf(tile.key)) : rect;
     });
     const onPage = interestOf(unseen || rects.length === 0 ? [] : tiles, sizes, devicePixelRatio);
-    interest.push(withFeatured(onPage, call.floating.tile));
+    interest.push(withoutPeople(withFeatured(onPage, call.floating.tile), call.encryption.strangers));
   });
   $effect(() => () => interest.stop());
   onMount(() => watchVisibility((now) => (unseen = now)));

@@ -13,7 +13,9 @@
 
 {#if encryption?.isOn && note !== undefined}
   <p class:is-short={isShort} data-testid="encryption-note-{about}">
-    <Icon name={about === 'messages' ? 'lock' : 'unlock'} size={16} />{isShort ? text.encryption.messages.clear : note}
+    <Icon name={['messages', 'passphrase'].includes(about) ? 'lock' : 'unlock'} size={16} />{isShort
+      ? text.encryption.messages.clear
+      : note}
   </p>
 {/if}
 
@@ -23,7 +25,7 @@
     flex: none;
     grid-template-columns: 16px minmax(0, 1fr);
     gap: 0.45rem;
-    margin: 0.4rem 0.75rem;
+    margin: var(--note-margin, 0.4rem 0.75rem);
     padding: 0.4rem 0.6rem;
     border-radius: var(--radius-s);
     background: var(--sunken);

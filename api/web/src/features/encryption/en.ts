@@ -22,6 +22,7 @@ export const encryption = {
     activities: "Polls and questions aren't end-to-end encrypted.",
     captions: "Typed captions aren't end-to-end encrypted. Automatic captions aren't available.",
     breakouts: "Calls in rooms are end-to-end encrypted. Room names aren't.",
+    passphrase: 'People also need the passphrase. Send it separately.',
     whiteboards: "Drawings aren't end-to-end encrypted.",
   },
   messages: {
@@ -86,7 +87,7 @@ export const encryption = {
       "Send the full link or the passphrase yourself. The server never gets it, so invitation emails, calendar feeds and the meeting code can't include it.",
     keepCopy: "Keep a copy: only this browser stores it, until you sign out. It can't be recovered.",
     limits:
-      "Recording, automatic captions and streaming are off, and up to 200 people can join. Names, files, polls, questions and whiteboards aren't encrypted.",
+      "Recording, automatic captions and streaming are off. Names, files, polls, questions and whiteboards aren't encrypted.",
     fixedWhileLive: "Encryption can't be turned on or off while the meeting is in progress.",
     newSecret: 'Start with a new key',
     newSecretHint:
