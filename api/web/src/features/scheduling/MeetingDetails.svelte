@@ -86,9 +86,9 @@
   {#if details.list.role === 'host' && !details.isLive}<CancelMeeting {details} {sendsMail} />{/if}
   {#if details.canEdit && details.isLive}
     <ConfirmButton
-      label={text.everyone.end}
-      question={text.everyone.endQuestion}
-      confirm={text.everyone.endNow}
+      label={text.controls.end}
+      question={text.call.endQuestion}
+      confirm={text.call.endNow}
       testid="details-end"
       confirmtestid="details-end-now"
       onconfirm={() => void requests.create(endMeeting)}
