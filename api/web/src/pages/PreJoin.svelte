@@ -154,7 +154,9 @@
     </section>
     <form onsubmit={join}>
       <div hidden={isWaiting}>
-        <h1 class:is-long={(preview?.name?.length ?? 0) > LONG_NAME}>{preview?.name ?? text.prejoin.title}</h1>
+        <h1 class:is-long={(preview?.name?.length ?? 0) > LONG_NAME}>
+          <bdi>{preview?.name ?? text.prejoin.title}</bdi>
+        </h1>
         {#if preview && !isWaiting}<MeetingFacts {preview} {recap} />{/if}
         <p class="quiet">{listenOnly ? text.prejoin.listenOnly : text.prejoin.private}</p>
       </div>

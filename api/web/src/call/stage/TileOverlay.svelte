@@ -139,6 +139,13 @@
     border-color: var(--speaking);
   }
 
+  /* Forced colours would make the transparent border of every tile visible. */
+  @media (forced-colors: active) {
+    [role='group']:not(.speaking)::after {
+      border-color: Canvas;
+    }
+  }
+
   .raised {
     z-index: 4;
   }

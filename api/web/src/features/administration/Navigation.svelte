@@ -56,7 +56,7 @@
 
   a[aria-current] {
     background: var(--sunken);
-    box-shadow: inset 3px 0 var(--accent);
+    box-shadow: inset calc(3px * var(--forward)) 0 var(--accent);
     font-weight: 650;
   }
 

@@ -25,7 +25,7 @@
   <Loaded promise={request}>
     {#snippet children({ code, meeting_id })}
       {@const link = linkTo(location.origin, code)}
-      <p class="link">
+      <p class="link" dir="ltr">
         <span class="quiet">{link.slice(link.indexOf('//') + 2, -code.length)}</span><strong data-testid="room-code">
           {code}
         </strong>
