@@ -29,3 +29,26 @@ export const changeLimit = (limit) => tc(`qdisc change ${bucket(limit)}`);
 
 /** Removes the limit. */
 export const removeLimit = () => tc('qdisc del dev lo root');
+
+/**
+ * Drops this share of the media packets that a page sends. Returns a function that extends the loss to the page's
+ * present connection, since a page on a busy machine may move to another node.
+ *
+ * @param {import('playwright-core').Page} page
+ * @param {number} share
+ * @returns {Promise<() => Promise<void>>}
+ */
+export async function loseUplink(page, share) {
+  const ports = new Set();
+  const follow = async () => {
+    const now = await port(page).catch(() => undefined);
+    if (now === undefined || ports.has(now)) return;
+    ports.add(now);
+    await run('iptables', `-A INPUT -p udp --sport ${now} -m statistic --mode random --probability ${share} -j DROP`.split(' '));
+  };
+  await follow();
+  return follow;
+}
+
+/** Ends all loss. */
+export const removeLoss = () => run('iptables', ['-F', 'INPUT']);
