@@ -49,6 +49,7 @@ fn build_client() -> Result<PathBuf, String> {
         "early.plugin.ts",
         "excalidraw.plugin.ts",
         "languages.plugin.ts",
+        "litert.plugin.ts",
         "precompress.plugin.ts",
         "../client/src",
     ] {

@@ -24,8 +24,7 @@ export const backgrounds = {
   onlyYou: 'Only you see this preview. Your camera stays off in the meeting.',
   loading: 'Loading your background…',
   reduced: 'Your device is busy, so your video has a lower quality for now.',
-  overloaded:
-    'Your background is slowing down this device.',
+  overloaded: 'Your background is slowing down this device.',
 
   unsupported: "This browser can't show backgrounds, so your video is off.",
   unsupportedFix: 'Use a current version of Chrome, Edge, Firefox or Safari.',
