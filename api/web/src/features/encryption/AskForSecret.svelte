@@ -9,13 +9,11 @@
   import SecretForm from './SecretForm.svelte';
   import { isDamaged } from './secrets';
 
-  interface Props {
-    encryption: EncryptionState;
-    meeting: string;
-    preview: MeetingPreview | undefined;
-  }
-
-  let { encryption, meeting, preview }: Props = $props();
+  let {
+    encryption,
+    meeting,
+    preview,
+  }: { encryption: EncryptionState; meeting: string; preview: MeetingPreview | undefined } = $props();
 
   const words = text.encryption.ask;
   const isOptional = $derived(preview?.e2ee === false);

@@ -97,7 +97,7 @@
     grid-template-columns: repeat(4, auto);
     justify-content: space-evenly;
     gap: 0.2rem 0.5rem;
-    font-size: min(1.25rem, 5vw);
+    font-size: min(1.25rem, 4.2vw);
     font-variant-numeric: tabular-nums;
     font-weight: 600;
   }
