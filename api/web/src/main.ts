@@ -1,8 +1,14 @@
-// Loads the translation before the rest of the page, since many modules read their texts when they are imported. The
-// browser fetches the rest at the same time (`early.plugin.ts`).
-import { loadTranslation } from './text/translation';
+// Shows the page, once `load.ts` has loaded its translation.
+import { mount } from 'svelte';
+
+import App from './App.svelte';
+import { language } from './text';
+import { directionOf } from './text/locale';
 import './styles/tokens.css';
 import './styles/base.css';
 
-// Safari 16 has bugs with top-level `await`.
-void loadTranslation().then(() => import('./start'));
+const target = document.getElementById('app');
+if (target === null) throw new Error('index.html has no #app');
+document.documentElement.lang = language;
+document.documentElement.dir = directionOf(language);
+mount(App, { target });

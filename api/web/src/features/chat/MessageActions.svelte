@@ -148,7 +148,8 @@
   }
 
   .asks {
-    padding: 0.4rem 0.4rem 0.4rem 0.7rem;
+    padding-block: 0.4rem;
+    padding-inline: 0.7rem 0.4rem;
   }
 
   button {
