@@ -50,8 +50,10 @@ async function choose(page, kind, index) {
 test('the chosen devices are sent and remembered, and one that is gone is replaced', async () => {
   const ada = await join(await visit(browser, node.url), 'Ada');
   await openDevicesDialog(ada);
+  const microphone = await choose(ada, 'microphone', 1);
+  await ada.getByRole('tab', { name: 'Video' }).click();
   const first = await ada.getByTestId('camera-select').locator('option:not([value=""])').first().textContent();
-  const [microphone, camera] = [await choose(ada, 'microphone', 1), await choose(ada, 'camera', 1)];
+  const camera = await choose(ada, 'camera', 1);
   await sends(ada, [microphone, camera], 'label');
 
   await ada.keyboard.press('Escape');
