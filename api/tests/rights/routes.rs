@@ -281,7 +281,7 @@ impl Target {
             (_, "/api/nodes/{node_id}/drain") => "1".clone_into(&mut target.id),
             ("get", "/assets/{*path}") => {
                 let page = world.ask("GET", "/", None, None).await.text;
-                page.split("\"/assets/").nth(1).unwrap().split('"').next().unwrap().clone_into(&mut target.id);
+                page.rsplit("\"/assets/").next().unwrap().split('"').next().unwrap().clone_into(&mut target.id);
             }
             ("get", "/client/{file}") => "plenary.js".clone_into(&mut target.id),
             ("delete", "/api/me") => {
