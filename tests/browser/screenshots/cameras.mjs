@@ -1,5 +1,14 @@
 // Cameras for the screenshots. They show drawn figures, so that the docs need no photos of people.
 
+export const FIGURES = {
+  Ada: { wall: '#ead9c6', behind: ['window', 'plant'], skin: '#e9b58f', hair: '#6b3a22', style: 'long', shirt: '#2f7f86' },
+  Bob: { wall: '#c5d6e4', behind: ['picture', 'shelf'], skin: '#8d5a3b', hair: '#1f1a18', style: 'short', shirt: '#e3a63b' },
+  Cleo: { wall: '#d3e2cc', behind: ['window', 'shelf'], skin: '#b97d55', hair: '#2b1d1a', style: 'curly', shirt: '#c9524b' },
+  Dan: { wall: '#ddd5ea', behind: ['picture', 'plant'], skin: '#f3c9a8', hair: '#b07a35', style: 'short', shirt: '#39507f' },
+  Eve: { wall: '#f0d2cb', behind: ['picture', 'shelf'], skin: '#dba67b', hair: '#23202a', style: 'bun', shirt: '#6b56a3' },
+  Finn: { wall: '#c8e1de', behind: ['window', 'plant'], skin: '#efbf9d', hair: '#8d8f96', style: 'short', shirt: '#44714d' },
+};
+
 const BACKGROUNDS = {
   window: `<rect x="40" y="35" width="150" height="170" rx="6" fill="#bfe3f7" stroke="#fff" stroke-width="10"/>
     <circle cx="150" cy="80" r="20" fill="#ffe9a8"/><path d="M45 200v-30q40-45 80-10t60-15v55z" fill="#8cc59a"/>
@@ -45,4 +54,17 @@ export function installCameras(own) {
   window.microphone = () => new AudioContext().createMediaStreamDestination().stream.getAudioTracks()[0];
   navigator.mediaDevices.getUserMedia = async ({ audio, video }) =>
     new MediaStream([...(audio ? [window.microphone()] : []), ...(video ? [await window.camera(own)] : [])]);
+}
+
+/** In the page: joins as each guest with the client library, which needs far less CPU time than a web client for each. */
+export async function joinGuests([url, drawings]) {
+  const { Meeting } = await import('/client/plenary.js');
+  window.meetings ??= {};
+  for (const [name, src] of drawings) {
+    const meeting = (window.meetings[name] = new Meeting(url));
+    meeting.subscribe({ audio: false, video: { mode: 'tracks', tracks: [] } });
+    await meeting.publish('camera', await window.camera(src));
+    if (['Bob', 'Cleo'].includes(name)) await meeting.publish('microphone', window.microphone());
+    await meeting.join({ name });
+  }
 }

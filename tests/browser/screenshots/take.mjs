@@ -6,16 +6,7 @@ import { closePanel, openPanel, pressShortcut } from '../lib/panels.mjs';
 import { startNode } from '../lib/process.mjs';
 import { ask, post } from '../lib/rest.mjs';
 import { shows } from '../lib/whiteboards.mjs';
-import { drawing, installCameras } from './cameras.mjs';
-
-const FIGURES = {
-  Ada: { wall: '#ead9c6', behind: ['window', 'plant'], skin: '#e9b58f', hair: '#6b3a22', style: 'long', shirt: '#2f7f86' },
-  Bob: { wall: '#c5d6e4', behind: ['picture', 'shelf'], skin: '#8d5a3b', hair: '#1f1a18', style: 'short', shirt: '#e3a63b' },
-  Cleo: { wall: '#d3e2cc', behind: ['window', 'shelf'], skin: '#b97d55', hair: '#2b1d1a', style: 'curly', shirt: '#c9524b' },
-  Dan: { wall: '#ddd5ea', behind: ['picture', 'plant'], skin: '#f3c9a8', hair: '#b07a35', style: 'short', shirt: '#39507f' },
-  Eve: { wall: '#f0d2cb', behind: ['picture', 'shelf'], skin: '#dba67b', hair: '#23202a', style: 'bun', shirt: '#6b56a3' },
-  Finn: { wall: '#c8e1de', behind: ['window', 'plant'], skin: '#efbf9d', hair: '#8d8f96', style: 'short', shirt: '#44714d' },
-};
+import { drawing, FIGURES, installCameras, joinGuests } from './cameras.mjs';
 
 /** Waits until notices have disappeared and the videos are sharp, then takes the screenshot. */
 async function take(name, ada, colorScheme) {
@@ -80,19 +71,6 @@ async function whiteboard({ ada }) {
   await shows(ada, 'Ada', elements.length);
   await ada.getByTestId('whiteboard-editor').click({ position: { x: 500, y: 110 } });
   await take('whiteboard', ada, 'light');
-}
-
-/** In the page: joins as each guest with the client library, which needs far less CPU time than a web client for each. */
-async function joinGuests([url, drawings]) {
-  const { Meeting } = await import('/client/plenary.js');
-  window.meetings = {};
-  for (const [name, src] of drawings) {
-    const meeting = (window.meetings[name] = new Meeting(url));
-    meeting.subscribe({ audio: false, video: { mode: 'tracks', tracks: [] } });
-    await meeting.publish('camera', await window.camera(src));
-    if (['Bob', 'Cleo'].includes(name)) await meeting.publish('microphone', window.microphone());
-    await meeting.join({ name });
-  }
 }
 
 const node = await startNode('');
