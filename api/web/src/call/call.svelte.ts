@@ -13,15 +13,15 @@ import {
 } from '@plenary/client';
 
 import { DeviceControls } from '../devices/controls.svelte';
-import type { LocalMedia } from '../devices/media.svelte';
 import { rememberSecret } from '../devices/prefs';
 import type { SettingsTab } from '../devices/settings-tab';
+import type { DeviceSetup } from '../devices/setup';
 import { BreakoutState } from '../features/breakouts/breakouts.svelte';
 import { CaptionState } from '../features/captions/captions.svelte';
 import { CHAT, ChatState } from '../features/chat/chat.svelte';
 import { EVERYONE } from '../features/chat/mentions';
 import { noticeWeakConnection } from '../features/connection/weak-connection-notice';
-import { EncryptionState } from '../features/encryption/encryption.svelte';
+import type { EncryptionState } from '../features/encryption/encryption.svelte';
 import { Moderation } from '../features/moderation/moderation.svelte';
 import { Permissions } from '../features/moderation/permissions.svelte';
 import { endAway } from '../features/participants/away';
@@ -95,7 +95,7 @@ export class Call {
   link = $state('');
 
   /** `link` is the meeting's URL. */
-  constructor(link: string, media: LocalMedia, api: Api, { warmStandby = false } = {}) {
+  constructor(link: string, setup: DeviceSetup, encryption: EncryptionState, api: Api, { warmStandby = false } = {}) {
     this.link = link;
     this.meeting = new Meeting(link, { api, warmStandby, client: { name: 'plenary-web' } });
     this.roster = new Roster(this.meeting, () => [
@@ -106,9 +106,10 @@ export class Call {
       ...this.moderation.blocked,
     ]);
     this.permissions = new Permissions(this.meeting, this.roster, this.notices);
-    this.devices = new DeviceControls(this.meeting, media, this.permissions, () => void endAway(this.meeting));
+    this.devices = new DeviceControls(this.meeting, setup, this.permissions, () => void endAway(this.meeting));
     this.reactions = new ReactionState(this.meeting, this.permissions);
-    this.encryption = new EncryptionState(this.meeting);
+    this.encryption = encryption;
+    encryption.follow(this.meeting);
     this.moderation = new Moderation(this.meeting);
     this.breakouts = new BreakoutState(this.meeting);
     this.whiteboards = new WhiteboardState(this.meeting);

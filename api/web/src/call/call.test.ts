@@ -2,7 +2,8 @@ import { Api, type Member } from '@plenary/client';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { fakeFetch, FakeSocket, requestsTo } from '../../../client/src/testing/fake-socket';
-import { LocalMedia } from '../devices/media.svelte';
+import { DeviceSetup } from '../devices/setup';
+import { EncryptionState } from '../features/encryption/encryption.svelte';
 import { loadPrefs } from '../devices/prefs';
 import { toggleAway } from '../features/participants/away';
 import { Call } from './call.svelte';
@@ -22,7 +23,12 @@ beforeEach(async () => {
   });
   vi.stubGlobal('navigator', { userAgent: '' });
   vi.stubGlobal('WebSocket', FakeSocket);
-  call = new Call('http://proxy/m/meeting_1', new LocalMedia(), new Api('http://proxy/', { fetch: fakeFetch }));
+  call = new Call(
+    'http://proxy/m/meeting_1',
+    new DeviceSetup(),
+    new EncryptionState('meeting_1'),
+    new Api('http://proxy/', { fetch: fakeFetch }),
+  );
   await call.join('Me', undefined);
 });
 afterEach(() => {

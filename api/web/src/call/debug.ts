@@ -40,16 +40,12 @@ declare global {
   }
 }
 
-export function installDebug(call: Call): () => void {
-  const hook: PlenaryHook = {
+export function installDebug(call: Call): void {
+  window.plenary = {
     debug: () => describe(call),
     get pc() {
       return call.meeting.pc;
     },
-  };
-  window.plenary = hook;
-  return () => {
-    if (window.plenary === hook) delete window.plenary;
   };
 }
 

@@ -5,12 +5,12 @@
   import Menu from '../ui/Menu.svelte';
   import type { MenuItem } from '../ui/menu-item';
   import Tooltip from '../ui/Tooltip.svelte';
-  import type { DeviceControls } from './controls.svelte';
   import type { DeviceKind } from './device-errors';
   import type { SettingsTab } from './settings-tab';
+  import type { DeviceSetup } from './setup';
 
   interface Props {
-    devices: DeviceControls;
+    devices: DeviceSetup;
     kind: DeviceKind;
     /** `glass` is for a button on top of video. */
     tone?: 'plain' | 'glass';

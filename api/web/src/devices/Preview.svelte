@@ -4,12 +4,12 @@
   import { initials } from '../ui/avatars';
   import RoundButton from '../ui/RoundButton.svelte';
   import CameraView from './CameraView.svelte';
-  import type { DeviceControls } from './controls.svelte';
   import DeviceMenu from './DeviceMenu.svelte';
   import type { SettingsTab } from './settings-tab';
+  import type { DeviceSetup } from './setup';
 
   interface Props {
-    devices: DeviceControls;
+    devices: DeviceSetup;
     name: string;
     ontogglemic: () => void;
     ontogglecamera: () => void;

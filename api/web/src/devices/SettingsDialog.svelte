@@ -12,13 +12,13 @@
   import type { IconName } from '../ui/icons';
   import ThemeChoice from '../ui/ThemeChoice.svelte';
   import AudioSettings from './AudioSettings.svelte';
-  import type { DeviceControls } from './controls.svelte';
   import DeviceSelect from './DeviceSelect.svelte';
   import SettingsPreview from './SettingsPreview.svelte';
   import type { SettingsTab } from './settings-tab';
+  import type { DeviceSetup } from './setup';
 
   interface Props {
-    devices: DeviceControls;
+    devices: DeviceSetup;
     /** The tab that is shown first. */
     tab?: SettingsTab | undefined;
     onclose: () => void;

@@ -8,14 +8,16 @@ import {
   type TrackInfo,
 } from '@plenary/client';
 
-import { Backgrounds } from '../features/backgrounds/backgrounds.svelte';
-import { CameraSize } from '../features/connection/camera-size.svelte';
+import type { Backgrounds } from '../features/backgrounds/backgrounds.svelte';
+import type { CameraSize } from '../features/connection/camera-size.svelte';
 import type { Permissions } from '../features/moderation/permissions.svelte';
 import type { LocalMedia } from './media.svelte';
 import { ScreenShare } from './screen-share.svelte';
+import type { DeviceSetup } from './setup';
 
-export class DeviceControls {
+export class DeviceControls implements DeviceSetup {
   readonly screen = new ScreenShare();
+  readonly media: LocalMedia;
   readonly backgrounds: Backgrounds;
   readonly cameraSize: CameraSize;
   /** Whether the browser supports screen sharing. */
@@ -28,12 +30,15 @@ export class DeviceControls {
   /** `onTurnOn` is called before the microphone or the camera is turned on. */
   constructor(
     private readonly meeting: Meeting,
-    readonly media: LocalMedia,
+    { media, backgrounds, cameraSize }: DeviceSetup,
     private readonly permissions: Permissions,
     private readonly onTurnOn: () => void,
   ) {
-    this.backgrounds = new Backgrounds(media);
-    this.cameraSize = new CameraSize(meeting, media);
+    this.media = media;
+    this.backgrounds = backgrounds;
+    this.cameraSize = cameraSize;
+    // A restart would interrupt the video, so an open camera keeps its size, and the library scales it down.
+    meeting.on('joined', () => (cameraSize.maxHeight = meeting.maxVideoHeight));
     media.onchange = () => void this.publish();
     this.screen.onended = () => void this.publish();
     meeting.on('published', (tracks) => (this.published = tracks));

@@ -2,8 +2,7 @@
   // A page whose code is loaded on demand.
   import type { Component } from 'svelte';
 
-  import { text } from '../text';
-  import Message from './Message.svelte';
+  import NotLoaded from './NotLoaded.svelte';
 
   let { page, props }: { page: Promise<{ default: Component<Props> }>; props: NoInfer<Props> } = $props();
 </script>
@@ -11,8 +10,5 @@
 {#await page then { default: Page }}
   <Page {...props} />
 {:catch}
-  <!-- The network has failed, or an upgrade has replaced the files. -->
-  <Message title={text.app.pageNotLoaded} details={text.app.pageNotLoadedHint}>
-    <button type="button" class="button" onclick={() => location.reload()}>{text.app.reload}</button>
-  </Message>
+  <NotLoaded />
 {/await}

@@ -3,11 +3,10 @@
   // why the call ended.
   import { onMount } from 'svelte';
 
-  import { Call } from '../call/call.svelte';
-  import { installDebug } from '../call/debug';
-  import { LocalMedia } from '../devices/media.svelte';
+  import type { Call } from '../call/call.svelte';
   import { loadPrefs } from '../devices/prefs';
-  import { provideEncryption } from '../features/encryption/encryption.svelte';
+  import { DeviceSetup } from '../devices/setup';
+  import { EncryptionState, provideEncryption } from '../features/encryption/encryption.svelte';
   import { keyIn, linkWith } from '../features/encryption/secrets';
   import { Entry } from '../features/meetings/entry.svelte';
   import ChoosePerson from '../features/participants/ChoosePerson.svelte';
@@ -16,14 +15,17 @@
   import { Requests } from '../rest/requests.svelte';
   import { text } from '../text';
   import ConfirmButton from '../ui/ConfirmButton.svelte';
+  import type CallPage from './CallView.svelte';
   import Lazy from './Lazy.svelte';
   import Message from './Message.svelte';
+  import NotLoaded from './NotLoaded.svelte';
   import PreJoin from './PreJoin.svelte';
 
   /** `isPersonalRoom`: the page's URL is that of a personal room, and leads to another meeting for each visit. */
   let { meeting, isPersonalRoom = false }: { meeting: string; isPersonalRoom?: boolean } = $props();
 
-  const media = new LocalMedia();
+  const devices = new DeviceSetup();
+  const { media } = devices;
   // `meeting` never changes during the life of a page.
   // svelte-ignore state_referenced_locally
   const entry = new Entry(meeting);
@@ -31,50 +33,53 @@
   // The node injects this setting into the HTML.
   const warmStandby = document.getElementById('app')?.dataset['warmStandby'] !== undefined;
   // svelte-ignore state_referenced_locally
-  const call = new Call(linkTo(location.origin, meeting), media, api, { warmStandby });
-  const { encryption } = call;
+  const encryption = new EncryptionState(meeting);
   provideEncryption(encryption);
   const needsSecret = $derived(entry.step === 'ready' && encryption.preventsJoining(entry.preview?.e2ee === true));
-  const left = $derived(call.close === undefined || call.close.code === 'left');
   const recap = $derived(`${ROOT}m/${meeting}/recap`);
   const requests = new Requests(errorMessage);
   /** The user was in the call as a signed-in host or co-host. The call forgets this when they leave. */
   let wasHost = $state(false);
 
-  /** Loads while the user looks at the preview, so that it doesn't delay that page. */
-  const callView = import('./CallView.svelte');
-  let isCallViewMissing = $state(false);
-  callView.catch(() => {
-    // Nobody may be in a call without its controls.
-    isCallViewMissing = true;
-    call.dispose();
+  /** Undefined until the call's code has loaded, which happens while the user looks at the preview. */
+  let loaded = $state.raw<{ call: Call; CallView: typeof CallPage } | undefined>();
+  let failedToLoad = $state(false);
+  const call = $derived(loaded?.call);
+  const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug }) => {
+    const call = new Call(linkTo(location.origin, meeting), devices, encryption, api, { warmStandby });
+    installDebug(call);
+    loaded = { call, CallView };
+    return call;
+  });
+  whenLoaded.catch(() => {
+    failedToLoad = true;
     media.close();
   });
 
   void entry.check();
   $effect(() => {
     // A room token loses a host's rights when its owner leaves, so only those who are signed in can end the meeting.
-    if (call.phase === 'live') wasHost = call.meeting.joinedAsHost && entry.preview?.signedIn === true;
+    if (call?.phase === 'live') wasHost = call.meeting.joinedAsHost && entry.preview?.signedIn === true;
   });
   $effect(() => {
-    call.link = linkWith(linkTo(location.origin, entry.preview?.code ?? meeting), encryption.secret);
+    if (call) call.link = linkWith(linkTo(location.origin, entry.preview?.code ?? meeting), encryption.secret);
   });
   $effect(() => {
     // Ask the server for recordings, since the page doesn't know of those made before a reload.
-    const isOver = call.phase === 'ended' ? call.close?.code !== 'removed' : entry.hasEnded;
+    const isOver = call?.phase === 'ended' ? call.close?.code !== 'removed' : entry.hasEnded;
     if (isOver) void entry.findRecordings();
   });
 
-  function rejoin(): void {
+  function rejoin(ended: Call): void {
     // Check again, because the meeting may have ended in the meantime.
     void entry.check();
-    call.phase = 'idle';
+    ended.phase = 'idle';
     [wasHost, requests.error] = [false, ''];
   }
 
-  async function endMeeting(): Promise<void> {
+  async function endMeeting(left: Call): Promise<void> {
     await api.inMeeting(meeting, 'POST', 'end');
-    call.hasEndedIt = true;
+    left.hasEndedIt = true;
   }
 
   /** The meeting has ended while the user was about to join it. In a personal room, they wait for the next visit. */
@@ -89,12 +94,11 @@
   }
 
   onMount(() => {
-    const uninstall = installDebug(call);
     const devicesChanged = (): void => void media.followDevices();
     // `mediaDevices` is undefined on pages without HTTPS.
-    const devices = navigator.mediaDevices as MediaDevices | undefined;
-    devices?.addEventListener('devicechange', devicesChanged);
-    const pageHidden = (): void => call.dispose();
+    const mediaDevices = navigator.mediaDevices as MediaDevices | undefined;
+    mediaDevices?.addEventListener('devicechange', devicesChanged);
+    const pageHidden = (): void => call?.dispose();
     // Reload for a link with a secret: opening one in a tab that already shows the meeting changes only the fragment.
     const hashChanged = (): void => {
       if ([invitationIn, userTokenIn, keyIn].some((find) => find(location.hash) !== undefined)) location.reload();
@@ -102,17 +106,16 @@
     addEventListener('pagehide', pageHidden);
     addEventListener('hashchange', hashChanged);
     return () => {
-      uninstall();
-      devices?.removeEventListener('devicechange', devicesChanged);
+      mediaDevices?.removeEventListener('devicechange', devicesChanged);
       removeEventListener('pagehide', pageHidden);
       removeEventListener('hashchange', hashChanged);
-      call.dispose();
+      call?.dispose();
       media.close();
     };
   });
 </script>
 
-{#snippet waysOn(isOver: boolean)}
+{#snippet waysOn(call: Call, isOver: boolean)}
   {#if call.close?.code !== 'removed'}
     <a
       class="button"
@@ -155,17 +158,20 @@
   />
 {/snippet}
 
-{#if call.phase === 'live' || call.phase === 'reconnecting' || isCallViewMissing}
-  <Lazy page={callView} props={{ call }} />
+{#if failedToLoad}
+  <NotLoaded />
+{:else if loaded && ['live', 'reconnecting'].includes(loaded.call.phase)}
+  <loaded.CallView call={loaded.call} />
 {:else if encryption.isChanging}
   {@render askForSecret()}
-{:else if call.hasEndedIt}
-  <Message title={text.call.youEnded} details={text.call.youEndedHint}>{@render waysOn(true)}</Message>
-{:else if call.phase === 'ended'}
+{:else if call?.hasEndedIt}
+  <Message title={text.call.youEnded} details={text.call.youEndedHint}>{@render waysOn(call, true)}</Message>
+{:else if call?.phase === 'ended'}
+  {@const left = call.close === undefined || call.close.code === 'left'}
   {@const hint = wasHost ? text.call.stillRunning : ''}
   <Message title={left ? text.call.left : text.call.over} details={left ? hint : errorMessage(call.close)}>
     {#if call.close?.code !== 'meeting_ended'}
-      <button class="button" data-testid="rejoin" onclick={rejoin}>{text.call.rejoin}</button>
+      <button class="button" data-testid="rejoin" onclick={() => rejoin(call)}>{text.call.rejoin}</button>
     {/if}
     {#if left && wasHost}
       <ConfirmButton
@@ -174,16 +180,18 @@
         confirm={text.call.endNow}
         testid="end-after-leaving"
         confirmtestid="end-after-leaving-now"
-        onconfirm={() => void requests.create(endMeeting)}
+        onconfirm={() => void requests.create(() => endMeeting(call))}
       />
     {/if}
-    {@render waysOn(call.close?.code === 'meeting_ended')}
+    {@render waysOn(call, call.close?.code === 'meeting_ended')}
     {#if requests.error !== ''}<p class="failure" role="alert">{requests.error}</p>{/if}
   </Message>
 {:else if entry.step === 'missing'}
   <Message title={text.errors.MEETING_NOT_FOUND}><a class="button" href={ROOT}>{text.app.home}</a></Message>
 {:else if entry.hasEnded}
-  <Message title={text.errors.MEETING_ENDED} details={entry.preview?.name ?? ''}>{@render waysOn(true)}</Message>
+  <Message title={text.errors.MEETING_ENDED} details={entry.preview?.name ?? ''}>
+    {#if call}{@render waysOn(call, true)}{/if}
+  </Message>
 {:else if entry.step === 'choosing'}
   <ChoosePerson {entry} otherLabel={text.returning.joinAsOther} />
 {:else if entry.step === 'ready' && entry.preview?.needsAccount}
@@ -197,7 +205,18 @@
 {:else if needsSecret}
   {@render askForSecret()}
 {:else if entry.step === 'ready'}
-  <PreJoin {call} {api} {recap} preview={entry.preview} suggestedName={entry.name} onended={missed} />
+  <PreJoin
+    {meeting}
+    {devices}
+    {encryption}
+    {call}
+    {whenLoaded}
+    {api}
+    {recap}
+    preview={entry.preview}
+    suggestedName={entry.name}
+    onended={missed}
+  />
 {/if}
 
 <style>

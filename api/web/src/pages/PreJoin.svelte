@@ -12,8 +12,10 @@
   import Preview from '../devices/Preview.svelte';
   import type { SettingsTab } from '../devices/settings-tab';
   import type SettingsDialog from '../devices/SettingsDialog.svelte';
+  import type { DeviceSetup } from '../devices/setup';
   import { brand } from '../features/branding/brand.svelte';
   import LegalLinks from '../features/branding/LegalLinks.svelte';
+  import type { EncryptionState } from '../features/encryption/encryption.svelte';
   import EncryptionNotice from '../features/encryption/EncryptionNotice.svelte';
   import MeetingFacts from '../features/meetings/MeetingFacts.svelte';
   import JoinNotice from '../features/recordings/JoinNotice.svelte';
@@ -23,7 +25,12 @@
   import Logo from '../ui/Logo.svelte';
 
   interface Props {
-    call: Call;
+    meeting: string;
+    devices: DeviceSetup;
+    encryption: EncryptionState;
+    /** Undefined until the call's code has loaded. */
+    call: Call | undefined;
+    whenLoaded: Promise<Call>;
     api: Api;
     preview: MeetingPreview | undefined;
     /** The URL of the meeting's recap. */
@@ -33,12 +40,12 @@
     onended: () => void;
   }
 
-  let { call, api, preview, recap, suggestedName, onended }: Props = $props();
+  let { meeting, devices, encryption, call, whenLoaded, api, preview, recap, suggestedName, onended }: Props = $props();
 
   /** A meeting name with more characters than this gets a smaller font. */
   const LONG_NAME = 40;
 
-  const media = $derived(call.devices.media);
+  const { media } = $derived(devices);
   // svelte-ignore state_referenced_locally
   let name = $state(suggestedName);
   let password = $state('');
@@ -48,9 +55,11 @@
   let silent = $state(false);
   /** The open settings dialog, whose code is loaded on demand. */
   let settings = $state.raw<{ Dialog: typeof SettingsDialog; tab: SettingsTab } | undefined>();
-  const joining = $derived(call.phase === 'joining');
+  /** The user has clicked "Join" before the call's code has loaded. */
+  let isEarly = $state(false);
+  const joining = $derived(isEarly || call?.phase === 'joining');
   /** Waiting for admission, or for the meeting to start. */
-  const isWaiting = $derived(joining && call.waitingFor !== undefined);
+  const isWaiting = $derived(joining && call?.waitingFor !== undefined);
   const listenOnly = $derived(media.camera === undefined && media.microphone === undefined && !media.opening);
 
   let nameField: HTMLInputElement | undefined = $state();
@@ -75,14 +84,19 @@
     error = '';
     const displayName = name.trim() === '' ? text.profile.guest : name.trim();
     try {
-      await call.join(displayName, needsPassword ? password : undefined);
+      isEarly = call === undefined;
+      const loaded = call ?? (await whenLoaded);
+      // Let `JoinNotice` pass the user's consent to a call that has only just loaded.
+      if (isEarly) await tick();
+      isEarly = false;
+      await loaded.join(displayName, needsPassword ? password : undefined);
       savePrefs({ name: name.trim() });
     } catch (cause) {
       const { code } = cause as Partial<PlenaryError>;
       if (code?.toUpperCase() === 'MEETING_ENDED') onended();
       const wrongPassword = code === 'INVALID_MEETING_PASSWORD';
       if (wrongPassword && password === '') error = text.prejoin.passwordNeeded;
-      else error = code === 'ACCESS_DENIED' && call.waitingFor === 'host' ? text.prejoin.denied : errorMessage(cause);
+      else error = code === 'ACCESS_DENIED' && call?.waitingFor === 'host' ? text.prejoin.denied : errorMessage(cause);
       needsPassword ||= wrongPassword;
       await tick();
       if (wrongPassword) passwordField?.focus();
@@ -93,7 +107,7 @@
   }
 
   async function startMeeting(): Promise<void> {
-    await call.moderation.startMeeting().catch((cause: unknown) => (error = errorMessage(cause)));
+    await call?.moderation.startMeeting().catch((cause: unknown) => (error = errorMessage(cause)));
   }
 
   async function openSettings(tab: SettingsTab): Promise<void> {
@@ -129,7 +143,7 @@
   <main>
     <section class="preview" aria-label={text.prejoin.preview}>
       <Preview
-        devices={call.devices}
+        {devices}
         {name}
         ontogglemic={toggleMic}
         ontogglecamera={toggleCamera}
@@ -187,9 +201,9 @@
             {text.prejoin.invitedSignIn}
           </a>{/if}
       {/if}
-      {#if !joining}<EncryptionNotice encryption={call.encryption} isSetUp={preview?.e2ee !== false} />{/if}
-      <JoinNotice recordings={call.recordings} meeting={call.meeting.id} {api} />
-      {#if isWaiting}
+      {#if !joining}<EncryptionNotice {encryption} isSetUp={preview?.e2ee !== false} />{/if}
+      <JoinNotice recordings={call?.recordings} {meeting} {api} />
+      {#if call && isWaiting}
         <div role="status" data-testid="waiting">
           <h1 bind:this={waitingHeading} tabindex="-1">
             {call.waitingFor === 'host'
@@ -225,11 +239,7 @@
     </form>
   </main>
   <LegalLinks />
-  {#if settings}<settings.Dialog
-      devices={call.devices}
-      tab={settings.tab}
-      onclose={() => (settings = undefined)}
-    />{/if}
+  {#if settings}<settings.Dialog {devices} tab={settings.tab} onclose={() => (settings = undefined)} />{/if}
 </div>
 
 <style>

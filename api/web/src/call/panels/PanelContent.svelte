@@ -4,7 +4,6 @@
 
   import { CAPTIONS } from '../../features/captions/captions.svelte';
   import { CHAT } from '../../features/chat/chat.svelte';
-  import ChatPanel from '../../features/chat/ChatPanel.svelte';
   import PeoplePanel from '../../features/participants/PeoplePanel.svelte';
   import { text } from '../../text';
   import type { Call } from '../call.svelte';
@@ -30,11 +29,11 @@
   <PeoplePanel {moderation} {roster} {permissions} link={call.link}>
     {#snippet menu(member)}<ParticipantMenu {call} {member} />{/snippet}
   </PeoplePanel>
-{:else if call.openPanel === CHAT}
-  <ChatPanel {chat} {breakouts} {roster} {permissions} />
 {:else}
-  {#await loadOtherPanels() then { ActivitiesPanel, BreakoutsPanel, CaptionsPanel, HostPanel }}
-    {#if call.openPanel === CAPTIONS}
+  {#await loadOtherPanels() then { ActivitiesPanel, BreakoutsPanel, CaptionsPanel, ChatPanel, HostPanel }}
+    {#if call.openPanel === CHAT}
+      <ChatPanel {chat} {breakouts} {roster} {permissions} />
+    {:else if call.openPanel === CAPTIONS}
       <CaptionsPanel {captions} {roster} {permissions} {notices} isConnected={call.phase === 'live'} />
     {:else if call.openPanel === 'activities'}
       <ActivitiesPanel {polls} {questions} {roster} {permissions} {notices} bind:tab={call.activityTab} />

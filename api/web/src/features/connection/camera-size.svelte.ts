@@ -1,5 +1,5 @@
 // The size in which the camera is opened: the user's choice, within the operator's limit.
-import { cameraConstraints, type CameraQuality, type Meeting } from '@plenary/client';
+import { cameraConstraints, type CameraQuality } from '@plenary/client';
 
 import type { LocalMedia } from '../../devices/media.svelte';
 import { loadPrefs, savePrefs } from '../../devices/prefs';
@@ -9,13 +9,8 @@ export class CameraSize {
   /** The operator's limit, which the node tells on joining. */
   maxHeight = $state(Infinity);
 
-  constructor(
-    meeting: Meeting,
-    private readonly media: LocalMedia,
-  ) {
+  constructor(private readonly media: LocalMedia) {
     this.#apply();
-    // A restart would interrupt the video, so an open camera keeps its size, and the library scales it down.
-    meeting.on('joined', () => (this.maxHeight = meeting.maxVideoHeight));
   }
 
   choose(choice: CameraQuality): void {

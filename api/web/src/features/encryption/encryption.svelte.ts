@@ -15,9 +15,15 @@ export class EncryptionState {
   readonly strangers = $derived([...this.peers].filter(([, state]) => state === 'other-secret').map(([id]) => id));
   /** Several people have another secret, and nobody has ours. */
   readonly isOursWrong = $derived(this.strangers.length > 1 && ![...this.peers.values()].includes('secure'));
+  #meeting: Meeting | undefined;
 
-  constructor(private readonly meeting: Meeting) {
-    this.secret = loadSecret(meeting.id);
+  constructor(private readonly meetingId: string) {
+    this.secret = loadSecret(meetingId);
+  }
+
+  /** Follows the key exchange, once the call's code has loaded. */
+  follow(meeting: Meeting): void {
+    this.#meeting = meeting;
     meeting.on('encryption', ({ code, peers }) => ([this.code, this.peers] = [code, peers]));
   }
 
@@ -33,23 +39,23 @@ export class EncryptionState {
 
   /** The secret to join with. It is stored again, in case the user has told the page to forget another person. */
   secretForJoin(): MeetingSecret | undefined {
-    if (this.secret !== undefined) saveSecret(this.meeting.id, this.secret);
+    if (this.secret !== undefined) saveSecret(this.meetingId, this.secret);
     return this.secret;
   }
 
   /** Sets or removes the secret. */
   use(secret: MeetingSecret | undefined): void {
-    if (secret === undefined) forgetSecret(this.meeting.id);
-    else saveSecret(this.meeting.id, secret);
+    if (secret === undefined) forgetSecret(this.meetingId);
+    else saveSecret(this.meetingId, secret);
     // After a join, the chat holds messages that were decrypted with the old secret.
-    if (this.meeting.encryption !== undefined) location.reload();
+    if (this.#meeting?.encryption !== undefined) location.reload();
     else [this.secret, this.isChanging] = [secret, false];
   }
 
   /** Leaves the call, and asks for another secret. */
   change(): void {
     this.isChanging = true;
-    if (this.meeting.phase !== 'idle') void this.meeting.leave();
+    if (this.#meeting !== undefined && this.#meeting.phase !== 'idle') void this.#meeting.leave();
   }
 }
 

@@ -7,7 +7,7 @@
   import { text } from '../../text';
   import type { RecordingState } from './recordings.svelte';
 
-  let { recordings, meeting, api }: { recordings: RecordingState; meeting: string; api: Api } = $props();
+  let { recordings, meeting, api }: { recordings: RecordingState | undefined; meeting: string; api: Api } = $props();
 
   /** The interval for checking whether a recording has started in the meantime. */
   const EVERY_MS = 15_000;
@@ -20,7 +20,7 @@
   let choice = $state(loadConsent(id));
 
   // If the user makes no choice here, they are asked for consent in the meeting.
-  $effect(() => recordings.prepareAnswer(notice?.consentNeeded === true ? choice : undefined));
+  $effect(() => recordings?.prepareAnswer(notice?.consentNeeded === true ? choice : undefined));
 
   onMount(() => {
     const look = async (): Promise<void> => {

@@ -1,0 +1,4 @@
+// The code of the call, which a meeting's page loads while it shows the preview.
+export { Call } from '../call/call.svelte';
+export { installDebug } from '../call/debug';
+export { default as CallView } from './CallView.svelte';
