@@ -11,7 +11,12 @@ import { startCluster, startNode } from '../lib/process.mjs';
 /** @typedef {import('playwright-core').Page} Page */
 
 const FRAME_RATE = 5;
-const LARGE = { devices: false, viewport: { width: 1920, height: 1080 }, scale: 2 };
+/** The page takes its screen to have 7680×4320 pixels, so even one tile of three is large. Drawing that many would be slow. */
+const LARGE = {
+  devices: false,
+  viewport: { width: 1280, height: 720 },
+  prepare: (/** @type {Page} */ page) => page.addInitScript(() => Object.defineProperty(window, 'devicePixelRatio', { value: 6 })),
+};
 const SMALL = { devices: false, viewport: { width: 640, height: 480 }, scale: 0.5 };
 
 let cluster;
