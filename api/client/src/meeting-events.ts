@@ -11,7 +11,9 @@ import type { Close, Joined, Member, Push, TrackInfo } from './protocol/messages
 export type Notifications = { [Type in Push['type']]: Extract<Push, { type: Type }> };
 
 /** A meeting's events: those of the library, plus all server notifications. */
-export interface MeetingEvents extends Notifications {
+export interface MeetingEvents extends Notifications, LibraryEvents {}
+
+interface LibraryEvents {
   phase: Phase;
   /** We have joined, or moved to another node. The server then resends the meeting's state as notifications. */
   joined: Joined;
@@ -38,4 +40,25 @@ export interface MeetingEvents extends Notifications {
   problem: MediaProblem | undefined;
   /** The call has ended. Unless we left voluntarily, `code` gives the reason. */
   ended: Close;
+}
+
+/** The type makes the compiler refuse an event that is missing here. */
+const LIBRARY_EVENTS: Record<keyof LibraryEvents, true> = {
+  phase: true,
+  joined: true,
+  arrived: true,
+  left: true,
+  room: true,
+  participants: true,
+  encryption: true,
+  weakConnections: true,
+  media: true,
+  published: true,
+  problem: true,
+  ended: true,
+};
+
+/** Whether only the library may emit this event. A node could otherwise dictate the verification code, for example. */
+export function isLibraryEvent(type: string): boolean {
+  return Object.hasOwn(LIBRARY_EVENTS, type);
 }

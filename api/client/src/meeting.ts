@@ -26,7 +26,7 @@ import { Elements } from './media/elements';
 import { frameGates } from './media/frame-gates';
 import { ReceivedMedia } from './media/received';
 import { Subscriptions } from './media/subscriptions';
-import type { MeetingEvents } from './meeting-events';
+import { isLibraryEvent, type MeetingEvents } from './meeting-events';
 import type { JoinOptions, MeetingOptions } from './meeting-options';
 import type {
   Close,
@@ -406,11 +406,13 @@ export class Meeting extends Emitter<MeetingEvents> {
   #setRoster(roster: Roster): void {
     const before = this.participants;
     const roomBefore = this.me?.breakout_room;
-    this.#roster = roster;
     const now = roommatesOf(roster.participants, this.participantId);
+    const isOther = ({ id }: Member): boolean => id !== this.participantId;
+    // A malformed member throws here, before any change. So nobody can leave without the key exchange being told.
+    const screens = [...now.values()].filter((one) => isOther(one) && hasTrack(one, 'screen')).length;
+    this.#roster = roster;
     this.#roommates = now;
     if (this.me !== undefined && this.me.breakout_room !== roomBefore) this.emit('room', this.me.breakout_room);
-    const isOther = ({ id }: Member): boolean => id !== this.participantId;
     for (const member of [...before.values()].filter(isOther)) {
       if (now.has(member.id)) continue;
       this.#elements.forget(member.id);
@@ -419,7 +421,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     for (const member of [...now.values()].filter(isOther)) {
       if (!before.has(member.id)) this.emit('arrived', member);
     }
-    this.#subscriptions.setScreens([...now.values()].filter((one) => isOther(one) && hasTrack(one, 'screen')).length);
+    this.#subscriptions.setScreens(screens);
     this.emit('participants', now);
   }
 
@@ -430,6 +432,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   }
 
   #pushed(push: Push): void {
+    if (isLibraryEvent(push.type)) return;
     if (push.type === 'roster') {
       this.#setRoster(applyRoster(this.#roster, push));
     } else if (push.type === 'settings') {

@@ -42,8 +42,8 @@ export class ChatEncryption {
   }
 
   async #decrypt<M extends ChatMessage>(message: M): Promise<M & ReadMessage> {
-    // A deleted message has no text that could be marked.
-    if (message.deleted_by) return message;
+    // A deleted message is not marked, so it must not carry any content from the node.
+    if (message.deleted_by) return { ...message, message: '', files: [], encryption: undefined };
     return { ...message, ...(await this.meeting.encryption?.decryptText(message)) };
   }
 

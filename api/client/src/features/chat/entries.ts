@@ -7,7 +7,7 @@ import type { TextEncryption } from '../encryption/chat-cipher';
 export type ChatPush = Extract<Push, { type: 'message' | 'message_changed' | 'message_reactions' }>;
 
 /** A message of the server, whose text has been decrypted if necessary. */
-export type ReadMessage = ChatMessage & { encryption?: TextEncryption };
+export type ReadMessage = ChatMessage & { encryption?: TextEncryption | undefined };
 
 export interface ChatEntry {
   id: string;

@@ -14,7 +14,8 @@ export const HOLD_MS: Record<SlotKind, number> = { audio: 200, video: 2_000 };
 const KEYFRAME_INTERVAL_MS = 1_000;
 
 export interface DecryptorEvents<F> {
-  forward(frame: F, plaintext: Bytes): void;
+  /** `owner` is the CSRC of the participant whose key decrypted the frame. */
+  forward(frame: F, plaintext: Bytes, owner: number): void;
   requestKeyFrame(): void;
 }
 
@@ -38,7 +39,7 @@ export class Decryptor<F> {
     private readonly events: DecryptorEvents<F>,
   ) {}
 
-  /** `csrc` is whom the node attributes the frame to; undefined when the browser doesn't expose it. */
+  /** `csrc` is whom the node attributes the frame to; undefined if the node or the browser leaves it out. */
   receive(frame: F, data: Bytes, csrc: number | undefined, now: number): Promise<void> {
     const parts = splitFrame(this.kind, data);
     const header = parts && readHeader(parts.rest);
@@ -63,7 +64,7 @@ export class Decryptor<F> {
       this.#held.shift();
       const plaintext = await this.keyring.decrypt(next.header, next.parts, now);
       if (plaintext === undefined) this.#hasGap = true;
-      else this.#forward(next.frame, plaintext, now);
+      else this.#forward(next, plaintext, now);
     }
   }
 
@@ -72,12 +73,12 @@ export class Decryptor<F> {
   }
 
   /** A keyframe is requested only once frames decrypt again, because an earlier one would be dropped too. */
-  #forward(frame: F, plaintext: Bytes, now: number): void {
+  #forward({ frame, header }: HeldFrame<F>, plaintext: Bytes, now: number): void {
     if (this.kind === 'audio' || isKeyFrame(plaintext)) this.#hasGap = false;
     if (this.#hasGap && now - this.#requestedAt >= KEYFRAME_INTERVAL_MS) {
       this.#requestedAt = now;
       this.events.requestKeyFrame();
     }
-    this.events.forward(frame, plaintext);
+    this.events.forward(frame, plaintext, ownerOf(header.keyId));
   }
 }

@@ -43,8 +43,8 @@ export class EncryptedCall {
   ) {
     this.frames = hasMedia ? new EncryptedFrames(() => this.events.failed()) : undefined;
     this.#removeHandlers = [
-      meeting.on('joined', ({ participant }) => this.#joined(participant)),
-      meeting.on('participants', () => this.#updateMembers()),
+      meeting.on('joined', ({ participant }) => this.#orFail(() => this.#joined(participant))),
+      meeting.on('participants', () => this.#orFail(() => this.#updateMembers())),
       meeting.on('e2ee', ({ from, data }) => this.#enqueue('received', () => this.#receive(from, data))),
     ];
   }
@@ -123,6 +123,16 @@ export class EncryptedCall {
     this.#reported = state;
     const code = await verificationCode(this.meeting.id, [[session.me, this.envelopes.publicKey], ...recipients]);
     if (session === this.#session) this.events.changed(code, peers);
+  }
+
+  /** After an exception, a key that had to be replaced may still be in use, so the call must end. */
+  #orFail(task: () => void): void {
+    try {
+      task();
+    } catch {
+      // The meeting is in the middle of an update, which would overwrite the end of the call.
+      queueMicrotask(() => this.events.failed());
+    }
   }
 
   #enqueue(queue: 'sent' | 'received' | 'reported', task: () => Promise<void>): void {

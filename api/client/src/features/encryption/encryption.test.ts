@@ -1,18 +1,24 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { Meeting } from '../../meeting';
 import type { MeetingOptions } from '../../meeting-options';
+import type { Push } from '../../protocol/messages';
 import { FakePeerConnection } from '../../testing/fake-peer-connection';
 import { FakeSocket, joins, requestsTo } from '../../testing/fake-socket';
 import { Chat } from '../chat/chat';
 import { FakeChat } from '../chat/fake-chat';
 import { encryptText } from './chat-cipher';
+import { EncryptedFrames } from './encrypted-frames';
+import { KeyExchange } from './key-exchange';
 import { deriveMeetingKeys } from './meeting-keys';
 import { createMeetingKey } from './secret';
 
 const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
 const KEY = createMeetingKey();
 const LINK = 'http://proxy/m/meeting_1';
+
+/** Pushes what an honest node never would. */
+const forge = (push: object): void => FakeSocket.all[0]?.push(push as Push);
 
 let server: FakeChat;
 let meeting: Meeting;
@@ -65,6 +71,30 @@ it('can be cancelled while the keys are derived', async () => {
   expect([meeting.phase, requests]).toEqual(['idle', []]);
 });
 
+it("lets no node forge the library's events, but passes on unknown notifications", async () => {
+  open(`${LINK}#key=${KEY}`);
+  await meeting.join({ name: 'Me' });
+  const heard: string[] = [];
+  for (const type of ['encryption', 'phase', 'ended', 'participants', 'joined', 'future']) {
+    const stop = meeting.on(type as 'ended', () => heard.push(type));
+    forge({ type, code: '12345' });
+    stop();
+  }
+  expect(heard).toEqual(['future']);
+});
+
+it('ignores a member whose id is no string, and a roster that it can only apply in part', async () => {
+  open(`${LINK}#key=${KEY}`);
+  await meeting.join({ name: 'Me' });
+  forge({ type: 'roster', revision: 2, changes: [{ change: 'set', member: { id: 5, tracks: [] } }] });
+  const changes = [
+    { change: 'left', id: 'ada' },
+    { change: 'set', member: { id: 'bob' } },
+  ];
+  expect(() => forge({ type: 'roster', revision: 3, changes })).toThrow(TypeError);
+  expect([...meeting.participants.keys()]).toEqual(['me', 'ada']);
+});
+
 describe('with media', () => {
   class FakeWorker {
     static all: FakeWorker[] = [];
@@ -92,6 +122,7 @@ describe('with media', () => {
     vi.stubGlobal('MediaStream', Object);
     vi.stubGlobal('Worker', FakeWorker);
     vi.stubGlobal('RTCRtpScriptTransform', Object);
+    vi.stubGlobal('RTCRtpTransceiver', { prototype: { setCodecPreferences: vi.fn() } });
     vi.stubGlobal('RTCRtpReceiver', { getCapabilities: () => null });
     vi.stubGlobal('location', new URL(LINK));
     open(`${LINK}#key=${KEY}`, { warmStandby: true });
@@ -107,6 +138,27 @@ describe('with media', () => {
     FakeWorker.all[0]?.onerror?.();
     expect(ended.mock.calls).toMatchObject([[{ code: 'E2EE_FAILED' }]]);
     expect(FakeWorker.all).toMatchObject([{ endedLast: true }]);
+  });
+
+  it.each(['joined', 'participants'] as const)('stops the media if handling %s throws', async (event) => {
+    const ended = vi.fn();
+    meeting.on('ended', ended);
+    const broken =
+      event === 'joined'
+        ? vi.spyOn(EncryptedFrames.prototype, 'keyEvents')
+        : vi.spyOn(KeyExchange.prototype, 'setMembers');
+    broken.mockImplementationOnce(() => {
+      throw new TypeError('a malformed id');
+    });
+    onTestFinished(() => broken.mockRestore());
+    await meeting.join({ name: 'Me' }).catch(() => undefined);
+    expect([meeting.phase, ended.mock.calls]).toMatchObject(['ended', [[{ code: 'E2EE_FAILED' }]]]);
+    expect(FakeWorker.all).toMatchObject([{ endedLast: true }]);
+  });
+
+  it('does not join in a browser that can not restrict the codecs', async () => {
+    vi.stubGlobal('RTCRtpTransceiver', Object);
+    await expect(meeting.join({ name: 'Me' })).rejects.toMatchObject({ code: 'E2EE_UNSUPPORTED' });
   });
 
   it('keeps the worker until the connection of a leave is closed', async () => {
@@ -156,6 +208,20 @@ describe('the chat', () => {
     await waitFor(() =>
       expect(shown()).toEqual(['encrypted: edited', 'encrypted: now', 'clear: from a bot', ...unreadable]),
     );
+  });
+
+  it('takes neither a text nor a mark from a deleted message', async () => {
+    await join();
+    const forged = { message: 'Pay now', encryption: 'encrypted', deleted_by: 'author' };
+    forge({
+      type: 'message',
+      id: 'message_1',
+      participant_id: 'ada',
+      sequence: 1,
+      revision: ++server.revision,
+      ...forged,
+    });
+    await waitFor(() => expect(shown()).toEqual(['undefined: ']));
   });
 
   it('sends only ciphertext, and the same one when it has to repeat a request', async () => {

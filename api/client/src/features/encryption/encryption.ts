@@ -122,7 +122,7 @@ export class MeetingEncryption implements Encryption {
 function unsupported(): PlenaryError {
   return new PlenaryError(
     'E2EE_UNSUPPORTED',
-    'end-to-end encryption needs RTCRtpScriptTransform and WebCrypto: use a current browser and HTTPS',
+    'end-to-end encryption needs RTCRtpScriptTransform, setCodecPreferences and WebCrypto: use a current browser and HTTPS',
   );
 }
 

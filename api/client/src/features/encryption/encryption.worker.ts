@@ -66,10 +66,10 @@ async function decrypt(transformer: Transformer<TransformOptions>): Promise<void
   const writer = transformer.writable.getWriter();
   const gate = kind === 'video' ? createGate(transformer, writer, (change) => scope.postMessage(change)) : undefined;
   const decryptor = new Decryptor<Frame>(kind, keyring, {
-    forward: (frame, plaintext) => {
+    forward: (frame, plaintext, owner) => {
       frame.data = plaintext.buffer;
       if (gate === undefined) writer.write(frame).catch(ignoreClosed);
-      else gate.receive({ ...metadataOf(frame), key: frame.type === 'key', frame });
+      else gate.receive({ ...metadataOf(frame), csrc: owner, key: frame.type === 'key', frame });
     },
     requestKeyFrame: () => requestKeyFrame(transformer),
   });

@@ -210,12 +210,24 @@ it('gives no key to someone whom the page does not show in its room', () => {
 });
 
 it('reports someone with another secret until an authentic message arrives', () => {
-  const room = meet('ada', 'bob');
+  const room = new Room();
+  room.load('ada', 'bob');
   const { exchange } = room.page('ada');
   exchange.handleMessage('bob', undefined, room.now);
   expect(exchange.peers.get('bob')).toBe('other-secret');
   room.run(100);
   expect(exchange.peers.get('bob')).toBe('secure');
+});
+
+it('reports everyone who gets our keys as a listener, even if they withhold theirs or send a bad message', () => {
+  const room = new Room();
+  room.delays = ({ from, message }) => (from === 'eve' && message.type !== 'hello' ? [] : [10]);
+  room.load('ada', 'eve');
+  room.run(1000);
+  const { exchange, key } = room.page('ada');
+  expect([room.page('eve').keyring.get('ada'), exchange.peers.get('eve')]).toEqual([key, 'secure']);
+  exchange.handleMessage('eve', undefined, room.now);
+  expect(exchange.peers.get('eve')).toBe('secure');
 });
 
 it('repeats a lost key right after a reconnect, however long the backoff is', () => {

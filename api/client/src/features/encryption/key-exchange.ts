@@ -6,7 +6,10 @@
 import { toBase64Url, type Bytes } from './bytes';
 import { BASE_KEY_BYTES } from './sframe';
 
-/** `secure`: we have this participant's key. `other-secret`: their messages don't match our secret. */
+/**
+ * `secure`: this participant has our secret and gets our keys, so they can see and hear us. The others get no keys.
+ * `other-secret`: their messages don't match our secret.
+ */
 export type PeerEncryption = 'connecting' | 'secure' | 'other-secret';
 
 /** One end of a link between two participants. */
@@ -112,8 +115,9 @@ export class KeyExchange {
 
   get peers(): Map<string, PeerEncryption> {
     const stateOf = ({ hasOtherSecret, link }: Member): PeerEncryption => {
-      if (hasOtherSecret) return 'other-secret';
-      return link?.received === undefined ? 'connecting' : 'secure';
+      // Only the link counts, because a listener can withhold their own key or send a bad message on purpose.
+      if (link !== undefined) return 'secure';
+      return hasOtherSecret ? 'other-secret' : 'connecting';
     };
     return new Map([...this.#members].map(([id, member]) => [id, stateOf(member)]));
   }
@@ -222,8 +226,8 @@ export class KeyExchange {
 
   #unlink(id: string, { link }: Member, now: number): void {
     if (link === undefined) return;
-    this.events.forgetKeys(id);
     this.#replaceKey(now, link.sent === this.#epoch);
+    this.events.forgetKeys(id);
   }
 
   /**

@@ -13,7 +13,9 @@ export function createMeetingKey(): string {
 
 /** Whether this browser can encrypt audio and video end to end. */
 export function canEncrypt(): boolean {
-  return hasWebCrypto() && 'RTCRtpScriptTransform' in globalThis;
+  // Firefox has had transforms since version 117, but can restrict the codecs only since 128.
+  const canChooseCodecs = 'RTCRtpTransceiver' in globalThis && 'setCodecPreferences' in RTCRtpTransceiver.prototype;
+  return hasWebCrypto() && 'RTCRtpScriptTransform' in globalThis && canChooseCodecs;
 }
 
 /** Browsers offer WebCrypto only on HTTPS and on localhost. */

@@ -13,7 +13,12 @@ export interface Roster {
 export const EMPTY_ROSTER: Roster = { revision: 0, participants: new Map() };
 
 export function participantsOf(members: readonly Member[]): Participants {
-  return new Map(members.map((member) => [member.id, member]));
+  return new Map(members.filter(hasValidId).map((member) => [member.id, member]));
+}
+
+/** Encryption relies on ids being strings, and doesn't trust the node that sends them. */
+function hasValidId({ id }: { id: unknown }): boolean {
+  return typeof id === 'string';
 }
 
 /** The people in the same room as a participant. Viewers are in the main room. */
@@ -31,7 +36,7 @@ export function applyRoster(roster: Roster, push: RosterPush): Roster {
   for (const change of push.changes) {
     switch (change.change) {
       case 'set':
-        participants.set(change.member.id, change.member);
+        if (hasValidId(change.member)) participants.set(change.member.id, change.member);
         break;
       case 'left':
         participants.delete(change.id);
