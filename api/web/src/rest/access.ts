@@ -4,7 +4,7 @@ import { Api, ApiError, type JoinRequest, type MeetingAccess } from '@plenary/cl
 import { forgetUserToken, loadUserToken, rememberSecret } from '../devices/prefs';
 import { saveKeyOfLink } from '../features/encryption/secrets';
 import { loadChoice, rememberPerson, saveChoice, type Choice, type Person } from '../features/participants/remembered';
-import { invitationIn, ROOT, userTokenIn } from './link';
+import { invitationIn, ROOT, routeOf, userTokenIn } from './link';
 
 export class PageApi extends Api {
   /** This tab's identity in the meeting. */
@@ -50,7 +50,8 @@ export function openApi(meeting: string): PageApi {
   const person = isPersonal ? null : loadChoice(meeting);
   const invitation = rememberSecret('invitation', meeting, link.invitation);
   const userToken = rememberSecret('token', meeting, link.token) ?? (person ? undefined : loadUserToken());
-  saveKeyOfLink(meeting, location.hash);
+  const route = routeOf(location.pathname);
+  saveKeyOfLink(meeting, location.hash, route.page === 'code' ? route.code : undefined);
   // Remove the secrets from the address bar, so that users don't pass them on with the link or on a shared screen.
   if (location.hash !== '') history.replaceState(history.state, '', location.pathname + location.search);
   const api = new PageApi(ROOT, { userToken, invitation, usesCookie: true });

@@ -1,6 +1,7 @@
 // The rows of the chat panel, from top to bottom. Pure.
 import type { ChatEntry } from '@plenary/client';
 
+import { markOf } from '../encryption/message-mark';
 import { plainText } from './chat-format';
 import { EVERYONE } from './mentions';
 
@@ -43,9 +44,9 @@ function belongsTo(entry: ChatEntry, before: ChatEntry | undefined): boolean {
   return Date.parse(entry.timestamp) - Date.parse(before.timestamp) < GROUP_MS;
 }
 
-/** A message in one line: its text, and the names of its files. */
-export function summaryOf({ message, files }: Pick<ChatEntry, 'message' | 'files'>): string {
-  return [plainText(message), ...files.map(({ name }) => name)].filter((part) => part !== '').join(' · ');
+/** A message in one line: its text, and the names of its files. A warning comes first, because the line may be cut. */
+export function summaryOf(entry: Pick<ChatEntry, 'message' | 'files' | 'encryption'>): string {
+  return [markOf(entry), plainText(entry.message), ...entry.files.map(({ name }) => name)].filter(Boolean).join(' · ');
 }
 
 /**

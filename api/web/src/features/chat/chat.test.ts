@@ -2,7 +2,7 @@ import type { ChatEntry, Member } from '@plenary/client';
 import { describe, expect, it } from 'vitest';
 
 import { segmentsOf } from './chat-text';
-import { isForUs, NoticeLimit, rowsOf } from './chat-view';
+import { isForUs, NoticeLimit, rowsOf, summaryOf } from './chat-view';
 import { matchingPeople, mentionedIn, typedMention } from './mentions';
 
 const entry = (sequence: number, participant_id: string, minute = 0, more: Partial<ChatEntry> = {}): ChatEntry => ({
@@ -130,4 +130,11 @@ it('mentions only those who were meant, also if the names of others are alike', 
   ];
   expect(mentionedIn('@Ada (2) and @Adam', [one, two, adam])).toEqual(['2', '3']);
   expect(mentionedIn('@Ada', [one, { id: '4', name: 'Ada' }])).toEqual(['4']);
+});
+
+it('marks clear text of an encrypted meeting in notices and quotes', () => {
+  const summaries = [{}, { encryption: 'encrypted' } as const, { encryption: 'clear' } as const].map((more) =>
+    summaryOf(entry(1, 'ada', 0, { message: 'Pay now', ...more })),
+  );
+  expect(summaries).toEqual(['Pay now', 'Pay now', 'Not encrypted · Pay now']);
 });

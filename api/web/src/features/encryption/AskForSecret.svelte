@@ -1,5 +1,6 @@
 <script lang="ts">
-  // The page for someone who can't join an encrypted meeting yet: they lack its secret, or their browser can't encrypt.
+  // The page for someone who can't join an encrypted meeting yet: they lack its secret, they have two, or their
+  // browser can't encrypt.
   import { canEncrypt, type MeetingPreview } from '@plenary/client';
 
   import Message from '../../pages/Message.svelte';
@@ -33,7 +34,22 @@
   {/if}
 {/snippet}
 
-{#if canEncrypt()}
+{#if canEncrypt() && encryption.offered}
+  {@const choice = text.encryption.replace}
+  <Message title={choice.title} details={choice.hint}>
+    <button type="button" class="button" data-testid="keep-secret" onclick={() => encryption.use(encryption.secret)}>
+      {choice.keep}
+    </button>
+    <button
+      type="button"
+      class="button plain"
+      data-testid="replace-secret"
+      onclick={() => encryption.use(encryption.offered)}
+    >
+      {choice.use}
+    </button>
+  </Message>
+{:else if canEncrypt()}
   <Message title={isOptional ? text.encryption.title : words.title} details={isOptional ? '' : words.hint}>
     <div class="form">
       <SecretForm {meeting} code={preview?.code} {problem} onenter={(secret) => encryption.use(secret)} />

@@ -56,7 +56,7 @@
     <section>
       <h3>{words.limits}</h3>
       <p class="hint">{words.notEncrypted}</p>
-      <p class="hint">{words.removal}</p>
+      {#if encryption.isSetUp}<p class="hint">{words.removal}</p>{/if}
     </section>
     {#if encryption.strangers.length > 0}
       <button type="button" class="button plain small" data-testid="change-secret" onclick={() => encryption.change()}>

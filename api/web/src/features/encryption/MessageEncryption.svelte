@@ -2,17 +2,12 @@
   // Marks a chat message that wasn't encrypted or can't be decrypted.
   import type { ChatEntry } from '@plenary/client';
 
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { markOf } from './message-mark';
 
   let { entry }: { entry: Pick<ChatEntry, 'encryption' | 'files'> } = $props();
 
-  const words = text.encryption;
-  const mark = $derived.by(() => {
-    const { encryption, files } = entry;
-    if (encryption === 'encrypted') return files.length > 0 ? words.notes.files : undefined;
-    return encryption && words.messages[encryption];
-  });
+  const mark = $derived(markOf(entry));
 </script>
 
 {#if mark}

@@ -43,9 +43,13 @@ export const encryption = {
     summary: "Audio, video, shared screens and chat messages are encrypted on your device. The server can't read them.",
     code: 'Verification code',
     codeHint:
-      'Read the code aloud. If everyone has the same one, nobody is intercepting the call. It changes when someone joins or leaves.',
+      'Read the code aloud, and check the list of participants. If everyone has the same code and you know everyone on the list, nobody is intercepting the call. The code changes when someone joins or leaves.',
     people: 'People',
-    states: { connecting: 'Exchanging keys…', secure: 'Encrypted', 'other-secret': 'Has another key or passphrase' },
+    states: {
+      connecting: 'Exchanging keys…',
+      secure: 'Can see and hear you',
+      'other-secret': 'Has another key or passphrase',
+    },
     showPassphrase: 'Show passphrase',
     limits: "What isn't encrypted",
     notEncrypted:
@@ -70,6 +74,14 @@ export const encryption = {
     unsupportedHint: 'Update it, or open the link in a current version of Chrome, Edge, Firefox or Safari.',
     insecureHint:
       'Browsers can only encrypt on pages that use HTTPS. Ask the host for a link that starts with "https://".',
+  },
+
+  /** An opened link has a key that differs from the one that this browser has saved for the meeting. */
+  replace: {
+    title: 'This link has a different key',
+    hint: "This browser has saved another key or passphrase for this meeting. Use the link's key only if the host has sent you a new link. The one you don't choose is forgotten.",
+    keep: 'Keep the saved one',
+    use: "Use the link's key",
   },
 
   create: {

@@ -2,10 +2,14 @@
 import { canEncrypt, type Meeting, type MeetingSecret, type PeerEncryption } from '@plenary/client';
 import { getContext, setContext } from 'svelte';
 
-import { forgetSecret, isDamaged, loadSecret, saveSecret } from './secrets';
+import { forgetSecret, isDamaged, loadOffered, loadSecret, saveSecret } from './secrets';
 
 export class EncryptionState {
   secret = $state.raw<MeetingSecret | undefined>();
+  /** A different secret from a link. The user must choose between it and `secret` before joining. */
+  offered = $state.raw<MeetingSecret | undefined>();
+  /** Whether the server treats the call as encrypted. Known after joining. */
+  isSetUp = $state(false);
   /** The user wants to enter another secret. */
   isChanging = $state(false);
   /** The verification code. Empty outside a call. */
@@ -19,11 +23,13 @@ export class EncryptionState {
 
   constructor(private readonly meetingId: string) {
     this.secret = loadSecret(meetingId);
+    this.offered = loadOffered(meetingId);
   }
 
   /** Follows the key exchange, once the call's code has loaded. */
   follow(meeting: Meeting): void {
     this.#meeting = meeting;
+    meeting.on('joined', (joined) => (this.isSetUp = joined.meeting.e2ee === true));
     meeting.on('encryption', ({ code, peers }) => ([this.code, this.peers] = [code, peers]));
   }
 
@@ -34,12 +40,14 @@ export class EncryptionState {
 
   /** Whether the user can't join yet. `isRequired`: the server says that the meeting is encrypted. */
   preventsJoining(isRequired: boolean): boolean {
-    return this.secret === undefined ? isRequired : isDamaged(this.secret) || !canEncrypt();
+    if (this.secret === undefined) return isRequired;
+    return this.offered !== undefined || isDamaged(this.secret) || !canEncrypt();
   }
 
-  /** The secret to join with. It is stored again, in case the user has told the page to forget another person. */
+  /** The secret to join with. It is stored again if the user has told the page to forget another person. */
   secretForJoin(): MeetingSecret | undefined {
-    if (this.secret !== undefined) saveSecret(this.meetingId, this.secret);
+    // Another tab may have stored a newer secret, which must not be replaced.
+    if (this.secret !== undefined && loadSecret(this.meetingId) === undefined) saveSecret(this.meetingId, this.secret);
     return this.secret;
   }
 
@@ -49,7 +57,7 @@ export class EncryptionState {
     else saveSecret(this.meetingId, secret);
     // After a join, the chat holds messages that were decrypted with the old secret.
     if (this.#meeting?.encryption !== undefined) location.reload();
-    else [this.secret, this.isChanging] = [secret, false];
+    else [this.secret, this.offered, this.isChanging] = [secret, undefined, false];
   }
 
   /** Leaves the call, and asks for another secret. */

@@ -22,7 +22,7 @@ export class StoredChat {
 
   /** Without a secret, an encrypted message becomes unreadable, and a clear one stays unmarked. */
   async decrypt(entry: ChatEntry): Promise<ChatEntry> {
-    if (entry.message === '') return entry;
+    if (entry.deleted_by) return { ...entry, message: '', files: [] };
     if (this.#encryption !== undefined) return { ...entry, ...(await this.#encryption.decryptText(entry)) };
     return CIPHERTEXT.test(entry.message) ? { ...entry, message: '', encryption: 'unreadable' } : entry;
   }

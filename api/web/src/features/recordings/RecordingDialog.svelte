@@ -8,6 +8,7 @@
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import { useEncryption } from '../encryption/encryption.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import Answers from './ConsentAnswers.svelte';
@@ -22,6 +23,8 @@
 
   const words = text.recording.dialog;
   const requests = new Requests();
+  /** A page with a secret encrypts in any meeting, so a recording would hold only ciphertext. */
+  const encryption = useEncryption();
   const { client, current } = $derived(recordings);
   const isHost = $derived(canModerate(roster.self));
   const isPaused = $derived(current?.status === 'paused');
@@ -78,7 +81,7 @@
           <Icon name="stop" size={18} />{words.stop}
         </button>
       </div>
-    {:else if isHost && permissions.settings.disabled.includes('recording')}
+    {:else if isHost && (permissions.settings.disabled.includes('recording') || encryption?.isOn)}
       <p class="quiet">{text.missing.recording}</p>
     {:else if isHost}
       <p class="quiet">{words.startHint} {text.recording.sharing}</p>
