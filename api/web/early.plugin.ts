@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-import type { Plugin } from 'vite';
+import type { Plugin, Rolldown } from 'vite';
 
 const THEME = 'src/styles/theme.js';
 const LOAD = 'src/load.ts';
@@ -10,6 +10,18 @@ const LOAD = 'src/load.ts';
 const MAIN = /<script type="module"( crossorigin)? src="(\/(?:assets|src)\/[^"]+)"><\/script>/u;
 
 const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
+
+/** The modules of `load.ts`, which must run without `main.ts`, and those of the API documentation. */
+const NOT_MAIN =
+  /(?:\/src\/(?:load|text\/translation|devices\/prefs|docs)\.ts|\/docs\.html|preload-helper.*)$|rapidoc/u;
+
+/** Keeps the first load in one file. The bundler would split off all that a lazy page shares, which compresses worse. */
+export const firstLoad: Rolldown.CodeSplittingGroup = {
+  name: 'main',
+  tags: ['$initial'],
+  test: (id) => !NOT_MAIN.test(id),
+  includeDependenciesRecursively: false,
+};
 
 export const early: Plugin = {
   name: 'early',

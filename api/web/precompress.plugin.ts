@@ -7,13 +7,12 @@ import { brotliCompress, constants, gzip } from 'node:zlib';
 
 import type { Plugin } from 'vite';
 
-/** A smaller file fits into one packet anyway. */
-const MIN_BYTES = 1_024;
+/** Compression saves next to nothing in a smaller file. */
+const MIN_BYTES = 256;
 
-/** The highest quality, 11, takes twice as long and saves 2%. */
-const BROTLI_QUALITY = 10;
+const BROTLI_QUALITY = constants.BROTLI_MAX_QUALITY;
 
-/** For the 9 MB of the segmentation runtime, quality 10 would take ten times as long. */
+/** For the 9 MB of the segmentation runtime, the highest quality would take twenty times as long. */
 const MODEL_BROTLI_QUALITY = 6;
 
 const TEXT = /\.(?:js|css)$/u;

@@ -4,7 +4,7 @@ import { svelte } from '@sveltejs/vite-plugin-svelte';
 import type { Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
 
-import { early } from './early.plugin.ts';
+import { early, firstLoad } from './early.plugin.ts';
 import { excalidraw } from './excalidraw.plugin.ts';
 import { litert } from './litert.plugin.ts';
 import { languages } from './languages.plugin.ts';
@@ -42,7 +42,7 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     // The limit is in kB. Only lazily loaded chunks are this large, such as RapiDoc for /docs.
     chunkSizeWarningLimit: 1_200,
-    rollupOptions: { input: ['index.html', 'docs.html'] },
+    rollupOptions: { input: ['index.html', 'docs.html'], output: { codeSplitting: { groups: [firstLoad] } } },
   },
   test: {
     include: ['src/**/*.test.ts', '../client/src/**/*.test.ts'],
