@@ -40,10 +40,13 @@ const marksOf = (page) => page.evaluate(() => [...window.marks]);
 
 test('every page names the participant whose uplink loses packets, and nobody else', { timeout: 300_000 }, async (t) => {
   const [first, second] = shared.cluster.nodes;
-  const ada = await join(await visit(shared.browser, first.url, { prepare: recordMarks }), 'Ada');
-  const bob = await join(await visit(shared.browser, second.url, { prepare: recordMarks }), 'Bob');
-  // Cleo sends nothing, which is no weak connection.
-  const cleo = await join(await visit(shared.browser, first.url, { prepare: recordMarks, devices: false }), 'Cleo');
+  // Cleo sends nothing, which is no weak connection. All pages load before media takes the CPU time.
+  const cleo = await visit(shared.browser, first.url, { prepare: recordMarks, devices: false });
+  const ada = await visit(shared.browser, first.url, { prepare: recordMarks });
+  const bob = await visit(shared.browser, second.url, { prepare: recordMarks });
+  await join(cleo, 'Cleo');
+  await join(ada, 'Ada');
+  await join(bob, 'Bob');
   const pages = [ada, bob, cleo];
   await Promise.all(pages.map((page) => receivesMedia(page, 'each page', 10)));
 
