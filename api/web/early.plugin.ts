@@ -11,9 +11,9 @@ const MAIN = /<script type="module"( crossorigin)? src="(\/(?:assets|src)\/[^"]+
 
 const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
 
-/** The modules of `load.ts`, which must run without `main.ts`, and those of the API documentation. */
+/** The modules of `load.ts` and the translations, which run before `main.ts`, and those of the API documentation. */
 const NOT_MAIN =
-  /(?:\/src\/(?:load|text\/translation|devices\/prefs|docs)\.ts|\/docs\.html|preload-helper.*)$|rapidoc/u;
+  /(?:\/src\/(?:load|text\/(?:translation|format|locale)|devices\/prefs|docs)\.ts|\/docs\.html|preload-helper.*)$|rapidoc/u;
 
 /** Keeps the first load in one file. The bundler would split off all that a lazy page shares, which compresses worse. */
 export const firstLoad: Rolldown.CodeSplittingGroup = {

@@ -8,9 +8,9 @@ import { endMeeting, eventually, join, newPage, signedIn, visit } from './lib/br
 import { crowd } from './lib/crowd.mjs';
 import { drawnScreen } from './lib/devices.mjs';
 import { inspect } from './lib/inspect.mjs';
-import { ask, closePanel, hasFocus, knock, openPanel, personRow, pressShortcut, say, showsMessages, startPoll, vote } from './lib/panels.mjs';
+import { ask as askHosts, closePanel, hasFocus, knock, openPanel, personRow, pressShortcut, say, showsMessages, startPoll, vote } from './lib/panels.mjs';
 import { scaleFor } from './lib/pictures.mjs';
-import { post } from './lib/rest.mjs';
+import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 
 const POLL = { question: 'Which day?', options: ['Monday', 'Friday'] };
@@ -18,13 +18,13 @@ const POLL = { question: 'Which day?', options: ['Monday', 'Friday'] };
 const shared = useCluster(1);
 
 /** Creates a meeting, and opens its preview for Ada, the host. */
-async function openAsHost(settings, more = () => undefined) {
+async function openAsHost() {
   const [{ origin }] = shared.cluster.nodes;
   const { token } = await post(origin, '/api/auth/guest', { name: 'Ada' });
-  const { id } = await post(origin, '/api/meeting', { meeting_name: 'Planning', meeting_type: 'instant', guests_allowed: true, ...settings }, token);
-  const prepare = (page) => Promise.all([signedIn(token)(page), drawnScreen(page), more(page)]);
+  const { id } = await post(origin, '/api/meeting', { meeting_name: 'Planning', meeting_type: 'instant', guests_allowed: true }, token);
+  const prepare = (page) => Promise.all([signedIn(token)(page), drawnScreen(page)]);
   const url = `${origin}/m/${id}`;
-  return { id, url, origin, ada: await visit(shared.browser, url, { prepare, scale: scaleFor(1) }) };
+  return { id, url, origin, token, ada: await visit(shared.browser, url, { prepare, scale: scaleFor(1) }) };
 }
 
 /** Collects the problems of views. `look.atOpened` opens a menu or dialog, inspects it, and closes it. */
@@ -75,7 +75,7 @@ async function lookAtPanels(ada, bob, look) {
   await look(bob, 'poll-ballot');
   await vote(bob, POLL.question, 'Monday');
   await look(ada, 'poll-results');
-  await ask(bob, 'Will there be lunch?');
+  await askHosts(bob, 'Will there be lunch?');
   await ada.getByTestId('tab-questions').click();
   await ada.getByTestId('question').waitFor();
   await look(ada, 'questions');
@@ -87,25 +87,24 @@ async function lookAtPanels(ada, bob, look) {
   await Promise.all([ada, bob].map(closePanel));
 }
 
-test('axe-core finds no violation in the views of a meeting', async () => {
+test('axe-core finds no violation in the views of a meeting', async (t) => {
   const { look, problems } = inspector();
-  const { id, url, origin, ada } = await openAsHost();
+  const { id, url, origin, token, ada } = await openAsHost();
   await look(ada, 'preview');
   await join(ada, 'Ada');
   await ada.getByTestId('alone').waitFor();
   await look(ada, 'alone');
   const others = await crowd(id, { red: origin, green: origin });
+  t.after(() => others.close());
   await lookAtDialogs(ada, look);
 
-  await openPanel(ada, 'host');
-  await ada.getByRole('switch', { name: 'Waiting room' }).click();
-  await eventually('the waiting room is on', ada, () => document.querySelector('[data-testid=panel-host] [aria-busy=true]') === null);
+  await ask('PATCH', origin, `/api/meeting/${id}`, { body: { waiting_room_enabled: true }, token });
   const bob = await visit(shared.browser, url, { devices: false, scale: scaleFor(1) });
   await knock(bob, 'Bob');
   await look(bob, 'waiting');
   await openPanel(ada, 'people');
   await look(ada, 'waiting-room');
-  await ada.getByTestId('waiting-room').getByTestId('admit').click();
+  await ada.getByTestId('waiting-room').getByRole('button', { name: /^Admit/u }).first().click();
   await bob.getByTestId('call').waitFor();
   await lookAtPanels(ada, bob, look);
 
@@ -113,7 +112,6 @@ test('axe-core finds no violation in the views of a meeting', async () => {
   await bob.locator('[data-testid=tile][data-source=screen]').waitFor();
   await look(ada, 'sharing');
   await look(bob, 'shared-screen');
-  await others.close();
   await endMeeting(ada);
   await look(ada, 'ended');
   assert.deepEqual([...problems, ...ada.faults, ...bob.faults], []);

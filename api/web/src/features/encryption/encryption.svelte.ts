@@ -4,6 +4,8 @@ import { getContext, setContext } from 'svelte';
 
 import { forgetSecret, isDamaged, loadOffered, loadSecret, saveSecret } from './secrets';
 
+const NO_PEERS: ReadonlyMap<string, PeerEncryption> = new Map();
+
 export class EncryptionState {
   secret = $state.raw<MeetingSecret | undefined>();
   /** A different secret from a link. The user must choose between it and `secret` before joining. */
@@ -14,7 +16,7 @@ export class EncryptionState {
   isChanging = $state(false);
   /** The verification code. Empty outside a call. */
   code = $state('');
-  peers = $state.raw<ReadonlyMap<string, PeerEncryption>>(new Map());
+  peers = $state.raw(NO_PEERS);
   /** The participants who have another secret. */
   readonly strangers = $derived([...this.peers].filter(([, state]) => state === 'other-secret').map(([id]) => id));
   /** Several people have another secret, and nobody has ours. */

@@ -4,6 +4,8 @@ import { participantsOf, type Meeting, type WeakConnections } from '@plenary/cli
 import { text } from '../../text';
 import { DistinctNames, type Named } from './names';
 
+const NONE_WEAK: WeakConnections = new Map();
+
 export class Roster {
   /** The local participant's id. */
   selfId = $state<string | undefined>();
@@ -12,7 +14,7 @@ export class Roster {
   readonly self = $derived(this.participants.get(this.selfId ?? ''));
   /** The ids of the active speakers. */
   speakers = $state.raw<string[]>([]);
-  weakConnections = $state.raw<WeakConnections>(new Map());
+  weakConnections = $state.raw(NONE_WEAK);
   /** The number of viewers, who are not participants. */
   audience = $state(0);
   readonly #names = new DistinctNames();
