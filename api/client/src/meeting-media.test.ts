@@ -54,6 +54,63 @@ it('follows a request to move while the first offer is not answered yet, and sta
   expect([joins().length, meeting.phase]).toEqual([2, 'live']);
 });
 
+describe('tracks that change', () => {
+  const published = (node: number): unknown => requestsTo(node).findLast(({ type }) => type === 'publish');
+  const answer = (): void => FakeSocket.all.forEach((socket) => socket.answer());
+  const [microphone, blurred] = [trackOf('audio'), trackOf('video')];
+  /** Tracks have equal fields, so they are compared by identity. */
+  const sent = (index: number): unknown[] =>
+    FakePeerConnection.all[index]?.sent.map((track) => [microphone, blurred].indexOf(track as typeof blurred)) ?? [];
+  const change = async (): Promise<void> => {
+    await meeting.publish('camera', blurred);
+    await meeting.publish('microphone', microphone, { muted: true });
+    await meeting.unpublish('screen');
+  };
+  const tracks = [
+    { source: 'camera', muted: false },
+    { source: 'microphone', muted: true },
+  ];
+
+  beforeEach(async () => {
+    await meeting.publish('camera', trackOf('video'));
+    await meeting.publish('screen', trackOf('video'));
+  });
+
+  it('in the waiting room are sent after admission', async () => {
+    FakeSocket.slow = { 1: 'join' };
+    const joined = meeting.join({ name: 'Me' });
+    await waitFor(() => expect(joins()).toHaveLength(1));
+    FakeSocket.all[0]?.push({ type: 'waiting', for: 'host' });
+    expect(meeting.waitingFor).toBe('host');
+    await change();
+    answer();
+    await joined;
+    expect(sent(0)).toEqual([0, 1]);
+    await waitFor(() => expect(published(1)).toMatchObject({ tracks }));
+  });
+
+  it.each(['reconnect', 'move'])('during a %s reach both connections', async (reason) => {
+    await meeting.join({ name: 'Me' });
+    await waitFor(() => expect(requestsTo(2)).not.toEqual([]));
+    FakeSocket.slow = { 2: 'join' };
+    if (reason === 'reconnect') FakeSocket.all[0]?.reset();
+    else FakeSocket.all[0]?.push({ type: 'move', reason: 'draining', to: { node: 2, url: 'http://two' } });
+    await waitFor(() => expect(joins()).toHaveLength(2));
+    await change();
+    answer();
+    await waitFor(() => expect(published(2)).toMatchObject({ tracks }));
+    expect([...sent(0), ...sent(1)]).toEqual([0, 1, 0, 1]);
+  });
+
+  it('after a move also reach the previous connection, which still sends', async () => {
+    await meeting.join({ name: 'Me' });
+    FakeSocket.all[0]?.push({ type: 'move', reason: 'draining', to: { node: 2, url: 'http://two' } });
+    await new Promise((resolve) => meeting.on('joined', resolve));
+    await change();
+    expect([FakePeerConnection.all[0]?.connectionState, ...sent(0), ...sent(1)]).toEqual(['connected', 0, 1, 0, 1]);
+  });
+});
+
 describe('in a planned move', () => {
   const types = (node: number): string[] =>
     requestsTo(node)

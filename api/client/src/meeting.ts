@@ -69,7 +69,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   readonly #statistics = new StatisticsReader();
   readonly #supportLog: SupportLog;
   readonly #tracks = new PublishedTracks(
-    () => this.#connection.session,
+    () => this.#connection,
     (source) => hasSource(source, this.settings),
   );
   #encryption: MeetingEncryption | undefined;

@@ -72,6 +72,11 @@ export class Connection {
     );
   }
 
+  /** The sessions that hold our tracks besides the current one. A prepared peer gets them only with its session. */
+  get otherSessions(): Session[] {
+    return [this.#starting, this.#handover.previous].flatMap((one) => (one && one !== this.session ? [one] : []));
+  }
+
   /** Throws a `PlenaryError` when joining fails. */
   async join(request: JoinRequest): Promise<void> {
     this.#request = { ...request, key: uniqueKey() };

@@ -22,6 +22,11 @@ export class Handover {
 
   constructor(private readonly received: ReceivedMedia) {}
 
+  /** The session that is being replaced, and may still send. */
+  get previous(): Session | undefined {
+    return this.#previous;
+  }
+
   /** Starts the handover to `next`. If `previous` has no media connection, the session before it is kept instead. */
   begin(previous: Session | undefined, next: Session): void {
     clearInterval(this.#timer);

@@ -1,8 +1,8 @@
 // The tracks that the local participant sends, and the devices that the library has opened for them.
 import { openDevices, openScreen } from '../media/devices';
 import type { SourceName, TrackInfo } from '../protocol/messages';
+import type { Connection } from './connection';
 import type { LocalTracks } from './peer';
-import type { Session } from './session';
 
 interface Published {
   track: MediaStreamTrack;
@@ -15,7 +15,7 @@ export class PublishedTracks {
   readonly #tracks = new Map<SourceName, Published>();
 
   constructor(
-    private readonly session: () => Session | undefined,
+    private readonly connection: () => Pick<Connection, 'session' | 'otherSessions'>,
     private readonly isAllowed: (source: SourceName) => boolean,
   ) {}
 
@@ -49,7 +49,7 @@ export class PublishedTracks {
     if (published === undefined) return;
     published.muted = muted;
     published.track.enabled = !muted;
-    this.session()?.publish(this.infos());
+    this.connection().session?.publish(this.infos());
   }
 
   async unpublish(source: SourceName): Promise<void> {
@@ -91,8 +91,12 @@ export class PublishedTracks {
   }
 
   async #replace(source: SourceName): Promise<void> {
-    await this.session()?.replaceTrack(source, this.#tracks.get(source)?.track);
-    this.session()?.publish(this.infos());
+    const track = this.#tracks.get(source)?.track;
+    // Don't wait for these: they may be closed at any time, and promises of a closed connection never settle.
+    for (const session of this.connection().otherSessions) void session.replaceTrack(source, track);
+    await this.connection().session?.replaceTrack(source, track);
+    // A session that is still starting publishes the latest list once it has negotiated.
+    this.connection().session?.publish(this.infos());
   }
 
   bySource(): LocalTracks {

@@ -56,7 +56,6 @@ export class DeviceControls implements DeviceSetup {
   async setMic(on: boolean): Promise<void> {
     if (on) this.onTurnOn();
     await this.media.setMic(on);
-    await this.publish();
   }
 
   async setCamera(on: boolean): Promise<void> {

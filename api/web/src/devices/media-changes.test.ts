@@ -1,9 +1,12 @@
 // `LocalMedia` with processors, and with devices that come and go.
-import type { ProcessedTrack } from '@plenary/client';
+import { suppressNoise, type ProcessedTrack } from '@plenary/client';
 import { afterEach, expect, it, vi } from 'vitest';
 
+import { Backgrounds } from '../features/backgrounds/backgrounds.svelte';
 import { text } from '../text';
 import { LocalMedia } from './media.svelte';
+
+vi.mock(import('@plenary/client'), async (original) => ({ ...(await original()), suppressNoise: vi.fn() }));
 
 afterEach(() => void vi.unstubAllGlobals());
 
@@ -79,6 +82,54 @@ it('replaces an unplugged microphone until it comes back, and stays muted', asyn
   }
   expect(notices).toEqual(['laptop', 'headset']);
   expect(media.microphone).toMatchObject({ label: 'headset', enabled: false });
+});
+
+it('stays unmuted with a replacement, but comes back muted after a time without a microphone', async () => {
+  const plug = plugged('audioinput', 'laptop', 'headset');
+  const media = new LocalMedia();
+  await media.selectDevice('microphone', 'headset');
+  const states: unknown[] = [];
+  for (const ids of [['laptop'], [], ['webcam']]) {
+    media.microphone?.onended?.(new Event('ended'));
+    plug(...ids);
+    await media.followDevices();
+    states.push([media.microphone?.label, media.microphone?.enabled, media.isOn('microphone')]);
+  }
+  expect(states).toEqual([
+    ['laptop', true, true],
+    [undefined, undefined, false],
+    ['webcam', false, false],
+  ]);
+});
+
+it('reports muting and unmuting, so that they are published also from the waiting room', async () => {
+  plugged('audioinput', 'laptop');
+  const media = new LocalMedia();
+  await media.setMic(true);
+  const reported: boolean[] = [];
+  media.onchange = () => reported.push(media.micOn);
+  await media.setMic(false);
+  await media.setMic(true);
+  expect(reported).toEqual([false, true]);
+});
+
+it("falls back to the browser's noise suppression if the browser refuses the microphone's sample rate", async () => {
+  plugged('audioinput', 'laptop');
+  vi.mocked(suppressNoise).mockRejectedValue(new DOMException('different sample-rate', 'NotSupportedError'));
+  const media = new LocalMedia();
+  media.audio.choose({ noiseSuppression: 'neural' });
+  await media.setMic(true);
+  await vi.waitFor(() => expect(media.microphone).toMatchObject({ readyState: 'live', enabled: true }));
+  expect(media.audio).toMatchObject({ failure: 'unavailable', settings: { noiseSuppression: 'browser' } });
+});
+
+it('keeps the saved audio-only choice during a private preview of a background', async () => {
+  plugged('videoinput', 'laptop');
+  let saved = JSON.stringify({ audioOnly: true });
+  vi.stubGlobal('localStorage', { getItem: () => saved, setItem: (_: string, value: string) => (saved = value) });
+  const { media } = Backgrounds.trial();
+  await vi.waitFor(() => expect(media.camera?.label).toBe('laptop'));
+  expect(new LocalMedia().audioOnly).toBe(true);
 });
 
 it('resumes an unplugged camera when it comes back, unless the user has turned it off', async () => {

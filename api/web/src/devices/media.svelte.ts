@@ -11,8 +11,8 @@ import { Speaker } from './speaker.svelte';
 /** Which devices are turned on. */
 type Choice = Pick<Prefs, 'cameraOn' | 'micOn'>;
 
-/** Applies an effect to the track of a device. */
-export type Processor = (raw: MediaStreamTrack) => Promise<ProcessedTrack>;
+/** Applies an effect to the track of a device. `signal` is aborted when the effect is no longer needed. */
+export type Processor = (raw: MediaStreamTrack, signal: AbortSignal) => Promise<ProcessedTrack>;
 
 const INPUTS: Record<DeviceKind, MediaDeviceKind> = { camera: 'videoinput', microphone: 'audioinput' };
 
@@ -29,7 +29,7 @@ export class LocalMedia {
   microphoneId = $state('');
   /** Whether `open` is waiting for the user's permission or for a device. */
   opening = $state(false);
-  /** Called when a track is replaced or removed. */
+  /** Called when a track is replaced, removed, muted or unmuted. */
   onchange: ((kind: DeviceKind) => void) | undefined;
   /** Called when another device is used because one was plugged in or removed. */
   onswitch: ((kind: DeviceKind | 'speaker', name: string) => void) | undefined;
@@ -169,7 +169,8 @@ export class LocalMedia {
   async setMic(on: boolean): Promise<void> {
     this.micOn = on;
     if (this.microphone !== undefined) this.microphone.enabled = on;
-    else if (on && !this.isStarting('microphone')) await this.#openOne('microphone');
+    this.onchange?.('microphone');
+    if (on && this.microphone === undefined && !this.isStarting('microphone')) await this.#openOne('microphone');
   }
 
   /** Turning the camera off closes it, so that its light goes out. */
@@ -216,6 +217,9 @@ export class LocalMedia {
     if (next === undefined || (kind === 'camera' && !this.cameraOn)) return;
     const open = this.#raw[kind]?.getSettings();
     if (open?.deviceId === next.deviceId && open.groupId === next.groupId) return;
+    // The controls show a missing microphone as muted. So only an immediate replacement for a removed one may be live.
+    const isReplacement = ofKind(this.#devices).length < ofKind(before).length;
+    if (kind === 'microphone' && this.microphoneError !== undefined && !isReplacement) this.micOn = false;
     await this.#restart(kind);
     const label = this.#raw[kind]?.label;
     if (label !== undefined) this.onswitch?.(kind, label);
@@ -307,7 +311,7 @@ export class LocalMedia {
     this.#setOutput(kind, processor === undefined ? raw : undefined);
     if (raw === undefined || processor === undefined) return;
     const { signal } = (this.#processing[kind] = new AbortController());
-    processor(raw).then(
+    processor(raw, signal).then(
       (processed) => {
         if (signal.aborted) return processed.stop();
         signal.addEventListener('abort', () => processed.stop());

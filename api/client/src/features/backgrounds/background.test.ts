@@ -61,6 +61,7 @@ beforeEach(() => {
   vi.stubGlobal('MediaStreamTrackGenerator', FakeGenerator);
 });
 afterEach(() => {
+  vi.useRealTimers();
   vi.unstubAllGlobals();
   vi.restoreAllMocks();
 });
@@ -84,6 +85,25 @@ describe('a background effect', () => {
     failing = type;
     await expect(start()).rejects.toMatchObject({ code });
     expect([sent, isWorkerRunning]).toEqual([[], false]);
+  });
+
+  it('gives up a download that has stalled, but waits for a slow one', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    vi.spyOn(FakeWorker.prototype, 'postMessage').mockReturnValue();
+    const failure = start().catch((error: unknown) => error);
+    await vi.advanceTimersByTimeAsync(100_000);
+    expect(isWorkerRunning).toBe(true);
+    await vi.advanceTimersToNextTimerAsync();
+    expect([await failure, isWorkerRunning]).toMatchObject([{ code: 'BACKGROUND_NOT_LOADED' }, false]);
+  });
+
+  it('ends its worker when the download is cancelled', async () => {
+    vi.spyOn(FakeWorker.prototype, 'postMessage').mockReturnValue();
+    const controller = new AbortController();
+    const started = startBackground({ blur: 'light' }, {} as MediaStreamTrack, { signal: controller.signal });
+    controller.abort();
+    await expect(started).rejects.toMatchObject({ name: 'AbortError' });
+    expect(isWorkerRunning).toBe(false);
   });
 
   it('reports a later failure, and ends its track instead of sending the camera', async () => {

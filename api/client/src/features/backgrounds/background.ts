@@ -28,6 +28,9 @@ export interface BackgroundEvents {
   status: BackgroundStatus;
 }
 
+/** After this time, a download counts as stalled. It is enough for the effect's 3 MB at 200 kbit/s. */
+const LOAD_TIMEOUT_MS = 120_000;
+
 /** Whether this browser can run background effects. */
 export function canChangeBackground(): boolean {
   return ['Worker', 'WebAssembly', 'OffscreenCanvas'].every((name) => name in globalThis);
@@ -35,15 +38,20 @@ export function canChangeBackground(): boolean {
 
 /**
  * Starts an effect on a camera track, or on the default camera. Resolves once the effect's track has its first frame.
- * Throws a `PlenaryError`, or the browser's error if the default camera fails to open.
+ * Throws a `PlenaryError`, or the browser's error if the default camera fails to open. `signal` cancels the download.
  */
-export async function startBackground(background: Background, camera?: MediaStreamTrack): Promise<BackgroundEffect> {
+export async function startBackground(
+  background: Background,
+  camera?: MediaStreamTrack,
+  { signal }: { signal?: AbortSignal } = {},
+): Promise<BackgroundEffect> {
   if (!canChangeBackground())
     throw new PlenaryError('BACKGROUND_UNSUPPORTED', 'backgrounds need WebAssembly and OffscreenCanvas');
+  signal?.throwIfAborted();
   const worker = new EffectWorker();
   let opened: MediaStreamTrack | undefined;
   try {
-    const [prepared] = await Promise.all([prepare(background), worker.load().catch(notLoaded)]);
+    const [prepared] = await inTime(Promise.all([prepare(background), worker.load().catch(notLoaded)]), signal);
     await worker.setBackground(prepared);
     if (camera === undefined) [opened] = (await openDevices({ camera: '' })).getVideoTracks();
     const pipe = openPipe((camera ?? opened) as MediaStreamTrack, (ms) => worker.wait(ms));
@@ -56,6 +64,17 @@ export async function startBackground(background: Background, camera?: MediaStre
     opened?.stop();
     throw error;
   }
+}
+
+function inTime<T>(loading: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error('the download took too long')), LOAD_TIMEOUT_MS);
+  });
+  const aborted = new Promise<never>((_, reject) => {
+    signal?.addEventListener('abort', () => reject(signal.reason as Error));
+  });
+  return Promise.race([loading, late.catch(notLoaded), aborted]).finally(() => clearTimeout(timer));
 }
 
 function notLoaded({ message }: Error): never {

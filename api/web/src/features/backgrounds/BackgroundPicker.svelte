@@ -4,7 +4,6 @@
   // The choices are toggle buttons. With radio buttons, the arrow keys would pass over "None" and show the room.
   import { onMount, untrack, type Snippet } from 'svelte';
 
-  import { LocalMedia } from '../../devices/media.svelte';
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import BackgroundPreview from './BackgroundPreview.svelte';
@@ -35,9 +34,8 @@
   onMount(async () => void (own = await listOwnImages()));
 
   function runTrial(): () => void {
-    const media = new LocalMedia();
-    trial = new Backgrounds(media);
-    void media.setCamera(true);
+    trial = Backgrounds.trial();
+    const { media } = trial;
     return () => {
       media.close();
       trial = undefined;

@@ -2,7 +2,7 @@
 import type { Background, BackgroundEffect, BackgroundStatus, PlenaryError, ProcessedTrack } from '@plenary/client';
 
 import type { DeviceError } from '../../devices/device-errors';
-import type { LocalMedia, Processor } from '../../devices/media.svelte';
+import { LocalMedia, type Processor } from '../../devices/media.svelte';
 import { loadPrefs, savePrefs } from '../../devices/prefs';
 import { text } from '../../text';
 import type { BackgroundChoice } from './choices';
@@ -15,10 +15,19 @@ export class Backgrounds {
   problem = $state<'imageGone' | 'imageNotLoaded' | undefined>();
   /** The latest start of the effect, and the choice that it shows. */
   #run: { shown: BackgroundChoice; effect?: BackgroundEffect } | undefined;
-  readonly #processor: Processor = (raw) => this.#start(raw);
+  readonly #processor: Processor = (raw, signal) => this.#start(raw, signal);
 
   constructor(readonly media: LocalMedia) {
     this.#attach();
+  }
+
+  /** Opens the camera a second time, for a preview that nobody else sees. End it with `media.close`. */
+  static trial(): Backgrounds {
+    const trial = new Backgrounds(new LocalMedia());
+    // Otherwise, turning on the camera would end the saved audio-only mode.
+    trial.media.audioOnly = false;
+    void trial.media.setCamera(true);
+    return trial;
   }
 
   /** Whether the camera is open and waits for the effect. */
@@ -43,15 +52,15 @@ export class Backgrounds {
     this.media.setProcessor('camera', this.choice === 'none' ? undefined : this.#processor);
   }
 
-  async #start(raw: MediaStreamTrack): Promise<ProcessedTrack> {
+  async #start(raw: MediaStreamTrack, signal: AbortSignal): Promise<ProcessedTrack> {
     const run = (this.#run = { shown: this.choice });
-    const isCurrent = (): boolean => this.#run === run && this.media.rawTrack('camera') === raw;
+    const isCurrent = (): boolean => !signal.aborted;
     const fail = (error: unknown): void => {
       if (isCurrent()) this.media.fail('camera', this.#explain(error));
     };
     try {
       const { startBackground } = await import('./effect');
-      const effect = await startBackground(await this.#backgroundOf(run.shown), raw);
+      const effect = await startBackground(await this.#backgroundOf(run.shown), raw, { signal });
       Object.assign(run, { effect });
       effect.on('status', (status) => {
         const hasEnded = status.state === 'failed' || status.state === 'stopped';
