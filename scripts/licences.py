@@ -83,6 +83,8 @@ def main() -> None:
             by_text.setdefault(text, []).append(f"{name} ({licence})")
     for text, names in by_text.items():
         print("=" * 80, *names, "-" * 80, text, "", sep="\n")
+    # The npm packages lack the notices of the libraries that are compiled into their WebAssembly files.
+    print((ROOT / "scripts/licences-in-wasm.txt").read_text())
 
 
 if __name__ == "__main__":

@@ -42,7 +42,7 @@ function createAnalyser(track: MediaStreamTrack): { context: AudioContext; analy
     context = new AudioContext();
     const analyser = context.createAnalyser();
     analyser.fftSize = 1024;
-    // Firefox throws when the microphone's sample rate differs from that of the context.
+    // Older versions of Firefox throw when the microphone's sample rate differs from that of the context.
     context.createMediaStreamSource(new MediaStream([track])).connect(analyser);
     return { context, analyser };
   } catch {
