@@ -19,6 +19,8 @@ it.each([
   ['**read https://example.org/a_b_c**', '[b:read ][b+link:https://example.org/a_b_c]'],
   ['これは**重要**です', 'これは[b:重要]です'],
   ['هذا **مهم**، شكرا', 'هذا [b:مهم]، شكرا'],
+  ['(*aside*) and *(aside)*', '([i:aside]) and [i:(aside)]'],
+  ['はい、*重要*。', 'はい、[i:重要]。'],
   ['`<b>`', '[inline:<b>]'],
 ])('formats %j', (text, expected) => {
   expect(shown(text)).toBe(expected);
@@ -28,6 +30,11 @@ it.each([
   '2 * 3 * 4 and 2*3*4 and 2**8 or 2**9',
   'snake_case_name, __init__ and _private',
   'src/**/*.ts and *.txt,*.md, /* note */',
+  'count(*) and count(*)',
+  '(a+b)*(c+d)*(e+f) and (a+b)**(c+d)**(e+f)',
+  '*p = count(*) and *q*(a+b)',
+  '长*宽*高',
+  '会議_資料_最終.pdf',
   '* one\n* two',
   '*not\nclosed*',
   '¯\\_(ツ)_/¯ -_- *_* ^_^',

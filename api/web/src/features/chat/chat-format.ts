@@ -22,9 +22,10 @@ const STYLES: Partial<Record<string, Style>> = {
   '**': { isBold: true },
   '***': { isBold: true, isItalic: true },
 };
-/** What can stand next to a mark on its outer side. Chinese and Japanese have no spaces between words. */
-const OUTSIDE =
-  /^$|[\s\p{Ps}\p{Pe}\p{Pi}\p{Pf}\p{Extended_Pictographic}\p{scx=Han}\p{scx=Hira}\p{scx=Kana}"'.,;:!?…*_–—，：；！？،؟¿¡]/u;
+/** What can stand next to a mark on its outer side. */
+const OUTSIDE = /^$|[\s\p{Ps}\p{Pe}\p{Pi}\p{Pf}\p{Extended_Pictographic}"'.,;:!?…*_–—、。，：；！？،؟¿¡]/u;
+/** Chinese and Japanese have no spaces between words. Only `**` can stand next to them, as the others occur in names. */
+const UNSPACED = /[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}]/u;
 
 /** `names` are those of the mentioned people. */
 export function styledSegmentsOf(text: string, names: readonly string[]): StyledSegment[] {
@@ -77,8 +78,8 @@ function withEmphasis(pieces: StyledSegment[]): StyledSegment[] {
     const before = [...textAt(index - 1).slice(-2)].at(-1) ?? '';
     const [after = ''] = textAt(index + 1);
     const start = open.get(piece.text);
-    if (start === undefined || !/\S/u.test(before) || !OUTSIDE.test(after)) {
-      if (OUTSIDE.test(before) && /\S/u.test(after)) open.set(piece.text, index);
+    if (start === undefined || !canClose(piece.text, before, after)) {
+      if (canOpen(piece.text, before, after)) open.set(piece.text, index);
       return;
     }
     open.delete(piece.text);
@@ -89,6 +90,17 @@ function withEmphasis(pieces: StyledSegment[]): StyledSegment[] {
   });
   return pieces.filter((_, index) => !paired.has(index));
 }
+
+const isOutside = (mark: string, neighbour: string): boolean =>
+  OUTSIDE.test(neighbour) || (mark === '**' && UNSPACED.test(neighbour));
+
+/** A mark next to a closing bracket opens nothing, as in `count(*)` and `(a+b)*c`. */
+const canOpen = (mark: string, before: string, after: string): boolean =>
+  isOutside(mark, before) && /\S/u.test(after) && !/\p{Pe}/u.test(before + after);
+
+/** A mark next to an opening bracket closes nothing. */
+const canClose = (mark: string, before: string, after: string): boolean =>
+  isOutside(mark, after) && /\S/u.test(before) && !/\p{Ps}/u.test(before + after);
 
 /** Whether a text is worth emphasising. This rules out faces like `*_*` and patterns like `*.txt,*`. */
 const isPhrase = (text: string): boolean => /[\p{L}\p{N}]/u.test(text) && !/^[.,/]|\/$/u.test(text);
