@@ -17,11 +17,12 @@
     polls: PollState;
     poll: PollInfo;
     isHost: boolean;
+    isRegularHost: boolean;
     onedit: () => void;
     oncopy: () => void;
   }
 
-  let { polls, poll, isHost, onedit, oncopy }: Props = $props();
+  let { polls, poll, isHost, isRegularHost, onedit, oncopy }: Props = $props();
 
   const isQuiz = $derived(poll.options.some(({ correct }) => correct === true));
   /** The unsent vote. */
@@ -96,7 +97,7 @@
       run: () => void run(client.delete(poll.id)),
     },
   });
-  const { primary, menu } = $derived(actionsOf(poll, isHost));
+  const { primary, menu } = $derived(actionsOf(poll, isHost, isRegularHost));
 </script>
 
 <article aria-labelledby="poll-{poll.id}" data-testid="poll" data-status={poll.status} bind:this={card}>

@@ -98,6 +98,7 @@
       {polls}
       {poll}
       {isHost}
+      isRegularHost={permissions.isRegularHost}
       onedit={() => void write(new PollDraftState(poll, poll.id))}
       oncopy={() => void write(new PollDraftState(poll))}
     />

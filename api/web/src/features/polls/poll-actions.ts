@@ -20,7 +20,8 @@ export interface PollActions {
   menu: PollAction[];
 }
 
-export function actionsOf(poll: PollInfo, isHost: boolean): PollActions {
+/** An acting host runs polls, but only a regular host or co-host may see who voted. */
+export function actionsOf(poll: PollInfo, isHost: boolean, isRegularHost: boolean): PollActions {
   const { status, results_for: audience } = poll;
   const hasVote = status === 'open' && poll.voted === true;
   if (!isHost) return hasVote ? { primary: 'change-vote', menu: ['withdraw-vote'] } : { primary: undefined, menu: [] };
@@ -28,7 +29,7 @@ export function actionsOf(poll: PollInfo, isHost: boolean): PollActions {
 
   const isShared = audience === 'everyone' || (audience === 'everyone_afterwards' && status === 'closed');
   const share: PollAction = isShared ? 'hide-results' : 'share-results';
-  const voters: PollAction[] = poll.anonymous ? [] : ['who-voted'];
+  const voters: PollAction[] = poll.anonymous || !isRegularHost ? [] : ['who-voted'];
   if (status === 'open') {
     const voting: PollAction[] = hasVote ? ['change-vote', 'withdraw-vote'] : ['cast-vote'];
     return { primary: 'close-poll', menu: [share, ...voters, ...voting, 'copy-poll', 'delete'] };
