@@ -27,6 +27,8 @@ export const controls = {
   closePanel: 'Close panel',
   /** The menu in the header of a panel. */
   panelOptions: (panel: string) => `${panel}: more options`,
+  /** Shown in place of a panel or a dialog. */
+  loading: 'Loading…',
   panelNotLoaded: "This panel couldn't be loaded. Check your internet connection, and reload the page.",
   enlargePanel: 'Enlarge panel',
   shrinkPanel: 'Shrink panel',

@@ -27,6 +27,10 @@ function watchPlurals(language: string): void {
   };
 }
 
+it('has all languages of the product', () => {
+  expect(availableLanguages).toEqual(expect.arrayContaining(['ar', 'de', 'es', 'fr', 'ja', 'pt', 'zh']));
+});
+
 describe.each(availableLanguages.filter((language) => language !== 'en'))('language %s:', (language) => {
   watchPlurals(language);
 

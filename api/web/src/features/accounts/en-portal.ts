@@ -123,7 +123,8 @@ export const invitations = {
     submit: (count: number) => (count > 0 ? `Invite ${people(count)}` : 'Get the links'),
     invited: (count: number) => `Invited ${people(count)}.`,
     mailed: 'The emails are on their way.',
-    linksHint: 'Each link works once. Only the administrator who invited a person gets their link, with each import.',
+    linksHint:
+      'Each link works once. You only get the links of people you invited yourself. To get them again, repeat the import.',
     download: 'Download the links (CSV)',
   },
 };

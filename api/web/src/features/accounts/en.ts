@@ -38,7 +38,7 @@ export const reset = {
   notArrived: 'No email after a few minutes? Check your spam folder, or ask your administrator for a link.',
   otherEmail: 'Try another email',
   noMail:
-    "This server doesn't send email. Ask your administrator to create a password reset link for you, under Administration › Users.",
+    "This server doesn't send email. Ask your administrator to create a password reset link for you, under Admin › Users.",
   back: 'Back to sign-in',
   chooseTitle: 'Choose a new password',
   chooseFor: (email: string) =>

@@ -23,7 +23,8 @@ export const administration = {
     `You're signed in as ${name}, who isn't an administrator. An administrator of your organisation can change your role.`,
   otherAccount: 'Use another account',
   onlyOperators: 'This page is for the operators of the cluster',
-  onlyOperatorsHint: 'The cluster serves all organisations, so only administrators of the tenant “default” can see it.',
+  onlyOperatorsHint:
+    'The cluster serves all organisations, so only administrators of the organisation “default” can see it.',
 
   signedOut: "You've been signed out. Reload the page to sign in again.",
   denied: 'Only administrators can do this.',

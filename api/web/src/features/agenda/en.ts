@@ -28,7 +28,7 @@ export const agenda = {
   live: {
     title: 'Live now',
     badge: 'Live',
-    /** `time` is a day with a time, such as "Today, 9:05 AM". */
+    /** `time` is a bare time, such as "9:05 AM". If the meeting started before today, it also has the day. */
     since: (time: string) => `Started ${time}`,
     nobody: 'Nobody has joined yet',
   },
@@ -45,7 +45,7 @@ export const agenda = {
     previous: 'Previous week',
     next: 'Next week',
     current: 'This week',
-    empty: 'No meetings are planned for this week.',
+    empty: 'No meetings are planned for the selected week.',
     freeDay: 'No meetings',
     ended: 'Ended',
     tooMany: (count: number) => `Only the first ${number(count)} meetings are shown. The list has all upcoming ones.`,

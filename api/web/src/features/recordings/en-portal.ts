@@ -23,7 +23,7 @@ export const sharing = {
   inDays: (days: number) => plural(days, { one: `In ${number(days)} day`, other: `In ${number(days)} days` }),
   never: 'Never',
   save: 'Save changes',
-  newLink: 'The current link to anyone stops working.',
+  newLink: 'The current public link will stop working.',
   state: (audience: string, until: string | undefined) =>
     until === undefined ? `Shared: ${audience}` : `Shared: ${audience}, until ${until}`,
   link: 'Link to the recording',

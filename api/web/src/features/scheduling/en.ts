@@ -225,7 +225,7 @@ export const scheduling = {
     question: (action: string) => `${action}?`,
     unheld: 'The meeting is deleted, and its link stops working.',
     held: 'Deleting the meeting also deletes its recordings, chat and files. This can’t be undone.',
-    endHint: 'You can cancel only the future occurrences, and keep everything from the earlier ones.',
+    endHint: 'To keep everything from the earlier occurrences, cancel only the future ones.',
     notified: 'Invitees who got an invitation by email are notified.',
     endSeries: 'Cancel future occurrences',
     deleteAll: 'Delete everything',

@@ -262,6 +262,7 @@ export const call: CallTexts = {
     badge: (count) => (count > 99 ? '99+' : number(count)),
     closePanel: 'Seitenleiste schließen',
     panelOptions: (panel) => `${panel}: weitere Optionen`,
+    loading: 'Wird geladen…',
     panelNotLoaded:
       'Die Seitenleiste konnte nicht geladen werden. Prüfen Sie Ihre Internetverbindung und laden Sie die Seite neu.',
     enlargePanel: 'Seitenleiste vergrößern',
@@ -1492,7 +1493,7 @@ export const portal: PortalTexts = {
     otherAccount: 'Anderes Konto verwenden',
     onlyOperators: 'Diese Seite ist nur für die Betreiber des Clusters',
     onlyOperatorsHint:
-      'Der Cluster dient allen Organisationen, daher sehen ihn nur Administratoren des Mandanten „default“.',
+      'Der Cluster dient allen Organisationen, daher sehen ihn nur Administratoren der Organisation „default“.',
     signedOut: 'Sie wurden abgemeldet. Laden Sie die Seite neu, um sich wieder anzumelden.',
     denied: 'Das dürfen nur Administratoren.',
     gone: 'Dieser Inhalt existiert nicht mehr. Laden Sie die Seite neu.',
@@ -1713,7 +1714,7 @@ export const portal: PortalTexts = {
       previous: 'Vorherige Woche',
       next: 'Nächste Woche',
       current: 'Diese Woche',
-      empty: 'Für diese Woche sind keine Meetings geplant.',
+      empty: 'Für die ausgewählte Woche sind keine Meetings geplant.',
       freeDay: 'Keine Meetings',
       ended: 'Beendet',
       tooMany: (count) =>

@@ -247,6 +247,7 @@ export const call: CallTexts = {
     badge: (count) => (count > 99 ? '99+' : number(count)),
     closePanel: 'Cerrar panel',
     panelOptions: (panel) => `${panel}: más opciones`,
+    loading: 'Cargando…',
     panelNotLoaded: 'No se pudo cargar este panel. Compruebe su conexión a internet y recargue la página.',
     enlargePanel: 'Ampliar panel',
     shrinkPanel: 'Reducir panel',
@@ -1726,7 +1727,7 @@ export const portal: PortalTexts = {
       previous: 'Semana anterior',
       next: 'Semana siguiente',
       current: 'Esta semana',
-      empty: 'No hay reuniones programadas para esta semana.',
+      empty: 'No hay reuniones programadas para la semana seleccionada.',
       freeDay: 'Sin reuniones',
       ended: 'Finalizada',
       tooMany: (count) =>
@@ -2186,7 +2187,7 @@ export const portal: PortalTexts = {
       '¿No llega el correo después de unos minutos? Revise la carpeta de spam o pida un enlace a su administrador.',
     otherEmail: 'Probar con otro correo',
     noMail:
-      'Este servidor no envía correos. Pida a su administrador que le cree un enlace para restablecer la contraseña en Administración › Usuarios.',
+      'Este servidor no envía correos. Pida a su administrador que le cree un enlace para restablecer la contraseña en Admin. › Usuarios.',
     back: 'Volver al inicio de sesión',
     chooseTitle: 'Elija una contraseña nueva',
     chooseFor: (email) =>

@@ -280,6 +280,7 @@ export const call: CallTexts = {
     badge: (count) => (count > 99 ? '99+' : number(count)),
     closePanel: 'Fermer le panneau',
     panelOptions: (panel) => `${panel}\u00a0: plus d’options`,
+    loading: 'Chargement…',
     panelNotLoaded: 'Impossible de charger ce panneau. Vérifiez votre connexion Internet et actualisez la page.',
     enlargePanel: 'Agrandir le panneau',
     shrinkPanel: 'Réduire le panneau',
@@ -1529,7 +1530,7 @@ export const portal: PortalTexts = {
     otherAccount: 'Utiliser un autre compte',
     onlyOperators: 'Cette page est réservée aux exploitants du cluster',
     onlyOperatorsHint:
-      'Le cluster est commun à toutes les organisations\u00a0: seuls les administrateurs du locataire «\u00a0default\u00a0» peuvent le consulter.',
+      'Le cluster est commun à toutes les organisations\u00a0: seuls les administrateurs de l’organisation «\u00a0default\u00a0» peuvent le consulter.',
     signedOut: 'Votre session a pris fin. Actualisez la page pour vous reconnecter.',
     denied: 'Cette action est réservée aux administrateurs.',
     gone: 'Cet élément n’existe plus. Actualisez la page.',
@@ -1756,7 +1757,7 @@ export const portal: PortalTexts = {
       previous: 'Semaine précédente',
       next: 'Semaine suivante',
       current: 'Cette semaine',
-      empty: 'Aucune réunion n’est prévue cette semaine.',
+      empty: 'Aucune réunion n’est prévue pour la semaine sélectionnée.',
       freeDay: 'Aucune réunion',
       ended: 'Terminée',
       tooMany: (count) =>
@@ -2223,7 +2224,7 @@ export const portal: PortalTexts = {
       'Toujours rien après quelques minutes\u202f? Vérifiez vos courriers indésirables ou demandez un lien à votre administrateur.',
     otherEmail: 'Essayer une autre adresse',
     noMail:
-      'Ce serveur n’envoie pas d’e-mails. Demandez à votre administrateur de vous créer un lien de réinitialisation dans Administration › Utilisateurs.',
+      'Ce serveur n’envoie pas d’e-mails. Demandez à votre administrateur de vous créer un lien de réinitialisation dans Admin › Utilisateurs.',
     back: 'Retour à la connexion',
     chooseTitle: 'Choisissez un nouveau mot de passe',
     chooseFor: (email) =>

@@ -239,6 +239,7 @@ export const call: CallTexts = {
     badge: (count) => (count > 99 ? '99+' : number(count)),
     closePanel: 'Fechar painel',
     panelOptions: (panel) => `${panel}: mais opções`,
+    loading: 'Carregando…',
     panelNotLoaded:
       'Não foi possível carregar este painel. Verifique sua conexão com a internet e recarregue a página.',
     enlargePanel: 'Ampliar painel',
@@ -1718,7 +1719,7 @@ export const portal: PortalTexts = {
       previous: 'Semana anterior',
       next: 'Próxima semana',
       current: 'Esta semana',
-      empty: 'Não há reuniões agendadas para esta semana.',
+      empty: 'Não há reuniões agendadas para a semana selecionada.',
       freeDay: 'Sem reuniões',
       ended: 'Encerrada',
       tooMany: (count) => `Só aparecem as primeiras ${number(count)} reuniões. A lista mostra todas as próximas.`,
@@ -2175,7 +2176,7 @@ export const portal: PortalTexts = {
     notArrived: 'O e-mail não chegou após alguns minutos? Verifique a pasta de spam ou peça um link ao administrador.',
     otherEmail: 'Tentar outro e-mail',
     noMail:
-      'Este servidor não envia e-mails. Peça ao administrador que crie um link de redefinição de senha para você, em Administração › Usuários.',
+      'Este servidor não envia e-mails. Peça ao administrador que crie um link de redefinição de senha para você, em Admin › Usuários.',
     back: 'Voltar ao login',
     chooseTitle: 'Escolha uma nova senha',
     chooseFor: (email) =>
