@@ -101,7 +101,7 @@ export const cuttable = (page) =>
  * and therefore receives smaller videos. Videos are decoded, but they and animations are only drawn with `drawsVideos`. Where durations
  * are checked or pictures are stored, all of that is as for people.
  */
-export async function visit(browser, url, { prepare, devices = true, viewport = { width: 1280, height: 720 }, scale, drawsVideos = false, isPhone = false } = {}) {
+export async function visit(browser, url, { prepare, devices = true, viewport = { width: 1280, height: 720 }, scale, drawsVideos = false, isPhone = false, waitUntil = 'load' } = {}) {
   const isAsForPeople = CHECK_LIMITS || STORES_PICTURES;
   const drawsAll = isAsForPeople || drawsVideos;
   const reducedMotion = drawsAll ? 'no-preference' : 'reduce';
@@ -115,7 +115,7 @@ export async function visit(browser, url, { prepare, devices = true, viewport = 
       navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException('none here', 'NotFoundError'));
     });
   }
-  await page.goto(url);
+  await page.goto(url, { waitUntil });
   if (devices) await page.locator('[data-testid=meter]').waitFor();
   else await eventually('the page offers to listen', page, () => document.querySelector('[data-testid=join]')?.textContent.includes('Join to listen'));
   return page;

@@ -7,7 +7,6 @@
   import AwayAnnouncement from '../features/participants/AwayAnnouncement.svelte';
   import HandNotices from '../features/reactions/HandNotices.svelte';
   import type { Call } from './call.svelte';
-  import CallDevices from './CallDevices.svelte';
   import StateAnnouncements from './StateAnnouncements.svelte';
 
   let { call }: { call: Call } = $props();
@@ -21,5 +20,4 @@
 <BreakoutAnnouncements {breakouts} />
 <RoleNotice {roster} {notices} />
 <SpotlightNotice {roster} {notices} />
-<CallDevices {call} />
 <MutedHint {devices} {permissions} {notices} />

@@ -1,45 +1,52 @@
 <script lang="ts">
   // Shows the open dialog of a call, once its code is loaded.
-  import { onMount, type Component } from 'svelte';
-  import { SvelteMap } from 'svelte/reactivity';
+  import { onMount } from 'svelte';
 
   import { text } from '../text';
   import type { Call } from './call.svelte';
-  import { DIALOGS, type DialogName } from './dialogs';
+  import { DIALOG_NOT_LOADED, DIALOGS, type DialogName } from './dialogs';
 
   let { call }: { call: Call } = $props();
 
-  /** The time after joining in which the first audio and video have the network to themselves. */
-  const PRELOAD_AFTER_MS = 1500;
-
-  const loaded = new SvelteMap<string, Component<Record<string, unknown>>>();
   const name = $derived(call.openDialog);
+  /** The open dialog, while its code is missing. */
+  const pending = $derived(name !== undefined && DIALOGS[name].code.module === undefined ? name : undefined);
+  const close = (): void => void (call.openDialog = undefined);
 
   async function load(dialog: DialogName): Promise<void> {
-    try {
-      loaded.set(dialog, (await DIALOGS[dialog].load()).default);
-    } catch {
-      if (call.openDialog !== dialog) return;
-      call.openDialog = undefined;
-      call.notices.show({ key: 'dialog', title: text.call.dialogNotLoaded, text: text.app.pageNotLoadedHint });
-    }
+    if ((await DIALOGS[dialog].code.load()) || call.openDialog !== dialog) return;
+    close();
+    call.notices.show({ key: DIALOG_NOT_LOADED, title: text.call.dialogNotLoaded, text: text.app.pageNotLoadedHint });
+  }
+
+  function cancel(event: KeyboardEvent): void {
+    if (pending === undefined || event.key !== 'Escape') return;
+    // Otherwise, the key would also close the panel.
+    event.preventDefault();
+    close();
   }
 
   $effect(() => {
-    if (name !== undefined && !loaded.has(name)) void load(name);
+    if (pending !== undefined) void load(pending);
   });
 
-  onMount(() => {
-    // Load all dialogs early, because the call outlives the node that served the page.
-    const timer = setTimeout(() => (Object.keys(DIALOGS) as DialogName[]).forEach(load), PRELOAD_AFTER_MS);
-    return () => {
-      clearTimeout(timer);
-      call.openDialog = undefined;
-    };
-  });
+  onMount(() => close);
 </script>
 
-{#each Object.entries(DIALOGS) as [key, { props }] (key)}
-  {@const Dialog = key === name ? loaded.get(key) : undefined}
-  {#if Dialog}<Dialog {...props(call)} onclose={() => (call.openDialog = undefined)} />{/if}
+<svelte:window onkeydowncapture={cancel} />
+
+{#each Object.entries(DIALOGS) as [key, { code, props }] (key)}
+  {@const Dialog = key === name ? code.module?.default : undefined}
+  {#if Dialog}<Dialog {...props(call)} onclose={close} />{/if}
 {/each}
+{#if pending !== undefined}<p class="outlined" aria-busy="true">{text.controls.loading}</p>{/if}
+
+<style>
+  p {
+    position: absolute;
+    z-index: 15;
+    top: 45%;
+    align-self: center;
+    padding: 1rem;
+  }
+</style>

@@ -4,6 +4,7 @@
 
   import { isAway } from '../features/participants/away';
   import { text } from '../text';
+  import { announceInDialog } from '../ui/announce-in-dialog';
   import { micState } from './bar/mic-state';
   import type { Call } from './call.svelte';
 
@@ -42,6 +43,9 @@
     before = sentences;
     if (changed.length > 0) announcement = changed.join(' ');
   });
+  // The chords for the microphone and the camera also work in a dialog.
+  $effect(() => announceInDialog(announcement));
+  $effect(() => announceInDialog(micStatus));
 </script>
 
 <svelte:document bind:fullscreenElement />

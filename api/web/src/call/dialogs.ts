@@ -3,9 +3,13 @@ import type { Component } from 'svelte';
 
 import { callShortcuts } from './bar/call-shortcuts';
 import type { Call } from './call.svelte';
+import { OnDemand } from './on-demand.svelte';
+
+/** The key of the notice that is shown instead of a dialog whose code has failed to load. */
+export const DIALOG_NOT_LOADED = 'dialog';
 
 export interface CallDialog {
-  load: () => Promise<{ default: Component<Record<string, unknown>> }>;
+  code: OnDemand<{ default: Component<Record<string, unknown>> }>;
   /** The dialog's props, except `onclose`. */
   props: (call: Call) => Record<string, unknown>;
 }
@@ -15,7 +19,7 @@ function dialog<Props extends { onclose: () => void }>(
   load: () => Promise<{ default: Component<Props> }>,
   props: (call: Call) => NoInfer<Omit<Props, 'onclose'>>,
 ): CallDialog {
-  return { load, props } as unknown as CallDialog;
+  return { code: new OnDemand(load), props } as unknown as CallDialog;
 }
 
 // prettier-ignore

@@ -9,13 +9,15 @@
   import type { Call } from '../call/call.svelte';
   import CallAnnouncements from '../call/CallAnnouncements.svelte';
   import CallBanners from '../call/CallBanners.svelte';
+  import CallDevices from '../call/CallDevices.svelte';
   import CallHeader from '../call/CallHeader.svelte';
   import AloneCard from '../call/invitation/AloneCard.svelte';
+  import { lacksCode } from '../call/late-code';
   import Notices from '../call/Notices.svelte';
   import OpenDialog from '../call/OpenDialog.svelte';
   import { KeyboardSpace } from '../call/panels/keyboard-space.svelte';
   import PanelContent from '../call/panels/PanelContent.svelte';
-  import { PANELS, prefetchPanels } from '../call/panels/panels';
+  import { PANELS } from '../call/panels/panels';
   import { LOW, SHEET } from '../call/panels/sheet';
   import SidePanel from '../call/panels/SidePanel.svelte';
   import PresenceNotice from '../call/PresenceNotice.svelte';
@@ -54,9 +56,13 @@
   /** Nobody else is in any room or in the audience, and nothing is being presented. */
   const isAlone = $derived(call.breakouts.everyone.size === 1 && roster.audience === 0 && call.tiles.length === 1);
 
-  onMount(() => useShortcuts(callShortcuts(call).flatMap((group) => group.shortcuts)));
+  onMount(() =>
+    useShortcuts(
+      () => callShortcuts(call).flatMap((group) => group.shortcuts),
+      () => lacksCode(call),
+    ),
+  );
   onMount(() => keyboard.follow());
-  onMount(prefetchPanels);
   // Focus the stage, because the "Join" button that had focus is gone.
   onMount(() => main?.focus({ preventScroll: true }));
   // Rejoining clears the away status. A reconnect doesn't, because this page stays mounted.
@@ -100,6 +106,7 @@
         {/if}
       </div>
       <CallAnnouncements {call} />
+      <CallDevices {call} />
     </main>
     {#if panel}
       <SidePanel {panel} isTyping={visible !== undefined} onclose={() => (call.openPanel = undefined)}>

@@ -45,7 +45,8 @@
   let loaded = $state.raw<{ call: Call; CallView: typeof CallPage } | undefined>();
   let failedToLoad = $state(false);
   const call = $derived(loaded?.call);
-  const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug }) => {
+  const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch }) => {
+    prefetch();
     const call = new Call(linkTo(location.origin, meeting), devices, encryption, api, { warmStandby });
     installDebug(call);
     loaded = { call, CallView };

@@ -129,7 +129,7 @@
     void media.setCamera(cameraOn);
   }
   onMount(() =>
-    useShortcuts([
+    useShortcuts(() => [
       { keys: ['M', 'Ctrl+D'], label: text.shortcuts.toggleMic, run: toggleMic },
       { keys: ['V', 'Ctrl+E'], label: text.shortcuts.toggleCamera, run: toggleCamera },
     ]),

@@ -49,6 +49,8 @@
   onclick={(event) => event.target === dialog && dialog.close()}
   {@attach show}
 >
+  <!-- `announceInDialog` writes here. -->
+  <p class="visually-hidden" aria-live="polite"></p>
   <div class="content">
     <header>
       <h2 id="{name}-title" tabindex="-1">{title}</h2>

@@ -25,10 +25,7 @@ function watchFocus(container: HTMLElement, schedule: (restore: () => void) => v
     if (left[0] === path[0]) return left[0]?.focus({ preventScroll: true });
     // Prefer an ancestor that screen readers can name.
     const named = left.find((element) => element.matches('article, li, [role]:not([role=status]), [aria-label]'));
-    const place = named ?? container.querySelector('main') ?? left[0] ?? container;
-    // Focusable by script, but not by the Tab key.
-    place.tabIndex = -1;
-    place.focus({ preventScroll: true });
+    focusPlace(named ?? container.querySelector('main') ?? left[0] ?? container);
   };
   const observer = new MutationObserver((changes) => {
     const isInPath = (node: Node): boolean => path.includes(node as HTMLElement);
@@ -61,7 +58,12 @@ export function returnFocus(element: HTMLElement, previous?: Element | null): ()
 
 function focusMain(): void {
   const main = document.querySelector('main');
-  if (main === null) return;
-  main.tabIndex = -1;
-  main.focus({ preventScroll: true });
+  if (main !== null) focusPlace(main);
+}
+
+/** Focuses any element, without adding it to the Tab order or taking it out. */
+export function focusPlace(place: HTMLElement): void {
+  // An element that isn't focusable also reports -1, but it needs the attribute.
+  if (place.tabIndex < 0) place.tabIndex = -1;
+  place.focus({ preventScroll: true });
 }

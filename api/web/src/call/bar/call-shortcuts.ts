@@ -2,7 +2,7 @@
 import { toggleAway } from '../../features/participants/away';
 import { text } from '../../text';
 import type { Call } from '../call.svelte';
-import { PANELS } from '../panels/panels';
+import { availablePanels } from '../panels/panels';
 import { focusRegion } from '../regions';
 import { toggleCamera, toggleFullScreen, toggleMenu, toggleMic, toggleScreen } from './actions';
 import type { Shortcut, ShortcutGroup } from './shortcuts';
@@ -32,7 +32,7 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
     },
     {
       title: labels.groups.panels,
-      shortcuts: PANELS.map(({ name, title, shortcut }) => ({
+      shortcuts: availablePanels(call).map(({ name, title, shortcut }) => ({
         keys: [shortcut],
         label: title,
         run: () => call.togglePanel(name),
@@ -41,7 +41,7 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
     {
       title: labels.groups.view,
       shortcuts: [
-        { keys: ['W'], label: labels.chooseLayout, run: () => toggleMenu(call, 'layout') },
+        { keys: ['W'], label: labels.chooseLayout, run: () => chooseLayout(call) },
         { keys: ['L'], label: labels.toggleCaptions, run: call.captions.toggle },
         ...(document.fullscreenEnabled ? [{ keys: ['F'], label: labels.fullScreen, run: toggleFullScreen }] : []),
         { keys: ['F6'], label: labels.nextRegion, run: () => focusRegion(1) },
@@ -50,6 +50,12 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
       ],
     },
   ];
+}
+
+function chooseLayout(call: Call): void {
+  // The menu belongs to the bar, which a maximized screen hides.
+  call.view.maximized = undefined;
+  toggleMenu(call, 'layout');
 }
 
 function pushToTalk({ devices, permissions }: Call): Shortcut {

@@ -16,7 +16,7 @@ it('recognises letters in any case and on any keyboard', () => {
   expect(isPressed('M', press('m'))).toBe(true);
   expect(isPressed('M', press('M', { shiftKey: true }))).toBe(true);
   expect(isPressed('M', press('ь', { code: 'KeyM' }))).toBe(true);
-  expect(isPressed('?', press('?', { shiftKey: true }))).toBe(true);
+  for (const mark of '?؟？') expect(isPressed('?', press(mark, { code: 'Slash', shiftKey: true }))).toBe(true);
   expect(isPressed('Space', press(' '))).toBe(true);
   expect(isPressed('M', press('n', { code: 'KeyM' }))).toBe(false);
 });

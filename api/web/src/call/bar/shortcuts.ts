@@ -17,8 +17,11 @@ export interface ShortcutGroup {
 
 export const isMac = (): boolean => /Mac|iPhone|iPad/u.test(navigator.userAgent);
 
-/** Listens until the returned function is called. */
-export function useShortcuts(shortcuts: readonly Shortcut[]): () => void {
+/**
+ * Listens until the returned function is called. `shortcuts` returns the current ones. Single keys are ignored while
+ * `mayBeTyping`: the field that the user expects may not be there yet.
+ */
+export function useShortcuts(shortcuts: () => readonly Shortcut[], mayBeTyping = (): boolean => false): () => void {
   const stop = new AbortController();
   const on = <Type extends keyof WindowEventMap>(
     type: Type,
@@ -40,7 +43,7 @@ export function useShortcuts(shortcuts: readonly Shortcut[]): () => void {
   on('focusin', () => (focusedByPointer = usesPointer));
 
   const find = (event: KeyboardEvent): Shortcut | undefined =>
-    shortcuts.find(({ keys }) => keys.some((key) => isPressed(key, event)));
+    shortcuts().find(({ keys }) => keys.some((key) => isPressed(key, event)));
   const run = (shortcut: Shortcut, event: KeyboardEvent): void => {
     event.preventDefault();
     if (event.repeat) return;
@@ -59,7 +62,7 @@ export function useShortcuts(shortcuts: readonly Shortcut[]): () => void {
   };
   on('keydown', onChord, true);
   on('keydown', (event) => {
-    if (event.defaultPrevented || isBusy(event.target)) return;
+    if (event.defaultPrevented || isBusy(event.target) || mayBeTyping()) return;
     const shortcut = find(event);
     if (shortcut !== undefined && !(event.key === ' ' && !focusedByPointer && isButton(event.target)))
       run(shortcut, event);
@@ -86,6 +89,8 @@ export function isPressed(
   const name = withControl ? key.slice('Ctrl+'.length) : key;
   if (event.key === 'F6') return name === (event.shiftKey ? 'Shift+F6' : 'F6');
   if (name === 'Space') return event.key === ' ';
+  // Arabic, Chinese and Japanese keyboards have their own question marks.
+  if (name === '?') return ['?', '؟', '？'].includes(event.key);
   // On non-Latin keyboard layouts, use the key's physical position.
   const isLatin = event.key.charCodeAt(0) < 0x80;
   return (isLatin ? event.key.toUpperCase() : event.code.replace(/^Key/u, '')) === name;

@@ -8,7 +8,7 @@
   import { text } from '../../text';
   import type { Call } from '../call.svelte';
   import ParticipantMenu from '../ParticipantMenu.svelte';
-  import { loadOtherPanels } from './panels';
+  import { otherPanels } from './panels';
   import { SHEET } from './sheet';
 
   let { call }: { call: Call } = $props();
@@ -17,6 +17,11 @@
 
   $effect(() => {
     if (call.openPanel === 'host' && roster.self !== undefined && !canModerate(roster.self)) call.openPanel = undefined;
+  });
+
+  $effect(() => {
+    // Try again if the prefetch has failed.
+    if (call.openPanel !== 'people' && otherPanels.module === undefined) void otherPanels.load();
   });
 
   /** On a phone, the panel would cover the people in the new room. */
@@ -29,22 +34,23 @@
   <PeoplePanel {moderation} {roster} {permissions} link={call.link}>
     {#snippet menu(member)}<ParticipantMenu {call} {member} />{/snippet}
   </PeoplePanel>
+{:else if otherPanels.module}
+  {@const { ActivitiesPanel, BreakoutsPanel, CaptionsPanel, ChatPanel, HostPanel } = otherPanels.module}
+  {#if call.openPanel === CHAT}
+    <ChatPanel {chat} {breakouts} {roster} {permissions} />
+  {:else if call.openPanel === CAPTIONS}
+    <CaptionsPanel {captions} {roster} {permissions} {notices} isConnected={call.phase === 'live'} />
+  {:else if call.openPanel === 'activities'}
+    <ActivitiesPanel {polls} {questions} {roster} {permissions} {notices} bind:tab={call.activityTab} />
+  {:else if call.openPanel === 'breakouts'}
+    <BreakoutsPanel {breakouts} {roster} {permissions} onentered={showRoom} />
+  {:else if call.openPanel === 'host'}
+    <HostPanel {moderation} {permissions} />
+  {/if}
+{:else if otherPanels.hasFailed}
+  <p role="alert">{text.controls.panelNotLoaded}</p>
 {:else}
-  {#await loadOtherPanels() then { ActivitiesPanel, BreakoutsPanel, CaptionsPanel, ChatPanel, HostPanel }}
-    {#if call.openPanel === CHAT}
-      <ChatPanel {chat} {breakouts} {roster} {permissions} />
-    {:else if call.openPanel === CAPTIONS}
-      <CaptionsPanel {captions} {roster} {permissions} {notices} isConnected={call.phase === 'live'} />
-    {:else if call.openPanel === 'activities'}
-      <ActivitiesPanel {polls} {questions} {roster} {permissions} {notices} bind:tab={call.activityTab} />
-    {:else if call.openPanel === 'breakouts'}
-      <BreakoutsPanel {breakouts} {roster} {permissions} onentered={showRoom} />
-    {:else if call.openPanel === 'host'}
-      <HostPanel {moderation} {permissions} />
-    {/if}
-  {:catch}
-    <p role="alert">{text.controls.panelNotLoaded}</p>
-  {/await}
+  <p aria-busy="true">{text.controls.loading}</p>
 {/if}
 
 <style>

@@ -6,6 +6,7 @@ import { CHAT } from '../../features/chat/chat.svelte';
 import { text } from '../../text';
 import type { IconName } from '../../ui/icons';
 import type { Call } from '../call.svelte';
+import { OnDemand } from '../on-demand.svelte';
 
 export type ActivityTab = 'polls' | 'questions';
 
@@ -70,19 +71,7 @@ export const PANELS: readonly Panel[] = [
 export const availablePanels = (call: Call): Panel[] =>
   PANELS.filter(({ isAvailable }) => isAvailable?.(call) !== false);
 
-/** The time after joining at which the remaining panels are fetched, when the media connection has settled. */
-const PREFETCH_MS = 1500;
-
-export const loadOtherPanels = () => import('./other-panels');
-
-/**
- * Fetches the remaining panels in the background, because the call can outlive the node that served the page. Returns a
- * function that cancels this.
- */
-export function prefetchPanels(): () => void {
-  const timer = setTimeout(() => void loadOtherPanels().catch(() => undefined), PREFETCH_MS);
-  return () => clearTimeout(timer);
-}
+export const otherPanels = new OnDemand(() => import('./other-panels'));
 
 /** For hosts: the number of waiting people and raised hands. */
 function peopleBadge(call: Call): number {

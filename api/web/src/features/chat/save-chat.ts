@@ -3,6 +3,7 @@ import { text } from '../../text';
 import type { MenuAction } from '../../ui/menu-item';
 import { saveFile } from '../../ui/save-file';
 import { tableOptions } from '../../ui/table-options';
+import { chatFile } from '../encryption/chat-file';
 import type { ChatState } from './chat.svelte';
 
 const FORMATS = [
@@ -32,7 +33,6 @@ export function saveActions(
 
 /** The server's export of an encrypted chat has only ciphertext. */
 async function decryptedFile({ client }: ChatState): Promise<Blob> {
-  const { chatFile } = await import('../encryption/chat-file');
   while (client.hasOlder && client.messages.length > 0) await client.loadOlder();
   return chatFile(client.messages);
 }

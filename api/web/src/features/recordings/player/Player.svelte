@@ -67,7 +67,7 @@
 
   onMount(() => playback.start());
   onMount(() =>
-    useShortcuts([
+    useShortcuts(() => [
       { keys: ['Space', 'K'], label: words.play, run: playback.toggle },
       { keys: ['J'], label: words.back, run: () => jump(-STEP_MS) },
       { keys: ['L'], label: words.forward, run: () => jump(STEP_MS) },

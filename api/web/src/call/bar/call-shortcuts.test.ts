@@ -1,0 +1,104 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+
+import { Notices } from '../../ui/notices.svelte';
+import type { Call } from '../call.svelte';
+import { DIALOG_NOT_LOADED, DIALOGS } from '../dialogs';
+import { lacksCode } from '../late-code';
+import { OnDemand } from '../on-demand.svelte';
+import { otherPanels } from '../panels/panels';
+import { callShortcuts } from './call-shortcuts';
+import { useShortcuts } from './shortcuts';
+
+let call: Call;
+let page: EventTarget;
+let stop: () => void;
+const toggleHand = vi.fn();
+const chooseMic = vi.fn();
+
+beforeEach(() => {
+  vi.clearAllMocks();
+  vi.useFakeTimers();
+  page = new EventTarget();
+  // Node's `EventTarget` ignores `stopPropagation`, so run the capturing listeners in a separate event.
+  vi.stubGlobal('addEventListener', (type: string, listener: EventListener, { capture }: EventListenerOptions) =>
+    page.addEventListener(capture === true ? `capture-${type}` : type, listener),
+  );
+  vi.stubGlobal('document', {});
+  vi.stubGlobal('HTMLElement', Date);
+  vi.stubGlobal('navigator', { userAgent: '' });
+  call = {
+    roster: { self: { role: 'attendee' } },
+    breakouts: { rooms: [] },
+    captions: {},
+    view: {},
+    notices: new Notices(),
+    reactions: { toggleHand },
+    devices: { chooseMic, media: { isOn: () => false } },
+    togglePanel: (name: string) => (call.openPanel = name),
+  } as unknown as Call;
+  stop = useShortcuts(
+    () => callShortcuts(call).flatMap((group) => group.shortcuts),
+    () => lacksCode(call),
+  );
+});
+afterEach(() => {
+  stop();
+  otherPanels.module = DIALOGS.recording.code.module = undefined;
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+function type(keys: string, ctrlKey = false): void {
+  for (const key of keys) {
+    const event = (name: string): Event =>
+      Object.assign(new Event(name, { cancelable: true }), { key, ctrlKey, metaKey: false });
+    if (page.dispatchEvent(event('capture-keydown'))) page.dispatchEvent(event('keydown'));
+  }
+}
+
+it("ignores what is typed before the chat's code has loaded, except for chords", () => {
+  type('chom');
+  expect([call.openPanel, call.openDialog]).toEqual(['chat', undefined]);
+  expect(toggleHand).not.toHaveBeenCalled();
+  expect(chooseMic).not.toHaveBeenCalled();
+  type('d', true);
+  expect(chooseMic).toHaveBeenCalledOnce();
+  otherPanels.module = {} as typeof otherPanels.module;
+  type('h');
+  expect(toggleHand).toHaveBeenCalledOnce();
+});
+
+it('ignores single keys while a dialog is loading, and while its failure is shown', () => {
+  type('oh');
+  expect(call.openDialog).toBe('recording');
+  call.openDialog = undefined;
+  call.notices.show({ key: DIALOG_NOT_LOADED, title: '', text: '' });
+  type('h');
+  expect(toggleHand).not.toHaveBeenCalled();
+  call.notices.dismiss(DIALOG_NOT_LOADED);
+  type('ph');
+  expect(toggleHand).toHaveBeenCalledOnce();
+});
+
+it('keeps loaded code, and tries again after a failure', async () => {
+  const code = new OnDemand(vi.fn().mockRejectedValueOnce(new Error('offline')).mockResolvedValue('module'));
+  expect([await code.load(), code.hasFailed, code.module]).toEqual([false, true, undefined]);
+  expect([await code.load(), code.hasFailed, code.module]).toEqual([true, false, 'module']);
+});
+
+it('has shortcuts only for the panels that the user is offered now', () => {
+  const labels = (): string[] => callShortcuts(call).flatMap(({ shortcuts }) => shortcuts.map(({ label }) => label));
+  type('pk');
+  expect(call.openPanel).toBe('people');
+  expect(labels()).not.toContain('Host controls');
+  Object.assign(call.roster, { self: { role: 'host' } });
+  type('k');
+  expect(call.openPanel).toBe('host');
+  expect(labels()).toContain('Host controls');
+});
+
+it('leaves a maximized screen to show the menu of layouts', () => {
+  call.view.maximized = 'p1/screen';
+  type('w');
+  expect([call.view.maximized, call.openMenu]).toEqual([undefined, 'layout']);
+});

@@ -1,0 +1,19 @@
+// The panels and dialogs whose code arrives after the call's.
+import type { Call } from './call.svelte';
+import { DIALOG_NOT_LOADED, DIALOGS } from './dialogs';
+import { otherPanels } from './panels/panels';
+
+/** Fetches all of them now, because the page can outlive the node that served it. */
+export function prefetch(): void {
+  void otherPanels.load();
+  for (const { code } of Object.values(DIALOGS)) void code.load();
+}
+
+/** Whether the user has opened a panel or a dialog whose code is still loading, or has failed to load. */
+export function lacksCode({ openPanel, openDialog, notices }: Call): boolean {
+  return (
+    (openPanel !== undefined && openPanel !== 'people' && otherPanels.module === undefined) ||
+    (openDialog !== undefined && DIALOGS[openDialog].code.module === undefined) ||
+    notices.shown.some(({ key }) => key === DIALOG_NOT_LOADED)
+  );
+}
