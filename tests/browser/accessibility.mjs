@@ -67,8 +67,7 @@ async function lookAtPanels(ada, bob, look) {
   await openPanel(ada, 'activities');
   await ada.getByTestId('new-poll').click();
   await look(ada, 'poll-form');
-  await closePanel(ada);
-  await openPanel(ada, 'activities');
+  await ada.getByRole('button', { name: 'Cancel' }).click();
   await startPoll(ada, POLL);
   await openPanel(bob, 'activities');
   await bob.getByTestId('submit-vote').waitFor();

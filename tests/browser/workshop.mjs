@@ -236,7 +236,9 @@ const isWith = (page, who, names) =>
   eventually(`${who} sees only ${names.join(' and ')}`, page, (expected) => {
     const labels = [...document.querySelectorAll('[data-testid=tile][data-source=camera]')].map(({ dataset }) => dataset.participant);
     const { tiles } = window.plenary.debug();
-    const seen = tiles.filter(({ source, participant }) => source === 'camera' && labels.includes(participant)).map(({ name }) => name);
+    // Beside a whiteboard, a phone shows five people on two pages.
+    const isPaged = document.querySelector('[data-testid=page-next]') !== null;
+    const seen = tiles.filter(({ source, participant }) => source === 'camera' && (isPaged || labels.includes(participant))).map(({ name }) => name);
     return JSON.stringify(seen.sort()) === JSON.stringify(expected);
   }, [...names].sort());
 
