@@ -22,7 +22,8 @@ async fn pages_and_their_files_are_below_the_path_of_the_site() {
         for link in links {
             let below = link.strip_prefix("/video").unwrap_or_else(|| panic!("{page}: {link}"));
             for path in [below, &*link] {
-                assert_eq!(world.ask("GET", path, None, None).await.status, StatusCode::OK, "{page}: {path}");
+                let file = world.respond(request("GET", path, None, None)).await;
+                assert_eq!(file.status(), StatusCode::OK, "{page}: {path}");
             }
         }
     }

@@ -11,6 +11,12 @@ const newerMethods = ['toSorted', 'toReversed', 'toSpliced', 'with'].map((proper
   message: 'Not in all supported browsers.',
 }));
 
+/** Svelte turns a component's `--name` attribute into a `style` attribute, too. */
+const inlineStyles = {
+  selector: 'SvelteAttribute[key.name=/^(style$|--)/]',
+  message: 'The content security policy blocks this in Firefox. Use a class or a style: directive.',
+};
+
 export default ts.config(
   { ignores: ['dist/'] },
   js.configs.recommended,
@@ -35,5 +41,6 @@ export default ts.config(
   {
     files: ['**/*.svelte', '**/*.svelte.ts'],
     languageOptions: { parserOptions: { parser: ts.parser, extraFileExtensions: ['.svelte'], svelteConfig } },
+    rules: { 'no-restricted-syntax': ['error', inlineStyles] },
   },
 );

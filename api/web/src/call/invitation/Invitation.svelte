@@ -22,7 +22,7 @@
 <div class="invitation">
   <p class="hint">{link.includes('#') ? words.hintWithKey : words.hint}</p>
   <p class="link" dir="ltr" data-testid="invitation-link">{link}</p>
-  {#if !link.includes('#')}<EncryptionNote about="passphrase" --note-margin="0" />{/if}
+  {#if !link.includes('#')}<EncryptionNote about="passphrase" />{/if}
   <div class="button-row">
     <button type="button" class="button small" data-testid="copy-invitation" onclick={() => void copier.copy(link)}>
       <Icon name={copier.isCopied ? 'check' : 'copy'} size={18} />
@@ -44,6 +44,7 @@
 
 <style>
   .invitation {
+    --note-margin: 0;
     display: grid;
     grid-template-columns: minmax(0, 1fr);
     gap: 0.7rem;
