@@ -14,9 +14,12 @@ import { inspect } from './lib/inspect.mjs';
 import { measuresFrames, portraitCamera } from './lib/portrait.mjs';
 import { startNode } from './lib/process.mjs';
 
-/** The share of the original's detail that a sharp area keeps at least, and a hidden one at most. */
-const SHARP = 0.3;
-const HIDDEN = 0.2;
+/**
+ * The share of the original's detail that a sharp area keeps at least, and a hidden one at most. Compression alone leaves about
+ * 0.25 in the first frames of the smallest layer, also without an effect. A blur leaves 0.01.
+ */
+const SHARP = 0.15;
+const HIDDEN = 0.1;
 const MODEL = /selfie_segmentation.*\.tflite$/u;
 
 let folder;

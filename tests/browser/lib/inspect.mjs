@@ -29,6 +29,8 @@ export async function inspect(page, name) {
 async function findProblems() {
   // Charts follow a new size in the next frame.
   await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+  // Colours fade into a new theme, unless motion is reduced.
+  for (const animation of document.getAnimations()) if (animation instanceof CSSTransition) animation.finish();
   const { violations } = await window.axe.run({ resultTypes: ['violations'], preload: false });
   return [
     ...violations.map(({ id, nodes }) => `${id} at ${nodes.map(({ target }) => target).join(', ')}`),

@@ -14,7 +14,7 @@ export async function portraitCamera(folder) {
 }
 
 /**
- * For `prepare` of `visit`: appends `{ face, room, top, bottom }` to `window.seen` for each decoded frame. `face` and `room` are
+ * For `prepare` of `visit`: appends `{ width, face, room, top, bottom }` to `window.seen` for each decoded frame. `face` and `room` are
  * the share of the original's detail that remains there. `top` and `bottom` are the colours of the corners on the right.
  */
 export async function measuresFrames(page) {
@@ -51,8 +51,9 @@ function measureFrames(picture) {
     const frames = new window.MediaStreamTrackProcessor({ track, maxBufferSize: 100 }).readable;
     const { face, room } = await original;
     for await (const frame of frames) {
+      const width = frame.displayWidth;
       const one = measure(frame);
-      window.seen.push({ ...one, face: one.face / face, room: one.room / room });
+      window.seen.push({ ...one, width, face: one.face / face, room: one.room / room });
     }
   }
   window.RTCPeerConnection = class extends window.RTCPeerConnection {

@@ -2,7 +2,7 @@
 //
 // The frame is only ever drawn through the matte. So a missing matte or background leaves a gap and never shows the room.
 import { Matte } from './matte';
-import type { Blur, Frame } from './messages';
+import { sizeOf, type Blur, type Frame } from './messages';
 import type { Segmenter, Segmenters } from './segmenter';
 
 /** The radius of each blur, as a share of the frame's longer side. */
@@ -97,8 +97,7 @@ export class Compositor {
 }
 
 function outputSize(frame: Frame, limit: number): Size {
-  const { width, height } =
-    frame instanceof ImageBitmap ? frame : { width: frame.displayWidth, height: frame.displayHeight };
+  const { width, height } = sizeOf(frame);
   const scale = Math.min(1, limit / Math.min(width, height));
   // Encoders need even sizes.
   const even = (length: number): number => 2 * Math.round((length * scale) / 2);

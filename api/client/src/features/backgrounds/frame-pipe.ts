@@ -1,6 +1,6 @@
 // Reads the frames of a camera track, and makes a new track of other frames.
 import { playStream } from '../../media/autoplay';
-import type { Frame } from './messages';
+import { sizeOf, type Frame } from './messages';
 
 export interface FramePipe {
   /** Shows only the frames that are written. */
@@ -26,7 +26,16 @@ const DEFAULT_FRAME_RATE = 30;
 /** `wait` must also be punctual in a hidden tab. */
 export function openPipe(camera: MediaStreamTrack, wait: (ms: number) => Promise<void>): FramePipe {
   const hasStreams = 'MediaStreamTrackProcessor' in globalThis && 'MediaStreamTrackGenerator' in globalThis;
-  return hasStreams ? streamPipe(camera, globalThis as unknown as InsertableStreams) : canvasPipe(camera, wait);
+  const pipe = hasStreams ? streamPipe(camera, globalThis as unknown as InsertableStreams) : canvasPipe(camera, wait);
+  // Browsers report the size of such a track late or never. The first frames would be sent in the wrong layers.
+  const getSettings = pipe.track.getSettings.bind(pipe.track);
+  let size = {};
+  pipe.track.getSettings = () => ({ ...getSettings(), ...size });
+  const write = (frame: Frame): Promise<void> => {
+    size = sizeOf(frame);
+    return pipe.write(frame);
+  };
+  return { ...pipe, write };
 }
 
 function streamPipe(camera: MediaStreamTrack, streams: InsertableStreams): FramePipe {

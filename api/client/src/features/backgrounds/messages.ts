@@ -24,3 +24,9 @@ export interface WorkerReply {
   frame?: Frame | undefined;
   error?: string;
 }
+
+export function sizeOf(frame: Frame): { width: number; height: number } {
+  return 'displayWidth' in frame
+    ? { width: frame.displayWidth, height: frame.displayHeight }
+    : { width: frame.width, height: frame.height };
+}
