@@ -5,6 +5,8 @@ import type { WorkerReply, WorkerRequest } from './messages';
 
 class FakeFrame {
   isClosed = false;
+  readonly displayWidth = 480;
+  readonly displayHeight = 270;
   constructor(readonly shows: string) {}
   close(): void {
     this.isClosed = true;
@@ -41,6 +43,7 @@ class FakeProcessor {
 
 class FakeGenerator extends EventTarget {
   readyState = 'live';
+  getSettings = (): MediaTrackSettings => ({});
   readonly writable = new WritableStream<FakeFrame>({ write: ({ shows }) => void sent.push(shows) });
   stop(): void {
     this.readyState = 'ended';
@@ -69,7 +72,7 @@ afterEach(() => {
 describe('a background effect', () => {
   it('sends only composed frames, also across a change and an unreadable image', async () => {
     const effect = await start();
-    expect(sent).toEqual(['light']);
+    expect([sent, effect.track.getSettings()]).toEqual([['light'], { width: 480, height: 270 }]);
     await effect.set({ blur: 'strong' });
     await expect(effect.set({ image: 'missing.png' })).rejects.toMatchObject({ code: 'IMAGE_UNREADABLE' });
     camera.enqueue(new FakeFrame('room'));
