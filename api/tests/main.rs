@@ -14,6 +14,7 @@ mod input;
 mod limits;
 mod node_url;
 mod prefix;
+mod prepare;
 mod rest;
 mod resume;
 mod rights;

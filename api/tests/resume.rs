@@ -191,7 +191,8 @@ async fn media_can_be_connected_where_a_client_stands_by() {
     let second = standby.ask(resume(&meeting, &first)).await;
     let id: SessionId = second["session"].as_str().unwrap().parse().unwrap();
     assert!(sessions().contains(&id) && sessions().len() == 2, "it uses the session that was prepared");
-    let started = |(_, command): &(SessionId, MediaCommand)| *command == MediaCommand::Start { session: id };
+    let started =
+        |(_, command): &(SessionId, MediaCommand)| matches!(command, MediaCommand::Start(to) if to.session == id);
     assert!(open.world.media.commands.lock().iter().any(started));
     assert_eq!(standby.ask(offer.clone()).await["type"], "answer");
 

@@ -89,7 +89,7 @@ impl Media for FakeMedia {
         if matches!(command, MediaCommand::Close) {
             sessions.remove(&session);
         }
-        if let MediaCommand::Start { session: id } = &command {
+        if let MediaCommand::Start(SessionRequest { session: id, .. }) = &command {
             let events = sessions.remove(&session).expect("it is open");
             sessions.insert(*id, events);
         }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::error::ProtocolError;
 use crate::meetings::MeetingInfo;
-use crate::nodes::Resumption;
+use crate::nodes::{Resumption, StandbyNode};
 use crate::participants::Member;
 
 /// The frame of a reply.
@@ -29,6 +29,11 @@ pub enum Reply {
     Ok,
     /// The session is open.
     Joined(Box<Joined>),
+    /// The client can connect its media.
+    Prepared {
+        /// A node with spare capacity in each other zone. The client can prepare at the nearest one instead.
+        other_zones: Vec<StandbyNode>,
+    },
     /// The connection is now a standby.
     StandingBy {
         /// The id of the standby node.

@@ -25,7 +25,7 @@ pub struct RequestFrame {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Opens the session. This must be the first request on a connection. The reply is `joined`.
+    /// Opens the session. Only `prepare` or `stand_by` may precede it. The reply is `joined`.
     Join {
         /// The room token from `POST /api/meeting/:id/join`.
         #[serde(default)]
@@ -48,6 +48,13 @@ pub enum Request {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         e2ee: bool,
     },
+    /// Announces a join, so that the client can connect its media in advance with one `offer`. It needs no token: the
+    /// client is not in the meeting, and no media flows before `join`, which must follow within ten minutes. The reply
+    /// is `prepared`.
+    Prepare {
+        /// The id of a running meeting.
+        meeting: String,
+    },
     /// Makes this connection a standby for the session of another connection. The node replies `standing_by`, and sends
     /// `move` when that session's node is down. `join` can follow at any time; until then, send each new ticket in
     /// another `stand_by`. An `offer` establishes the media connection in advance, but no media flows before `join`.
@@ -55,8 +62,8 @@ pub enum Request {
         /// The session's ticket, from `joined` or the latest `standbys`.
         ticket: String,
     },
-    /// Negotiates the media connection. Can be sent without waiting for the reply to `join`, and on a standby
-    /// connection. The reply is `answer`.
+    /// Negotiates the media connection. Can be sent without waiting for the reply to `join`, and after `prepare`
+    /// or `stand_by`. The reply is `answer`.
     Offer {
         /// The session description (RFC 8866). A source can have up to three simulcast layers (RFC 8853), smallest
         /// first.

@@ -95,6 +95,7 @@ fn requests() {
                 "resume": {"session": "session_1", "tracks": [{"source": "microphone", "muted": true}]},
                 "redirect": true, "e2ee": true}),
     );
+    request(Request::Prepare { meeting: text("m") }, &json!({"v": 1, "id": 7, "type": "prepare", "meeting": "m"}));
     request(Request::StandBy { ticket: text("eyJ") }, &json!({"v": 1, "id": 7, "type": "stand_by", "ticket": "eyJ"}));
     let tracks = vec![OfferedTrack { mid: text("0"), source: SourceName::Microphone }];
     request(
@@ -201,6 +202,7 @@ fn replies() {
                 "resume": {"ticket": "eyJ", "standbys": [{"node": 3, "url": "http://192.0.2.13:4500"}, {"node": 5}]},
                 "time": "2025-07-30T10:05:00Z"}),
     );
+    reply(Reply::Prepared { other_zones: vec![] }, &json!({"v": 1, "re": 7, "type": "prepared", "other_zones": []}));
     reply(Reply::StandingBy { node: 3 }, &json!({"v": 1, "re": 7, "type": "standing_by", "node": 3}));
     reply(Reply::Answer { sdp: text("v=0") }, &json!({"v": 1, "re": 7, "type": "answer", "sdp": "v=0"}));
     reply(

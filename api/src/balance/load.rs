@@ -216,6 +216,15 @@ impl Loads {
         self.0.limits.migration_target(&self.candidates(state, this, meeting))
     }
 
+    /// The best node with spare capacity in each zone other than that of this node.
+    pub(crate) fn other_zones(&self, state: &State, this: NodeId, meeting: MeetingId) -> Vec<NodeId> {
+        let mut zones: BTreeMap<_, Vec<Candidate>> = BTreeMap::new();
+        for other in self.candidates(state, this, Some(meeting)).into_iter().filter(|other| !other.is_near) {
+            zones.entry(state.node(other.node).map(|node| &node.zone)).or_default().push(other);
+        }
+        zones.values().filter_map(|nodes| self.0.limits.migration_target(nodes)).collect()
+    }
+
     /// The other nodes whose load is known.
     fn candidates(&self, state: &State, this: NodeId, meeting: Option<MeetingId>) -> Vec<Candidate> {
         let sessions = meeting.into_iter().flat_map(|meeting| state.connected(meeting));

@@ -16,6 +16,8 @@ const REFUSED: (u32, u32) = (20, 200);
 pub(crate) struct ConnectionLimits {
     open: Arc<ConcurrencyLimit>,
     unjoined: Arc<ConcurrencyLimit>,
+    /// Connections that have sent `prepare`. They stay for minutes, so they must not use up `unjoined`.
+    preparing: Arc<ConcurrencyLimit>,
     standing_by: Arc<ConcurrencyLimit>,
     pub(crate) refused: Arc<ConcurrencyLimit>,
 }
@@ -23,8 +25,9 @@ pub(crate) struct ConnectionLimits {
 /// The permits that a connection holds.
 #[derive(Debug)]
 pub(crate) struct ConnectionPermits {
-    /// The permit for an active connection. Standby connections hold `standing_by` instead.
+    /// The permit for an active connection. Standby and preparing connections don't hold it.
     open: Option<Permit>,
+    /// The permit of the limit `unjoined` or `preparing`.
     unjoined: Option<Permit>,
     standing_by: Option<Permit>,
 }
@@ -34,6 +37,7 @@ impl ConnectionLimits {
         Self {
             open: ConcurrencyLimit::new(limits.connections, limits.all_connections),
             unjoined: ConcurrencyLimit::new(limits.unjoined, limits.all_unjoined),
+            preparing: ConcurrencyLimit::new(limits.unjoined, limits.all_unjoined),
             standing_by: ConcurrencyLimit::new(
                 limits.connections.saturating_mul(STANDBY_FACTOR),
                 limits.all_connections.saturating_mul(STANDBY_FACTOR),
@@ -55,6 +59,12 @@ impl ConnectionPermits {
             self.open = Some(limits.open.take(address.to_string())?);
         }
         (self.unjoined, self.standing_by) = (None, None);
+        Ok(())
+    }
+
+    /// Marks the connection as prepared for a join, which may never come.
+    pub(crate) fn set_preparing(&mut self, limits: &ConnectionLimits, address: ClientAddress) -> Result<(), Full> {
+        (self.unjoined, self.open) = (Some(limits.preparing.take(address.to_string())?), None);
         Ok(())
     }
 

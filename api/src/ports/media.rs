@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use crate::balance::load::Load;
 
 /// The parameters of a new session.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SessionRequest {
     /// The id of the new session.
     pub session: SessionId,
@@ -22,7 +22,7 @@ pub struct SessionRequest {
     pub room: RoomId,
     /// Whether the client is a viewer. Viewers can't use the capacity that is reserved for participants.
     pub audience: bool,
-    /// Whether this is a standby session. It connects, but joins the room only on [`MediaCommand::Start`].
+    /// Whether the session is prepared in advance. It connects, but joins the room only on [`MediaCommand::Start`].
     pub is_prepared: bool,
 }
 
@@ -58,11 +58,8 @@ pub enum MediaCommand {
         /// The mid of the slot.
         mid: String,
     },
-    /// Activates a standby session, so that it joins the room.
-    Start {
-        /// The session's new id.
-        session: SessionId,
-    },
+    /// Activates a prepared session with this id and participant, so that it joins the room.
+    Start(SessionRequest),
     /// Closes the session.
     Close,
 }

@@ -22,6 +22,7 @@ fn kinds() -> Vec<String> {
 /// Builds a valid request of the given kind.
 fn request(kind: &str, whiteboard: &str) -> Value {
     let mut request = match kind {
+        "prepare" => json!({"meeting": "?"}),
         "stand_by" => json!({"ticket": "?"}),
         "offer" => json!({"sdp": "v=0", "tracks": [], "slots": ["0"]}),
         "publish" => json!({"tracks": [{"source": "camera"}, {"source": "screen"}]}),

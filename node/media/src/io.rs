@@ -168,6 +168,10 @@ pub enum Command {
         /// The final id. A participant's session ids increase over time, and the participant may have opened other
         /// sessions since this one was prepared.
         session: SessionId,
+        /// This and the following fields replace the prepared ones, which are guesses if the client had not joined yet.
+        participant: ParticipantId,
+        room: RoomId,
+        view_only: bool,
     },
     /// An SDP offer of a client, answered by [`SessionEvent::Answer`].
     Offer {

@@ -70,7 +70,7 @@ pub(crate) struct Session {
     pub(crate) room: RoomId,
     /// The participant may only subscribe. Their data channel messages are rejected.
     pub(crate) view_only: bool,
-    /// Whether this is a standby for the client's session on another node, and not yet part of its room.
+    /// Whether the session was connected in advance, for a join or a move, and is not yet part of its room.
     pub(crate) is_prepared: bool,
     pub(crate) interest: Interest,
     pub(crate) slots: Vec<Slot>,

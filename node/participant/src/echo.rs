@@ -80,6 +80,7 @@ impl Echo {
                 self.tracks = tracks.iter().map(|track| (track.mid.as_str().into(), track.source)).collect();
                 Reply::Answer { sdp: answer.to_sdp_string() }
             }
+            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new() },
             Request::StandBy { .. } => Reply::StandingBy { node: 2 },
             _ => Reply::Ok,
         }

@@ -1,6 +1,8 @@
 //! Converts commands and events between the types of `api` and those of the media core.
 
-use plenary_api::ports::media::{MediaClose, MediaCommand, MediaEvent, OfferFault, source, source_name};
+use plenary_api::ports::media::{
+    MediaClose, MediaCommand, MediaEvent, OfferFault, SessionRequest, source, source_name,
+};
 use plenary_codec::packet::Codec;
 use plenary_directory::model::{ParticipantId, SessionId, Source};
 use plenary_media::io::{
@@ -14,7 +16,9 @@ pub(super) fn to_command(session: SessionId, command: MediaCommand) -> Command {
         MediaCommand::Candidate(candidate) => Command::Candidate { session, candidate },
         MediaCommand::Interest(wanted) => Command::Interest { session, interest: interest(&wanted) },
         MediaCommand::Keyframe { mid } => Command::Keyframe { session, mid },
-        MediaCommand::Start { session: id } => Command::StartSession { prepared: session, session: id },
+        MediaCommand::Start(SessionRequest { session: id, participant, room, audience, .. }) => {
+            Command::StartSession { prepared: session, session: id, participant, room, view_only: audience }
+        }
         MediaCommand::Close => Command::CloseSession { session },
     }
 }

@@ -170,16 +170,17 @@ impl Media for MediaAdapter {
 
     fn command(&self, session: SessionId, command: MediaCommand) -> Result<(), MediaError> {
         let closing = matches!(command, MediaCommand::Close);
-        let started = if let MediaCommand::Start { session: id } = &command { Some(*id) } else { None };
+        let started = if let MediaCommand::Start(request) = &command { Some(*request) } else { None };
         let message = Message::Command(to_command(session, command));
         let mut placement = self.placement.lock();
         let worker = placement.sessions.get(&session).ok_or(MediaError::Gone)?.worker;
         let mailbox = &self.mailboxes[usize::from(worker)];
-        if let Some(id) = started {
+        if let Some(SessionRequest { session: id, participant, room, .. }) = started {
             // Hold the lock until both placement and worker have the new id. If the worker's queue is full, the
             // session keeps its old id, and its owner closes it under that id.
             mailbox.control(message).map_err(|_| MediaError::Full)?;
-            placement.start(session, id);
+            placement.start(session, id, participant, room);
+            self.meetings_changed.notify_one();
             return Ok(());
         }
         if closing {

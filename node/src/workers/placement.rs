@@ -94,11 +94,14 @@ impl Placement {
         Some(surplus)
     }
 
-    /// Activates a prepared session under a new id.
-    pub(super) fn start(&mut self, prepared: SessionId, id: SessionId) {
+    /// Activates a prepared session under a new id, for a participant in their room.
+    pub(super) fn start(&mut self, prepared: SessionId, id: SessionId, participant: ParticipantId, room: RoomId) {
+        self.change_room(prepared, room);
         if let Some(place) = self.sessions.remove(&prepared) {
             self.prepared[usize::from(place.worker)].remove(&prepared);
-            self.sessions.insert(id, place);
+            self.sessions.insert(id, Assignment { participant, ..place });
+            // The participant may have been assigned to another room while the session was not known as theirs.
+            self.changed_meetings.insert(place.meeting);
             let of_meeting = self.meetings.entry(place.meeting).or_default();
             of_meeting.remove(&prepared);
             of_meeting.insert(id);
@@ -226,7 +229,7 @@ mod tests {
             assert_eq!(place(&mut placement, n, 1), Some(0));
             assert!(placement.take_surplus(0, LIMITS.per_worker).is_some(), "one makes room");
         }
-        placement.start(session(3), session(7));
+        placement.start(session(3), session(7), participant, room);
         assert_eq!((placement.active_sessions(0), place(&mut placement, 8, 1)), (3, None), "the last one is used");
         assert_eq!(placement.take_surplus(0, 0), None);
         (5..8).for_each(|n| placement.remove(session(n)));

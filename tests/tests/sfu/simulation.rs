@@ -399,6 +399,7 @@ impl Simulation {
                 self.command(home, Command::Keyframe { session, mid });
                 Reply::Ok
             }
+            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new() },
             Request::StandBy { .. } => Reply::StandingBy { node: node_id(home).number() },
             _ => Reply::Ok,
         };

@@ -629,6 +629,7 @@ export type RecordingState =
 export type Reply =
   | { type: 'ok' }
   | (Joined & { type: 'joined' })
+  | { other_zones: StandbyNode[]; type: 'prepared' }
   | { node: number; type: 'standing_by' }
   | { sdp: string; type: 'answer' }
   | { body: unknown; retry_after_ms?: number; status: number; type: 'response' }
@@ -637,6 +638,7 @@ export type Reply =
 /** A request of a client. */
 export type Request =
   | { client?: ClientInfo; e2ee?: boolean; meeting?: string; redirect?: boolean; resume?: ResumedSession; token?: string; type: 'join' }
+  | { meeting: string; type: 'prepare' }
   | { ticket: string; type: 'stand_by' }
   | { sdp: string; slots: string[]; tracks: OfferedTrack[]; type: 'offer' }
   | { candidate?: string; type: 'candidate' }

@@ -63,7 +63,7 @@ pub(super) struct Entry {
     pub(super) redirect: bool,
     /// The client encrypts its media end to end.
     pub(super) e2ee: bool,
-    /// The standby media session of the client, and its events.
+    /// The media session that the client has connected in advance, and its events.
     pub(super) prepared: Option<(PreparedSession, mpsc::Receiver<MediaEvent>)>,
 }
 
@@ -253,9 +253,14 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
     let room = state.media_room(meeting, participant).unwrap_or(record.room);
     let prepared = prepared.filter(|(prepared, _)| prepared.belongs_to(&grant));
     let is_prepared = prepared.is_some();
-    let opened = match prepared {
-        Some((prepared, events)) => prepared.start(session).map(|worker| SessionHandle { worker, events }),
-        None => app.media().open(SessionRequest { session, participant, meeting, room, audience, is_prepared: false }),
+    let request = SessionRequest { session, participant, meeting, room, audience, is_prepared: false };
+    let (opened, unstarted) = match prepared {
+        Some((prepared, events)) => {
+            let handle = SessionHandle { worker: prepared.worker, events };
+            // Media flows as soon as the session starts, so without a ticket the directory has to accept it first.
+            if has_ticket { (prepared.start(request).map(|()| handle), None) } else { (Ok(handle), Some(prepared)) }
+        }
+        None => (app.media().open(request), None),
     };
     let handle = opened.map_err(|fault| match fault {
         MediaError::Full | MediaError::Gone => workers_full(app, &grant, address),
@@ -290,6 +295,11 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         // The meeting ended in the meantime. Fail here, because the subscription started too late to report that.
         let _ = app.media().command(session, MediaCommand::Close);
         return Err(fault);
+    }
+    if let Some(prepared) = unstarted {
+        let room = state.media_room(meeting, participant).unwrap_or(room);
+        // If this fails, the session's events end, which closes the connection and the session in the directory.
+        let _ = prepared.start(SessionRequest { room, ..request });
     }
     let joined = Joined {
         participant: grant.participant.to_string(),
@@ -438,7 +448,7 @@ async fn find_state(app: &App, Entry { grant, has_ticket, .. }: &Entry) -> Resul
         .map_err(|_| error(ErrorCode::NoQuorum, "the cluster has no quorum: try again"))
 }
 
-fn running_meeting(state: &State, id: MeetingId) -> Result<&Meeting, ProtocolError> {
+pub(super) fn running_meeting(state: &State, id: MeetingId) -> Result<&Meeting, ProtocolError> {
     let meeting = state.meeting(id).ok_or_else(|| rejected(Rejection::MeetingNotFound))?;
     match meeting.status {
         MeetingStatus::Live | MeetingStatus::Paused => Ok(meeting),

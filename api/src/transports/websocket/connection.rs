@@ -8,6 +8,7 @@ mod end;
 mod measure;
 mod moving;
 mod output;
+mod preparing;
 mod rest;
 mod waiting;
 mod wake;
@@ -127,7 +128,9 @@ pub(super) struct Connection<Tx, Rx> {
     join_by: Instant,
     /// Set while the connection stands by for a session on another node.
     stands_by: Option<Ticket>,
-    /// The standby media session, if the client has sent an offer. Its events go to `events`.
+    /// The meeting that the client has named in `prepare`.
+    prepares_for: Option<MeetingId>,
+    /// The media session, if the client has sent an offer before `join`. Its events go to `events`.
     prepared: Option<PreparedSession>,
     /// Notifies of changes to the nodes of the cluster.
     node_changes: watch::Receiver<u64>,
@@ -205,6 +208,7 @@ where
             viewer: None,
             join_by: now() + JOIN_TIMEOUT,
             stands_by: None,
+            prepares_for: None,
             prepared: None,
             standbys: Vec::new(),
             is_registered: CancellationToken::new(),

@@ -1,16 +1,16 @@
-//! Standby media sessions. They are connected, but neither send nor receive until the client continues its session
-//! here. They are not in the directory.
+//! Media sessions that are connected in advance, for a first join or for a move to this node. They neither send nor
+//! receive until the client is admitted, and are not in the directory.
 
 use std::time::Duration;
 
-use plenary_directory::model::{MeetingStatus, ParticipantStatus, RoomId, SessionId};
+use plenary_directory::model::{MeetingId, MeetingStatus, ParticipantId, ParticipantStatus, RoomId, SessionId};
 use plenary_directory::state::{Rejection, State};
 use plenary_protocol::{ErrorCode, ProtocolError};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::admission::node_full;
+use super::admission::{node_full, running_meeting};
 use super::wire::{error, rejected};
 use crate::app::App;
 use crate::auth::{Grant, Ticket};
@@ -19,8 +19,8 @@ use crate::http::access::check_viewer;
 use crate::limits::concurrency;
 use crate::ports::media::{MediaCommand, MediaError, MediaEvent, SessionHandle, SessionRequest};
 
-/// A prepared session is closed if its client sends no new ticket for this long. Equals the lifetime of a ticket.
-const TIMEOUT: Duration = Duration::from_mins(10);
+/// How long a client has to join after `prepare`, or to send a new ticket. Equals the lifetime of a ticket.
+pub(super) const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// A prepared media session, which is closed when this value is dropped.
 #[derive(Debug)]
@@ -28,43 +28,66 @@ pub(super) struct PreparedSession {
     app: App,
     /// The session's provisional id; `None` once the session has started.
     id: Option<SessionId>,
-    /// The grant of the participant whose session it will continue.
-    grant: Grant,
-    worker: u16,
+    meeting: MeetingId,
+    /// The grant of the participant whose session it will continue; `None` for a first join.
+    grant: Option<Grant>,
+    pub(super) worker: u16,
     /// When the client last sent a ticket.
     renewed_at: Instant,
-    _permit: concurrency::Permit,
+    _permit: Option<concurrency::Permit>,
 }
 
 impl PreparedSession {
     /// Opens a media session for the holder of a ticket.
-    pub(super) fn open(
+    pub(super) fn for_move(
         app: &App,
         Ticket { grant, .. }: &Ticket,
         now: Instant,
     ) -> Result<(Self, mpsc::Receiver<MediaEvent>), ProtocolError> {
         let room = room_to_continue(&app.directory().read_local(), grant)?;
+        let permit = app.prepared.take(grant.participant.to_string()).map_err(|_| node_full())?;
+        Self::open(app, grant.meeting, room, Some((grant, permit)), now)
+    }
+
+    /// Opens a media session for somebody who has not joined yet.
+    pub(super) fn for_join(
+        app: &App,
+        meeting: MeetingId,
+        now: Instant,
+    ) -> Result<(Self, mpsc::Receiver<MediaEvent>), ProtocolError> {
+        let room = running_meeting(&app.directory().read_local(), meeting)?.room;
+        Self::open(app, meeting, room, None, now)
+    }
+
+    fn open(
+        app: &App,
+        meeting: MeetingId,
+        room: RoomId,
+        owner: Option<(&Grant, concurrency::Permit)>,
+        now: Instant,
+    ) -> Result<(Self, mpsc::Receiver<MediaEvent>), ProtocolError> {
         // Sessions that may never be used must not take capacity from real joins.
-        if !matches!(app.place(grant.meeting), Placement::Here) {
+        if !matches!(app.place(meeting), Placement::Here) {
             return Err(node_full());
         }
-        let permit = app.prepared.take(grant.participant.to_string()).map_err(|_| node_full())?;
+        let (grant, permit) = owner.unzip();
         let session = SessionId::from_uuid(Uuid::now_v7());
-        let Grant { meeting, participant, audience, .. } = *grant;
+        let nobody = (ParticipantId::from_uuid(Uuid::nil()), true);
+        let (participant, audience) = grant.map_or(nobody, |grant| (grant.participant, grant.audience));
         let request = SessionRequest { session, participant, meeting, room, audience, is_prepared: true };
         let SessionHandle { worker, events } = app.media().open(request).map_err(|_| node_full())?;
-        let (id, grant) = (Some(session), grant.clone());
-        Ok((Self { app: app.clone(), id, grant, worker, renewed_at: now, _permit: permit }, events))
+        let (id, grant) = (Some(session), grant.cloned());
+        Ok((Self { app: app.clone(), id, meeting, grant, worker, renewed_at: now, _permit: permit }, events))
     }
 
     pub(super) const fn id(&self) -> Option<SessionId> {
         self.id
     }
 
-    /// Whether the session belongs to the participant of this token.
+    /// Whether the holder of this token may use the session.
     pub(super) fn belongs_to(&self, grant: &Grant) -> bool {
-        let who = |grant: &Grant| (grant.meeting, grant.participant, grant.audience);
-        who(&self.grant) == who(grant)
+        let who = |grant: &Grant| (grant.participant, grant.audience);
+        self.meeting == grant.meeting && self.grant.as_ref().is_none_or(|own| who(own) == who(grant))
     }
 
     /// Records that the client has sent a new ticket.
@@ -77,12 +100,12 @@ impl PreparedSession {
     }
 
     /// Adds the session to its room under a new id, because session ids must increase and the participant may have had
-    /// newer sessions since. Returns the media worker that serves it.
-    pub(super) fn start(mut self, session: SessionId) -> Result<u16, MediaError> {
+    /// newer sessions since.
+    pub(super) fn start(mut self, request: SessionRequest) -> Result<(), MediaError> {
         let prepared = self.id.ok_or(MediaError::Gone)?;
-        self.app.media().command(prepared, MediaCommand::Start { session })?;
+        self.app.media().command(prepared, MediaCommand::Start(request))?;
         self.id = None;
-        Ok(self.worker)
+        Ok(())
     }
 }
 

@@ -76,11 +76,13 @@ pub(crate) enum Output {
         /// The client encrypts its media end to end.
         e2ee: bool,
     },
+    /// Let the client connect its media for this meeting. The result goes to [`Session::handle_prepared`].
+    Prepare { meeting: String },
     /// Verify the ticket and stand by for its session. The result goes to [`Session::handle_standing_by`].
     StandBy { ticket: String },
-    /// Open a standby media session unless the client has one, and forward the client's offer to that session. If there
+    /// Open a prepared media session unless the client has one, and forward the client's offer to that session. If there
     /// is no capacity, call [`Session::handle_unprepared`].
-    Prepare(MediaCommand),
+    EarlyOffer(MediaCommand),
     /// The client has resumed this session elsewhere. Close the connection after a while if it is still open.
     Superseded,
     /// Propose a command to the cluster. The results go to [`Session::handle_proposed`], in order.
@@ -153,7 +155,7 @@ pub(crate) struct Admission {
     pub paused: bool,
     /// The session resumes an earlier one and is not in the directory yet: see [`Session::handle_resumed`].
     pub is_resuming: bool,
-    /// Whether the client's standby media session becomes this session. If not, offers that the client sent before
+    /// Whether the client's prepared media session becomes this session. If not, offers that the client sent before
     /// joining are never answered.
     pub is_prepared: bool,
     /// The sources that hosts muted while the client was away. The client still publishes them as unmuted.
@@ -189,6 +191,7 @@ pub(crate) struct Session {
     sent_lists: Vec<Push>,
     /// The weak connections that the client knows of.
     sent_weaknesses: BTreeMap<ParticipantId, Weakness>,
+    preparation: Preparation,
     /// The connection stands by for a session on another node.
     stands_by: bool,
     /// The client was asked to move: to this node if it is a standby, or to another node if it has joined here.
@@ -198,6 +201,17 @@ pub(crate) struct Session {
     resumed_at: u64,
     /// The client has resumed this session elsewhere.
     is_superseded: bool,
+}
+
+/// The progress of `prepare`. A connection gets one attempt and one offer, since it has shown no token.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+enum Preparation {
+    #[default]
+    Possible,
+    AwaitsOffer,
+    Offered,
+    /// The client was refused, or has sent `join` or `stand_by`.
+    Over,
 }
 
 #[derive(Debug, Default)]

@@ -97,7 +97,8 @@ fn replies(outputs: &[Output]) -> Vec<u64> {
         | Output::SendShared { .. }
         | Output::Join { .. }
         | Output::StandBy { .. }
-        | Output::Prepare(_)
+        | Output::Prepare { .. }
+        | Output::EarlyOffer(_)
         | Output::Superseded
         | Output::Propose(_)
         | Output::React(_)

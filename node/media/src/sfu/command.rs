@@ -20,7 +20,9 @@ impl Sfu {
             Command::PrepareSession { session, participant, room, view_only } => {
                 self.insert(Identity { id: session, participant, room }, view_only, true).map(drop)
             }
-            Command::StartSession { prepared, session } => self.start(prepared, session),
+            Command::StartSession { prepared, session, participant, room, view_only } => {
+                self.start(prepared, Identity { id: session, participant, room }, view_only)
+            }
             Command::Offer { session, request, sdp, tracks, slots } => {
                 let key = self.key(session)?;
                 self.offer(key, request, &sdp, &tracks, &slots);
@@ -101,13 +103,15 @@ impl Sfu {
         Ok(key)
     }
 
-    fn start(&mut self, prepared: SessionId, id: SessionId) -> Result<(), SfuError> {
+    fn start(&mut self, prepared: SessionId, identity: Identity, view_only: bool) -> Result<(), SfuError> {
+        let Identity { id, participant, room } = identity;
         let key = self.key(prepared)?;
         if self.sessions.key(id).is_some() {
             return Err(SfuError::SessionExists(id));
         }
         self.sessions.rename(key, id);
         if let Some(session) = self.sessions.get_mut(key) {
+            (session.participant, session.room, session.view_only) = (participant, room, view_only);
             session.start(self.now);
             self.timers.set(TimerOwner::Session(key), Some(session.poll_timeout()));
         }

@@ -132,7 +132,7 @@ impl Peer {
             (Reply::Answer { sdp }, _) => self.handle_answer(&sdp),
             (Reply::Error(error), kind) => self.handle_error(error, kind),
             (Reply::Ok, Some(RequestKind::Leave)) => self.end(Ended::Left),
-            (Reply::Ok | Reply::StandingBy { .. } | Reply::Response { .. }, _) => {}
+            (Reply::Ok | Reply::Prepared { .. } | Reply::StandingBy { .. } | Reply::Response { .. }, _) => {}
         }
     }
 

@@ -287,7 +287,7 @@ impl Worker {
                 if let Command::CloseSession { session } = &command {
                     self.sessions.remove(session);
                 }
-                if let Command::StartSession { prepared, session } = &command {
+                if let Command::StartSession { prepared, session, .. } = &command {
                     self.rename(*prepared, *session);
                 }
                 self.handle_input(Input::Command(command));

@@ -120,6 +120,7 @@ async fn handle_messages(backend: &impl Backend, client: u64, mut socket: WebSoc
                     }),
                 }
             }
+            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new() },
             Request::StandBy { .. } => Reply::StandingBy { node: 1 },
             _ => Reply::Ok,
         };

@@ -12,7 +12,11 @@ const GIVE_UP_AFTER: Duration = Duration::from_secs(5);
 
 /// The progress of a media connection. Renegotiations are not measured.
 #[derive(Debug, Default)]
-pub(super) struct MediaSetup(Phase);
+pub(super) struct MediaSetup {
+    phase: Phase,
+    /// The client connects before its join, and so without TURN. A failure does not count, because it then tries again.
+    pub(super) is_optional: bool,
+}
 
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 enum Phase {
@@ -27,13 +31,13 @@ enum Phase {
 
 impl MediaSetup {
     pub(super) fn observe_command(&mut self, command: &MediaCommand, now: Instant) {
-        if self.0 == Phase::Idle && matches!(command, MediaCommand::Offer { .. }) {
-            self.0 = Phase::Negotiating(now);
+        if self.phase == Phase::Idle && matches!(command, MediaCommand::Offer { .. }) {
+            self.phase = Phase::Negotiating(now);
         }
     }
 
     pub(super) fn observe_event(&mut self, event: &MediaEvent, now: Instant) {
-        self.0 = match (self.0, event) {
+        self.phase = match (self.phase, event) {
             (Phase::Negotiating(since), MediaEvent::Answer { result: Ok(_), .. }) => {
                 metrics::histogram!("plenary_join_phase_seconds", "phase" => "negotiation").record(now - since);
                 Phase::Connecting(now)
@@ -44,7 +48,7 @@ impl MediaSetup {
                 Phase::Connected
             }
             (Phase::Connecting(_), MediaEvent::Closed(_)) => {
-                count("failed");
+                self.count_failure();
                 Phase::Idle
             }
             (Phase::Connected, MediaEvent::Closed(MediaClose::Lost)) => {
@@ -55,12 +59,18 @@ impl MediaSetup {
             (phase, _) => phase,
         };
     }
+
+    fn count_failure(&self) {
+        if !self.is_optional {
+            count("failed");
+        }
+    }
 }
 
 impl Drop for MediaSetup {
     fn drop(&mut self) {
-        if matches!(self.0, Phase::Connecting(since) if since.elapsed() >= GIVE_UP_AFTER) {
-            count("failed");
+        if matches!(self.phase, Phase::Connecting(since) if since.elapsed() >= GIVE_UP_AFTER) {
+            self.count_failure();
         }
     }
 }

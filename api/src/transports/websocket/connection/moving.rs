@@ -6,9 +6,7 @@ use uuid::Uuid;
 
 use super::{Connection, JOIN_TIMEOUT, now};
 use crate::balance::clients::Order;
-use crate::ports::media::MediaCommand;
 use crate::transports::websocket::admission::{node_full, node_stopping, verify_ticket};
-use crate::transports::websocket::prepared::PreparedSession;
 use crate::transports::websocket::resume::{must_move, resumption, standby, standbys};
 use crate::transports::websocket::wire::error;
 
@@ -101,18 +99,6 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         });
         self.session.handle_standing_by(decided);
         self.check_standby();
-    }
-
-    /// Establishes the media connection of a standby client.
-    pub(super) fn prepare(&mut self, offer: MediaCommand) {
-        if self.prepared.is_none() {
-            let ticket = self.stands_by.as_ref().filter(|_| !self.app.clients.is_draining()).ok_or_else(node_stopping);
-            match ticket.and_then(|ticket| PreparedSession::open(&self.app, ticket, now())) {
-                Ok((prepared, events)) => (self.prepared, self.events) = (Some(prepared), Some(events)),
-                Err(fault) => return self.session.handle_unprepared(&fault),
-            }
-        }
-        self.media(offer);
     }
 
     /// Asks the client to move here if its session on another node is lost.

@@ -52,11 +52,13 @@ where
                 Output::Send(frame) => self.send(text(&frame)).await?,
                 Output::SendShared { seq, push } => self.send(Message::Text(push_frame(seq, &push).into())).await?,
                 Output::StandBy { ticket } => self.stand_by(&ticket),
-                Output::Prepare(offer) => self.prepare(offer),
+                Output::Prepare { meeting } => self.prepare(&meeting),
+                Output::EarlyOffer(offer) => self.connect_early(offer),
                 Output::Superseded => self.superseded_until = Some(now() + SUPERSEDED_TIMEOUT),
                 Output::Join { token, meeting, resume, redirect, e2ee } => {
                     let (app, address) = (self.app.clone(), self.address);
-                    // If the client can't join with its standby media session, that session is closed.
+                    // If the client can't join with its prepared media session, that session is closed.
+                    self.media_setup.is_optional = false;
                     let prepared = self.prepared.take().zip(self.events.take());
                     let verified = verify(&app, &token, &meeting, resume).and_then(|mut entry| {
                         if app.clients.is_closed() {
@@ -216,7 +218,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let cost = match &command {
             MediaCommand::Offer { .. } => OFFER,
             MediaCommand::Interest(_) | MediaCommand::Keyframe { .. } => CHOICE,
-            MediaCommand::Candidate(_) | MediaCommand::Start { .. } | MediaCommand::Close => Duration::ZERO,
+            MediaCommand::Candidate(_) | MediaCommand::Start(_) | MediaCommand::Close => Duration::ZERO,
         };
         self.pace.charge(cost, now());
         self.media_setup.observe_command(&command, now());

@@ -50,6 +50,10 @@ impl Session {
             let message = "this node needs the capacity of this standby connection: stand by on another node";
             return self.close("NODE_FULL", message, true, false);
         }
+        if self.is_preparing() {
+            let message = "this node needs the capacity of this prepared connection: join on a new connection";
+            return self.close("NODE_FULL", message, true, false);
+        }
         self.close("too_slow", "this connection could not keep up with the meeting: join again", true, false);
     }
 

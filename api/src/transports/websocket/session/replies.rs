@@ -17,6 +17,7 @@ pub(super) struct PendingReply {
 pub(super) enum Awaits {
     Nothing,
     Admission,
+    /// The decision about `stand_by` or `prepare`.
     StandBy,
     /// The media session.
     Answer,

@@ -6,7 +6,7 @@ use plenary_protocol::{
     ErrorCode, FieldError, MAX_FRAME_BYTES, OfferedTrack, Reply, Request, RequestFrame, TrackInfo, VERSION,
 };
 
-use super::{Awaits, MAX_QUEUED_REQUESTS, Output, Phase, RestRequest, Session, WhiteboardRequest};
+use super::{Awaits, MAX_QUEUED_REQUESTS, Output, Phase, Preparation, RestRequest, Session, WhiteboardRequest};
 use crate::features::participants::attribute_rules;
 use crate::input::emoji;
 use crate::ports::media::{MediaCommand, source};
@@ -41,22 +41,32 @@ impl Session {
     fn handle_first(&mut self, id: u64, request: Request) {
         match request {
             Request::Join { token, meeting, client: _, resume, redirect, e2ee } => {
-                self.phase = Phase::Joining;
+                (self.phase, self.preparation) = (Phase::Joining, Preparation::Over);
                 // Plenary 0.1 clients send neither field, and expect replies in request order.
                 self.expects_order = resume.is_none() && !redirect;
                 self.expect_reply(id, Awaits::Admission);
                 self.outputs.push_back(Output::Join { token, meeting, resume, redirect, e2ee });
             }
+            Request::Prepare { meeting } if self.preparation == Preparation::Possible => {
+                self.expect_reply(id, Awaits::StandBy);
+                self.outputs.push_back(Output::Prepare { meeting });
+            }
             Request::StandBy { ticket } => {
+                self.preparation = Preparation::Over;
                 self.expect_reply(id, Awaits::StandBy);
                 self.outputs.push_back(Output::StandBy { ticket });
             }
             Request::Ping => self.reply_now(id, Reply::Ok),
-            Request::Offer { sdp, tracks, slots } if self.stands_by => {
+            Request::Offer { sdp, tracks, slots } if self.stands_by || self.preparation == Preparation::AwaitsOffer => {
+                if !self.stands_by {
+                    self.preparation = Preparation::Offered;
+                }
                 self.expect_reply(id, Awaits::Answer);
-                self.outputs.push_back(Output::Prepare(offer(id, sdp, tracks, slots)));
+                self.outputs.push_back(Output::EarlyOffer(offer(id, sdp, tracks, slots)));
             }
-            Request::Candidate { candidate } if self.stands_by => self.media(id, MediaCommand::Candidate(candidate)),
+            Request::Candidate { candidate } if self.stands_by || self.is_preparing() => {
+                self.media(id, MediaCommand::Candidate(candidate));
+            }
             _ => {
                 let message = "you have not joined: send `join` with a room token first";
                 self.reply_now(id, Reply::Error(error(ErrorCode::NotJoined, message)));
@@ -71,7 +81,7 @@ impl Session {
             return self.reply_now(id, answer);
         }
         match request {
-            Request::Join { .. } | Request::StandBy { .. } => {
+            Request::Join { .. } | Request::Prepare { .. } | Request::StandBy { .. } => {
                 let message = "you have already joined: open another connection for this request";
                 self.reply_now(id, Reply::Error(error(ErrorCode::AlreadyJoined, message)));
             }

@@ -1,10 +1,21 @@
-//! Sessions that continue elsewhere, and connections that stand by to continue one here.
+//! Sessions that continue elsewhere, and connections that are opened ahead of a join or a move.
 
 use plenary_protocol::{MoveReason, ProtocolError, Push, Reply, Resumption, StandbyNode};
 
-use super::{Awaits, PendingReply, Session};
+use super::{Awaits, PendingReply, Preparation, Session};
 
 impl Session {
+    /// Handles the result of a `prepare` request. On success, `decided` has a node of each other zone.
+    pub(crate) fn handle_prepared(&mut self, decided: Result<Vec<StandbyNode>, ProtocolError>) {
+        self.preparation = if decided.is_ok() { Preparation::AwaitsOffer } else { Preparation::Over };
+        self.resolve(Awaits::StandBy, decided.map_or_else(Reply::Error, |other_zones| Reply::Prepared { other_zones }));
+    }
+
+    /// Whether the client has sent `prepare`, and no `join` yet.
+    pub(crate) const fn is_preparing(&self) -> bool {
+        matches!(self.preparation, Preparation::AwaitsOffer | Preparation::Offered)
+    }
+
     /// Handles the result of a `stand_by` request. On success, `decided` is this node's id.
     pub(crate) fn handle_standing_by(&mut self, decided: Result<u64, ProtocolError>) {
         if decided.is_ok() {
@@ -13,7 +24,7 @@ impl Session {
         self.resolve(Awaits::StandBy, decided.map_or_else(Reply::Error, |node| Reply::StandingBy { node }));
     }
 
-    /// Handles a standby media session that was refused or has ended. Its offers will never be answered, so later
+    /// Handles a prepared media session that was refused or has ended. Its offers will never be answered, so later
     /// replies must not wait for them.
     pub(crate) fn handle_unprepared(&mut self, fault: &ProtocolError) {
         let is_open = |pending: &&mut PendingReply| pending.awaits == Awaits::Answer && pending.reply.is_none();

@@ -211,8 +211,8 @@ impl World {
         let client = self.client(new);
         client.publish(now, -40);
         let prepared = std::mem::replace(&mut client.session, session);
-        let worker = client.worker;
-        self.command(worker, Command::StartSession { prepared, session });
+        let (worker, participant, room) = (client.worker, client.participant, self.room);
+        self.command(worker, Command::StartSession { prepared, session, participant, room, view_only: false });
         self.prepared.retain(|prepared| *prepared != new);
         self.replaced.push(old);
         self.announce();

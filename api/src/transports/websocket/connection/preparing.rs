@@ -1,0 +1,54 @@
+//! Clients that connect their media before they join.
+
+use plenary_directory::model::MeetingId;
+use plenary_directory::state::Rejection;
+use plenary_protocol::{ProtocolError, StandbyNode};
+
+use super::{Connection, now};
+use crate::input;
+use crate::ports::media::MediaCommand;
+use crate::transports::websocket::admission::{node_full, node_stopping, running_meeting};
+use crate::transports::websocket::prepared::{PreparedSession, TIMEOUT};
+use crate::transports::websocket::resume::standby;
+use crate::transports::websocket::wire::rejected;
+
+impl<Tx, Rx> Connection<Tx, Rx> {
+    /// Keeps the connection open for a join that is about to come.
+    pub(super) fn prepare(&mut self, meeting: &str) {
+        let decided = self.accept_preparation(meeting);
+        self.session.handle_prepared(decided);
+    }
+
+    /// Returns the nodes that the client may prefer to this one.
+    fn accept_preparation(&mut self, meeting: &str) -> Result<Vec<StandbyNode>, ProtocolError> {
+        let meeting = input::id::<MeetingId>(meeting).ok_or_else(|| rejected(Rejection::MeetingNotFound))?;
+        let state = self.app.directory().read_local();
+        running_meeting(&state, meeting)?;
+        if let Some(permits) = &mut self.permits {
+            permits.set_preparing(&self.app.connections, self.address).map_err(|_| node_full())?;
+        }
+        (self.prepares_for, self.join_by) = (Some(meeting), now() + TIMEOUT);
+        self.media_setup.is_optional = true;
+        let nodes = self.app.services.loads.other_zones(&state, self.app.media().node().0, meeting);
+        let nodes = nodes.into_iter().filter_map(|node| state.node(node)).map(|node| standby(node, self.address));
+        // A client can measure its distance only to a node that has a URL of its own.
+        Ok(nodes.filter(|node| node.url.is_some()).collect())
+    }
+
+    /// Establishes the media connection of a client that has sent `prepare` or `stand_by`.
+    pub(super) fn connect_early(&mut self, offer: MediaCommand) {
+        if self.prepared.is_none() {
+            let opened = match (&self.stands_by, self.prepares_for) {
+                _ if self.app.clients.is_draining() => Err(node_stopping()),
+                (Some(ticket), _) => PreparedSession::for_move(&self.app, ticket, now()),
+                (None, Some(meeting)) => PreparedSession::for_join(&self.app, meeting, now()),
+                (None, None) => Err(node_stopping()),
+            };
+            match opened {
+                Ok((prepared, events)) => (self.prepared, self.events) = (Some(prepared), Some(events)),
+                Err(fault) => return self.session.handle_unprepared(&fault),
+            }
+        }
+        self.media(offer);
+    }
+}
