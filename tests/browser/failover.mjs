@@ -38,6 +38,6 @@ test('when their node is stopped, pages offer media to another one before they j
   t.diagnostic(`nothing to hear for ${gaps.map(({ audio }) => Math.round(audio)).join(', ')} ms`);
   for (const page of pages) {
     const requests = await page.evaluate(() => window.watched.requests);
-    assert.deepEqual(requests.slice(0, 4), ['join', 'offer', 'offer', 'join']);
+    assert.deepEqual(requests.slice(0, 4), ['offer', 'join', 'offer', 'join']);
   }
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
-import { eventually, join, launch, leave, newPage, receivesMedia, visit } from './lib/browser.mjs';
+import { eventually, join, launch, leave, newPage, receivesMedia, until, visit } from './lib/browser.mjs';
 import { startDev } from './lib/process.mjs';
 
 let node;
@@ -21,6 +21,8 @@ const atFirstAnswer = (answered) => (page) => {
   let first = true;
   return page.routeWebSocket('**/ws', (socket) => {
     const node = socket.connectToServer();
+    // The answer has to follow the join.
+    socket.onMessage((message) => (JSON.parse(message).type === 'prepare' ? socket.close() : node.send(message)));
     node.onMessage((message) => {
       if (!first || JSON.parse(message).type !== 'answer') return socket.send(message);
       first = false;
@@ -28,6 +30,17 @@ const atFirstAnswer = (answered) => (page) => {
     });
   });
 };
+
+const recordsConnections = (page) =>
+  page.addInitScript(() => {
+    window.connections = [];
+    window.RTCPeerConnection = class extends window.RTCPeerConnection {
+      constructor(...args) {
+        super(...args);
+        window.connections.push(this);
+      }
+    };
+  });
 
 test('a participant can leave before the SDP answer, and join again', async () => {
   const ada = await join(await visit(browser, node.url, { prepare: atFirstAnswer(() => {}) }), 'Ada');
@@ -50,6 +63,29 @@ test('a page reconnects if the connection is lost before the SDP answer', async 
   assert.equal(await ada.evaluate(() => window.plenary.debug().state), 'live');
   assert.deepEqual(ada.faults, []);
   await ada.context().close();
+});
+
+test('the preview connects unseen and without media, and the join uses that connection', async () => {
+  const bob = await join(await visit(browser, node.url), 'Bob');
+  const people = () => bob.evaluate(() => window.plenary.debug().tiles.map(({ name }) => name));
+  const before = await people();
+  const ada = await visit(browser, node.url, { prepare: recordsConnections });
+  await eventually('the preview is connected', ada, () => window.connections[0]?.connectionState === 'connected');
+  // Bob's node has something to forward while Ada waits.
+  await until('Bob sends', () => bob.evaluate(async () => [...(await window.plenary.pc.getStats()).values()].some(({ type, packetsSent }) => type === 'outbound-rtp' && packetsSent > 50)));
+  const packets = await ada.evaluate(async () => {
+    const streams = [...(await window.connections[0].getStats()).values()].filter(({ type }) => type.endsWith('bound-rtp'));
+    return streams.reduce((sum, { packetsSent = 0, packetsReceived = 0 }) => sum + packetsSent + packetsReceived, 0);
+  });
+  assert.equal(packets, 0);
+  assert.deepEqual((await people()).filter((name) => !before.includes(name)), []);
+
+  await join(ada, 'Ada');
+  await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(bob, 'Bob')]);
+  assert.deepEqual(await ada.evaluate(() => [window.connections.length, window.plenary.pc === window.connections[0]]), [1, true]);
+  assert.deepEqual([...ada.faults, ...bob.faults], []);
+  await Promise.all([leave(ada), leave(bob)]);
+  await Promise.all([ada.context().close(), bob.context().close()]);
 });
 
 test('a join is retried until the cluster has a quorum', async () => {

@@ -64,6 +64,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   /** The moderation actions of hosts and co-hosts. */
   readonly hostControls = new HostControls((method, path, body) => this.rest(method, path, body));
   readonly #api: Api;
+  readonly #hasMedia: boolean;
   readonly #connection: Connection;
   readonly #elements: Elements;
   readonly #statistics = new StatisticsReader();
@@ -96,6 +97,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     const client = { name: 'plenary-client', version: VERSION, ...options.client };
     this.#supportLog = new SupportLog(this, { meeting: id, client });
     const media = options.media ?? 'RTCPeerConnection' in globalThis;
+    this.#hasMedia = media;
     this.#setSecret(options.secret ?? secretInLink(link));
     if (media && this.#encryption === undefined) frameGates.start();
     this.#api = options.api ?? new Api(withSlash(server), { userToken, fetch });
@@ -112,7 +114,7 @@ export class Meeting extends Emitter<MeetingEvents> {
         client,
         media,
         warmStandby: options.warmStandby === true,
-        prepare: () => this.#prepare(media),
+        startWorkers: () => this.#startWorkers(),
         encryption: () => this.#encryption?.call,
         openTransport,
         tracks: () => this.#tracks.bySource(),
@@ -223,6 +225,15 @@ export class Meeting extends Emitter<MeetingEvents> {
   /** The number of offers sent on this connection. */
   get offers(): number {
     return this.#connection.session?.offers ?? 0;
+  }
+
+  /**
+   * Connects to the nearest node in advance, so that `join` takes only two round trips. Call it when a preview opens.
+   * Nobody sees us, and nothing is sent or received. It never fails, and has no effect in an encrypted call.
+   */
+  async prepare({ audience = false }: Pick<JoinOptions, 'audience'> = {}): Promise<void> {
+    if (this.#encryption === undefined && ['idle', 'ended'].includes(this.phase))
+      await this.#connection.preparation.start(audience, this.#hasMedia ? frameGates.settled : undefined);
   }
 
   /** Joins the meeting, waiting for admission or the meeting's start if necessary. Throws a `PlenaryError`. */
@@ -376,12 +387,12 @@ export class Meeting extends Emitter<MeetingEvents> {
     });
   }
 
-  async #prepare(media: boolean): Promise<boolean> {
+  async #startWorkers(): Promise<boolean> {
     if (this.#encryption === undefined) {
-      if (media) await frameGates.settled;
+      if (this.#hasMedia) await frameGates.settled;
       return true;
     }
-    return this.#encryption.start(media).catch((error: unknown) => {
+    return this.#encryption.start(this.#hasMedia).catch((error: unknown) => {
       this.#connection.dispose();
       throw error;
     });

@@ -92,6 +92,15 @@ export const cuttable = (page) =>
     };
   });
 
+/** For `prepare` of `visit`: the node refuses to connect media during the preview, as one of an older version does. */
+export const unprepared = (page) =>
+  page.addInitScript(() => {
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function (text) {
+      send.call(this, text.replace('"type":"prepare"', '"type":"unknown"'));
+    };
+  });
+
 /**
  * Opens the pre-join screen of a meeting, with camera and microphone unless `devices` is false. `prepare` is called
  * before the page loads. A phone has a touch screen.
@@ -147,6 +156,8 @@ export function hasShown(page, region, words) {
 /** Completes the pre-join screen; returns when the page is in the call. */
 export async function join(page, name) {
   await page.getByTestId('name').fill(name);
+  // As for people, who take their time. Otherwise chance would decide which connection the call uses.
+  await eventually(`the page of ${name} has prepared the join`, page, () => performance.getEntriesByName('plenary:prepared').length > 0);
   await page.getByTestId('join').click();
   await eventually(`${name} is in the call`, page, () => window.plenary?.debug().state === 'live');
   return page;

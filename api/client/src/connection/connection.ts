@@ -2,9 +2,7 @@
 // a move, the call continues with a new session, on another node if possible.
 import { connectionLost, PlenaryError, SignalError } from '../errors';
 import type { ReceivedMedia } from '../media/received';
-import { Reception } from '../media/reception';
 import type { Close, Joined, Push, ResumedSession, StandbyNode, TrackInfo, Waiting } from '../protocol/messages';
-import { SignalingClient, type SignalEvents } from '../protocol/signal';
 import { uniqueKey, type Api, type JoinRequest, type MeetingAccess } from '../rest/api';
 import {
   ATTEMPT_TIMEOUT_MS,
@@ -22,11 +20,14 @@ import {
   TOKEN_ERRORS,
   WAITING_TIMEOUT_MS,
 } from './backoff';
+import { Dialer } from './dialer';
 import { Handover } from './handover';
 import type { ConnectionEvents, ConnectionOptions, Phase } from './interface';
 import { LastSession } from './last-session';
-import { PreparedPeer } from './prepared-peer';
-import { hasTurnServer, Session, type SessionEvents } from './session';
+import { connectAhead } from './planned-move';
+import { Preparation } from './preparation';
+import type { PreparedPeer } from './prepared-peer';
+import { Session, type SessionEvents } from './session';
 import { isForwarded, serverOf, serversOf, Standby, type Move, type Route } from './standby';
 import { Pause } from './wait';
 
@@ -36,6 +37,7 @@ export class Connection {
   waiting: Waiting | undefined;
   session: Session | undefined;
   access: MeetingAccess | undefined;
+  readonly preparation: Preparation;
   #request: JoinRequest | undefined;
   /** The session that is being started. */
   #starting: Session | undefined;
@@ -46,7 +48,7 @@ export class Connection {
   #isContinuing = false;
   /** The backoff before the next attempt. */
   readonly #pause = new Pause();
-  #sessions = 0;
+  readonly #dialer: Dialer;
   readonly #home: string;
   /** The server of the last session. */
   #server: string;
@@ -63,12 +65,14 @@ export class Connection {
     private readonly events: ConnectionEvents,
   ) {
     this.#home = this.#server = home;
+    this.#dialer = new Dialer(options);
+    this.preparation = new Preparation(options.meeting, home, this.#dialer);
     this.#handover = new Handover(received);
     this.#standby = new Standby(
       home,
-      (server, handlers) => this.#open(server, handlers),
+      this.#dialer.open,
       (move) => void this.#continue(move),
-      (route, lost) => (options.warmStandby ? this.#prepare(route, lost) : undefined),
+      (route, lost) => (options.warmStandby ? this.#prepareMove(route, lost) : undefined),
     );
   }
 
@@ -84,13 +88,13 @@ export class Connection {
     this.#last.forget();
     this.access = undefined;
     this.#setPhase('joining');
-    if (!(await this.options.prepare())) return;
+    if (!(await this.options.startWorkers())) return;
     for (let attempt = 0; this.#isIn('joining'); attempt++) {
       // Reusing an earlier attempt's credentials keeps our position in the waiting room.
       const { access } = this;
       const waiting = this.waiting as Waiting | undefined; // TypeScript ignores that it can change during an `await`.
-      const servers =
-        waiting === undefined ? [...new Set([this.#home, this.#server])] : serversOf(waiting.standbys, this.#home);
+      const known = new Set([this.preparation.nearest ?? this.#home, this.#home, this.#server]);
+      const servers = waiting === undefined ? [...known] : serversOf(waiting.standbys, this.#home);
       const server = servers[(waiting === undefined ? attempt : attempt - 1) % servers.length] ?? this.#home;
       try {
         return await this.#startFirst(server);
@@ -147,6 +151,7 @@ export class Connection {
   }
 
   #close(): void {
+    this.preparation.close();
     this.#standby.close();
     this.#handover.stop();
     this.#starting?.dispose();
@@ -154,18 +159,6 @@ export class Connection {
     this.session = undefined;
     this.received.clear();
     this.#pause.skip();
-  }
-
-  #route(server: string): Route {
-    const push = (push: Push): void => {
-      if (push.type === 'ice_servers') route.iceServers = push.ice_servers;
-    };
-    const route: Route = { server, signaling: this.#open(server, { push, closed: () => undefined }) };
-    return route;
-  }
-
-  #open(server: string, events: SignalEvents): SignalingClient {
-    return new SignalingClient(this.options.openTransport(server), events);
   }
 
   async #fetchAccess(): Promise<MeetingAccess> {
@@ -187,57 +180,61 @@ export class Connection {
   /** Starts the first session at `server`, or at the less busy node that it redirects to. */
   async #startFirst(server: string): Promise<void> {
     try {
+      if (await this.#startPrepared()) return;
       // Reuse the credentials, so that an admitted user doesn't have to wait again.
-      return await this.#start(this.access ?? this.#fetchAccess(), this.#route(server), ATTEMPT_TIMEOUT_MS, true);
+      return await this.#start(
+        this.access ?? this.#fetchAccess(),
+        this.#dialer.route(server),
+        ATTEMPT_TIMEOUT_MS,
+        true,
+      );
     } catch (error) {
       const to = error instanceof SignalError ? error.body.to : undefined;
       const { access } = this;
       if (to === undefined || access === undefined) throw error;
-      return this.#start(access, this.#route(serverOf(to, this.#home) ?? server), REDIRECT_TIMEOUT_MS).catch(
+      return this.#start(access, this.#dialer.route(serverOf(to, this.#home) ?? server), REDIRECT_TIMEOUT_MS).catch(
         (failure: unknown) => {
           if (!this.#isIn('joining')) throw failure;
-          return this.#start(access, this.#route(server), ATTEMPT_TIMEOUT_MS);
+          return this.#start(access, this.#dialer.route(server), ATTEMPT_TIMEOUT_MS);
         },
       );
     }
   }
 
-  #prepare({ signaling, iceServers }: Route, lost?: () => void): PreparedPeer | undefined {
-    if (!this.options.media || this.access === undefined) return undefined;
-    return new PreparedPeer(
-      signaling,
-      new Reception(++this.#sessions),
-      iceServers ?? this.access.iceServers,
-      this.#request?.audience !== true,
-      this.options.encryption()?.frames,
-      lost,
-    );
+  /** Starts the first session on the prepared connection. Returns false if it needs a new connection. */
+  async #startPrepared(): Promise<boolean> {
+    if (!this.preparation.finish(this.options.encryption() !== undefined)) return false;
+    // The preparation survives a refused request, such as one with the wrong password.
+    const access = await this.#fetchAccess();
+    if (!this.#isIn('joining')) return true;
+    const route = this.preparation.take(access, this.#isViewer());
+    try {
+      if (route !== undefined) await this.#start(access, route, ATTEMPT_TIMEOUT_MS, true);
+      return route !== undefined;
+    } catch (error) {
+      // The connection may have failed unnoticed during the preview.
+      if (this.#isIn('joining') && (error as Partial<PlenaryError>).code === 'CONNECTION_LOST') return false;
+      throw error;
+    }
   }
 
-  /**
-   * Connects media to the new node before a planned move, and returns the route for the join. ICE and DTLS must finish
-   * first, because the cluster expects our media at the new node as soon as we join there.
-   */
-  async #connectAhead(route: Route, ticket: string): Promise<Route> {
-    const { signaling, server } = route;
+  /** Connects media to a node that the call may move to. */
+  #prepareMove(route: Route, lost?: () => void): PreparedPeer | undefined {
+    const { access } = this;
+    return access && this.#dialer.connectMedia(route, route.iceServers ?? access.iceServers, !this.#isViewer(), lost);
+  }
+
+  /** Returns the route for the join of a planned move. */
+  async #connectAhead(route: Route, ticket: string, { iceServers }: MeetingAccess): Promise<Route> {
     if (route.prepared !== undefined || !this.options.media) return route;
-    // Ignore errors: if the node rejects `stand_by`, it also rejects the offer that follows.
-    const standsBy = signaling.request({ type: 'stand_by', ticket }).catch(() => undefined);
     // The wait also ends early if the current session is lost.
-    const timeout = this.#pause.wait(PREPARE_TIMEOUT_MS).then(() => true);
-    // The node sends its ICE servers before the reply.
-    if (route.iceServers === undefined && hasTurnServer(this.access?.iceServers ?? []))
-      await Promise.race([standsBy, timeout]);
-    const prepared = this.#prepare(route);
-    if (prepared === undefined) return route;
-    const isUsable = await Promise.race([prepared.settled, timeout]);
-    const isInCall = this.#isIn('live', 'reconnecting');
-    if (isUsable && isInCall) return { ...route, prepared };
-    prepared.close();
-    signaling.close();
-    if (!isInCall) throw connectionLost();
+    const timeout = this.#pause.wait(PREPARE_TIMEOUT_MS);
+    const connected = await connectAhead(route, { ticket, iceServers, timeout }, () => this.#prepareMove(route));
     // A busy node refuses to connect media in advance, but still accepts calls that move to it.
-    return this.#route(server);
+    if (this.#isIn('live', 'reconnecting')) return connected ?? this.#dialer.route(route.server);
+    connected?.prepared?.close();
+    route.signaling.close();
+    throw connectionLost();
   }
 
   /** Starts a session. The current session continues until the new session has media. */
@@ -248,8 +245,8 @@ export class Connection {
     redirect = false,
   ): Promise<void> {
     const { signaling, prepared } = route;
-    const reception = prepared?.reception ?? (this.options.media ? new Reception(++this.#sessions) : undefined);
-    const tracks = this.#request?.audience === true ? undefined : this.options.tracks();
+    const reception = prepared?.reception ?? this.#dialer.reception();
+    const tracks = this.#isViewer() ? undefined : this.options.tracks();
     const session: Session = new Session(
       signaling,
       reception,
@@ -291,7 +288,11 @@ export class Connection {
 
   /** The tracks that we publish. Viewers publish none. */
   #published(): TrackInfo[] {
-    return this.#request?.audience === true ? [] : this.options.published();
+    return this.#isViewer() ? [] : this.options.published();
+  }
+
+  #isViewer(): boolean {
+    return this.#request?.audience === true;
   }
 
   #sessionEvents(session: () => Session, route: Route): SessionEvents {
@@ -431,10 +432,10 @@ export class Connection {
     // Any node will do for a drain, and a direct connection does not depend on a second node.
     const takesAny = move?.reason === 'draining' && target !== undefined && isForwarded(target, this.#home);
     let route =
-      (attempt === 0 ? this.#standby.take(takesAny ? undefined : to?.node) : undefined) ?? this.#route(server);
+      (attempt === 0 ? this.#standby.take(takesAny ? undefined : to?.node) : undefined) ?? this.#dialer.route(server);
     if (access === undefined) return this.#start(this.#fetchAccess(), route, reconnectTimeoutMs(attempt, false));
     const isPlanned = move !== undefined && move.reason !== 'node_down' && !this.#isLost();
-    if (isPlanned && ticket !== undefined) route = await this.#connectAhead(route, ticket);
+    if (isPlanned && ticket !== undefined) route = await this.#connectAhead(route, ticket, access);
     await this.#start(
       { ...access, accessToken: ticket ?? access.accessToken },
       route,

@@ -37,7 +37,7 @@ export interface ConnectionOptions {
   /** Whether to connect media to the standby node in advance, so that media resumes sooner after a failover. */
   warmStandby: boolean;
   /** Waits for the workers before a join. Resolves with false if the join was cancelled meanwhile. */
-  prepare: () => Promise<boolean>;
+  startWorkers: () => Promise<boolean>;
   /** Undefined if the call is not encrypted end to end. */
   encryption: () => CallEncryption | undefined;
   openTransport: (server: string) => Transport;

@@ -1,4 +1,4 @@
-// The media connection to the standby node. Nothing is sent over it until the call moves there.
+// A media connection that is made ahead of a join or a move. Nothing is sent over it until then.
 import type { Reception } from '../media/reception';
 import type { IceServer } from '../protocol/messages';
 import type { SignalingClient } from '../protocol/signal';

@@ -251,7 +251,7 @@ export class Session {
     return peer;
   }
 
-  /** Uses a connection that was prepared while the node was the standby. */
+  /** Uses a connection that was prepared before the join. */
   #startSending(peer: Peer): void {
     this.#peer = peer;
     this.offers = 1;

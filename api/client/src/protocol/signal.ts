@@ -18,7 +18,7 @@ export interface SignalEvents {
 }
 
 /** The reply type of each request whose reply is not `ok`. */
-const REPLIES = { join: 'joined', stand_by: 'standing_by', offer: 'answer' } as const;
+const REPLIES = { join: 'joined', prepare: 'prepared', stand_by: 'standing_by', offer: 'answer' } as const;
 type Replies = typeof REPLIES;
 
 /** The reply to a request of this type. */

@@ -17,6 +17,8 @@ export interface MeetingAccess {
   recognizesSpeech: boolean;
   /** Host or co-host. */
   isHost: boolean;
+  /** We have to wait for a host, or for the start of the meeting. */
+  waits?: boolean;
   /**
    * Restores the same participant in a later join. Not issued to viewers, or to callers with an API key or a cookie.
    */
@@ -324,6 +326,7 @@ export class Api {
       meetingName: data.meeting_info?.name ?? '',
       iceServers: iceServers(object(data, 'webrtc_config')),
       isHost: data.role === 'host' || data.role === 'co_host',
+      waits: data.status === 'waiting',
       canShareScreen: features?.screen_share === true,
       recognizesSpeech: features?.speech_recognition === true,
       rejoinToken: data.rejoin_token ?? undefined,

@@ -12,6 +12,7 @@ const NODES: Partial<Record<string, number>> = { 'ws://two/ws': 2, 'ws://three/w
 export class FakeSocket {
   static all: FakeSocket[] = [];
   static standbys: StandbyNode[] = STANDBYS;
+  static otherZones: StandbyNode[] = [];
   /** Whether each node has a TURN server of its own. */
   static hasTurn = false;
   /** A node that refuses all joins, and names `to` instead. */
@@ -27,7 +28,7 @@ export class FakeSocket {
 
   static reset(): void {
     Object.assign(FakeSocket, { all: [], proxied: [], refusal: undefined, to: undefined, slow: {} });
-    Object.assign(FakeSocket, { standbys: STANDBYS, hasTurn: false, drained: undefined });
+    Object.assign(FakeSocket, { standbys: STANDBYS, hasTurn: false, drained: undefined, otherZones: [] });
   }
 
   readonly node: number;
@@ -83,6 +84,7 @@ export class FakeSocket {
     if (frame.type === 'stand_by' && FakeSocket.hasTurn)
       this.push({ type: 'ice_servers', ice_servers: this.#iceServers() });
     if (frame.type === 'stand_by') return { type: 'standing_by', node: this.node };
+    if (frame.type === 'prepare') return { type: 'prepared', other_zones: FakeSocket.otherZones };
     if (frame.type === 'offer') return { type: 'answer', sdp: 'v=0' };
     if (frame.type !== 'join') return { type: 'ok' };
     if (FakeSocket.refusal !== undefined)

@@ -1,6 +1,6 @@
 // `window.plenary`: the state of the call, read-only, for browser tests and bug reports.
 //
-// There are also performance marks: `plenary:click-join` and `plenary:first-remote-frame`.
+// There are also performance marks: `plenary:prepared`, `plenary:click-join` and `plenary:first-remote-frame`.
 import type { ReceivedSlot } from '@plenary/client';
 
 import type { DrawnElement } from '../features/whiteboards/whiteboards.svelte';

@@ -70,6 +70,13 @@
   // Focus the heading while waiting, because the field and the button are hidden.
   $effect(() => waitingHeading?.focus());
 
+  onMount(async () => {
+    const loaded = await whenLoaded.catch(() => undefined);
+    // The library gets the secret of an encrypted meeting only with the join.
+    if (preview?.e2ee !== true) await loaded?.meeting.prepare();
+    performance.mark('plenary:prepared');
+  });
+
   onMount(() => {
     // If the name is known, focus "Join": the user only has to press Enter, and the shortcuts work.
     const field = name === '' ? nameField : passwordField;

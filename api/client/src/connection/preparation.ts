@@ -1,0 +1,115 @@
+// Connects signalling and media while the user looks at the preview, so that the join only has to be admitted.
+import type { StandbyNode } from '../protocol/messages';
+import type { MeetingAccess } from '../rest/api';
+import type { Dialer } from './dialer';
+import { hasTurnServer } from './session';
+import { serverOf, type Route } from './standby';
+import { wait } from './wait';
+
+/** How long the nodes of other zones have to show that they are nearer. */
+const MEASURE_TIMEOUT_MS = 2_000;
+/** The shortest of this many round trips counts, since the page is still busy loading. */
+const PINGS = 3;
+/** Another zone has to be this much nearer than the site's own node, which is known to work. */
+const MIN_GAIN_MS = 20;
+
+export class Preparation {
+  /** The nearest server, if that is not the site's URL. It is also used by a join that is not prepared. */
+  nearest: string | undefined;
+  /** The open connections. Once the nearest node is chosen, there is only one. */
+  #routes: Route[] = [];
+  /** The connection whose offer was answered, and whether it was made for a viewer. */
+  #ready: { route: Route; audience: boolean } | undefined;
+  #onClosed: (() => void) | undefined;
+
+  constructor(
+    private readonly meeting: string,
+    private readonly home: string,
+    private readonly dialer: Dialer,
+  ) {}
+
+  /** Resolves when the node has answered the offer, or has refused. */
+  async start(audience: boolean, workers: Promise<void> | undefined): Promise<void> {
+    if (this.#routes.length > 0) return;
+    // Promises of a closed RTCPeerConnection never settle.
+    const closed = new Promise<void>((resolve) => (this.#onClosed = resolve));
+    let route = this.#connect(this.home);
+    try {
+      const { other_zones: others } = await route.signaling.request({ type: 'prepare', meeting: this.meeting });
+      if (others.length > 0) route = await this.#chooseNearest(route, others);
+      await workers;
+      if (!this.#routes.includes(route)) return;
+      const prepared = this.dialer.connectMedia(route, [], !audience, () => this.#drop(route));
+      if (prepared !== undefined) route.prepared = prepared;
+      await Promise.race([prepared?.answered, closed]);
+      if (this.#routes.includes(route)) this.#ready = { route, audience };
+    } catch {
+      // The join makes its own connection, and reports what is wrong.
+      this.#drop(route);
+    }
+  }
+
+  /** Returns whether a connection is ready for a join, and closes everything if not. It has no transforms for encryption. */
+  finish(isEncrypted: boolean): boolean {
+    if (isEncrypted || this.#ready === undefined) this.close();
+    return this.#ready !== undefined;
+  }
+
+  /** Hands the connection over to a join, or closes it if the join can't use it. */
+  take({ waits, iceServers }: MeetingAccess, audience: boolean): Route | undefined {
+    const route = this.#ready?.audience === audience && waits !== true ? this.#ready.route : undefined;
+    // Only the join gets TURN credentials. A connection that is not up yet may need them.
+    const usable = route?.prepared?.isConnected === false && hasTurnServer(iceServers) ? undefined : route;
+    this.#routes = this.#routes.filter((one) => one !== usable);
+    this.close();
+    return usable;
+  }
+
+  close(): void {
+    this.#ready = undefined;
+    for (const route of this.#routes) this.#drop(route);
+  }
+
+  #connect(server: string): Route {
+    const route = this.dialer.route(server, () => this.#drop(route));
+    this.#routes.push(route);
+    return route;
+  }
+
+  #drop(route: Route): void {
+    if (!this.#routes.includes(route)) return;
+    this.#routes = this.#routes.filter((one) => one !== route);
+    if (this.#ready?.route === route) this.#ready = undefined;
+    route.prepared?.close();
+    route.signaling.close();
+    if (this.#routes.length === 0) this.#onClosed?.();
+  }
+
+  async #chooseNearest(home: Route, nodes: StandbyNode[]): Promise<Route> {
+    const others = nodes.flatMap((node) => serverOf(node, this.home) ?? []).map((server) => this.#connect(server));
+    const timeout = wait(MEASURE_TIMEOUT_MS).then(() => Infinity);
+    const measure = async (route: Route): Promise<number> => {
+      if (route === home) return (await roundTripMs(route)) - MIN_GAIN_MS;
+      await route.signaling.request({ type: 'prepare', meeting: this.meeting });
+      return roundTripMs(route);
+    };
+    const routes = [home, ...others];
+    const times = await Promise.all(
+      routes.map((route) => Promise.race([measure(route).catch(() => Infinity), timeout])),
+    );
+    const best = routes[times.indexOf(Math.min(...times))] ?? home;
+    for (const route of routes) if (route !== best) this.#drop(route);
+    this.nearest = best === home ? undefined : best.server;
+    return best;
+  }
+}
+
+async function roundTripMs({ signaling }: Route): Promise<number> {
+  let shortest = Infinity;
+  for (let count = 0; count < PINGS; count++) {
+    const from = performance.now();
+    await signaling.request({ type: 'ping' });
+    shortest = Math.min(shortest, performance.now() - from);
+  }
+  return shortest;
+}
