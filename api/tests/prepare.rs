@@ -1,7 +1,5 @@
 //! Clients that connect their media before they join.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use plenary_api::balance::{Load, LoadReport};
 use plenary_api::ports::media::{MediaCommand, SessionRequest};
 use plenary_api::settings::{Limits, Settings};
