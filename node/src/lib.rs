@@ -19,6 +19,7 @@ pub mod runtime;
 mod service_manager;
 mod storage;
 pub mod telemetry;
+mod ticks;
 mod turn;
 pub mod workers;
 

@@ -14,11 +14,13 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeId;
 use plenary_directory::state::{Command, MemoryPressure, QuotaCommand, State};
 use tokio::sync::Notify;
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use level::{Hysteresis, Level, Reading};
 use system::System;
+
+use crate::ticks;
 
 /// How often memory is measured. The margin above [`Level::Critical`] must absorb what is written in this time.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -72,8 +74,7 @@ impl MemoryGuard {
             return;
         };
         tracing::info!(limit_mb = first.limit / 1_000_000, "this node guards its memory");
-        let (mut hysteresis, mut checks) = (Hysteresis::default(), interval(CHECK_INTERVAL));
-        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut hysteresis, mut checks) = (Hysteresis::default(), ticks::interval(CHECK_INTERVAL));
         loop {
             checks.tick().await;
             let Some(reading) = system.read(self.configured_limit) else { continue };

@@ -28,6 +28,7 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, NodeAddresses, RoomId, UserId};
 use plenary_directory::state::{Command, NewMeeting};
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::task::JoinSet;
 use uuid::Uuid;
 
 pub use crate::membership::identity::Origin;
@@ -191,6 +192,9 @@ impl Node {
             }
         };
         let removals = self.parts.removals();
+        // This wait is polled at every Raft heartbeat. As a task, it does not wake the main thread each time.
+        let (raft, mut stopped) = (Arc::clone(&self.parts.raft), JoinSet::new());
+        stopped.spawn(async move { raft.stopped().await });
         let outcome = tokio::select! {
             () = drained => Ok(()),
             reason = removals.until_removed() => {
@@ -199,10 +203,11 @@ impl Node {
                 removals.leave().await;
                 Ok(())
             }
-            failure = self.parts.raft.stopped() => Err(anyhow::anyhow!("the directory stopped: {failure}")),
+            Some(Ok(failure)) = stopped.join_next() => Err(anyhow::anyhow!("the directory stopped: {failure}")),
             () = self.parts.workers.panicked() => Err(anyhow::anyhow!("a media worker stopped unexpectedly")),
             error = self.tasks.first_failure() => Err(error),
         };
+        stopped.shutdown().await;
         if let Some(gateway) = &self.parts.gateway {
             gateway.stop_accepting();
         }

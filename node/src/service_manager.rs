@@ -8,8 +8,10 @@ use sd_notify::NotifyState;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
+use crate::ticks;
+
 /// How often the status is checked for changes.
-const STATUS_INTERVAL: Duration = Duration::from_millis(250);
+const STATUS_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Whether the node has started, and handles signals itself.
 static IS_READY: AtomicBool = AtomicBool::new(false);
@@ -32,7 +34,7 @@ pub(crate) fn status(text: &str) {
 
 /// Keeps the status equal to the node's `problem` until cancelled.
 pub(crate) async fn follow_status(problem: impl Fn() -> Option<String>, cancelled: CancellationToken) {
-    let (mut checks, mut reported) = (tokio::time::interval(STATUS_INTERVAL), String::new());
+    let (mut checks, mut reported) = (ticks::interval(STATUS_INTERVAL), String::new());
     while cancelled.run_until_cancelled(checks.tick()).await.is_some() {
         let text = problem().unwrap_or_else(|| "in contact with the cluster".to_owned());
         if text != reported {

@@ -56,6 +56,8 @@ struct Inner {
     open: Mutex<BTreeMap<WhiteboardId, Open>>,
     /// Lock it after `open`.
     budget: Mutex<Budget>,
+    /// Wakes the task that stores elements, which sleeps while no whiteboard is open.
+    opened: Notify,
     /// The key for the next client.
     next_client: AtomicU64,
 }
@@ -169,6 +171,7 @@ impl Whiteboards {
                 return Err(OpenError::NoMemory);
             }
             budget.add(&owner, live.memory());
+            self.0.opened.notify_one();
         }
         let open = open.entry(id).or_insert_with(|| Open::new(live, owner));
         // Catch up with changes made during loading, because the directory only notifies of later ones.

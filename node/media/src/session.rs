@@ -218,7 +218,7 @@ impl Session {
 
     /// Replaces the slots with those of the accepted offer. Slots that stay keep their state.
     fn renew_slots(&mut self, now: Instant, wanted: Vec<(Mid, String, MediaKind)>) {
-        let mut before = std::mem::take(&mut self.slots);
+        let mut before = std::mem::replace(&mut self.slots, Vec::with_capacity(wanted.len()));
         for (mid, name, kind) in wanted {
             let known = before.iter().position(|slot| slot.mid == mid);
             let slot = match known {

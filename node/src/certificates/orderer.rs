@@ -26,6 +26,7 @@ use super::upkeep::CHECK_INTERVAL;
 use super::{Certificates, challenge, schedule, sealing};
 use crate::config::Acme;
 use crate::link::Identity;
+use crate::ticks;
 
 /// How often a name is resolved after a failed validation, to notice that the operator has corrected it. This is also
 /// the timeout of a lookup.
@@ -80,7 +81,7 @@ impl Orderer {
         let mut notes: BTreeMap<String, Notes> = BTreeMap::new();
         let order_for_ever = async {
             loop {
-                tokio::time::sleep(CHECK_INTERVAL).await;
+                ticks::next(CHECK_INTERVAL).await;
                 let names = self.names();
                 notes.retain(|name, _| names.contains(name));
                 for name in names {

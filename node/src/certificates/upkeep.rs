@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 use super::certificate::Certificate;
 use super::{CertificateStatus, Certificates, Served, failure, sealing};
 use crate::link::Identity;
+use crate::ticks;
 
 /// How often the files and the directory are checked for changes.
 pub(super) const CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -57,7 +58,7 @@ impl Upkeep {
                 }
             }
             drop(state);
-            tokio::time::sleep(CHECK_INTERVAL).await;
+            ticks::next(CHECK_INTERVAL).await;
         }
     }
 
@@ -76,7 +77,7 @@ impl Upkeep {
             let statuses = certificates.status();
             statuses.iter().filter(|status| !reported.contains(*status)).for_each(report);
             reported = statuses;
-            tokio::time::sleep(CHECK_INTERVAL).await;
+            ticks::next(CHECK_INTERVAL).await;
         }
     }
 

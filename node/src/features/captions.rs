@@ -24,13 +24,13 @@ use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{LiveCaptions, MeetingId, Node, NodeId, RoomId};
 use plenary_directory::state::{CaptionCommand, Command, State};
 use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::model::Model;
 
 use super::model_status::NOT_READY;
 use crate::link::request_tag;
+use crate::ticks;
 use crate::workers::tap::Taps;
 
 /// How often a node reconciles its work with the directory.
@@ -68,8 +68,7 @@ impl Captioner {
     /// Recognises speech in the rooms assigned to this node.
     async fn recognize(self: &Arc<Self>, cancelled: &CancellationToken) {
         let (mut tasks, mut busy) = (JoinSet::new(), BTreeSet::new());
-        let mut ticks = interval(TICK);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut ticks = ticks::interval(TICK);
         loop {
             tokio::select! {
                 () = cancelled.cancelled() => return,

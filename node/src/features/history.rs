@@ -14,8 +14,10 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, Timestamp};
 use plenary_directory::state::State;
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+
+use crate::ticks;
 
 /// The interval between two passes.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -58,8 +60,7 @@ impl Archiver {
 
     /// Runs until cancelled.
     pub(crate) async fn run(mut self, cancelled: CancellationToken) {
-        let mut passes = interval(INTERVAL);
-        passes.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut passes = ticks::interval(INTERVAL);
         let work = async {
             loop {
                 passes.tick().await;

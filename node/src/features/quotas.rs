@@ -8,6 +8,7 @@ use plenary_directory::state::{Command, Quota, QuotaCommand, State};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Quotas;
+use crate::ticks;
 
 /// How often the settings are compared and the totals are reported.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -17,8 +18,7 @@ const CHECKS_PER_MEASUREMENT: u32 = 60;
 
 /// Runs until cancelled.
 pub(crate) async fn run(directory: Arc<dyn Directory>, quotas: Quotas, cancelled: CancellationToken) {
-    let mut checks = tokio::time::interval(CHECK_INTERVAL);
-    checks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut checks = ticks::interval(CHECK_INTERVAL);
     let (mut settings, mut until_measurement, mut reached) = (Quota::ALL.map(|_| None), 0, Vec::new());
     while cancelled.run_until_cancelled(checks.tick()).await.is_some() {
         cancelled.run_until_cancelled(propose_settings(&*directory, &quotas)).await;

@@ -37,12 +37,13 @@ use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, NodeId, Recording, RecordingId, StorageQuota};
 use plenary_directory::state::{Command, RecordingCommand, Rejection, State};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval, sleep};
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::{self, Config};
+use crate::ticks;
 use crate::workers::tap::Taps;
 
 /// How often a node reconciles its work with the directory.
@@ -145,8 +146,7 @@ impl Recorder {
     async fn record(self: &Arc<Self>, cancelled: &CancellationToken) {
         // One tokio task for each `Task`.
         let (mut running, mut busy) = (JoinSet::new(), BTreeMap::new());
-        let mut ticks = interval(TICK);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut revisions = self.directory.revisions();
         while !cancelled.is_cancelled() {
             let state = self.directory.read_local();
             for task in self.tasks(&state).filter(|task| !busy.contains_key(task)).collect::<Vec<Task>>() {
@@ -162,7 +162,7 @@ impl Recorder {
                     let ended = ended.map_or_else(|panicked| panicked.id(), |(id, ())| id);
                     busy.retain(|_, id| *id != ended);
                 }
-                _ = ticks.tick() => {}
+                () = next_change(&mut revisions) => {}
             }
         }
         while running.join_next().await.is_some() {}
@@ -203,6 +203,13 @@ impl Recorder {
             }
         }
     }
+}
+
+/// Waits for a change of the directory, and then for the next [`TICK`], so that many changes are handled together.
+async fn next_change(revisions: &mut watch::Receiver<u64>) {
+    // The directory outlives the recorder.
+    let _ = revisions.changed().await;
+    ticks::next(TICK).await;
 }
 
 impl Task {

@@ -12,9 +12,10 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::link::{ControlLink, Silence};
+use crate::ticks;
 
 /// How often connectivity is checked for changes to log.
-const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A loss of contact is logged after this time, which is longer than an election.
 const LOG_AFTER: Duration = Duration::from_secs(3);
@@ -66,7 +67,7 @@ impl Connectivity {
     pub(crate) async fn log_changes(&self, cancelled: CancellationToken) {
         let mut lost: Option<Instant> = None;
         let mut is_logged = false;
-        let mut checks = tokio::time::interval(CHECK_INTERVAL);
+        let mut checks = ticks::interval(CHECK_INTERVAL);
         while cancelled.run_until_cancelled(checks.tick()).await.is_some() {
             match (self.problem(), lost) {
                 (Some(_), None) => lost = Some(Instant::now()),

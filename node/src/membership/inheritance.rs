@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::names;
 use crate::config::{Check, Config, Values};
 use crate::link::{PkiError, request_tag, write_identity_file};
+use crate::ticks;
 use crate::workers::stats::OtherNodes;
 
 /// The name of the file in the identity folder.
@@ -89,7 +90,7 @@ impl Inheritance {
                         }
                     }
                 }
-                tokio::time::sleep(CHECK_INTERVAL).await;
+                ticks::next(CHECK_INTERVAL).await;
             }
         };
         cancelled.run_until_cancelled(follow_for_ever).await;

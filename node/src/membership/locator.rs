@@ -23,6 +23,7 @@ use crate::config::host_address::HostAddress;
 use crate::link::ControlLink;
 use crate::link::address_book::{AddressBook, Contact};
 use crate::link::request_tag;
+use crate::ticks;
 
 /// The first cluster version whose nodes understand the request.
 const SINCE_VERSION: u8 = 2;
@@ -52,8 +53,7 @@ pub(crate) struct Locator {
 impl Locator {
     /// Runs until cancelled.
     pub(crate) async fn run(&self, cancelled: CancellationToken) {
-        let mut rounds = tokio::time::interval(SEARCH_INTERVAL);
-        rounds.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut rounds = ticks::interval(SEARCH_INTERVAL);
         let mut round = 0;
         while cancelled.run_until_cancelled(rounds.tick()).await.is_some() {
             let is_cut_off = !self.directory.status().quorum;

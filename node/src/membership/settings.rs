@@ -10,11 +10,11 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::SharedSettings;
 use plenary_directory::state::{Command, SettingDifferences, is_retention_key};
 use serde_json::Value;
-use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
 use crate::link::Identity;
+use crate::ticks;
 
 /// How often the report is checked and compared with the others.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -38,8 +38,7 @@ impl SettingsCheck {
 
     /// Runs until cancelled.
     pub(crate) async fn run(mut self, cancelled: CancellationToken) {
-        let mut checks = tokio::time::interval(CHECK_INTERVAL);
-        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut checks = ticks::interval(CHECK_INTERVAL);
         let check_for_ever = async {
             loop {
                 checks.tick().await;

@@ -60,6 +60,11 @@ impl Backlog {
         before.objects_changed_since(state).for_each(|(meeting, file, object)| self.add((meeting, file), object));
     }
 
+    /// Whether the last update was for this very state.
+    pub(super) fn is_for(&self, state: &Arc<State>) -> bool {
+        Arc::ptr_eq(&self.state, state)
+    }
+
     fn add(&mut self, key: RecordKey, object: &StoredObject) {
         let ObjectPlace::Nodes(nodes) = &object.place else { return };
         let copies = nodes.iter().filter(|node| self.present.contains(node)).count();

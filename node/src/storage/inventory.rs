@@ -31,6 +31,11 @@ impl Inventory {
         Self { node, counted: None, counts: Counts::default() }
     }
 
+    /// Whether the last update was for this very state.
+    pub(super) fn has_counted(&self, state: &Arc<State>) -> bool {
+        self.counted.as_ref().is_some_and(|counted| Arc::ptr_eq(counted, state))
+    }
+
     pub(super) fn update(&mut self, state: Arc<State>) -> Counts {
         match self.counted.take().filter(|counted| statuses(counted) == statuses(&state)) {
             Some(counted) => {

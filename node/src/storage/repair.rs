@@ -9,11 +9,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use futures_util::{StreamExt, stream};
 use plenary_directory::model::ObjectId;
 use plenary_directory::state::ObjectCommand;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::records::{self, Task};
 use super::replicator::{MAX_CONCURRENT_COPIES, Replicator};
 use super::writing::{RewriteError, rewrite};
+use crate::ticks;
 
 const REPAIRED_METRIC: &str = "plenary_storage_repaired_total";
 
@@ -21,7 +22,7 @@ impl Replicator {
     /// Records the losses that reads and the scrub find.
     pub(super) async fn record_missing(&self) {
         loop {
-            sleep(self.timing.tick).await;
+            ticks::next(self.timing.tick).await;
             let lost = self.held(self.storage.findings.take_missing()).await;
             self.record_losses(lost).await;
         }
@@ -51,7 +52,7 @@ impl Replicator {
     pub(super) async fn repair_damaged(&self) {
         let findings = &self.storage.findings;
         loop {
-            sleep(self.timing.tick).await;
+            ticks::next(self.timing.tick).await;
             let mut due = findings.due(Instant::now());
             for task in self.held(due.clone()).await {
                 let object = task.object.id;

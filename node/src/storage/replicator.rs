@@ -12,7 +12,7 @@ use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{FileId, MeetingId, NodeId, NodeStatus, ObjectId, StoredObject};
 use plenary_directory::state::{Command, Event, EventKind, ObjectCommand, State};
 use tokio::sync::{Mutex, watch};
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::backend::{Backend, Fault};
@@ -22,6 +22,7 @@ use super::jobs::Job;
 use super::records::{Task, compute};
 use super::throttle::Throttle;
 use super::{ObjectStorage, Timing};
+use crate::ticks;
 
 /// How many objects are copied at the same time.
 pub(super) const MAX_CONCURRENT_COPIES: usize = 8;
@@ -149,11 +150,13 @@ impl Replicator {
     /// Deletes objects as soon as the directory does, starting with the changes since the state `seen`.
     async fn delete_removed(&self, mut seen: Arc<State>) {
         let directory = &self.storage.directory;
-        let mut ticks = interval(self.timing.tick);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut ticks = ticks::interval(self.timing.tick);
         loop {
             ticks.tick().await;
             let state = directory.read_local();
+            if Arc::ptr_eq(&state, &seen) {
+                continue;
+            }
             // Only the leader deletes from the bucket.
             let bucket = self.storage.bucket.as_ref().filter(|_| self.is_leader()).map(|bucket| &bucket.backend);
             let (now, before) = (Arc::clone(&state), Arc::clone(&seen));
@@ -208,15 +211,15 @@ impl Replicator {
 
     /// Keeps the metrics up to date, even during heavy copying.
     async fn count(&self) {
-        let mut inventory = Inventory::new(self.storage.node);
-        let mut ticks = interval(self.timing.tick);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut inventory, mut counts) = (Inventory::new(self.storage.node), Counts::default());
+        let mut ticks = ticks::interval(self.timing.tick);
         loop {
             ticks.tick().await;
             let state = self.storage.directory.read_local();
-            let (Counts { held, held_bytes, lacking }, same) =
-                compute(move || (inventory.update(state), inventory)).await;
-            inventory = same;
+            if !inventory.has_counted(&state) {
+                (counts, inventory) = compute(move || (inventory.update(state), inventory)).await;
+            }
+            let Counts { held, held_bytes, lacking } = counts;
             for (name, value) in [
                 ("plenary_storage_objects", held as f64),
                 ("plenary_storage_bytes", held_bytes as f64),
@@ -231,19 +234,20 @@ impl Replicator {
     /// Restores missing copies and releases surplus ones.
     async fn replicate(&self) {
         let (mut absences, mut backlog) = (Absences::default(), Backlog::default());
-        let mut ticks = interval(self.timing.tick);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut ticks = ticks::interval(self.timing.tick);
         let (mut next, mut lacking) = (Instant::now(), 0);
         loop {
             let now = ticks.tick().await;
             let state = self.storage.directory.read_local();
             let is_changed = absences.update(&state, now, self.timing.absence);
-            let gone = absences.gone.clone();
-            backlog = compute(move || {
-                backlog.update(&state, &gone);
-                backlog
-            })
-            .await;
+            if is_changed || !backlog.is_for(&state) {
+                let gone = absences.gone.clone();
+                backlog = compute(move || {
+                    backlog.update(&state, &gone);
+                    backlog
+                })
+                .await;
+            }
             if !is_changed && now < next {
                 continue;
             }

@@ -10,6 +10,7 @@ use rustix::process::{Resource, getrlimit};
 use tokio_util::sync::CancellationToken;
 
 use crate::backup::last_success;
+use crate::ticks;
 
 const INTERVAL: Duration = Duration::from_secs(5);
 
@@ -18,8 +19,7 @@ pub(crate) async fn maintain_metrics(metrics: PrometheusHandle, data_dir: PathBu
     loop {
         let data_dir = data_dir.clone();
         let measured = tokio::task::spawn_blocking(move || measure(&data_dir));
-        if cancelled.run_until_cancelled(async { tokio::join!(measured, tokio::time::sleep(INTERVAL)) }).await.is_none()
-        {
+        if cancelled.run_until_cancelled(async { tokio::join!(measured, ticks::next(INTERVAL)) }).await.is_none() {
             return;
         }
         // Histograms keep each value until they are summarised here or by a scrape.

@@ -1,5 +1,6 @@
 //! Measures the machine: CPU time, memory, disk.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
@@ -24,7 +25,7 @@ pub(crate) struct Conditions {
     kernel: String,
     processor: String,
     /// The mitigations of each CPU vulnerability.
-    mitigations: std::collections::BTreeMap<String, String>,
+    mitigations: BTreeMap<String, String>,
 }
 
 impl Conditions {
@@ -129,6 +130,29 @@ pub(crate) fn cpu_nanos(pid: u32) -> Result<u64> {
         sum += text.split_whitespace().next().and_then(|nanos| nanos.parse::<u64>().ok()).unwrap_or(0);
     }
     Ok(sum)
+}
+
+/// What a thread has used since it started.
+#[derive(Debug)]
+pub(crate) struct ThreadUsage {
+    pub(crate) name: String,
+    pub(crate) cpu: Duration,
+    /// Its voluntary context switches: how often it went to sleep.
+    pub(crate) wake_ups: u64,
+}
+
+/// The usage of each running thread of a process, by thread id.
+pub(crate) fn thread_usage(pid: u32) -> Result<BTreeMap<u32, ThreadUsage>> {
+    let read = |task: fs::DirEntry| {
+        let id = task.file_name().to_str()?.parse().ok()?;
+        let text = |file: &str| fs::read_to_string(task.path().join(file)).ok();
+        let cpu = Duration::from_nanos(text("schedstat")?.split_whitespace().next()?.parse().ok()?);
+        let [wake_ups] = status(id, ["voluntary_ctxt_switches:"]).ok()?;
+        Some((id, ThreadUsage { name: text("comm")?.trim().to_owned(), cpu, wake_ups }))
+    };
+    let tasks = fs::read_dir(format!("/proc/{pid}/task")).with_context(|| format!("process {pid} has ended"))?;
+    // A thread may end meanwhile.
+    Ok(tasks.flatten().filter_map(read).collect())
 }
 
 /// The CPU time of these processes in ticks.

@@ -19,6 +19,7 @@ mod failover;
 mod history;
 mod host;
 mod http;
+mod idle;
 mod journal;
 mod media;
 mod profile;
@@ -56,6 +57,8 @@ enum Command {
     Overload(media::Overload),
     /// Memory, tasks and open files after many joins and leaves.
     Churn(churn::Churn),
+    /// CPU time and wake-ups of nodes without clients.
+    Idle(idle::Idle),
     /// Message delivery in a large room, the data that latecomers load, and a flooding client.
     Chat(chat::Chat),
     /// Whether votes, messages, questions and hands survive the loss of the host's node.
@@ -109,6 +112,7 @@ fn main() -> ExitCode {
         Command::Failover(failover) => failover.run(),
         Command::Overload(overload) => overload.run(),
         Command::Churn(churn) => block_on(churn.run()),
+        Command::Idle(idle) => block_on(idle.run()),
         Command::Chat(chat) => block_on(chat.run()),
         Command::Votes(votes) => block_on(votes.run()),
         Command::Whiteboards(whiteboards) => whiteboards.run(),

@@ -49,6 +49,7 @@ impl Whiteboards {
         let (mut revisions, mut requests) = (directory.revisions(), FuturesUnordered::new());
         let (mut store, mut read_at) = (interval(STORE_INTERVAL), now());
         store.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut is_idle = false;
         loop {
             let changed = async {
                 sleep_until(read_at).await;
@@ -62,9 +63,14 @@ impl Whiteboards {
                     self.follow(&directory.read_local());
                     read_at = now() + READ_INTERVAL;
                 }
-                _ = store.tick() => {
+                () = self.0.opened.notified(), if is_idle => {
+                    is_idle = false;
+                    store.reset();
+                }
+                _ = store.tick(), if !is_idle => {
                     let due = self.take_due(&directory.read_local());
                     requests.extend(due.into_iter().map(|due| put(&*directory, due)));
+                    is_idle = self.0.open.lock().is_empty();
                 }
                 () = cancelled.cancelled() => break,
                 Some((due, failed)) = requests.next() => self.stored(&due, &failed, &directory.read_local()),

@@ -13,13 +13,14 @@ use plenary_cluster::raft::Rpc;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, Node, NodeId, NodeStatus, SessionId};
 use plenary_protocol::Weakness;
-use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::monitor::WORKER_TIMEOUT;
 use super::rating::Rating;
 use super::survey::SINCE_VERSION;
 use crate::link::request_tag;
+use crate::ticks;
 use crate::workers::media_adapter::MediaAdapter;
 
 /// The time between two readings. Lasting loss is detected after two or three of them.
@@ -49,8 +50,7 @@ impl LiveQuality {
     }
 
     async fn keep_publishing(&self) {
-        let mut ticks = interval(PUBLISH_INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut ticks = ticks::interval(PUBLISH_INTERVAL);
         loop {
             ticks.tick().await;
             self.weak_connections.publish(&self.directory.read_local(), Instant::now());
@@ -58,8 +58,7 @@ impl LiveQuality {
     }
 
     async fn keep_rating(&self) {
-        let mut ticks = interval(RATING_INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut ticks = ticks::interval(RATING_INTERVAL);
         let mut workers: Vec<Ratings> = self.media.media_loads().iter().map(|_| Ratings::new()).collect();
         let mut informed = BTreeSet::new();
         loop {

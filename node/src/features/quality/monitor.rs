@@ -14,13 +14,14 @@ use plenary_directory::model::{NodeId, QualityPeriod, QualityProblem, Timestamp}
 use plenary_directory::state::Command;
 use plenary_media::stats::QualityStats;
 use tokio::sync::Notify;
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::problems::OVERLOAD_PERCENT;
 use super::sampler::{Reading, Sampled, Sampler, SessionReading};
 use super::survey::{LinkQuality, Measurements, SINCE_VERSION, WorkerLoad};
 use crate::link::{LinkStats, MediaLink};
+use crate::ticks;
 use crate::workers::media_adapter::MediaAdapter;
 
 /// The seconds between two samples. That is 250 audio packets, enough to measure a loss of a few percent.
@@ -67,8 +68,7 @@ impl QualityMonitor {
     }
 
     async fn keep_sampling(&self, sampled: &Notify) {
-        let mut seconds = interval(Duration::from_secs(1));
-        seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut seconds = ticks::interval(Duration::from_secs(1));
         let mut links = BTreeMap::new();
         loop {
             // The gauges cover one second each, so read all of them.

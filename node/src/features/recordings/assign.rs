@@ -1,23 +1,31 @@
 //! Assigns recordings to nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{Node, NodeId, NodeStatus, Recording};
 use plenary_directory::state::{Command, RecordingCommand, State};
-use tokio::time::sleep;
 
-use super::{Recorder, TICK};
+use super::{Recorder, next_change};
+use crate::ticks;
+
+/// How often the leader checks for expired recordings and repeats failed assignments.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Recorder {
     /// While this node is the leader, assigns recordings that have no node and deletes expired ones.
     pub(super) async fn lead(&self) {
+        let mut revisions = self.directory.revisions();
         loop {
             let status = self.directory.status();
             if status.leader == Some(status.node) {
                 self.assign(&self.directory.read_local()).await;
             }
-            sleep(TICK).await;
+            tokio::select! {
+                () = next_change(&mut revisions) => {}
+                () = ticks::next(CHECK_INTERVAL) => {}
+            }
         }
     }
 

@@ -9,9 +9,10 @@ use futures_util::{StreamExt, stream};
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{Completeness, MeetingId, NodeId, NodeStatus, Recording, RecordingId};
 use plenary_directory::state::{Command, RecordingCommand, State};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 use super::Recorder;
+use crate::ticks;
 
 /// How often the leader checks whether nodes are back.
 const INTERVAL: Duration = Duration::from_millis(if cfg!(test) { 20 } else { 2_000 });
@@ -63,7 +64,7 @@ impl Recorder {
     pub(super) async fn complete_recordings(&self) {
         let mut schedule = Schedule::default();
         loop {
-            sleep(INTERVAL).await;
+            ticks::next(INTERVAL).await;
             let status = self.directory.status();
             if status.leader != Some(status.node) {
                 continue;

@@ -36,6 +36,7 @@ use uuid::Uuid;
 
 use self::composer::{Composer, ScratchFolder};
 use super::{Recorder, Task};
+use crate::ticks;
 
 /// How often a node looks for a recording to compose, and checks that the current one is still wanted.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -91,7 +92,7 @@ impl Recorder {
                         () = self.until_unwanted(task) => {}
                     }
                 }
-                None => sleep(POLL_INTERVAL).await,
+                None => ticks::next(POLL_INTERVAL).await,
             }
         }
     }

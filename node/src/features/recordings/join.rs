@@ -20,6 +20,7 @@ use uuid::Uuid;
 
 use super::Recorder;
 use crate::storage::Throttle;
+use crate::ticks;
 
 /// How often a node looks for a recording to join, and checks that the current one is still wanted.
 const POLL_INTERVAL: Duration = Duration::from_millis(if cfg!(test) { 20 } else { 1_000 });
@@ -62,7 +63,7 @@ impl Recorder {
                 let pause = before.map_or(SHORTEST_PAUSE, |(_, pause)| (*pause * 2).min(LONGEST_PAUSE));
                 postponed.insert((meeting, recording), (Instant::now() + pause, pause));
             }
-            sleep(POLL_INTERVAL).await;
+            ticks::next(POLL_INTERVAL).await;
         }
     }
 

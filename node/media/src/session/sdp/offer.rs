@@ -81,7 +81,8 @@ pub(crate) fn check(
     let dry_run = offer.clone().into();
     let answer = trial.sdp_api().accept_offer(dry_run).map_err(|error| OfferError::Unsupported(error.to_string()))?;
     check_answer(&lines, &answer.to_sdp_string())?;
-    let mids = lines.into_iter().map(|line| line.mid).collect();
+    // The session keeps the mids. Collecting from `into_iter` would reuse the much larger allocation of the lines.
+    let mids = lines.iter().map(|line| line.mid.clone()).collect();
     Ok(CheckedOffer { offer, tracks, slots: checked_slots, mids, form })
 }
 
