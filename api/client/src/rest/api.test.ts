@@ -39,6 +39,7 @@ describe('Api.join', () => {
     await expect(api.join('meeting_1', REQUEST)).resolves.toEqual({
       accessToken: 'jwt',
       participant: 'participant_1',
+      waits: false,
       meetingName: 'Weekly',
       iceServers: [{ urls: ['turn:a'], username: 'u', credential: 'c' }],
       canShareScreen: true,

@@ -71,6 +71,7 @@
   $effect(() => waitingHeading?.focus());
 
   onMount(async () => {
+    performance.clearMarks('plenary:prepared');
     const loaded = await whenLoaded.catch(() => undefined);
     // The library gets the secret of an encrypted meeting only with the join.
     if (preview?.e2ee !== true) await loaded?.meeting.prepare();
