@@ -77,6 +77,18 @@ async fn a_prepared_session_never_starts_for_somebody_who_is_not_admitted() {
 }
 
 #[tokio::test]
+async fn a_session_without_a_token_does_not_become_a_standby() {
+    let open = LiveServer::new().await;
+    let (meeting, _) = open.world.live().await;
+    let mut first = open.connect().await;
+    let joined = first.ask(join(&meeting, &open.world.room_token(&meeting, "bob").await)).await;
+    let mut second = prepared(&open, &meeting).await;
+    assert_eq!(open.world.media.sessions.lock().len(), 2);
+    let reply = second.ask(json!({"type": "stand_by", "ticket": joined["resume"]["ticket"]})).await;
+    assert_eq!((&reply["type"], open.world.media.sessions.lock().len()), (&json!("standing_by"), 1));
+}
+
+#[tokio::test]
 async fn prepared_connections_have_their_own_limit() {
     let limits = Limits { connections: 2, unjoined: 2, ..Limits::NONE };
     let open = LiveServer::with(World::with(Settings { limits, ..World::new().settings })).await;

@@ -10,6 +10,9 @@ use tokio::sync::mpsc;
 
 use crate::balance::load::Load;
 
+/// The participant of a session that is prepared for somebody who has not joined yet.
+pub const NOBODY: ParticipantId = ParticipantId::from_uuid(uuid::Uuid::nil());
+
 /// The parameters of a new session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SessionRequest {

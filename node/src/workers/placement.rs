@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use plenary_api::ports::media::NOBODY;
 use plenary_directory::model::{MeetingId, ParticipantId, RoomId, SessionId};
 
 #[derive(Debug, Clone, Copy)]
@@ -17,6 +18,11 @@ impl Limits {
     /// The limits for audience and standby sessions.
     pub(super) const fn for_audience(self) -> Self {
         Self { per_worker: self.per_worker - self.per_worker / AUDIENCE_RESERVE, ..self }
+    }
+
+    /// The limits for sessions of previews. They need no token, so they must leave room for standby sessions.
+    pub(super) const fn for_previews(self) -> Self {
+        Self { per_worker: self.per_worker / 2, ..self }
     }
 }
 
@@ -86,10 +92,12 @@ impl Placement {
         Some(worker)
     }
 
-    /// Evicts a standby session if the worker has more than `most` sessions, and returns it for the worker to close.
+    /// Evicts a preview's session, or else a standby session, if the worker has more than `most` sessions, and returns it for the worker to close.
     pub(super) fn take_surplus(&mut self, worker: u16, most: u32) -> Option<SessionId> {
         let index = usize::from(worker);
-        let surplus = self.prepared[index].first().copied().filter(|_| self.workers[index] > most)?;
+        let oldest = self.prepared[index].first().filter(|_| self.workers[index] > most)?;
+        let is_preview = |session: &&SessionId| self.sessions.get(session).is_some_and(|one| one.participant == NOBODY);
+        let surplus = *self.prepared[index].iter().find(is_preview).unwrap_or(oldest);
         self.remove(surplus);
         Some(surplus)
     }
@@ -215,6 +223,16 @@ mod tests {
         assert_eq!(place(&mut placement, 6, 6), None);
         placement.remove(session(0));
         assert_eq!(place(&mut placement, 6, 6), Some(0));
+    }
+
+    #[test]
+    fn previews_are_evicted_before_standby_sessions() {
+        let mut placement = Placement::new(1);
+        let (participant, meeting, room) = room(1);
+        for (n, owner) in [(1, participant), (2, NOBODY), (3, participant)] {
+            placement.place(session(n), owner, meeting, room, LIMITS, true);
+        }
+        assert_eq!([2, 1].map(|most| placement.take_surplus(0, most)), [Some(session(2)), Some(session(1))]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{MeetingId, MeetingStatus, ParticipantId, ParticipantStatus, RoomId, SessionId};
+use plenary_directory::model::{MeetingId, MeetingStatus, ParticipantStatus, RoomId, SessionId};
 use plenary_directory::state::{Rejection, State};
 use plenary_protocol::{ErrorCode, ProtocolError};
 use tokio::sync::mpsc;
@@ -17,7 +17,7 @@ use crate::auth::{Grant, Ticket};
 use crate::balance::load::Placement;
 use crate::http::access::check_viewer;
 use crate::limits::concurrency;
-use crate::ports::media::{MediaCommand, MediaError, MediaEvent, SessionHandle, SessionRequest};
+use crate::ports::media::{MediaCommand, MediaError, MediaEvent, NOBODY, SessionHandle, SessionRequest};
 
 /// How long a client has to join after `prepare`, or to send a new ticket. Equals the lifetime of a ticket.
 pub(super) const TIMEOUT: Duration = Duration::from_mins(10);
@@ -72,8 +72,7 @@ impl PreparedSession {
         }
         let (grant, permit) = owner.unzip();
         let session = SessionId::from_uuid(Uuid::now_v7());
-        let nobody = (ParticipantId::from_uuid(Uuid::nil()), true);
-        let (participant, audience) = grant.map_or(nobody, |grant| (grant.participant, grant.audience));
+        let (participant, audience) = grant.map_or((NOBODY, true), |grant| (grant.participant, grant.audience));
         let request = SessionRequest { session, participant, meeting, room, audience, is_prepared: true };
         let SessionHandle { worker, events } = app.media().open(request).map_err(|_| node_full())?;
         let (id, grant) = (Some(session), grant.cloned());

@@ -1,13 +1,13 @@
 //! One media worker: a thread that passes inputs to its `Sfu` and carries out the outputs. It decides nothing itself.
 //! One iteration of its loop is called a turn.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
-use plenary_api::ports::media::MediaEvent;
+use plenary_api::ports::media::{MediaEvent, NOBODY};
 use plenary_directory::model::SessionId;
 use plenary_media::Sfu;
 use plenary_media::io::{Command, HostCandidate, Input, Output, Path, Peer, SessionEvent, Train, Transport};
@@ -82,6 +82,8 @@ pub(super) struct Parts {
 pub(super) struct Worker {
     parts: Parts,
     sessions: HashMap<SessionId, mpsc::Sender<MediaEvent>>,
+    /// The sessions of previews. They have no TURN credentials yet, so their failures say nothing about this node.
+    previews: HashSet<SessionId>,
     taps: TapOutbox,
     /// Datagrams to send at the end of the turn, one list per socket.
     outgoing: Vec<Vec<(SocketAddr, Train)>>,
@@ -134,6 +136,7 @@ impl Worker {
         Self {
             parts,
             sessions: HashMap::new(),
+            previews: HashSet::new(),
             taps: TapOutbox::default(),
             outgoing,
             readable: Vec::new(),
@@ -273,6 +276,9 @@ impl Worker {
                 if let Command::OpenSession { session, .. } | Command::PrepareSession { session, .. } = &command {
                     self.sessions.insert(*session, events);
                 }
+                if let Command::PrepareSession { session, participant: NOBODY, .. } = &command {
+                    self.previews.insert(*session);
+                }
                 self.handle_input(Input::Command(command));
             }
             Message::Tap { command, packets } => {
@@ -286,6 +292,7 @@ impl Worker {
             Message::Command(command) => {
                 if let Command::CloseSession { session } = &command {
                     self.sessions.remove(session);
+                    self.previews.remove(session);
                 }
                 if let Command::StartSession { prepared, session, .. } = &command {
                     self.rename(*prepared, *session);
@@ -325,6 +332,7 @@ impl Worker {
     fn rename(&mut self, session: SessionId, id: SessionId) {
         // Drain first, since the events that the `Sfu` has already queued still carry the old id.
         self.drain();
+        self.previews.remove(&session);
         if let Some(events) = self.sessions.remove(&session) {
             self.sessions.insert(id, events);
         }
@@ -433,9 +441,12 @@ impl Worker {
 
     fn send_event(&mut self, session: SessionId, event: SessionEvent) {
         let over = matches!(event, SessionEvent::Closed(_));
+        let ends_preview = over && self.previews.remove(&session);
         let Some(events) = self.sessions.get(&session) else { return };
         let mut event = conversion::to_media_event(event);
-        self.parts.reachability.observe(&mut event, clock());
+        if !ends_preview {
+            self.parts.reachability.observe(&mut event, clock());
+        }
         if events.try_send(event).is_err() {
             self.lagging.push(session);
         }

@@ -81,7 +81,9 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             }
             self.subscription = Some(self.app.hub.subscribe(ticket.grant.meeting));
             match &mut self.prepared {
-                Some(prepared) if prepared.belongs_to(&ticket.grant) => prepared.renew(now()),
+                Some(prepared) if self.stands_by.is_some() && prepared.belongs_to(&ticket.grant) => {
+                    prepared.renew(now())
+                }
                 Some(_) => {
                     (self.prepared, self.events) = (None, None);
                     let message = "you are now standing by for another session: send the offer again";
