@@ -1,5 +1,5 @@
 // A school's first class, through the interface alone, on three nodes behind a load balancer: from the import of its users
-// to a shared recording. It runs in Chromium and in Firefox. In Chromium, each page is also inspected, empty and full.
+// to a shared recording. It runs in Chromium, where each page is also inspected, empty and full, or with FIREFOX=yes in Firefox.
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join as joinPath } from 'node:path';
@@ -230,7 +230,10 @@ async function playRecording({ mail, open }, look) {
   return absent;
 }
 
-for (const [name, launchBrowser] of Object.entries({ Chromium: launch, Firefox: launchFirefox })) {
+// Firefox takes twice as long as Chromium, and would make this a sixth of all browser tests.
+const BROWSERS = process.env.FIREFOX ? { Firefox: launchFirefox } : { Chromium: launch };
+
+for (const [name, launchBrowser] of Object.entries(BROWSERS)) {
   test(`a class is scheduled, held, recorded and shared in ${name}`, { timeout: 900_000 }, async (t) => {
     const school = await startSchool(t, launchBrowser);
     const inspects = name === 'Chromium';
