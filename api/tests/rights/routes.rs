@@ -140,7 +140,7 @@ impl Archived {
     }
 }
 
-/// A response without its [`VOLATILE`] fields.
+/// A response without its [`VOLATILE`] fields, and without the keys in URLs, whose expiry depends on the time.
 fn data(answer: &Answer) -> Value {
     fn strip(json: Value) -> Value {
         match json {
@@ -149,7 +149,8 @@ fn data(answer: &Answer) -> Value {
                 kept.map(|(name, value)| (name, strip(value))).collect()
             }
             Value::Array(items) => items.into_iter().map(strip).collect(),
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => json,
+            Value::String(text) => text.split("?key=").next().into(),
+            Value::Null | Value::Bool(_) | Value::Number(_) => json,
         }
     }
     serde_json::from_str(&answer.text).map_or_else(|_| answer.text.as_str().into(), strip)
