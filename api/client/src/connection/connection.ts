@@ -1,22 +1,9 @@
 // A call's connection to its meeting. The connection outlives its sessions: when a session fails or its node requests
 // a move, the call continues with a new session, on another node if possible.
-import { connectionLost, PlenaryError, SignalError } from "../errors";
-import type { ReceivedMedia } from "../media/received";
-import type {
-  Close,
-  Joined,
-  Push,
-  ResumedSession,
-  StandbyNode,
-  TrackInfo,
-  Waiting,
-} from "../protocol/messages";
-import {
-  uniqueKey,
-  type Api,
-  type JoinRequest,
-  type MeetingAccess,
-} from "../rest/api";
+import { connectionLost, PlenaryError, SignalError } from '../errors';
+import type { ReceivedMedia } from '../media/received';
+import type { Close, Joined, Push, ResumedSession, StandbyNode, TrackInfo, Waiting } from '../protocol/messages';
+import { uniqueKey, type Api, type JoinRequest, type MeetingAccess } from '../rest/api';
 import {
   ATTEMPT_TIMEOUT_MS,
   backoffMs,
@@ -32,27 +19,20 @@ import {
   TEMPORARY_ERRORS,
   TOKEN_ERRORS,
   WAITING_TIMEOUT_MS,
-} from "./backoff";
-import { Dialer } from "./dialer";
-import { Handover } from "./handover";
-import type { ConnectionEvents, ConnectionOptions, Phase } from "./interface";
-import { LastSession } from "./last-session";
-import { connectAhead } from "./planned-move";
-import { Preparation } from "./preparation";
-import type { PreparedPeer } from "./prepared-peer";
-import { Session, type SessionEvents } from "./session";
-import {
-  isForwarded,
-  serverOf,
-  serversOf,
-  Standby,
-  type Move,
-  type Route,
-} from "./standby";
-import { Pause } from "./wait";
+} from './backoff';
+import { Dialer } from './dialer';
+import { Handover } from './handover';
+import type { ConnectionEvents, ConnectionOptions, Phase } from './interface';
+import { LastSession } from './last-session';
+import { connectAhead } from './planned-move';
+import { Preparation } from './preparation';
+import type { PreparedPeer } from './prepared-peer';
+import { Session, type SessionEvents } from './session';
+import { isForwarded, serverOf, serversOf, Standby, type Move, type Route } from './standby';
+import { Pause } from './wait';
 
 export class Connection {
-  phase: Phase = "idle";
+  phase: Phase = 'idle';
   /** Why the join is waiting. */
   waiting: Waiting | undefined;
   session: Session | undefined;
@@ -92,16 +72,13 @@ export class Connection {
       home,
       this.#dialer.open,
       (move) => void this.#continue(move),
-      (route, lost) =>
-        options.warmStandby ? this.#prepareMove(route, lost) : undefined,
+      (route, lost) => (options.warmStandby ? this.#prepareMove(route, lost) : undefined),
     );
   }
 
   /** The sessions that hold our tracks besides the current one. A prepared peer gets them only with its session. */
   get otherSessions(): Session[] {
-    return [this.#starting, this.#handover.previous].flatMap((one) =>
-      one && one !== this.session ? [one] : [],
-    );
+    return [this.#starting, this.#handover.previous].flatMap((one) => (one && one !== this.session ? [one] : []));
   }
 
   /** Throws a `PlenaryError` when joining fails. */
@@ -110,59 +87,40 @@ export class Connection {
     this.waiting = undefined;
     this.#last.forget();
     this.access = undefined;
-    this.#setPhase("joining");
+    this.#setPhase('joining');
     if (!(await this.options.startWorkers())) return;
-    for (let attempt = 0; this.#isIn("joining"); attempt++) {
+    for (let attempt = 0; this.#isIn('joining'); attempt++) {
       // Reusing an earlier attempt's credentials keeps our position in the waiting room.
       const { access } = this;
       const waiting = this.waiting as Waiting | undefined; // TypeScript ignores that it can change during an `await`.
-      const known = new Set([
-        this.preparation.nearest ?? this.#home,
-        this.#home,
-        this.#server,
-      ]);
-      const servers =
-        waiting === undefined
-          ? [...known]
-          : serversOf(waiting.standbys, this.#home);
-      const server =
-        servers[
-          (waiting === undefined ? attempt : attempt - 1) % servers.length
-        ] ?? this.#home;
+      const known = new Set([this.preparation.nearest ?? this.#home, this.#home, this.#server]);
+      const servers = waiting === undefined ? [...known] : serversOf(waiting.standbys, this.#home);
+      const server = servers[(waiting === undefined ? attempt : attempt - 1) % servers.length] ?? this.#home;
       try {
         return await this.#startFirst(server);
       } catch (error) {
-        const { code = "", message } = error as Partial<PlenaryError>;
+        const { code = '', message } = error as Partial<PlenaryError>;
         // The server had accepted the join already: reconnect if the failure is temporary.
-        if (this.#isIn("live")) {
+        if (this.#isIn('live')) {
           // Another session has already taken over.
           if (!this.#isLost() || this.#isContinuing) return;
           if (this.#rejection !== undefined || TEMPORARY_ERRORS.includes(code))
             return this.#sessionClosed(this.#rejection);
-          return this.end({ code, message: message ?? "", rejoin: true });
+          return this.end({ code, message: message ?? '', rejoin: true });
         }
         // The user left or cancelled.
-        if (!this.#isIn("joining")) return;
+        if (!this.#isIn('joining')) return;
         // The credentials from an earlier attempt are no longer valid.
-        const isOutdated =
-          access !== undefined &&
-          [...GONE_ERRORS, ...TOKEN_ERRORS].includes(code);
+        const isOutdated = access !== undefined && [...GONE_ERRORS, ...TOKEN_ERRORS].includes(code);
         if (isOutdated) this.access = undefined;
         if (GONE_ERRORS.includes(code)) this.#forgetParticipant();
-        const retry =
-          isOutdated || retriesJoin(code, attempt, this.waiting !== undefined);
-        if (
-          !retry &&
-          !(code === "CONNECTION_LOST" && attempt + 1 < servers.length)
-        ) {
-          this.#setPhase("idle");
+        const retry = isOutdated || retriesJoin(code, attempt, this.waiting !== undefined);
+        if (!retry && !(code === 'CONNECTION_LOST' && attempt + 1 < servers.length)) {
+          this.#setPhase('idle');
           throw error;
         }
-        const retryAfterMs =
-          error instanceof SignalError ? error.body.retry_after_ms : undefined;
-        await this.#pause.wait(
-          Math.max(backoffMs(attempt + 1, Math.random()), retryAfterMs ?? 0),
-        );
+        const retryAfterMs = error instanceof SignalError ? error.body.retry_after_ms : undefined;
+        await this.#pause.wait(Math.max(backoffMs(attempt + 1, Math.random()), retryAfterMs ?? 0));
       }
     }
   }
@@ -170,14 +128,14 @@ export class Connection {
   /** Cancels a join, or ends the call immediately without telling the server. */
   dispose(): void {
     this.waiting = undefined;
-    this.#setPhase("idle");
+    this.#setPhase('idle');
     this.#close();
   }
 
   async leave(): Promise<void> {
     const session = this.session;
     this.session = undefined;
-    this.end({ code: "left", message: "", rejoin: true });
+    this.end({ code: 'left', message: '', rejoin: true });
     await session?.leave();
   }
 
@@ -188,7 +146,7 @@ export class Connection {
   end(close: Close): void {
     this.#close();
     // Set the phase before emitting the event, whose handler may join again.
-    this.#setPhase("ended");
+    this.#setPhase('ended');
     this.events.ended(close);
   }
 
@@ -204,8 +162,7 @@ export class Connection {
   }
 
   async #fetchAccess(): Promise<MeetingAccess> {
-    if (this.#request === undefined)
-      throw new PlenaryError("NOT_JOINED", "join the meeting first");
+    if (this.#request === undefined) throw new PlenaryError('NOT_JOINED', 'join the meeting first');
     this.access = await this.api.join(this.options.meeting, this.#request);
     // After a long interruption, we have to join again.
     this.#request = { ...this.#request, rejoinToken: this.access.rejoinToken };
@@ -217,8 +174,7 @@ export class Connection {
   #forgetParticipant(): void {
     this.#last.forget();
     this.access = undefined;
-    if (this.#request !== undefined)
-      this.#request = { ...this.#request, key: uniqueKey() };
+    if (this.#request !== undefined) this.#request = { ...this.#request, key: uniqueKey() };
   }
 
   /** Starts the first session at `server`, or at the less busy node that it redirects to. */
@@ -236,40 +192,28 @@ export class Connection {
       const to = error instanceof SignalError ? error.body.to : undefined;
       const { access } = this;
       if (to === undefined || access === undefined) throw error;
-      return this.#start(
-        access,
-        this.#dialer.route(serverOf(to, this.#home) ?? server),
-        REDIRECT_TIMEOUT_MS,
-      ).catch((failure: unknown) => {
-        if (!this.#isIn("joining")) throw failure;
-        return this.#start(
-          access,
-          this.#dialer.route(server),
-          ATTEMPT_TIMEOUT_MS,
-        );
-      });
+      return this.#start(access, this.#dialer.route(serverOf(to, this.#home) ?? server), REDIRECT_TIMEOUT_MS).catch(
+        (failure: unknown) => {
+          if (!this.#isIn('joining')) throw failure;
+          return this.#start(access, this.#dialer.route(server), ATTEMPT_TIMEOUT_MS);
+        },
+      );
     }
   }
 
   /** Starts the first session on the prepared connection. Returns false if it needs a new connection. */
   async #startPrepared(): Promise<boolean> {
-    if (!this.preparation.finish(this.options.encryption() !== undefined))
-      return false;
+    if (!this.preparation.finish(this.options.encryption() !== undefined)) return false;
     // The preparation survives a refused request, such as one with the wrong password.
     const [key, access] = [this.#request?.key, await this.#fetchAccess()];
-    if (!this.#isIn("joining") || this.#request?.key !== key) return true;
+    if (!this.#isIn('joining') || this.#request?.key !== key) return true;
     const route = this.preparation.take(access, this.#isViewer());
     try {
-      if (route !== undefined)
-        await this.#start(access, route, ATTEMPT_TIMEOUT_MS, true);
+      if (route !== undefined) await this.#start(access, route, ATTEMPT_TIMEOUT_MS, true);
       return route !== undefined;
     } catch (error) {
       // The connection may have failed unnoticed during the preview.
-      if (
-        this.#isIn("joining") &&
-        (error as Partial<PlenaryError>).code === "CONNECTION_LOST"
-      )
-        return false;
+      if (this.#isIn('joining') && (error as Partial<PlenaryError>).code === 'CONNECTION_LOST') return false;
       throw error;
     }
   }
@@ -277,34 +221,17 @@ export class Connection {
   /** Connects media to a node that the call may move to. */
   #prepareMove(route: Route, lost?: () => void): PreparedPeer | undefined {
     const { access } = this;
-    return (
-      access &&
-      this.#dialer.connectMedia(
-        route,
-        route.iceServers ?? access.iceServers,
-        !this.#isViewer(),
-        lost,
-      )
-    );
+    return access && this.#dialer.connectMedia(route, route.iceServers ?? access.iceServers, !this.#isViewer(), lost);
   }
 
   /** Returns the route for the join of a planned move. */
-  async #connectAhead(
-    route: Route,
-    ticket: string,
-    { iceServers }: MeetingAccess,
-  ): Promise<Route> {
+  async #connectAhead(route: Route, ticket: string, { iceServers }: MeetingAccess): Promise<Route> {
     if (route.prepared !== undefined || !this.options.media) return route;
     // The wait also ends early if the current session is lost.
     const timeout = this.#pause.wait(PREPARE_TIMEOUT_MS);
-    const connected = await connectAhead(
-      route,
-      { ticket, iceServers, timeout },
-      () => this.#prepareMove(route),
-    );
+    const connected = await connectAhead(route, { ticket, iceServers, timeout }, () => this.#prepareMove(route));
     // A busy node refuses to connect media in advance, but still accepts calls that move to it.
-    if (this.#isIn("live", "reconnecting"))
-      return connected ?? this.#dialer.route(route.server);
+    if (this.#isIn('live', 'reconnecting')) return connected ?? this.#dialer.route(route.server);
     connected?.prepared?.close();
     route.signaling.close();
     throw connectionLost();
@@ -338,25 +265,14 @@ export class Connection {
     }, timeoutMs);
     this.#rejection = undefined;
     const { meeting, client } = this.options;
-    const resume = (now: MeetingAccess): ResumedSession | undefined =>
-      this.#resumed(now);
+    const resume = (now: MeetingAccess): ResumedSession | undefined => this.#resumed(now);
     try {
-      await session.start(
-        {
-          meeting,
-          access,
-          iceServers: route.iceServers,
-          client,
-          redirect,
-          resume,
-        },
-        () => this.#published(),
+      await session.start({ meeting, access, iceServers: route.iceServers, client, redirect, resume }, () =>
+        this.#published(),
       );
     } catch (error) {
       session.dispose();
-      throw this.#rejection === undefined
-        ? error
-        : new SignalError(this.#rejection);
+      throw this.#rejection === undefined ? error : new SignalError(this.#rejection);
     } finally {
       if (this.#starting === session) {
         this.#starting = undefined;
@@ -367,9 +283,7 @@ export class Connection {
 
   #resumed({ participant }: MeetingAccess): ResumedSession | undefined {
     const session = this.#last.idFor(participant);
-    return session === undefined
-      ? undefined
-      : { session, tracks: this.#published() };
+    return session === undefined ? undefined : { session, tracks: this.#published() };
   }
 
   /** The tracks that we publish. Viewers publish none. */
@@ -386,11 +300,7 @@ export class Connection {
     const ifCurrent =
       <A extends unknown[]>(handler: (...args: A) => void) =>
       (...args: A): void => {
-        if (
-          (this.#starting === session() || this.session === session()) &&
-          this.phase !== "ended"
-        )
-          handler(...args);
+        if ((this.#starting === session() || this.session === session()) && this.phase !== 'ended') handler(...args);
       };
     return {
       joined: ifCurrent((joined) => this.#joined(joined, session(), route)),
@@ -401,12 +311,7 @@ export class Connection {
         if (reception !== undefined)
           this.received.sourceChanged(
             reception,
-            {
-              mid,
-              csrc,
-              rtpTimestamp,
-              participants: this.options.participants(),
-            },
+            { mid, csrc, rtpTimestamp, participants: this.options.participants() },
             admit,
           );
       },
@@ -431,38 +336,30 @@ export class Connection {
     clearTimeout(this.#startTimer);
     this.waiting = undefined;
     this.#server = server;
-    if (server !== this.#home && !isForwarded(server, this.#home))
-      this.api.alternative = server;
+    if (server !== this.#home && !isForwarded(server, this.#home)) this.api.alternative = server;
     this.#joinedAt = performance.now();
     this.#last.joined(joined);
-    if (joined.resume !== undefined)
-      this.#standby.update(joined.resume, joined.node);
+    if (joined.resume !== undefined) this.#standby.update(joined.resume, joined.node);
     this.#handover.begin(previous, session);
     this.events.joined(joined);
-    this.#setPhase("live");
+    this.#setPhase('live');
   }
 
   #pushed(push: Push, session: Session): void {
     switch (push.type) {
-      case "standbys":
-        if (session === this.session && this.#last.update(push))
-          this.#standby.update(push);
+      case 'standbys':
+        if (session === this.session && this.#last.update(push)) this.#standby.update(push);
         break;
-      case "move":
+      case 'move':
         void this.#continue(push);
         break;
-      case "waiting":
+      case 'waiting':
         // Admission can take long, so time out only if the server stops repeating this message.
         clearTimeout(this.#startTimer);
-        this.#startTimer = setTimeout(
-          () => session.dispose(),
-          WAITING_TIMEOUT_MS,
-        );
+        this.#startTimer = setTimeout(() => session.dispose(), WAITING_TIMEOUT_MS);
         this.waiting = push;
         this.api.alternative =
-          serversOf(push.standbys, this.#home).find(
-            (server) => server !== this.#home,
-          ) ?? this.api.alternative;
+          serversOf(push.standbys, this.#home).find((server) => server !== this.#home) ?? this.api.alternative;
         break;
       default:
     }
@@ -472,25 +369,16 @@ export class Connection {
   /** If another node responds, our own network is not the problem. */
   async #nodeIsSilent(): Promise<void> {
     const session = this.session;
-    if (
-      this.#isContinuing ||
-      !(await this.#standby.answers()) ||
-      session !== this.session
-    )
-      return;
+    if (this.#isContinuing || !(await this.#standby.answers()) || session !== this.session) return;
     await this.#continue();
   }
 
   #sessionClosed(close: Close | undefined): void {
-    const isReplaced = REPLACED_ERRORS.includes(close?.code ?? "");
+    const isReplaced = REPLACED_ERRORS.includes(close?.code ?? '');
     // The session was replaced by our own new one.
     if (isReplaced && this.#starting !== undefined) return;
-    if (
-      close !== undefined &&
-      (isReplaced ? !this.#last.takeBack() : !close.rejoin)
-    )
-      return this.end(close);
-    if (GONE_ERRORS.includes(close?.code ?? "")) this.#forgetParticipant();
+    if (close !== undefined && (isReplaced ? !this.#last.takeBack() : !close.rejoin)) return this.end(close);
+    if (GONE_ERRORS.includes(close?.code ?? '')) this.#forgetParticipant();
     void this.#continue();
   }
 
@@ -500,23 +388,15 @@ export class Connection {
     if (this.#isContinuing) return this.#pause.skip();
     this.#isContinuing = true;
     // Limit the rate of moves: a proxy can route us back to the node that requested the move.
-    const tooSoon = this.#isLost()
-      ? 0
-      : this.#joinedAt + MOVE_INTERVAL_MS - performance.now();
+    const tooSoon = this.#isLost() ? 0 : this.#joinedAt + MOVE_INTERVAL_MS - performance.now();
     let redirect: StandbyNode | undefined;
     for (
       let attempt = 0;
-      this.#isIn("live", "reconnecting") &&
-      (this.#isLost() || attempt < MOVE_ATTEMPTS);
+      this.#isIn('live', 'reconnecting') && (this.#isLost() || attempt < MOVE_ATTEMPTS);
       attempt++
     ) {
-      await this.#pause.wait(
-        Math.max(
-          attempt === 0 ? tooSoon : 0,
-          backoffMs(attempt, Math.random()),
-        ),
-      );
-      if (!this.#isIn("live", "reconnecting")) break;
+      await this.#pause.wait(Math.max(attempt === 0 ? tooSoon : 0, backoffMs(attempt, Math.random())));
+      if (!this.#isIn('live', 'reconnecting')) break;
       try {
         await this.#startElsewhere(attempt, move, redirect);
         break;
@@ -528,7 +408,7 @@ export class Connection {
       }
     }
     this.#isContinuing = false;
-    if (this.#isIn("live") && !this.#isLost()) this.#standby.restore();
+    if (this.#isIn('live') && !this.#isLost()) this.#standby.restore();
   }
 
   /** Whether no working session is left. */
@@ -537,44 +417,25 @@ export class Connection {
   }
 
   #showLoss(): void {
-    if (this.#isLost() && this.#isIn("live")) this.#setPhase("reconnecting");
+    if (this.#isLost() && this.#isIn('live')) this.#setPhase('reconnecting');
   }
 
-  async #startElsewhere(
-    attempt: number,
-    move: Move | undefined,
-    redirect: StandbyNode | undefined,
-  ): Promise<void> {
+  async #startElsewhere(attempt: number, move: Move | undefined, redirect: StandbyNode | undefined): Promise<void> {
     const { access } = this;
     const { ticket } = this.#last;
     const target = serverOf(move?.to, this.#home);
     const to = target === undefined ? undefined : move?.to;
     const servers = this.#last.servers(to, this.#home, this.#server);
-    const server =
-      serverOf(redirect, this.#home) ??
-      servers[attempt % servers.length] ??
-      this.#home;
+    const server = serverOf(redirect, this.#home) ?? servers[attempt % servers.length] ?? this.#home;
     // Close the standby: it was prepared for our old participant, and a fresh join may create a new one.
     if (access === undefined && this.options.warmStandby) this.#standby.close();
     // Any node will do for a drain, and a direct connection does not depend on a second node.
-    const takesAny =
-      move?.reason === "draining" &&
-      target !== undefined &&
-      isForwarded(target, this.#home);
+    const takesAny = move?.reason === 'draining' && target !== undefined && isForwarded(target, this.#home);
     let route =
-      (attempt === 0
-        ? this.#standby.take(takesAny ? undefined : to?.node)
-        : undefined) ?? this.#dialer.route(server);
-    if (access === undefined)
-      return this.#start(
-        this.#fetchAccess(),
-        route,
-        reconnectTimeoutMs(attempt, false),
-      );
-    const isPlanned =
-      move !== undefined && move.reason !== "node_down" && !this.#isLost();
-    if (isPlanned && ticket !== undefined)
-      route = await this.#connectAhead(route, ticket, access);
+      (attempt === 0 ? this.#standby.take(takesAny ? undefined : to?.node) : undefined) ?? this.#dialer.route(server);
+    if (access === undefined) return this.#start(this.#fetchAccess(), route, reconnectTimeoutMs(attempt, false));
+    const isPlanned = move !== undefined && move.reason !== 'node_down' && !this.#isLost();
+    if (isPlanned && ticket !== undefined) route = await this.#connectAhead(route, ticket, access);
     await this.#start(
       { ...access, accessToken: ticket ?? access.accessToken },
       route,
@@ -584,17 +445,12 @@ export class Connection {
 
   /** Handles a failed attempt: prepares a retry and returns true, or ends the call and returns false. */
   #canRetry(error: unknown): boolean {
-    const { code = "", message = "" } = error as Partial<PlenaryError>;
+    const { code = '', message = '' } = error as Partial<PlenaryError>;
     const isReplaced = REPLACED_ERRORS.includes(code);
     if (isReplaced && this.#last.takeBack()) return true;
-    const isFinal =
-      PERMANENT_ERRORS.includes(code) || this.#rejection?.rejoin === false;
+    const isFinal = PERMANENT_ERRORS.includes(code) || this.#rejection?.rejoin === false;
     if (isReplaced || (isFinal && this.#isLost())) {
-      this.end({
-        code: isReplaced ? "session_replaced" : code,
-        message,
-        rejoin: false,
-      });
+      this.end({ code: isReplaced ? 'session_replaced' : code, message, rejoin: false });
       return false;
     }
     if (GONE_ERRORS.includes(code)) this.#forgetParticipant();

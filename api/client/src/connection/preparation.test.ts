@@ -1,41 +1,33 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { Meeting } from "../meeting";
-import { FakePeerConnection } from "../testing/fake-peer-connection";
-import { FakeSocket } from "../testing/fake-socket";
+import { Meeting } from '../meeting';
+import { FakePeerConnection } from '../testing/fake-peer-connection';
+import { FakeSocket } from '../testing/fake-socket';
 
 let meeting: Meeting;
 /** The responses to the next requests to join. */
 let responses: Response[];
 
 const granted = (more = {}): Response =>
-  Response.json({
-    data: { access_token: "token", participant_id: "me", ...more },
-  });
+  Response.json({ data: { access_token: 'token', participant_id: 'me', ...more } });
 /** The requests up to the join, on each connection that had an offer or a join. */
 const requests = (): string[] =>
   FakeSocket.all
     .map(({ node, received }) => [
       node,
-      ...received
-        .map(({ type }) => type)
-        .filter((type) => ["offer", "join"].includes(type)),
+      ...received.map(({ type }) => type).filter((type) => ['offer', 'join'].includes(type)),
     ])
     .filter(({ length }) => length > 1)
-    .map((words) => words.join(" "));
+    .map((words) => words.join(' '));
 
 beforeEach(() => {
   FakeSocket.reset();
   FakePeerConnection.all = [];
-  vi.stubGlobal("RTCPeerConnection", FakePeerConnection);
-  vi.stubGlobal("MediaStream", Object);
+  vi.stubGlobal('RTCPeerConnection', FakePeerConnection);
+  vi.stubGlobal('MediaStream', Object);
   responses = [];
-  const fetch = (): Promise<Response> =>
-    Promise.resolve(responses.shift() ?? granted());
-  meeting = new Meeting("http://proxy/m/meeting_1", {
-    WebSocket: FakeSocket,
-    fetch,
-  });
+  const fetch = (): Promise<Response> => Promise.resolve(responses.shift() ?? granted());
+  meeting = new Meeting('http://proxy/m/meeting_1', { WebSocket: FakeSocket, fetch });
 });
 afterEach(() => {
   meeting.dispose();
@@ -43,123 +35,85 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-describe("a prepared join", () => {
-  it("sends no track before the node has admitted us, and needs no further offer", async () => {
-    const track = Object.assign(new EventTarget(), {
-      kind: "audio",
-    }) as MediaStreamTrack;
-    await meeting.publish("microphone", track);
+describe('a prepared join', () => {
+  it('sends no track before the node has admitted us, and needs no further offer', async () => {
+    const track = Object.assign(new EventTarget(), { kind: 'audio' }) as MediaStreamTrack;
+    await meeting.publish('microphone', track);
     await meeting.prepare();
-    FakeSocket.slow = { 1: "join" };
-    const joined = meeting.join({ name: "Me" });
-    await vi.waitFor(
-      () => expect(requests()).toEqual(["1 offer join"]),
-      30_000,
-    );
+    FakeSocket.slow = { 1: 'join' };
+    const joined = meeting.join({ name: 'Me' });
+    await vi.waitFor(() => expect(requests()).toEqual(['1 offer join']), 30_000);
     expect(FakePeerConnection.all.map(({ sent }) => sent)).toEqual([[]]);
     FakeSocket.all[0]?.answer();
     await joined;
-    expect(requests()).toEqual(["1 offer join"]);
+    expect(requests()).toEqual(['1 offer join']);
     expect(FakePeerConnection.all.map(({ sent }) => sent)).toEqual([[track]]);
   });
 
-  it("survives a wrong password", async () => {
+  it('survives a wrong password', async () => {
     await meeting.prepare();
-    responses = [
-      Response.json({ code: "INVALID_MEETING_PASSWORD" }, { status: 403 }),
-    ];
-    await expect(meeting.join({ name: "Me" })).rejects.toMatchObject({
-      code: "INVALID_MEETING_PASSWORD",
-    });
-    await meeting.join({ name: "Me", password: "right" });
-    expect(requests()).toEqual(["1 offer join"]);
+    responses = [Response.json({ code: 'INVALID_MEETING_PASSWORD' }, { status: 403 })];
+    await expect(meeting.join({ name: 'Me' })).rejects.toMatchObject({ code: 'INVALID_MEETING_PASSWORD' });
+    await meeting.join({ name: 'Me', password: 'right' });
+    expect(requests()).toEqual(['1 offer join']);
   });
 
-  const turn = { webrtc_config: { ice_servers: [{ urls: ["turns:rest"] }] } };
+  const turn = { webrtc_config: { ice_servers: [{ urls: ['turns:rest'] }] } };
   it.each([
+    ['has to wait', () => responses.push(granted({ status: 'waiting' })), false],
+    ['is for a viewer', () => undefined, true],
+    ['was closed by the node', () => FakeSocket.all[0]?.reset(), false],
+    ['has lost its media', () => FakePeerConnection.all[0]?.change('failed'), false],
     [
-      "has to wait",
-      () => responses.push(granted({ status: "waiting" })),
+      'was interrupted',
+      () => (['connected', 'disconnected'] as const).map((to) => FakePeerConnection.all[0]?.change(to)),
       false,
     ],
-    ["is for a viewer", () => undefined, true],
-    ["was closed by the node", () => FakeSocket.all[0]?.reset(), false],
-    [
-      "has lost its media",
-      () => FakePeerConnection.all[0]?.change("failed"),
-      false,
-    ],
-    [
-      "was interrupted",
-      () =>
-        (["connected", "disconnected"] as const).map((to) =>
-          FakePeerConnection.all[0]?.change(to),
-        ),
-      false,
-    ],
-    [
-      "may need TURN",
-      () => [
-        FakePeerConnection.all[0]?.change("connecting"),
-        responses.push(granted(turn)),
-      ],
-      false,
-    ],
-  ])("uses a new connection if it %s", async (_, happen, audience) => {
+    ['may need TURN', () => [FakePeerConnection.all[0]?.change('connecting'), responses.push(granted(turn))], false],
+  ])('uses a new connection if it %s', async (_, happen, audience) => {
     await meeting.prepare();
     happen();
-    await meeting.join({ name: "Me", audience });
-    expect(requests()).toEqual(["1 offer", "1 join offer"]);
-    expect([
-      FakeSocket.all[0]?.isClosed,
-      FakePeerConnection.all[0]?.connectionState,
-    ]).toEqual([true, "closed"]);
+    await meeting.join({ name: 'Me', audience });
+    expect(requests()).toEqual(['1 offer', '1 join offer']);
+    expect([FakeSocket.all[0]?.isClosed, FakePeerConnection.all[0]?.connectionState]).toEqual([true, 'closed']);
   });
 
-  it("uses a new connection if the prepared one fails during the join", async () => {
+  it('uses a new connection if the prepared one fails during the join', async () => {
     await meeting.prepare();
-    FakeSocket.slow = { 1: "join" };
-    const joined = meeting.join({ name: "Me" });
-    await vi.waitFor(
-      () => expect(requests()).toEqual(["1 offer join"]),
-      30_000,
-    );
+    FakeSocket.slow = { 1: 'join' };
+    const joined = meeting.join({ name: 'Me' });
+    await vi.waitFor(() => expect(requests()).toEqual(['1 offer join']), 30_000);
     FakeSocket.slow = {};
     FakeSocket.all[0]?.reset();
     await joined;
-    expect(requests()).toEqual(["1 offer join", "1 join offer"]);
+    expect(requests()).toEqual(['1 offer join', '1 join offer']);
   });
 
-  it("does not delay a join that comes first", async () => {
-    FakeSocket.slow = { 1: "prepare" };
-    await Promise.all([meeting.prepare(), meeting.join({ name: "Me" })]);
-    expect(requests()).toEqual(["1 join offer"]);
+  it('does not delay a join that comes first', async () => {
+    FakeSocket.slow = { 1: 'prepare' };
+    await Promise.all([meeting.prepare(), meeting.join({ name: 'Me' })]);
+    expect(requests()).toEqual(['1 join offer']);
   });
 
   it.each([
-    [100, "2 offer join"],
-    [10, "1 offer join"],
-  ])(
-    'with a round trip of %i ms to the site, and a nearer zone, is "%s"',
-    async (roundTripMs, expected) => {
-      vi.useFakeTimers();
-      FakeSocket.otherZones = [
-        { node: 2, url: "http://two" },
-        { node: 3, url: "http://three" },
-        { node: 4, url: "http://unreachable" },
-      ];
-      // Node 3 never responds.
-      FakeSocket.slow = { 1: "ping", 3: "prepare" };
-      const pongs = setInterval(() => FakeSocket.all[0]?.answer(), roundTripMs);
-      const prepared = meeting.prepare();
-      await vi.advanceTimersByTimeAsync(2_000);
-      await prepared;
-      clearInterval(pongs);
-      expect(FakeSocket.all.filter(({ isClosed }) => !isClosed)).toHaveLength(
-        1,
-      );
-      await meeting.join({ name: "Me" });
-      expect(requests()).toEqual([expected]);
-    },
-  );
+    [100, '2 offer join'],
+    [10, '1 offer join'],
+  ])('with a round trip of %i ms to the site, and a nearer zone, is "%s"', async (roundTripMs, expected) => {
+    vi.useFakeTimers();
+    FakeSocket.otherZones = [
+      { node: 2, url: 'http://two' },
+      { node: 3, url: 'http://three' },
+      { node: 4, url: 'http://unreachable' },
+    ];
+    // Node 3 never responds.
+    FakeSocket.slow = { 1: 'ping', 3: 'prepare' };
+    const pongs = setInterval(() => FakeSocket.all[0]?.answer(), roundTripMs);
+    const prepared = meeting.prepare();
+    await vi.advanceTimersByTimeAsync(2_000);
+    await prepared;
+    clearInterval(pongs);
+    expect(FakeSocket.all.filter(({ isClosed }) => !isClosed)).toHaveLength(1);
+    await meeting.join({ name: 'Me' });
+    expect(requests()).toEqual([expected]);
+  });
 });

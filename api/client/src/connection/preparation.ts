@@ -1,10 +1,10 @@
 // Connects signalling and media while the user looks at the preview, so that the join only has to be admitted.
-import type { StandbyNode } from "../protocol/messages";
-import type { MeetingAccess } from "../rest/api";
-import type { Dialer } from "./dialer";
-import { hasTurnServer } from "./session";
-import { serverOf, type Route } from "./standby";
-import { wait } from "./wait";
+import type { StandbyNode } from '../protocol/messages';
+import type { MeetingAccess } from '../rest/api';
+import type { Dialer } from './dialer';
+import { hasTurnServer } from './session';
+import { serverOf, type Route } from './standby';
+import { wait } from './wait';
 
 /** How long the nodes of other zones have to show that they are nearer. */
 const MEASURE_TIMEOUT_MS = 2_000;
@@ -29,27 +29,19 @@ export class Preparation {
   ) {}
 
   /** Resolves when the node has answered the offer, or has refused. */
-  async start(
-    audience: boolean,
-    workers: Promise<void> | undefined,
-  ): Promise<void> {
+  async start(audience: boolean, workers: Promise<void> | undefined): Promise<void> {
     if (this.#routes.length > 0) return;
     // Promises of a closed RTCPeerConnection never settle.
     const closed = new Promise<void>((resolve) => (this.#onClosed = resolve));
     let route: Route | undefined;
     try {
       route = this.#connect(this.home);
-      const { other_zones: others } = await route.signaling.request({
-        type: "prepare",
-        meeting: this.meeting,
-      });
+      const { other_zones: others } = await route.signaling.request({ type: 'prepare', meeting: this.meeting });
       if (others.length > 0) route = await this.#chooseNearest(route, others);
       await workers;
       if (!this.#routes.includes(route)) return;
       const chosen = route;
-      const prepared = this.dialer.connectMedia(route, [], !audience, () =>
-        this.#drop(chosen),
-      );
+      const prepared = this.dialer.connectMedia(route, [], !audience, () => this.#drop(chosen));
       if (prepared !== undefined) route.prepared = prepared;
       await Promise.race([prepared?.answered, closed]);
       if (this.#routes.includes(route)) this.#ready = { route, audience };
@@ -66,21 +58,11 @@ export class Preparation {
   }
 
   /** Hands the connection over to a join, or closes it if the join can't use it. */
-  take(
-    { waits, iceServers }: MeetingAccess,
-    audience: boolean,
-  ): Route | undefined {
-    const route =
-      this.#ready?.audience === audience && waits !== true
-        ? this.#ready.route
-        : undefined;
+  take({ waits, iceServers }: MeetingAccess, audience: boolean): Route | undefined {
+    const route = this.#ready?.audience === audience && waits !== true ? this.#ready.route : undefined;
     // Only the join gets TURN credentials. A connection that is not up yet may need them. One that was up is lost.
     const isDown = route?.prepared?.isConnected === false;
-    const usable =
-      isDown &&
-      (route.prepared?.wasConnected === true || hasTurnServer(iceServers))
-        ? undefined
-        : route;
+    const usable = isDown && (route.prepared?.wasConnected === true || hasTurnServer(iceServers)) ? undefined : route;
     this.#routes = this.#routes.filter((one) => one !== usable);
     this.close();
     return usable;
@@ -93,8 +75,7 @@ export class Preparation {
 
   #connect(server: string): Route {
     const route = this.dialer.route(server, () => {
-      if (this.#routes.includes(route) && this.nearest === server)
-        this.nearest = undefined;
+      if (this.#routes.includes(route) && this.nearest === server) this.nearest = undefined;
       this.#drop(route);
     });
     this.#routes.push(route);
@@ -111,20 +92,16 @@ export class Preparation {
   }
 
   async #chooseNearest(home: Route, nodes: StandbyNode[]): Promise<Route> {
-    const others = nodes
-      .flatMap((node) => serverOf(node, this.home) ?? [])
-      .map((server) => this.#connect(server));
+    const others = nodes.flatMap((node) => serverOf(node, this.home) ?? []).map((server) => this.#connect(server));
     const timeout = wait(MEASURE_TIMEOUT_MS).then(() => Infinity);
     const measure = async (route: Route): Promise<number> => {
       if (route === home) return (await roundTripMs(route)) - MIN_GAIN_MS;
-      await route.signaling.request({ type: "prepare", meeting: this.meeting });
+      await route.signaling.request({ type: 'prepare', meeting: this.meeting });
       return roundTripMs(route);
     };
     const routes = [home, ...others];
     const times = await Promise.all(
-      routes.map((route) =>
-        Promise.race([measure(route).catch(() => Infinity), timeout]),
-      ),
+      routes.map((route) => Promise.race([measure(route).catch(() => Infinity), timeout])),
     );
     const best = routes[times.indexOf(Math.min(...times))] ?? home;
     for (const route of routes) if (route !== best) this.#drop(route);
@@ -137,7 +114,7 @@ async function roundTripMs({ signaling }: Route): Promise<number> {
   let shortest = Infinity;
   for (let count = 0; count < PINGS; count++) {
     const from = performance.now();
-    await signaling.request({ type: "ping" });
+    await signaling.request({ type: 'ping' });
     shortest = Math.min(shortest, performance.now() - from);
   }
   return shortest;

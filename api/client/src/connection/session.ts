@@ -1,8 +1,8 @@
 // One connection to a meeting: a WebSocket and an RTCPeerConnection. The session ends when either of the two fails.
 // The `Connection` then continues with a new session.
-import { connectionLost, SignalError } from "../errors";
-import type { Reception } from "../media/reception";
-import { LatestQueue } from "../protocol/latest-queue";
+import { connectionLost, SignalError } from '../errors';
+import type { Reception } from '../media/reception';
+import { LatestQueue } from '../protocol/latest-queue';
 import type {
   ClientInfo,
   Close,
@@ -15,19 +15,15 @@ import type {
   ResumedSession,
   SourceName,
   TrackInfo,
-} from "../protocol/messages";
-import type { ReplyTo, SignalingClient } from "../protocol/signal";
-import type { MeetingAccess } from "../rest/api";
-import {
-  explainIceFailure,
-  type MediaProblem,
-  type TurnError,
-} from "./ice-errors";
-import type { CallEncryption } from "./interface";
-import { Liveness, PATIENCE_MS } from "./liveness";
-import { Peer, type LocalTracks, type PeerEvents } from "./peer";
-import type { PreparedPeer } from "./prepared-peer";
-import { wait, waitInSteps } from "./wait";
+} from '../protocol/messages';
+import type { ReplyTo, SignalingClient } from '../protocol/signal';
+import type { MeetingAccess } from '../rest/api';
+import { explainIceFailure, type MediaProblem, type TurnError } from './ice-errors';
+import type { CallEncryption } from './interface';
+import { Liveness, PATIENCE_MS } from './liveness';
+import { Peer, type LocalTracks, type PeerEvents } from './peer';
+import type { PreparedPeer } from './prepared-peer';
+import { wait, waitInSteps } from './wait';
 
 export interface SessionEvents {
   joined(joined: Joined): void;
@@ -36,12 +32,7 @@ export interface SessionEvents {
   /** The session's received slots have changed. */
   received(): void;
   /** A video slot holds back the frames of a new CSRC, starting at `rtpTimestamp`, until `admit` is called. */
-  sourceChange(
-    mid: string,
-    csrc: number,
-    rtpTimestamp: number,
-    admit: () => void,
-  ): void;
+  sourceChange(mid: string, csrc: number, rtpTimestamp: number, admit: () => void): void;
   /** The server has confirmed our published tracks. */
   published(tracks: TrackInfo[]): void;
   /** New credentials, for reconnecting. */
@@ -130,18 +121,10 @@ export class Session {
     private readonly encryption: CallEncryption | undefined,
     private readonly prepared?: PreparedPeer,
   ) {
-    signaling.handOver({
-      push: (push) => this.#pushed(push),
-      closed: () => this.#fail(),
-    });
-    this.#publishQueue = new LatestQueue(async (tracks) =>
-      this.#sendPublish(tracks),
-    );
+    signaling.handOver({ push: (push) => this.#pushed(push), closed: () => this.#fail() });
+    this.#publishQueue = new LatestQueue(async (tracks) => this.#sendPublish(tracks));
     this.#interestQueue = new LatestQueue(async (interest) =>
-      this.request({ type: "interest", ...interest }).then(
-        ignore,
-        ignoreFailedRequest,
-      ),
+      this.request({ type: 'interest', ...interest }).then(ignore, ignoreFailedRequest),
     );
   }
 
@@ -155,10 +138,7 @@ export class Session {
   }
 
   /** Joins and negotiates. To save time, the offer is created while the join is pending. */
-  async start(
-    parameters: JoinParameters,
-    publish: () => TrackInfo[],
-  ): Promise<void> {
+  async start(parameters: JoinParameters, publish: () => TrackInfo[]): Promise<void> {
     // Promises of a closed RTCPeerConnection never settle.
     const aborted = new Promise<never>((_, reject) => (this.#abort = reject));
     await Promise.race([this.#joinAndNegotiate(parameters), aborted]);
@@ -169,40 +149,24 @@ export class Session {
 
   async #joinAndNegotiate(parameters: JoinParameters): Promise<void> {
     // Creating an RTCPeerConnection is slow on a busy machine, so send the join first if possible.
-    const early =
-      parameters.access instanceof Promise
-        ? undefined
-        : this.#join(parameters, parameters.access);
+    const early = parameters.access instanceof Promise ? undefined : this.#join(parameters, parameters.access);
     early?.catch(() => undefined);
     if (this.prepared !== undefined) {
       this.#usePrepared(this.prepared.peer);
       await Promise.all([early, this.prepared.answered]);
       return;
     }
-    const known =
-      parameters.iceServers ??
-      (parameters.access instanceof Promise
-        ? []
-        : parameters.access.iceServers);
+    const known = parameters.iceServers ?? (parameters.access instanceof Promise ? [] : parameters.access.iceServers);
     const peer = this.#createPeer(known);
     this.#peer = peer;
     // A TURN server that we know from earlier may have failed with its node, so wait for the servers of this node.
-    const isOutdated =
-      peer !== undefined &&
-      parameters.iceServers === undefined &&
-      hasTurnServer(known);
-    let offer = isOutdated
-      ? early?.then(() => this.#offerWithLatestServers(peer))
-      : peer?.createOffer();
+    const isOutdated = peer !== undefined && parameters.iceServers === undefined && hasTurnServer(known);
+    let offer = isOutdated ? early?.then(() => this.#offerWithLatestServers(peer)) : peer?.createOffer();
     offer?.catch(() => undefined);
     const access = await parameters.access;
     if (this.#closed) throw connectionLost();
     // Recreate the offer only if there are TURN servers. STUN isn't needed: the server discovers our address itself.
-    if (
-      this.#peer !== undefined &&
-      early === undefined &&
-      hasTurnServer(access.iceServers)
-    ) {
+    if (this.#peer !== undefined && early === undefined && hasTurnServer(access.iceServers)) {
       this.#peer.close();
       this.#peer = this.#createPeer(access.iceServers);
       offer = this.#peer?.createOffer();
@@ -214,19 +178,16 @@ export class Session {
   }
 
   /** Only for the first offer and for ICE restarts, because a change of servers restarts ICE. */
-  #offerWithLatestServers(peer: Peer): ReturnType<Peer["createOffer"]> {
+  #offerWithLatestServers(peer: Peer): ReturnType<Peer['createOffer']> {
     if (hasTurnServer(this.#iceServers)) peer.setIceServers(this.#iceServers);
     return peer.createOffer();
   }
 
-  async #join(
-    { meeting, client, resume, redirect }: JoinParameters,
-    access: MeetingAccess,
-  ): Promise<void> {
+  async #join({ meeting, client, resume, redirect }: JoinParameters, access: MeetingAccess): Promise<void> {
     const continued = resume(access);
     this.#resumedTracks = continued && JSON.stringify(continued.tracks);
     const join = {
-      type: "join" as const,
+      type: 'join' as const,
       meeting,
       token: access.accessToken,
       client,
@@ -238,7 +199,7 @@ export class Session {
   }
 
   /** Sends a request and returns the reply. */
-  request<R extends Request>(request: R): Promise<ReplyTo<R["type"]>> {
+  request<R extends Request>(request: R): Promise<ReplyTo<R['type']>> {
     return this.signaling.request(request);
   }
 
@@ -252,24 +213,20 @@ export class Session {
   }
 
   setInterest(interest: Interest): void {
-    if (this.#joined && this.#peer !== undefined)
-      this.#interestQueue.push(interest);
+    if (this.#joined && this.#peer !== undefined) this.#interestQueue.push(interest);
   }
 
   /** Replaces or removes the track of a source. */
-  async replaceTrack(
-    source: SourceName,
-    track: MediaStreamTrack | undefined,
-  ): Promise<void> {
+  async replaceTrack(source: SourceName, track: MediaStreamTrack | undefined): Promise<void> {
     this.tracks &&= { ...this.tracks, [source]: track };
     if (this.#withholdsTracks) return;
     // Ignore the error if the connection has closed: the next connection starts with the new track.
     await this.#peer?.replaceTrack(source, track).catch(() => undefined);
-    if (source === "microphone") void this.#followMusic();
+    if (source === 'microphone') void this.#followMusic();
   }
 
   async leave(): Promise<void> {
-    const left = this.request({ type: "leave" }).catch(() => undefined);
+    const left = this.request({ type: 'leave' }).catch(() => undefined);
     this.#abort(connectionLost());
     await Promise.race([left, wait(LEAVE_TIMEOUT_MS)]);
     this.dispose();
@@ -284,25 +241,15 @@ export class Session {
 
   #stop(): void {
     this.#closed = true;
-    for (const timer of [
-      this.#pingTimer,
-      this.#watchTimer,
-      this.#disconnectedTimer,
-      this.#mediaTimer,
-    ])
+    for (const timer of [this.#pingTimer, this.#watchTimer, this.#disconnectedTimer, this.#mediaTimer])
       clearTimeout(timer);
     this.#abort(connectionLost());
   }
 
-  #createPeer(iceServers: MeetingAccess["iceServers"]): Peer | undefined {
+  #createPeer(iceServers: MeetingAccess['iceServers']): Peer | undefined {
     const { reception } = this;
     if (reception === undefined) return undefined;
-    const peer = new Peer(
-      iceServers,
-      this.tracks,
-      this.#peerEvents(reception),
-      this.encryption?.frames,
-    );
+    const peer = new Peer(iceServers, this.tracks, this.#peerEvents(reception), this.encryption?.frames);
     reception.pc = peer.pc;
     return peer;
   }
@@ -311,8 +258,7 @@ export class Session {
   #usePrepared(peer: Peer): void {
     this.#peer = peer;
     this.offers = 1;
-    if (this.reception !== undefined)
-      peer.handOver(this.#peerEvents(this.reception));
+    if (this.reception !== undefined) peer.handOver(this.#peerEvents(this.reception));
     // A resumed session was admitted before, and must not lose time.
     if (this.#resumedTracks === undefined) this.#withholdsTracks = true;
     else this.#attachTracks();
@@ -331,8 +277,7 @@ export class Session {
         reception.add({ mid, kind, stream });
         this.events.received();
       },
-      sourceChange: (mid, csrc, rtpTimestamp, admit) =>
-        this.events.sourceChange(mid, csrc, rtpTimestamp, admit),
+      sourceChange: (mid, csrc, rtpTimestamp, admit) => this.events.sourceChange(mid, csrc, rtpTimestamp, admit),
       connection: (state) => this.#connectionChanged(state),
       turnError: (error) => this.#turnErrors.push(error),
     };
@@ -343,8 +288,7 @@ export class Session {
     this.#iceServers = joined.ice_servers;
     this.#peer?.limitHeight(joined.max_video_height ?? Infinity);
     if (this.#withholdsTracks) this.#attachTracks();
-    if (this.reception?.isConnected() === true)
-      this.events.mediaProblem(undefined);
+    if (this.reception?.isConnected() === true) this.events.mediaProblem(undefined);
     else if (this.reception !== undefined)
       this.#mediaTimer = setTimeout(
         () => this.events.mediaProblem(explainIceFailure(this.#turnErrors)),
@@ -353,28 +297,20 @@ export class Session {
     this.#pingTimer = setInterval(() => void this.#ping(), PING_INTERVAL_MS);
     const patience = this.reception === undefined ? PATIENCE_WITHOUT_MEDIA : 1;
     this.#liveness = new Liveness(performance.now(), PATIENCE_MS * patience);
-    this.#watchTimer = setInterval(
-      () => void this.#watch(),
-      WATCH_INTERVAL_MS * patience,
-    );
-    for (const candidate of this.#earlyCandidates.splice(0))
-      this.#sendCandidate(candidate);
+    this.#watchTimer = setInterval(() => void this.#watch(), WATCH_INTERVAL_MS * patience);
+    for (const candidate of this.#earlyCandidates.splice(0)) this.#sendCandidate(candidate);
     this.events.joined(joined);
     this.events.accessRenewed({ iceServers: joined.ice_servers });
     void this.#growPool(joined.pool);
   }
 
   /** Sends offers one at a time: each has to be answered before the next one is made. */
-  #negotiate(
-    createOffer: () => ReturnType<Peer["createOffer"]>,
-  ): Promise<void> {
+  #negotiate(createOffer: () => ReturnType<Peer['createOffer']>): Promise<void> {
     const answered = this.#negotiation.then(async () => {
       const offer = await createOffer();
       this.offers += 1;
       try {
-        await this.#peer?.acceptAnswer(
-          (await this.request({ type: "offer", ...offer })).sdp,
-        );
+        await this.#peer?.acceptAnswer((await this.request({ type: 'offer', ...offer })).sdp);
       } catch (error) {
         await this.#peer?.rollBack().catch(() => undefined);
         throw error;
@@ -414,36 +350,31 @@ export class Session {
   async #publishUntilDecided(tracks: TrackInfo[]): Promise<void> {
     while (!this.#closed && !this.#publishQueue.hasNewer) {
       try {
-        await this.request({ type: "publish", tracks });
+        await this.request({ type: 'publish', tracks });
         this.events.published(tracks);
         return;
       } catch (error) {
-        if (!(error instanceof SignalError) || error.code !== "NO_QUORUM")
-          return ignoreFailedRequest(error);
+        if (!(error instanceof SignalError) || error.code !== 'NO_QUORUM') return ignoreFailedRequest(error);
         await wait(error.body.retry_after_ms ?? PUBLISH_RETRY_MS);
       }
     }
   }
 
   #sendCandidate(candidate: string): void {
-    if (this.#joined)
-      this.request({ type: "candidate", candidate }).catch(ignoreFailedRequest);
+    if (this.#joined) this.request({ type: 'candidate', candidate }).catch(ignoreFailedRequest);
     else this.#earlyCandidates.push(candidate);
   }
 
   #connectionChanged(state: RTCPeerConnectionState): void {
     clearTimeout(this.#disconnectedTimer);
     if (this.#closed) return;
-    if (state === "connected") {
+    if (state === 'connected') {
       clearTimeout(this.#mediaTimer);
       this.events.mediaProblem(undefined);
     }
-    if (state === "failed") this.#fail();
-    else if (state === "disconnected") {
-      this.#disconnectedTimer = setTimeout(
-        () => this.#fail(),
-        DISCONNECTED_TIMEOUT_MS,
-      );
+    if (state === 'failed') this.#fail();
+    else if (state === 'disconnected') {
+      this.#disconnectedTimer = setTimeout(() => this.#fail(), DISCONNECTED_TIMEOUT_MS);
       void this.#restartIce();
     }
   }
@@ -453,7 +384,7 @@ export class Session {
     const peer = this.#peer;
     if (this.#restartingIce || peer === undefined) return;
     this.#restartingIce = true;
-    const createOffer = (): ReturnType<Peer["createOffer"]> => {
+    const createOffer = (): ReturnType<Peer['createOffer']> => {
       peer.restartIce();
       return this.#offerWithLatestServers(peer);
     };
@@ -462,66 +393,53 @@ export class Session {
   }
 
   async #ping(): Promise<void> {
-    const alive = this.request({ type: "ping" }).then(
+    const alive = this.request({ type: 'ping' }).then(
       () => true,
-      (error: unknown) =>
-        error instanceof SignalError && error.code !== "CONNECTION_LOST",
+      (error: unknown) => error instanceof SignalError && error.code !== 'CONNECTION_LOST',
     );
-    const timeoutMs = this.#isPublishing
-      ? PUBLISHING_TIMEOUT_MS
-      : PING_TIMEOUT_MS;
-    if (
-      !(await Promise.race([alive, waitInSteps(timeoutMs).then(() => false)]))
-    )
-      this.#fail();
+    const timeoutMs = this.#isPublishing ? PUBLISHING_TIMEOUT_MS : PING_TIMEOUT_MS;
+    if (!(await Promise.race([alive, waitInSteps(timeoutMs).then(() => false)]))) this.#fail();
   }
 
   /** Checks whether the node sends anything: media, responses to connectivity checks, or messages. */
   async #watch(): Promise<void> {
-    const received =
-      (await this.#peer?.received().catch(() => undefined)) ?? this.#received;
+    const received = (await this.#peer?.received().catch(() => undefined)) ?? this.#received;
     if (this.#closed || this.#liveness === undefined) return;
     const now = performance.now();
-    this.#liveness.heard(
-      received === this.#received ? this.signaling.lastHeard : now,
-    );
+    this.#liveness.heard(received === this.#received ? this.signaling.lastHeard : now);
     this.#received = received;
     const verdict = this.#liveness.check(now);
-    if (verdict === "ask")
-      this.request({ type: "ping" }).catch(ignoreFailedRequest);
-    if (verdict === "silent") this.events.silent();
+    if (verdict === 'ask') this.request({ type: 'ping' }).catch(ignoreFailedRequest);
+    if (verdict === 'silent') this.events.silent();
   }
 
   #pushed(push: Push): void {
     if (this.#closed) return;
     switch (push.type) {
-      case "layers":
-        return this.#peer?.requestLayers(push.source, {
-          rids: push.rids,
-          bitrates: push.bitrates ?? [],
-        });
-      case "pool":
+      case 'layers':
+        return this.#peer?.requestLayers(push.source, { rids: push.rids, bitrates: push.bitrates ?? [] });
+      case 'pool':
         void this.#growPool(push.size);
         return;
-      case "slots":
-      case "switching":
+      case 'slots':
+      case 'switching':
         this.reception?.announce(push);
         return this.events.received();
-      case "token":
+      case 'token':
         return this.events.accessRenewed({ accessToken: push.access_token });
-      case "ice_servers":
+      case 'ice_servers':
         this.#iceServers = push.ice_servers;
         this.#peer?.setIceServers(push.ice_servers);
         return this.events.accessRenewed({ iceServers: push.ice_servers });
-      case "closed":
+      case 'closed':
         this.#close = push;
         return this.#fail();
-      case "waiting":
+      case 'waiting':
         // After the waiting room, the server starts a new session, so our tracks must be published again.
         this.#resumedTracks = undefined;
         if (this.prepared !== undefined) return this.#fail();
         return this.events.pushed(push);
-      case "media_silent":
+      case 'media_silent':
         // The server receives no media from us, so look for another network path.
         void this.#restartIce();
         return;
@@ -541,8 +459,8 @@ export class Session {
   }
 }
 
-export function hasTurnServer(servers: MeetingAccess["iceServers"]): boolean {
-  return servers.some(({ urls }) => urls.some((url) => url.startsWith("turn")));
+export function hasTurnServer(servers: MeetingAccess['iceServers']): boolean {
+  return servers.some(({ urls }) => urls.some((url) => url.startsWith('turn')));
 }
 
 function ignore(): void {
