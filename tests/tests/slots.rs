@@ -7,13 +7,10 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use plenary_participant::{Participant, Report, SlotKind, Speech};
 use plenary_protocol::{Interest, SourceName, VideoInterest, WantedTrack};
-use plenary_tests::{Cluster, DEADLINE, report_duration, say, setting};
+use plenary_tests::{Cluster, DEADLINE, say, setting};
 
 /// The maximum deviation of a sender report from a straight line: less than a frame of either kind.
 const MAX_DRIFT: Duration = Duration::from_millis(15);
-
-/// The same on a busy machine, where a process that stalls during a switch shifts the slot's timeline by that long.
-const MAX_DRIFT_UNDER_LOAD: Duration = Duration::from_millis(300);
 
 fn interest_in(participants: &[Participant]) -> Interest {
     let of = |options: &Participant| WantedTrack {
@@ -65,21 +62,21 @@ async fn switching_slots_stay_correct_and_continuous() -> Result<()> {
     let offers = report.offers;
     for slot in report.slots.iter().filter(|slot| !slot.segments.is_empty()) {
         let wrong = slot.mislabelled(publisher);
-        let drift = slot.sender_report_drift().unwrap_or_default();
+        let drift = slot.sender_report_drift();
         say(format!(
-            "slot {} {:?}: {} switches, {} frames, longest gap {:.0?}, {} reports",
+            "slot {} {:?}: {} switches, {} frames, longest gap {:.0?}, reports {} within {:.1?}",
             slot.mid,
             slot.kind,
             slot.stats.switches,
             slot.stats.frames,
             slot.stats.longest_gap,
             slot.sender_reports.len(),
+            drift.unwrap_or_default(),
         ));
         assert!(wrong.is_empty(), "slot {}: {wrong:?}", slot.mid);
         assert_eq!(slot.stats.timestamp_faults, 0, "slot {}: the RTP time is not continuous", slot.mid);
         assert_eq!(slot.stats.switches_without_keyframe, 0, "slot {}", slot.mid);
-        report_duration("deviation of the sender reports", drift, MAX_DRIFT);
-        assert!(drift <= MAX_DRIFT_UNDER_LOAD, "slot {}: sender reports deviate by {drift:?}", slot.mid);
+        assert!(drift.is_none_or(|drift| drift <= MAX_DRIFT), "slot {}: sender reports deviate by {drift:?}", slot.mid);
         assert!(
             slot.sender_reports.iter().all(|report| report.rtp != 0),
             "slot {}: a report with RTP time 0",
