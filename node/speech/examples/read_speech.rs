@@ -6,7 +6,7 @@
 //! is encoded with Opus, as in a meeting.
 //!
 //! Two latencies are measured: from the end of a line to its final text, and from each moment of speech to its first
-//! draft. Both assume a single speaker and a dedicated core for each thread.
+//! draft. Both assume a single speaker and a dedicated core for each thread. A draft counts only if it shows new text.
 
 use std::io::{Cursor, Write, stdout};
 use std::path::{Path, PathBuf};
@@ -63,8 +63,13 @@ struct Figures {
     delays: Vec<Duration>,
     /// The latencies from speech to its first draft.
     first: Vec<Duration>,
+    /// The words of all drafts, and those that the final text of their phrase changed.
+    drafted: usize,
+    revised: usize,
     length: Duration,
     computed: Duration,
+    /// The part of `computed` that produced final texts.
+    computed_final: Duration,
 }
 
 fn main() -> Result<()> {
@@ -82,6 +87,9 @@ fn main() -> Result<()> {
         all.wrong += figures.wrong;
         all.delays.extend(figures.delays);
         all.first.extend(figures.first);
+        all.drafted += figures.drafted;
+        all.revised += figures.revised;
+        all.computed_final += figures.computed_final;
         all.length += figures.length;
         all.computed += figures.computed;
     }
@@ -97,14 +105,26 @@ impl Figures {
                 [delays.len() / 2, delays.len() * 95 / 100].map(|at| delays.get(at).copied().unwrap_or(0.0));
             format!("{median:.1} s (median), {most:.1} s (p95)")
         });
+        let per_minute = |time: Duration| 60.0 * time.as_secs_f64() / self.length.as_secs_f64();
         writeln!(
             out,
-            "{name}: {:.1} % of {} words wrong; first text after {first}, complete after {complete}; {:.1} s of CPU time per minute",
+            "{name}: {:.1} % of {} words wrong; first text after {first}, complete after {complete}; {:.1} % of the words \
+             in drafts revised; {:.1} s of CPU time per minute, {:.1} s of it for final texts",
             100.0 * self.wrong as f64 / self.words as f64,
             self.words,
-            60.0 * self.computed.as_secs_f64() / self.length.as_secs_f64(),
+            100.0 * self.revised as f64 / self.drafted.max(1) as f64,
+            per_minute(self.computed),
+            per_minute(self.computed_final),
         )?;
         Ok(())
+    }
+
+    /// Compares each draft of a phrase with the most similar beginning of the final text.
+    fn count_revisions(&mut self, drafts: &[Vec<String>], text: &[String]) {
+        for draft in drafts {
+            self.drafted += draft.len();
+            self.revised += (0..=text.len()).map(|end| distance(draft, &text[..end])).min().unwrap_or(0);
+        }
     }
 }
 
@@ -118,6 +138,8 @@ fn recognize(recognizer: &Recognizer, recording: &Path, options: &Options, out: 
     conversation.set_language(options.language.as_deref());
     let mut figures = Figures { words: read.len(), length, ..Figures::default() };
     let (mut heard, mut covered) = (Vec::new(), first.capture);
+    // The drafts of the current phrase, and the CPU time of the latest recognition.
+    let (mut drafts, mut computed) = (Vec::new(), Duration::ZERO);
     // The recogniser's current job, and when it will finish.
     let mut busy: Option<(Instant, Job<()>, Recognized)> = None;
     let rest = (1..).map(|tick| last.capture + TICK * tick).take_while(|now| *now < last.capture + END);
@@ -128,10 +150,20 @@ fn recognize(recognizer: &Recognizer, recording: &Path, options: &Options, out: 
         }
         conversation.handle_timeout(now);
         if let Some((done, job, recognized)) = busy.take_if(|(done, ..)| *done <= now) {
-            let start = covered.max(job.phrase.start());
-            let moments = (0..).map(|moment| start + MOMENT * moment).take_while(|moment| *moment < job.phrase.end());
-            figures.first.extend(moments.map(|moment| done - moment));
-            covered = covered.max(job.phrase.end());
+            let text: Vec<String> = recognized.lines.iter().flat_map(|line| words(&line.text)).collect();
+            if job.is_complete || (!text.is_empty() && drafts.last() != Some(&text)) {
+                let start = covered.max(job.phrase.start());
+                let moments = (0..).map(|moment| start + MOMENT * moment);
+                let moments = moments.take_while(|moment| *moment < job.phrase.end());
+                figures.first.extend(moments.map(|moment| done - moment));
+                covered = covered.max(job.phrase.end());
+            }
+            if job.is_complete {
+                figures.count_revisions(&std::mem::take(&mut drafts), &text);
+                figures.computed_final += computed;
+            } else if !text.is_empty() {
+                drafts.push(text);
+            }
             for line in &recognized.lines {
                 if options.lines {
                     let [start, end, done] = [line.start, line.end, done].map(|at| (at - first.capture).as_secs_f64());
@@ -153,7 +185,7 @@ fn recognize(recognizer: &Recognizer, recording: &Path, options: &Options, out: 
                 None => {
                     let (before, mut context) = (processor_time(), job.context.clone());
                     let lines = recognizer.recognize(&job.phrase, &mut context)?;
-                    let computed = processor_time() - before;
+                    computed = processor_time() - before;
                     figures.computed += computed;
                     Recognized { lines, context, took: computed / options.threads }
                 }
