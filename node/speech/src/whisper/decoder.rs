@@ -1,12 +1,14 @@
 //! The decoder: generates text from features, token by token.
 
-use candle_core::{Module, Result, Tensor};
+use candle_core::{DType, Module, Result, Tensor};
 use candle_nn::{LayerNorm, VarBuilder};
 
 use super::Dimensions;
 use super::layers::{Attention, FeedForward, KeyValues, norm};
 
 pub(super) struct Decoder {
+    /// The embeddings, which are also the output layer. Reading them takes much of the time for a token, so they are
+    /// kept as 16-bit floats, the precision in which Whisper was published.
     tokens: Tensor,
     positions: Tensor,
     layers: Vec<Layer>,
@@ -35,7 +37,7 @@ impl Decoder {
             })
         };
         Ok(Self {
-            tokens: weights.get((tokens, width), "embed_tokens.weight")?,
+            tokens: weights.get((tokens, width), "embed_tokens.weight")?.to_dtype(DType::F16)?,
             positions: weights.get((positions, width), "embed_positions.weight")?,
             layers: (0..decoder_layers).map(layer).collect::<Result<_>>()?,
             norm: norm(width, weights.pp("layer_norm"))?,
@@ -74,7 +76,7 @@ impl Decoding<'_> {
         let Decoder { tokens: table, positions, layers, norm } = self.decoder;
         let device = table.device();
         let count = tokens.len();
-        let embedded = table.index_select(&Tensor::new(tokens, device)?, 0)?;
+        let embedded = table.index_select(&Tensor::new(tokens, device)?, 0)?.to_dtype(DType::F32)?;
         let mut state = (embedded + positions.narrow(0, self.position, count)?)?;
         let mask = (count > 1).then(|| self.mask(count)).transpose()?;
         for (at, layer) in layers.iter().enumerate() {
@@ -91,7 +93,7 @@ impl Decoding<'_> {
         }
         self.position += count;
         let last = norm.forward(&state.narrow(0, count - 1, 1)?)?;
-        last.matmul(&table.t()?)?.squeeze(0)?.to_vec1()
+        last.to_dtype(DType::F16)?.matmul(&table.t()?)?.squeeze(0)?.to_dtype(DType::F32)?.to_vec1()
     }
 
     /// The causal mask, which hides later tokens from each new token.

@@ -3,7 +3,7 @@
 use candle_core::{Module, Result, Tensor};
 use candle_nn::{Conv1d, Conv1dConfig, LayerNorm, VarBuilder, conv1d};
 
-use super::layers::{Attention, FeedForward, norm};
+use super::layers::{Attention, FeedForward, gelu, norm};
 use super::{Dimensions, first};
 
 pub(super) struct Encoder {
@@ -43,8 +43,8 @@ impl Encoder {
 
     /// Maps a tensor of shape `[bands, 2 × features]` to `[features, width]`.
     pub(super) fn forward(&self, spectrum: &Tensor) -> Result<Tensor> {
-        let input = self.first.forward(&spectrum.unsqueeze(0)?)?.gelu_erf()?;
-        let input = self.second.forward(&input)?.gelu_erf()?.squeeze(0)?.t()?.contiguous()?;
+        let input = gelu(&self.first.forward(&spectrum.unsqueeze(0)?)?)?;
+        let input = gelu(&self.second.forward(&input)?)?.squeeze(0)?.t()?.contiguous()?;
         let mut state = (&input + first(&self.positions, input.dim(0)?)?)?;
         for layer in &self.layers {
             let input = layer.norm.forward(&state)?;

@@ -1,7 +1,7 @@
 //! The layers that encoder and decoder share.
 
 use candle_core::{Module, Result, Tensor};
-use candle_nn::ops::softmax_last_dim;
+use candle_nn::ops::{sigmoid, softmax_last_dim};
 use candle_nn::{LayerNorm, Linear, VarBuilder, layer_norm, linear, linear_no_bias};
 
 /// Added to the variance in layer normalisation, to avoid division by zero.
@@ -85,10 +85,31 @@ impl FeedForward {
 
     /// Applies the feed-forward layers, and adds the input to the result (residual connection).
     pub(super) fn forward(&self, input: &Tensor) -> Result<Tensor> {
-        input + self.outer.forward(&self.inner.forward(&self.norm.forward(input)?)?.gelu_erf()?)?
+        input + self.outer.forward(&gelu(&self.inner.forward(&self.norm.forward(input)?)?)?)?
     }
+}
+
+/// The tanh approximation of GELU, written with a sigmoid: `exp` is several times as fast as `erf` and `tanh`, which
+/// candle's own versions call.
+pub(super) fn gelu(input: &Tensor) -> Result<Tensor> {
+    let scale = (8.0 / std::f64::consts::PI).sqrt();
+    input * sigmoid(&(input * input.sqr()?.affine(0.044_715 * scale, scale)?)?)?
 }
 
 pub(super) fn norm(width: usize, weights: VarBuilder) -> Result<LayerNorm> {
     layer_norm(width, EPSILON, weights)
+}
+
+#[cfg(test)]
+mod tests {
+    use candle_core::Device;
+
+    use super::*;
+
+    #[test]
+    fn gelu_is_close_to_the_exact_function() {
+        let input = Tensor::arange_step(-100_f32, 100.0, 0.125, &Device::Cpu).unwrap();
+        let errors = (gelu(&input).unwrap() - input.gelu_erf().unwrap()).unwrap().to_vec1::<f32>().unwrap();
+        assert!(errors.iter().all(|error| error.abs() < 1e-3));
+    }
 }
