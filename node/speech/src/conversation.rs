@@ -2,8 +2,8 @@
 //!
 //! Complete phrases have priority, and are recognised in order. While none is waiting, unfinished phrases are
 //! periodically recognised as drafts, so that others can read along before the sentence ends. Drafts take at most half
-//! of the time, and are only made if the model is fast enough. A draft made during a pause covers the whole phrase, so
-//! its result is reused when the phrase completes.
+//! of the time, and are only made if the model is fast enough. Each draft builds on the previous one, but a complete
+//! phrase is recognised from scratch.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -13,8 +13,8 @@ use plenary_codec::packet::Packet;
 use crate::phrases::{Phrase, Phrases};
 use crate::recognizer::{Context, Line};
 
-/// The interval between two drafts for the same speaker.
-const DRAFT_INTERVAL: Duration = Duration::from_millis(800);
+/// The interval between two drafts for the same speaker. With the time that a draft takes, words appear within 2 s.
+const DRAFT_INTERVAL: Duration = Duration::from_millis(1_400);
 
 /// The maximum processing time of a draft. A slower draft would be late, and would delay complete phrases.
 const LONGEST_DRAFT: Duration = Duration::from_millis(1_500);
@@ -48,7 +48,7 @@ pub struct Job<S> {
     pub has_draft: bool,
     /// The speaker's preceding lines.
     pub before: Vec<Line>,
-    /// The result, if a draft has already produced it.
+    /// The result, if the job needs no recognition because it only withdraws a draft.
     pub known: Option<Recognized>,
 }
 
@@ -88,11 +88,9 @@ struct Speaker {
 #[derive(Debug)]
 struct Draft {
     begun: Instant,
-    /// Whether the draft was made during a pause, in which case it is final unless the speaker continues.
-    at_pause: bool,
-    phrase: Phrase,
-    recognized: Option<Recognized>,
     is_shown: bool,
+    /// The context that the latest result returned, which the next draft builds on.
+    context: Option<Context>,
 }
 
 impl<S> Default for Conversation<S> {
@@ -167,10 +165,9 @@ impl<S: Copy + Ord> Conversation<S> {
         let Some(speaker) = self.speakers.get_mut(&job.speaker) else { return };
         if !job.is_complete {
             self.next_draft = Some(now + took);
-            // Keep the result even if the phrase has ended meanwhile: its final job can't have started yet.
-            if let Some(draft) = &mut speaker.draft {
-                draft.is_shown |= recognized.as_ref().is_some_and(|recognized| !recognized.lines.is_empty());
-                draft.recognized = recognized;
+            if let Some((draft, Recognized { lines, context, .. })) = speaker.draft.as_mut().zip(recognized) {
+                draft.is_shown |= !lines.is_empty();
+                draft.context = Some(context);
             }
         } else if let Some(Recognized { lines, context, .. }) = recognized {
             speaker.context = context;
@@ -200,49 +197,41 @@ impl<S: Copy + Ord> Conversation<S> {
     /// The job for a complete phrase.
     fn complete(&mut self, from: S, phrase: Phrase) -> Option<Job<S>> {
         let speaker = self.speakers.get_mut(&from)?;
-        let draft = speaker.draft.take();
-        let has_draft = draft.as_ref().is_some_and(|draft| draft.is_shown);
-        let known = draft.filter(|draft| draft.at_pause && draft.phrase.is_same(&phrase));
-        // Reusing the draft takes no processing time.
-        let known = known.and_then(|draft| draft.recognized).map(|known| Recognized { took: Duration::ZERO, ..known });
+        let has_draft = speaker.draft.take().is_some_and(|draft| draft.is_shown);
         let (before, context) = (speaker.before(&phrase), speaker.context.clone());
-        Some(Job { speaker: from, phrase, context, is_complete: true, has_draft, before, known })
+        Some(Job { speaker: from, phrase, context, is_complete: true, has_draft, before, known: None })
     }
 
     /// A draft job for the speaker who has waited longest, if there is time for one.
     fn draft(&mut self, now: Instant) -> Option<Job<S>> {
-        let is_free = self.next_draft.is_none_or(|next| next <= now);
+        if self.next_draft.is_some_and(|next| now < next) {
+            return None;
+        }
         let real_time_factor = self.real_time_factor.unwrap_or(0.0);
         let due = self.speakers.iter().filter_map(|(from, speaker)| {
-            let since = speaker.due(now, is_free, real_time_factor)?;
+            let since = speaker.due(now, real_time_factor)?;
             Some((since, *from, speaker.phrases.unfinished()?))
         });
         let (_, from, phrase) = due.min_by_key(|(since, ..)| *since)?;
         let speaker = self.speakers.get_mut(&from)?;
-        let is_shown = speaker.draft.as_ref().is_some_and(|draft| draft.is_shown);
-        let at_pause = speaker.phrases.is_pausing();
-        speaker.draft = Some(Draft { begun: now, at_pause, phrase: phrase.clone(), recognized: None, is_shown });
         let before = speaker.before(&phrase);
-        let context = if at_pause { speaker.context.clone() } else { speaker.context.without_text() };
-        Some(Job { speaker: from, phrase, context, is_complete: false, has_draft: is_shown, before, known: None })
+        let draft = speaker.draft.get_or_insert(Draft { begun: now, is_shown: false, context: None });
+        draft.begun = now;
+        let (context, has_draft) = (speaker.context.for_draft(draft.context.as_ref()), draft.is_shown);
+        Some(Job { speaker: from, phrase, context, is_complete: false, has_draft, before, known: None })
     }
 }
 
 impl Speaker {
-    /// If a draft is due, returns the time at which the speaker began waiting for it. A draft during a pause costs no
-    /// extra time, because its result is reused for the complete phrase.
-    fn due(&self, now: Instant, is_free: bool, real_time_factor: f32) -> Option<Instant> {
+    /// If a draft is due, returns the time at which the speaker began waiting for it. None is due during a
+    /// pause, where it would delay the complete phrase.
+    fn due(&self, now: Instant, real_time_factor: f32) -> Option<Instant> {
         let begun = self.phrases.since()?;
         if (now.saturating_duration_since(begun) + OVERHEAD).mul_f32(real_time_factor) > LONGEST_DRAFT {
             return None;
         }
         let since = self.draft.as_ref().map_or(begun, |draft| draft.begun);
-        let is_due = if self.phrases.is_pausing() {
-            self.draft.as_ref().is_none_or(|draft| !draft.at_pause)
-        } else {
-            is_free && now.saturating_duration_since(since) >= DRAFT_INTERVAL
-        };
-        is_due.then_some(since)
+        (!self.phrases.is_pausing() && now.saturating_duration_since(since) >= DRAFT_INTERVAL).then_some(since)
     }
 
     /// Returns the speaker's previous lines, if they ended shortly before `phrase` began.
@@ -322,8 +311,8 @@ mod tests {
         scene.hear(1, &mut ada, 6_000, LOUD);
         let drafts =
             scene.done.iter().map(|job| job.phrase.end().duration_since(start()).as_millis()).collect::<Vec<_>>();
-        assert!(drafts.len() >= 5 && drafts[0] <= 900, "{drafts:?}");
-        assert!(drafts.windows(2).all(|pair| pair[1] - pair[0] <= 1_100), "{drafts:?}");
+        assert!(drafts.len() >= 4 && drafts[0] <= 1_500, "{drafts:?}");
+        assert!(drafts.windows(2).all(|pair| pair[1] - pair[0] <= 1_500), "{drafts:?}");
         assert!(!scene.done[0].has_draft && scene.done[1].has_draft);
         let (mut slower, mut bob) = (Scene::new(200), testing::Speaker::new());
         slower.hear(1, &mut bob, 6_000, LOUD);
@@ -331,15 +320,14 @@ mod tests {
     }
 
     #[test]
-    fn a_draft_made_during_a_pause_is_reused() {
+    fn a_pause_gets_no_draft_but_the_final_text() {
         let (mut scene, mut ada) = (Scene::new(100), testing::Speaker::new());
+        // The second draft would be due after 2.8 s.
+        scene.hear(1, &mut ada, 2_400, LOUD);
+        scene.hear(1, &mut ada, 1_200, QUIET);
+        assert_eq!(scene.done.iter().map(|job| job.is_complete).collect::<Vec<_>>(), [false, true]);
         scene.hear(1, &mut ada, 2_000, LOUD);
-        scene.hear(1, &mut ada, 1_000, QUIET);
-        let complete = scene.complete();
-        assert_eq!(complete.len(), 1);
-        assert_eq!(complete[0].known.as_ref().unwrap().lines[0].text, "2260 ms");
-        scene.hear(1, &mut ada, 2_000, LOUD);
-        assert_eq!(scene.done.last().unwrap().before[0].text, "2260 ms");
+        assert_eq!(scene.done.last().unwrap().before[0].text, "2660 ms");
     }
 
     #[test]
@@ -350,7 +338,7 @@ mod tests {
         let before = scene.done.len();
         scene.hear(1, &mut ada, 2_000, LOUD);
         scene.hear(1, &mut ada, 1_000, QUIET);
-        assert!(scene.done.len() > before + 2);
+        assert!(scene.done.len() > before + 1);
         assert_eq!(scene.complete().len(), 1);
     }
 

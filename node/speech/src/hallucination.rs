@@ -29,7 +29,7 @@ const REPETITIVE: f32 = 2.4;
 const COMPRESSION: u8 = 6;
 
 /// The minimum length in letters of a passage that counts as repeated. Real speech rarely repeats longer passages.
-const REPEATED: usize = 10;
+pub(crate) const REPEATED: usize = 10;
 
 /// What to do with a text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,9 +65,23 @@ pub(crate) fn is_endless(text: &str, tokens: usize, samples: usize) -> bool {
 
 /// Whether a text contains the same passage twice in a row.
 pub(crate) fn has_repetition(text: &str) -> bool {
-    let letters: Vec<char> = text.chars().filter(|one| one.is_alphanumeric()).flat_map(char::to_lowercase).collect();
-    (REPEATED..=letters.len() / 2)
-        .any(|length| letters.windows(2 * length).any(|both| both[..length] == both[length..]))
+    repetition(text).is_some()
+}
+
+/// The number of [`letters`] before a passage is repeated.
+pub(crate) fn repetition(text: &str) -> Option<usize> {
+    let letters: Vec<char> = letters(text).collect();
+    (REPEATED..=letters.len() / 2).find_map(|length| {
+        let at = letters.windows(2 * length).position(|both| both[..length] == both[length..])?;
+        // The passage may itself consist of repetitions of a shorter one.
+        let both = &letters[at..][..2 * length];
+        (1..=length).find(|period| both.starts_with(&both[*period..])).map(|period| at + period)
+    })
+}
+
+/// The letters and digits of a text, in lower case.
+pub(crate) fn letters(text: &str) -> impl Iterator<Item = char> {
+    text.chars().filter(|one| one.is_alphanumeric()).flat_map(char::to_lowercase)
 }
 
 /// The compression ratio of the text, with one byte per character. In UTF-8, all letters of a script such as Tamil
@@ -140,5 +154,12 @@ mod tests {
         assert_eq!(judge(&"I'm sorry. ".repeat(20), -1.2, 0.0), Verdict::Wrong);
         assert_eq!(judge(&"I'm sorry. ".repeat(20), -0.1, 0.0), Verdict::Wrong);
         assert_eq!(judge("No, no, no. That is not what I meant.", -0.1, 0.0), Verdict::Plausible);
+    }
+
+    #[test]
+    fn the_text_before_a_repetition_is_measured_in_letters() {
+        assert_eq!(repetition("So, let us move on. Let us move on."), Some("soletusmoveon".len()));
+        assert_eq!(repetition("So, let us move on. Let us"), None);
+        assert_eq!(repetition(&"No, ".repeat(10)), Some("no".len()));
     }
 }

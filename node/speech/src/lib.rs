@@ -11,6 +11,7 @@
 //!
 //! The crate has no clock and no tasks. No model is loaded and no thread is started until a [`Recognizer`] is created.
 
+mod agreement;
 mod audio;
 mod conversation;
 mod hallucination;

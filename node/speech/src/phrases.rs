@@ -85,12 +85,6 @@ impl Phrase {
     pub fn packets(&self) -> &[Packet] {
         &self.packets
     }
-
-    /// Whether both phrases cover the same audio.
-    pub(crate) fn is_same(&self, other: &Self) -> bool {
-        let sequences = |phrase: &Self| phrase.packets.iter().map(|packet| packet.sequence).collect::<Vec<_>>();
-        sequences(self) == sequences(other)
-    }
 }
 
 /// Cuts the packets of one microphone into phrases. Drain [`Self::poll_phrase`] after every input.
@@ -373,7 +367,7 @@ mod tests {
         assert!(is_pausing);
         hear(400, QUIET);
         let complete = phrases.poll_phrase().unwrap();
-        assert!(complete.is_same(&before.unwrap()));
+        assert_eq!(complete.packets.len(), before.unwrap().packets.len());
         assert!(!phrases.is_pausing());
     }
 

@@ -12,10 +12,11 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use crate::agreement::Agreement;
 use crate::audio::{self, RATE};
-use crate::hallucination::{Verdict, has_repetition, is_endless, judge};
+use crate::hallucination::{REPEATED, Verdict, has_repetition, is_endless, judge, letters, repetition};
 use crate::phrases::Phrase;
-use crate::search::{Hypothesis, probabilities, search};
+use crate::search::{Hypothesis, drop_incomplete, probabilities, search};
 use crate::vocabulary::{SpecialTokens, Vocabulary};
 use crate::whisper::{Decoding, Dimensions, FEATURE, Whisper};
 
@@ -82,14 +83,26 @@ pub struct Line {
     pub language: String,
 }
 
-/// A speaker's language and last text, which help to recognise their next phrase. Use a clone when recognising an
-/// unfinished phrase.
+/// A speaker's language and last text, which help to recognise their next phrase. The context of a draft also holds
+/// what earlier drafts of its phrase have found.
 #[derive(Debug, Clone, Default)]
 pub struct Context {
     language: Option<String>,
     /// The average log probability of each language, by token.
     heard: HashMap<u32, f32>,
     earlier: Option<(Instant, Vec<u32>)>,
+    /// Set if the phrase is cut off in the middle of speech.
+    drafts: Option<Drafts>,
+}
+
+/// What the drafts of a phrase have found so far.
+#[derive(Debug, Clone, Default)]
+struct Drafts {
+    /// The lines that are not recognised again.
+    settled: Vec<Line>,
+    /// The audio that those lines cover, in steps of 20 ms.
+    steps: u32,
+    agreement: Agreement,
 }
 
 impl Context {
@@ -100,9 +113,11 @@ impl Context {
         Self { language: language.filter(|language| !language.is_empty()), ..Self::default() }
     }
 
-    /// A copy without the earlier text. On a truncated phrase, that text would make the model invent an ending.
-    pub(crate) fn without_text(&self) -> Self {
-        Self { earlier: None, ..self.clone() }
+    /// A copy for a draft of a truncated phrase. `previous` is the context that the phrase's previous draft returned.
+    pub(crate) fn for_draft(&self, previous: Option<&Self>) -> Self {
+        let previous = previous.filter(|previous| previous.language == self.language);
+        let drafts = previous.and_then(|previous| previous.drafts.clone()).unwrap_or_default();
+        Self { drafts: Some(drafts), ..self.clone() }
     }
 }
 
@@ -175,20 +190,56 @@ impl Recognizer {
 
     fn hear(&self, phrase: &Phrase, context: &mut Context) -> candle_core::Result<Vec<Line>> {
         let samples = audio::decode(phrase.packets(), self.whisper.longest());
+        if let Some(mut drafts) = context.drafts.take() {
+            let lines = self.draft(phrase, &samples, context, &mut drafts);
+            context.drafts = Some(drafts);
+            return lines;
+        }
         let (mut rest, mut start, mut lines) = (samples.as_slice(), phrase.start(), Vec::new());
         // Repeat on the remaining audio: the model sometimes stops after one sentence although more follow.
         for _ in 0..ROUNDS {
             let Some((found, language)) = self.transcribe_audio(rest, start, context)? else { break };
-            lines.extend(self.lines(&found, start, phrase.end(), &language));
+            lines.extend(self.lines(&found.tokens, start, phrase.end(), &language));
             let Some(steps) = found.tokens.last().and_then(|token| token.checked_sub(self.special.first_time())) else {
                 break;
             };
             start += STEP * steps;
-            rest = rest.get(usize::try_from(steps).unwrap_or(usize::MAX).saturating_mul(FEATURE)..).unwrap_or_default();
+            rest = skip(rest, steps);
             if rest.len() < SHORTEST {
                 break;
             }
         }
+        Ok(lines)
+    }
+
+    /// Recognises what earlier drafts have not agreed on. It makes a single attempt, because the next draft follows
+    /// soon, and has no prompt, which would make the model invent an ending.
+    fn draft(
+        &self,
+        phrase: &Phrase,
+        samples: &[f32],
+        context: &Context,
+        drafts: &mut Drafts,
+    ) -> candle_core::Result<Vec<Line>> {
+        let (samples, start) = (skip(samples, drafts.steps), phrase.start() + STEP * drafts.steps);
+        let mut decoding = self.whisper.start_decoding(samples, samples.len() + SILENCE)?;
+        let is_over = |text: &str, tokens| is_endless(text, tokens, samples.len()) || has_repetition(text);
+        let Attempt { mut found, silence, language, .. } =
+            self.attempt(&mut decoding, &[], drafts.agreement.agreed(), context, samples.len(), is_over)?;
+        if let Some(length) = repetition(&self.vocabulary.text(&found.tokens)) {
+            // Noise makes the model repeat a syllable from the start, and nothing of such a text is kept.
+            let length = if length < REPEATED { 0 } else { length };
+            let fits = |count: &usize| letters(&self.vocabulary.text(&found.tokens[..*count])).count() <= length;
+            found.truncate((0..=found.tokens.len()).rfind(fits).unwrap_or(0));
+        }
+        match judge(&self.vocabulary.text(&found.tokens), found.log_probability, silence) {
+            Verdict::Plausible | Verdict::Uncertain => {}
+            Verdict::Wrong | Verdict::Silence => found.tokens.clear(),
+        }
+        let lines = [drafts.settled.clone(), self.lines(&found.tokens, start, phrase.end(), &language)].concat();
+        let settled = drafts.agreement.handle_draft(&found.tokens, self.special.first_time(), self.time(samples.len()));
+        drafts.settled.extend(self.lines(&settled, start, phrase.end(), &language));
+        drafts.steps += settled.last().map_or(0, |time| time - self.special.first_time());
         Ok(lines)
     }
 
@@ -206,8 +257,12 @@ impl Recognizer {
         let mut attempts = if earlier.is_empty() { vec![Vec::new()] } else { vec![Vec::new(), earlier] };
         let (mut is_first, mut uncertain) = (true, None::<(Hypothesis, String)>);
         while let Some(earlier) = attempts.pop() {
-            let Attempt { found, silence, language, heard } =
-                self.attempt(&mut decoding, &earlier, context, samples.len())?;
+            let is_over = |text: &str, tokens| is_endless(text, tokens, samples.len());
+            let Attempt { mut found, silence, language, heard } =
+                self.attempt(&mut decoding, &earlier, &[], context, samples.len(), is_over)?;
+            if found.is_cut_off {
+                drop_incomplete(&mut found.tokens, &self.special);
+            }
             let text = self.vocabulary.text(&found.tokens);
             if std::mem::take(&mut is_first) && has_repetition(&text) {
                 decoding = self.whisper.start_decoding(samples, self.whisper.longest())?;
@@ -238,13 +293,16 @@ impl Recognizer {
         Ok(uncertain)
     }
 
-    /// Decodes audio of the given number of samples, with `earlier` as the prompt.
+    /// Decodes audio of the given number of samples, with `earlier` as the prompt. The text begins with `prefix`, and
+    /// is cut off once `is_over` holds for it and its number of tokens.
     fn attempt(
         &self,
         decoding: &mut Decoding<'_>,
         earlier: &[u32],
+        prefix: &[u32],
         context: &Context,
         samples: usize,
+        is_over: impl Fn(&str, usize) -> bool,
     ) -> candle_core::Result<Attempt> {
         let before = (!earlier.is_empty()).then(|| self.special.before());
         let start: Vec<u32> = before.into_iter().chain(earlier.iter().copied()).chain([self.special.start]).collect();
@@ -252,11 +310,16 @@ impl Recognizer {
         let silence = probabilities(&logits, std::iter::once(self.special.no_speech()))[0];
         let mut heard = context.heard.clone();
         let (language, token) = self.language(&logits, context.language.as_deref(), &mut heard);
-        let task: Vec<u32> = token.into_iter().chain(self.special.transcribe()).collect();
+        let task: Vec<u32> = token.into_iter().chain(self.special.transcribe()).chain(prefix.iter().copied()).collect();
         let logits = if task.is_empty() { logits } else { decoding.push(&task)? };
-        let end = self.special.first_time() + u32::try_from(samples / FEATURE).unwrap_or(0);
-        let is_too_long = |tokens: &[u32]| is_endless(&self.vocabulary.text(tokens), tokens.len(), samples);
-        Ok(Attempt { found: search(decoding, logits, &self.special, end, is_too_long)?, silence, language, heard })
+        let is_over = |tokens: &[u32]| is_over(&self.vocabulary.text(tokens), tokens.len());
+        let found = search(decoding, logits, prefix, &self.special, self.time(samples), is_over)?;
+        Ok(Attempt { found, silence, language, heard })
+    }
+
+    /// The timestamp token after this many samples.
+    fn time(&self, samples: usize) -> u32 {
+        self.special.first_time() + u32::try_from(samples / FEATURE).unwrap_or(0)
     }
 
     /// The language of a phrase and its token: the configured language, or else the most likely one. Short phrases are
@@ -278,10 +341,10 @@ impl Recognizer {
     }
 
     /// Splits a text at its timestamp tokens.
-    fn lines(&self, found: &Hypothesis, start: Instant, end: Instant, language: &str) -> Vec<Line> {
+    fn lines(&self, tokens: &[u32], start: Instant, end: Instant, language: &str) -> Vec<Line> {
         let mut lines = Vec::new();
         let (mut from, mut text) = (start, Vec::new());
-        for token in found.tokens.iter().copied().chain([u32::MAX]) {
+        for token in tokens.iter().copied().chain([u32::MAX]) {
             if token < self.special.first_time() {
                 text.push(token);
                 continue;
@@ -296,6 +359,11 @@ impl Recognizer {
         }
         lines
     }
+}
+
+/// The audio after its first `steps` of 20 ms.
+fn skip(samples: &[f32], steps: u32) -> &[f32] {
+    samples.get(usize::try_from(steps).unwrap_or(usize::MAX).saturating_mul(FEATURE)..).unwrap_or_default()
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, LoadError> {

@@ -19,20 +19,34 @@ const NEAR_END: u32 = 15;
 pub(crate) struct Hypothesis {
     /// The text and timestamp tokens, without the special tokens around them.
     pub(crate) tokens: Vec<u32>,
-    /// The average log probability of the tokens.
+    /// The average log probability of the tokens. Those of a prefix count as certain.
     pub(crate) log_probability: f32,
+    /// Whether decoding was stopped before the model ended the text.
+    pub(crate) is_cut_off: bool,
+    /// The log probability of each decoded token.
+    chances: Vec<f32>,
 }
 
-/// Decodes, starting from the logits of the first token, until the text is complete, implausibly long, or at the
-/// model's limit. In the last two cases, only complete segments are kept. `end` is the time at which the audio ends.
+impl Hypothesis {
+    /// Keeps the first tokens, and rates only those: the model is very sure of a repetition, even in noise.
+    pub(crate) fn truncate(&mut self, count: usize) {
+        self.tokens.truncate(count);
+        self.chances.truncate(count);
+        self.log_probability = self.chances.iter().sum::<f32>() / count.max(1) as f32;
+    }
+}
+
+/// Decodes, starting from the logits of the token after `prefix`, until the text is complete, `is_endless`, or at the
+/// model's limit. `end` is the time at which the audio ends.
 pub(crate) fn search(
     decoding: &mut Decoding<'_>,
     mut logits: Vec<f32>,
+    prefix: &[u32],
     special: &SpecialTokens,
     end: u32,
     is_endless: impl Fn(&[u32]) -> bool,
 ) -> Result<Hypothesis> {
-    let mut found = Hypothesis::default();
+    let mut found = Hypothesis { tokens: prefix.to_vec(), chances: vec![0.0; prefix.len()], ..Hypothesis::default() };
     let mut log_probability = 0.0;
     loop {
         restrict(&mut logits, &found.tokens, special, end);
@@ -43,11 +57,11 @@ pub(crate) fn search(
             return Ok(found);
         }
         if decoding.is_full() || is_endless(&found.tokens) {
-            drop_incomplete(&mut found.tokens, special);
-            return Ok(found);
+            return Ok(Hypothesis { is_cut_off: true, ..found });
         }
         let is_first = found.tokens.is_empty();
         found.tokens.push(token);
+        found.chances.push(chance);
         // Stop near the end of the audio, since the model would repeat itself beyond it.
         if !is_first && token + NEAR_END >= end {
             return Ok(found);
@@ -57,7 +71,7 @@ pub(crate) fn search(
 }
 
 /// Keeps only the segments that have an end timestamp.
-fn drop_incomplete(tokens: &mut Vec<u32>, special: &SpecialTokens) {
+pub(crate) fn drop_incomplete(tokens: &mut Vec<u32>, special: &SpecialTokens) {
     let is_time = |token: u32| token >= special.first_time();
     let end = tokens.windows(2).rposition(|pair| !is_time(pair[0]) && is_time(pair[1]));
     tokens.truncate(end.map_or(0, |before| before + 2));
@@ -183,6 +197,14 @@ mod tests {
         };
         assert_eq!(complete(&[20, 1, 2, 23, 23, 3, 3, 3]), [20, 1, 2, 23]);
         assert!(complete(&[20, 3, 3, 3]).is_empty());
+    }
+
+    #[test]
+    fn a_truncated_text_is_rated_by_what_remains() {
+        let mut found =
+            Hypothesis { tokens: vec![20, 1, 1, 1], chances: vec![-1.0, -3.0, 0.0, 0.0], ..Hypothesis::default() };
+        found.truncate(2);
+        assert_eq!((found.tokens, found.log_probability), (vec![20, 1], -2.0));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use opus_pure::{Application, OggOpusReader, OpusDecoder, OpusEncoder};
 use plenary_codec::opus;
 use plenary_codec::packet::{Codec, Packet};
 use plenary_codec::temporal::Temporal;
-use plenary_speech::{Context, Line, Phrases, Recognizer};
+use plenary_speech::{Context, Conversation, Line, Phrases, Recognized, Recognizer};
 
 /// The text of the recording, read by one of Piper's synthetic voices (en_US-ljspeech-medium).
 const TEXT: &str = "The search is much faster now, and the page no longer jumps when the pictures arrive. \
@@ -25,13 +25,13 @@ fn recognizer() -> Recognizer {
     Recognizer::load(&model(), 1, || {}).expect("`scripts/test --install` downloads the model")
 }
 
-fn listen(recognizer: &Recognizer, payloads: Vec<Vec<u8>>, language: Option<&str>) -> (Instant, Vec<Line>) {
+fn packets(payloads: Vec<Vec<u8>>) -> Vec<Packet> {
     #[expect(clippy::disallowed_methods, reason = "an instant can only be had from the clock")]
     let start = Instant::now();
-    let (mut phrases, mut context, mut rtp_time) = (Phrases::new(), Context::new(language), 0);
+    let (mut packets, mut rtp_time) = (Vec::new(), 0);
     for (sequence, payload) in (0..).zip(payloads) {
         let length = opus::duration(&payload);
-        phrases.handle_packet(&Packet {
+        packets.push(Packet {
             sequence,
             rtp_time,
             capture: start + Duration::from_millis(rtp_time / 48),
@@ -47,11 +47,32 @@ fn listen(recognizer: &Recognizer, payloads: Vec<Vec<u8>>, language: Option<&str
         });
         rtp_time += length;
     }
+    packets
+}
+
+fn listen(recognizer: &Recognizer, payloads: Vec<Vec<u8>>, language: Option<&str>) -> (Instant, Vec<Line>) {
+    let (packets, mut phrases, mut context) = (packets(payloads), Phrases::new(), Context::new(language));
+    let start = packets[0].capture;
+    packets.iter().for_each(|packet| phrases.handle_packet(packet));
     phrases.handle_timeout(start + Duration::from_secs(60));
     let phrases = std::iter::from_fn(|| phrases.poll_phrase());
     let lines =
         phrases.flat_map(|phrase| recognizer.recognize(&phrase, &mut context).expect("valid test data")).collect();
     (start, lines)
+}
+
+/// The lines of each draft, with a recogniser that takes no time.
+fn drafts(recognizer: &Recognizer, payloads: Vec<Vec<u8>>) -> Vec<Vec<Line>> {
+    let (mut conversation, mut drafts) = (Conversation::default(), Vec::new());
+    for packet in packets(payloads) {
+        conversation.handle_packet((), &packet);
+        let Some(job) = conversation.poll_job(packet.capture) else { continue };
+        let mut context = job.context.clone();
+        let lines = recognizer.recognize(&job.phrase, &mut context).expect("valid test data");
+        drafts.extend((!job.is_complete).then(|| lines.clone()));
+        conversation.handle_result(&job, Some(Recognized { lines, context, took: Duration::ZERO }), packet.capture);
+    }
+    drafts
 }
 
 fn words(text: &str) -> Vec<String> {
@@ -77,6 +98,18 @@ fn speech_becomes_lines_with_times() {
         assert!(lines[0].start - start < Duration::from_millis(500), "{lines:?}");
         assert!(start + length - lines[lines.len() - 1].end < Duration::from_secs(1), "{lines:?}");
     }
+}
+
+#[test]
+fn drafts_grow_with_the_speech() {
+    let mut recording = OggOpusReader::new(include_bytes!("speech.opus").as_slice()).expect("valid test data");
+    let payloads = recording.packets().map(|packet| packet.expect("valid test data").data).collect();
+    let drafts = drafts(&recognizer(), payloads);
+    let texts: Vec<Vec<String>> =
+        drafts.iter().map(|lines| lines.iter().flat_map(|line| words(&line.text)).collect()).collect();
+    assert!(texts.len() >= 3 && texts[..3].is_sorted_by(|a, b| a.len() < b.len()), "{texts:?}");
+    assert!(texts[1..3].iter().all(|text| text.join(" ").contains("much faster now")), "{texts:?}");
+    assert!(drafts.iter().all(|lines| lines.is_sorted_by(|a, b| a.end <= b.start)), "{drafts:?}");
 }
 
 #[test]
@@ -131,6 +164,7 @@ fn noise_is_no_speech() {
         }
     };
     for payloads in [encode(&mut noise), encode(hum)] {
+        assert_eq!(drafts(&recognizer, payloads.clone()).concat(), []);
         let (_, lines) = listen(&recognizer, payloads, None);
         assert_eq!(lines, []);
     }
