@@ -3,8 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
 
+use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory as _;
+use plenary_directory::model::Timestamp;
 use plenary_directory::state::State;
 use serde_json::{Value, json};
 
@@ -31,8 +34,18 @@ fn pages(folder: &Path) -> Vec<String> {
     actual
 }
 
+/// A server whose clock shows `millis`.
+fn world_at(millis: Arc<AtomicI64>) -> World {
+    let mut world = World::new();
+    world.services.clock = Clock::from_fn(move || Timestamp::from_millis(millis.load(Ordering::Relaxed)));
+    world.router = world.server().router();
+    world
+}
+
 pub(crate) async fn actual() -> Table {
-    let world = World::new();
+    // Responses contain credentials that expire, so the clock stands still between the two requests that are compared.
+    let time = Arc::new(AtomicI64::new(Clock::system().now().millis()));
+    let world = world_at(Arc::clone(&time));
     let described = world.ask("GET", "/openapi.json", None, None).await.json();
     let paths = described["paths"].as_object().unwrap().iter();
     let operations = paths.flat_map(|(path, methods)| methods.as_object().unwrap().keys().map(move |one| (one, path)));
@@ -47,6 +60,7 @@ pub(crate) async fn actual() -> Table {
             for (who, setting) in CALLERS {
                 let (scene, target) = stages.enter(&world, &method, &path, setting, phase).await;
                 let resident = world.directory.read_local();
+                time.store(Clock::system().now().millis(), Ordering::Relaxed);
                 let answer = send(&world, scene, &target, &method, &path, who).await;
                 cells.push(outcome(&answer));
                 // Pages and probes don't read meetings.
@@ -140,7 +154,7 @@ impl Archived {
     }
 }
 
-/// A response without its [`VOLATILE`] fields, and without the keys in URLs, whose expiry depends on the time.
+/// A response without its [`VOLATILE`] fields.
 fn data(answer: &Answer) -> Value {
     fn strip(json: Value) -> Value {
         match json {
@@ -149,8 +163,7 @@ fn data(answer: &Answer) -> Value {
                 kept.map(|(name, value)| (name, strip(value))).collect()
             }
             Value::Array(items) => items.into_iter().map(strip).collect(),
-            Value::String(text) => text.split("?key=").next().into(),
-            Value::Null | Value::Bool(_) | Value::Number(_) => json,
+            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => json,
         }
     }
     serde_json::from_str(&answer.text).map_or_else(|_| answer.text.as_str().into(), strip)
