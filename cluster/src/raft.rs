@@ -1,16 +1,19 @@
 //! The Raft group: openraft behind the [`plenary_directory::directory::Directory`] interface.
 //!
 //! [`RaftNode`] is one member. It proposes commands (`propose`), responds to the other members (`serve`), calls them
-//! (`network`) and detects their failures (`probe`). The leader also maintains the membership (`maintenance`), and
-//! `disks` keeps the group working around a full disk. If the majority is permanently lost, `recovery` continues with
-//! one survivor. openraft's types never leave this crate.
+//! (`network`) and detects their failures (`probe`). The leader also sends heartbeats (`heartbeat`) and maintains the
+//! membership (`maintenance`). `distance` adapts the group to long round trips, and `disks` keeps it working around a
+//! full disk. If the majority is permanently lost, `recovery` continues with one survivor. openraft's types never leave
+//! this crate.
 
 mod compare;
 pub(crate) mod config;
 mod disks;
+mod distance;
 mod forward;
 #[doc(hidden)]
 pub mod fuzzing;
+mod heartbeat;
 mod maintenance;
 mod measure;
 mod network;

@@ -71,11 +71,3 @@ pub(crate) use simulated::blocking;
 pub(super) type Tasks = tokio::task::JoinSet<()>;
 #[cfg(feature = "simulation")]
 pub(super) use simulated::Tasks;
-
-/// Whether a simulation runs on this thread.
-pub(super) fn is_simulated() -> bool {
-    #[cfg(feature = "simulation")]
-    return executor::Handle::current().is_some();
-    #[cfg(not(feature = "simulation"))]
-    false
-}

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import re
 import subprocess
+import time
 import urllib.error
 from collections.abc import Callable
 from typing import Any
@@ -125,6 +126,37 @@ def away(world: World, _: str) -> Look:
                 if event["type"] == "participant_left" or event.get("reconnecting"):
                     raise Never(f"{event.get('name', 'somebody')} was away: {event}")
         return "nobody was away"
+
+    return look
+
+
+def stable(world: World, length: str) -> Look:
+    """For this long, there is no election and no node is declared down. Patience does not make it longer."""
+    cluster, end = world.cluster, time.monotonic() + duration(length)
+    asked = cluster.one_running()
+
+    def roles() -> tuple[int, dict[int, int]]:
+        status = cluster.status(asked)
+        return status["raft"]["term"], {node["id"]: node["epoch"] for node in status["nodes"] if node["status"] == "up"}
+
+    first = roles()
+
+    def look() -> str:
+        if (found := roles()) != first:
+            raise Never(f"the term and the epochs of the nodes that are up have changed from {first} to {found}")
+        if time.monotonic() < end:
+            raise NotYet(f"{length} have not passed")
+        return f"no election and no node declared down in {length}"
+
+    return look
+
+
+def leader(world: World, nodes: str) -> Look:
+    """One of these nodes leads."""
+    def look() -> str:
+        if (number := world.cluster.leader()) not in world.cluster.select(nodes):
+            raise NotYet(f"node {number} leads")
+        return f"node {number} leads"
 
     return look
 
@@ -251,6 +283,8 @@ CHECKS: dict[str, tuple[Callable[[World, Any], Look], Any]] = {
     "working": (working, str),
     "call": (call, (True,)),
     "away": (away, ("nobody",)),
+    "stable": (stable, duration),
+    "leader": (leader, str),
     "audio_gap": (gap("audio"), duration),
     "video_gap": (gap("video"), duration),
     "http": (http, {"node": int, "path": str, "status?": int, "says?": str}),

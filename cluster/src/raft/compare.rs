@@ -91,10 +91,6 @@ impl RaftNode {
         let fingerprints = fingerprints.borrow();
         fingerprints.iter().find(|(at, _)| *at == index).map(|(_, digest)| *digest)
     }
-
-    fn voters(&self) -> BTreeSet<NodeId> {
-        self.with_metrics(|metrics| metrics.membership_config.voter_ids().collect())
-    }
 }
 
 /// The result of comparing fingerprints.

@@ -6,16 +6,23 @@ use std::time::Duration;
 use openraft::{Config, ConfigError, SnapshotPolicy};
 use plenary_directory::record::VALUE_MAX;
 
-/// The heartbeat interval. openraft also uses it as the timeout for heartbeat responses, so it is the longest round
-/// trip that a cluster tolerates.
+/// The interval of the leader's heartbeats ([`super::heartbeat`]).
 pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 
+/// The longest round trip between members that a cluster supports. openraft's timeouts can't change while it runs, so
+/// they allow for this one. Ours follow the measured round trips ([`super::distance`]).
+pub(crate) const MAX_ROUND_TRIP: Duration = Duration::from_millis(350);
+
+/// How long openraft waits for the response to a heartbeat.
+const HEARTBEAT_TIMEOUT: Duration = MAX_ROUND_TRIP.saturating_add(Duration::from_millis(100));
+
 /// The bounds of the election timeout. A follower starts an election after the leader's lease (the upper bound) plus a
-/// random time between the bounds: 900 to 1200 ms in total. This is only a fallback, because the failure detector
-/// replaces a silent leader in a third of that time ([`super::probe`]).
-pub(crate) const ELECTION_MIN: Duration = Duration::from_millis(300);
-/// See [`ELECTION_MIN`].
-pub(crate) const ELECTION_MAX: Duration = Duration::from_millis(600);
+/// random time between the bounds: 1.4 to 1.8 s in total. This is only a fallback, because the failure detector replaces
+/// a silent leader much sooner ([`super::probe`]). The lower bound is also the timeout of a vote.
+pub(crate) const ELECTION_MIN: Duration = Duration::from_millis(500);
+/// See [`ELECTION_MIN`]. A leader refuses writes once its last acknowledged heartbeat is this old. A heartbeat may wait
+/// for the previous one, and is replaced one round trip after its acknowledgement.
+pub(crate) const ELECTION_MAX: Duration = HEARTBEAT_INTERVAL.saturating_add(MAX_ROUND_TRIP.saturating_mul(2));
 
 /// Deadline for sending a snapshot chunk.
 pub(crate) const SNAPSHOT_CHUNK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -43,7 +50,8 @@ const QUEUE_SIZE: u64 = 8192;
 pub(crate) fn config() -> Result<Config, ConfigError> {
     Config {
         cluster_name: "plenary".to_owned(),
-        heartbeat_interval: millis(HEARTBEAT_INTERVAL),
+        heartbeat_interval: millis(HEARTBEAT_TIMEOUT),
+        enable_heartbeat: false,
         election_timeout_min: millis(ELECTION_MIN),
         election_timeout_max: millis(ELECTION_MAX),
         install_snapshot_timeout: millis(SNAPSHOT_CHUNK_TIMEOUT),
@@ -110,6 +118,6 @@ mod tests {
         assert_eq!(config.enable_pre_vote, Some(true));
         assert_eq!(config.enable_leader_restore, Some(false));
         assert_eq!(config.allow_log_reversion, Some(false));
-        assert!(config.enable_tick && config.enable_elect && config.enable_heartbeat);
+        assert!(config.enable_tick && config.enable_elect);
     }
 }

@@ -24,7 +24,7 @@ use super::node::RaftNode;
 use super::wire::{Kind, ProposeReply, decode_reply, encode_request};
 use crate::runtime::{Instant, now, sleep_until, time_until, timeout_at};
 
-/// The timeout of one attempt. After it, another node is tried, because the leader may have just failed.
+/// The timeout of one attempt at a nearby leader. Then another node is tried, because the leader may have just failed.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Size of the queue. Callers wait when it is full.
@@ -116,7 +116,7 @@ async fn send(node: Arc<RaftNode>, leader: NodeId, batch: Vec<ForwardedProposal>
     let (proposals, callers): (Vec<_>, Vec<_>) =
         batch.into_iter().map(|forward| (forward.proposal, forward.reply)).unzip();
     let Ok(request) = encode_request(Kind::Propose, &proposals) else { return };
-    let replies = match node.call_leader(leader, request, now() + ATTEMPT_TIMEOUT).await {
+    let replies = match node.call_leader(leader, request, node.deadline()).await {
         Ok(reply) => decode_reply::<Vec<ProposeReply>, _>(&reply).unwrap_or_default(),
         Err(error) => {
             tracing::debug!(%leader, %error, "proposals could not be forwarded");
@@ -148,7 +148,8 @@ impl RaftNode {
         request: Bytes,
         deadline: Instant,
     ) -> Result<Bytes, RpcError> {
-        let left = time_until(deadline).min(ATTEMPT_TIMEOUT);
+        // The leader needs up to two round trips of its own: the append in progress, and the next one.
+        let left = time_until(deadline).min(ATTEMPT_TIMEOUT + 2 * self.longest_round_trip());
         match select(pin!(self.call(leader, request, left)), pin!(self.other_leader_elected(leader))).await {
             Either::Left((reply, _)) => reply,
             Either::Right(_) => {

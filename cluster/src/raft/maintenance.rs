@@ -145,6 +145,7 @@ impl Liveness {
 
 impl RaftNode {
     async fn tick(&self, liveness: &mut Liveness) {
+        self.measure_distances();
         self.write_due_snapshot().await;
         self.remove_erased_data(&mut liveness.erasure).await;
         let metrics = self.with_metrics(Clone::clone);
@@ -281,10 +282,11 @@ fn next_membership_change(
         // The second step of a joint change was lost when its caller or the leader failed. Complete it now.
         return Some(ChangeMembers::AddVoterIds(BTreeSet::new()));
     }
-    let newcomer = state.admitted().find(|(id, _)| membership.get_node(id).is_none());
-    if let Some((id, control)) = newcomer {
-        let control = state.control_address(id).unwrap_or(control);
-        return Some(ChangeMembers::AddNodes([(id, Member { control })].into()));
+    let newcomers = state.admitted().filter(|(id, _)| membership.get_node(id).is_none());
+    let newcomers: BTreeMap<NodeId, Member> =
+        newcomers.map(|(id, control)| (id, Member { control: state.control_address(id).unwrap_or(control) })).collect();
+    if !newcomers.is_empty() {
+        return Some(ChangeMembers::AddNodes(newcomers));
     }
     let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
     let candidates: Vec<Candidate<'_>> = membership

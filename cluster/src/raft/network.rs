@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::future::{Either, select};
 use openraft::OptionalSend;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
@@ -19,7 +20,7 @@ use openraft::raft::{
 use plenary_directory::format::Layout;
 use plenary_directory::model::NodeId;
 
-use super::config::{ELECTION_MIN, SNAPSHOT_CHUNK_TIMEOUT};
+use super::config::{ELECTION_MIN, MAX_ROUND_TRIP, SNAPSHOT_CHUNK_TIMEOUT};
 use super::wire::{CHUNK_BYTES, ChunkReply, Kind, MAX_APPEND_SIZE, SnapshotChunk, decode_reply, encode_request};
 use super::{Rpc, RpcError};
 use crate::store::{SnapshotFile, View};
@@ -28,7 +29,7 @@ use crate::types::{Member, TypeConfig, Vote};
 type CallError = RPCError<TypeConfig>;
 type SnapshotOf = openraft::alias::SnapshotOf<TypeConfig, SnapshotFile>;
 
-/// The deadline of an append request with entries. openraft's default is one heartbeat, but a busy disk may take
+/// The deadline of an append request with entries. openraft's default is that of a heartbeat, but a busy disk may take
 /// longer, and a retry would only add to its load.
 const APPEND_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -45,6 +46,23 @@ impl Network {
     /// The address of a member from the state or, failing that, from the Raft membership.
     pub(super) fn address(&self, target: NodeId, added: Option<SocketAddr>) -> Option<SocketAddr> {
         self.view.state().control_address(target).or(added)
+    }
+
+    /// The measured round trip to a member; `None` without a connection. Congestion can't stretch it without limit.
+    pub(super) fn round_trip(&self, target: NodeId) -> Option<Duration> {
+        self.rpc.round_trip(target).map(|time| time.min(MAX_ROUND_TRIP))
+    }
+
+    /// Calls a member. `deadline` is for a nearby one, and grows by the round trip and one retransmission.
+    /// For heartbeats and votes, openraft's own timeouts apply as well.
+    pub(super) async fn call(
+        &self,
+        target: NodeId,
+        address: SocketAddr,
+        request: Bytes,
+        deadline: Duration,
+    ) -> Result<Bytes, RpcError> {
+        self.rpc.call(target, address, request, deadline + 2 * self.round_trip(target).unwrap_or_default()).await
     }
 }
 
@@ -72,7 +90,7 @@ impl Client {
     ) -> Result<A, CallError> {
         let request = encode_request(kind, request).map_err(|error| CallError::from(NetworkError::new(&error)))?;
         let address = self.network.address(self.target, Some(self.member.control)).unwrap_or(self.member.control);
-        let reply = self.network.rpc.call(self.target, address, request, deadline).await.map_err(call_error)?;
+        let reply = self.network.call(self.target, address, request, deadline).await.map_err(call_error)?;
         decode_reply(&reply).map_err(|error| NetworkError::new(&error).into())
     }
 

@@ -1,6 +1,6 @@
 //! One member of the Raft group, from start to shutdown.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -22,8 +22,10 @@ use tokio::sync::{mpsc, watch};
 
 use super::compare;
 use super::config::config;
+use super::distance;
 use super::forward;
 use super::forward::ForwardedProposal;
+use super::heartbeat;
 use super::maintenance;
 use super::network::Network;
 use super::probe;
@@ -31,7 +33,7 @@ use super::receive::IncomingSnapshot;
 use super::{Rpc, RpcError};
 use crate::health::clock_skew::SkewDetector;
 use crate::health::failure_detector::ObserverReports;
-use crate::runtime::{Instant, Tasks, blocking, is_simulated, now, random};
+use crate::runtime::{Instant, Tasks, blocking, now, random};
 use crate::store::{DiskSpace, Snapshots, StateMachine, Store, StoreError, View};
 use crate::types::{Member, TypeConfig, Vote};
 
@@ -114,6 +116,8 @@ pub struct RaftNode {
     pub(super) released_lease: Mutex<Option<(Vote, bool)>>,
     /// Whether this process is catching up after it was suspended.
     pub(super) catching_up: AtomicBool,
+    /// See [`RaftNode::longest_round_trip`].
+    pub(super) longest_round_trip_micros: AtomicU64,
     started: Instant,
     control_address: SocketAddr,
     /// The epoch that this process has registered; 0 before the registration.
@@ -141,7 +145,7 @@ impl RaftNode {
         let Store { log, machine } =
             opened.ok_or_else(|| StartError::Raft("opening the store was interrupted".to_owned()))??;
         let config = config().map_err(|error| StartError::Raft(error.to_string()))?;
-        Self::start_on(options, config, log, machine).await
+        Self::start_on(options, config, log, machine).await.inspect(Self::start_probes)
     }
 
     /// Joins the Raft group with an opened store.
@@ -172,6 +176,7 @@ impl RaftNode {
             clocks: Mutex::default(),
             released_lease: Mutex::new(None),
             catching_up: AtomicBool::new(false),
+            longest_round_trip_micros: AtomicU64::new(0),
             started: now(),
             control_address,
             epoch: AtomicU64::new(0),
@@ -184,12 +189,14 @@ impl RaftNode {
         node.tasks.lock().spawn(maintenance::run(Arc::downgrade(&node)));
         node.tasks.lock().spawn(forward::run(Arc::downgrade(&node), forward_requests));
         node.tasks.lock().spawn(compare::run(Arc::downgrade(&node), node.view.fingerprints()));
-        // Probes use datagrams and real time, so simulations don't run them. There, the leader detects failures by
-        // missing acknowledgements.
-        if !is_simulated() {
-            node.tasks.lock().spawn(probe::run(Arc::downgrade(&node), id));
-        }
+        node.tasks.lock().spawn(heartbeat::run(Arc::downgrade(&node)));
+        node.tasks.lock().spawn(distance::run(Arc::downgrade(&node)));
         Ok(node)
+    }
+
+    /// Starts the failure detector. Without it, only the leader detects failures, by missing acknowledgements.
+    pub(crate) fn start_probes(self: &Arc<Self>) {
+        self.tasks.lock().spawn(probe::run(Arc::downgrade(self)));
     }
 
     /// Initializes a cluster with this node as its only member.
@@ -323,6 +330,10 @@ impl RaftNode {
         self.with_metrics(|metrics| metrics.current_leader)
     }
 
+    pub(super) fn voters(&self) -> BTreeSet<NodeId> {
+        self.with_metrics(|metrics| metrics.membership_config.voter_ids().collect())
+    }
+
     pub(super) fn read_state(&self) -> Arc<State> {
         self.view.state()
     }
@@ -357,6 +368,6 @@ impl RaftNode {
         let address = self
             .address(target)
             .ok_or_else(|| RpcError::Unreachable { target, reason: "its address is not known here".to_owned() })?;
-        self.network.rpc.call(target, address, request, deadline).await
+        self.network.call(target, address, request, deadline).await
     }
 }

@@ -6,18 +6,19 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures_util::future::{BoxFuture, FutureExt};
+use futures_util::stream::{FuturesUnordered, StreamExt};
+use openraft::Instant as _;
 use openraft::raft::TransferLeaderRequest;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{NodeId, NodeStatus};
 use plenary_directory::state::{Command, State};
-use tokio::sync::mpsc;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::config::ELECTION_MAX;
 use super::node::RaftNode;
 use super::wire::{Kind, ObserverReport, decode_reply, encode_request};
 use crate::health::failure_detector::{Epochs, Observer, PROBE_INTERVAL, REPORT_INTERVAL, SUSPICION_TIMEOUT};
+use crate::runtime::{Instant, now, sleep_until};
 
 /// The timeout of a probe. A later response would be useless, because the node is already suspected by then.
 const PROBE_TIMEOUT: Duration = SUSPICION_TIMEOUT;
@@ -33,109 +34,135 @@ const ELECTION_STAGGER: Duration = Duration::from_millis(150);
 /// The interval between two elections started by the same voter. Each needs a pre-vote round and a vote round.
 const ELECTION_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The size of the queue for probe responses. Excess responses are dropped.
-const RESPONSE_QUEUE: usize = 64;
+/// A cluster without sessions is idle after this long without a write. It then detects failures up to 500 ms later.
+const IDLE_AFTER: Duration = Duration::from_secs(5);
 
-pub(super) async fn run(node: Weak<RaftNode>, id: NodeId) {
-    let (responses, mut received) = mpsc::channel(RESPONSE_QUEUE);
+pub(super) async fn run(node: Weak<RaftNode>) {
+    let Some((id, mut revisions)) = node.upgrade().map(|node| (node.id, node.view.revisions())) else { return };
     let mut detector = FailureDetector {
         observer: Observer::new(id),
-        responses,
+        last_write: (0, now()),
+        is_idle: false,
         last_report: None,
         suspected_leader: None,
         last_election: None,
-        tasks: JoinSet::new(),
+        tasks: FuturesUnordered::new(),
         declaring: BTreeSet::new(),
     };
-    let mut ticks = interval(PROBE_INTERVAL);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut next_tick = now();
+    // While the observer rests: the uptime at which it is to wake.
+    let mut rests_until = None;
     loop {
-        tokio::select! {
+        let outcome = tokio::select! {
             biased;
-            Some(from) = received.recv() => {
-                let Some(node) = node.upgrade() else { return };
-                detector.observer.handle_response(node.uptime(), from);
-            }
-            _ = ticks.tick() => {
-                let Some(node) = node.upgrade() else { return };
+            Some(outcome) = detector.tasks.next() => Some(outcome),
+            () = sleep_until(next_tick) => None,
+            Ok(()) = revisions.changed(), if rests_until.is_some() => None,
+        };
+        let Some(node) = node.upgrade() else { return };
+        match outcome {
+            Some(Outcome::Responded(from)) => detector.observer.handle_response(node.uptime(), from),
+            Some(Outcome::Declared(dead, epoch)) => drop(detector.declaring.remove(&(dead, epoch))),
+            Some(Outcome::Done) => {}
+            None => {
+                if let Some(planned) = rests_until.take() {
+                    detector.observer.end_rest(node.uptime(), planned);
+                }
+                revisions.mark_unchanged();
+                next_tick = now() + PROBE_INTERVAL;
                 detector.tick(&node);
             }
+        }
+        if detector.is_idle && rests_until.is_none() && detector.observer.may_rest(node.uptime()) {
+            next_tick = detector.last_report.unwrap_or_else(now) + REPORT_INTERVAL;
+            rests_until = Some(node.uptime() + next_tick.saturating_duration_since(now()));
         }
     }
 }
 
+/// How a probe, a report, a declaration or an election has ended.
+enum Outcome {
+    Responded(NodeId),
+    /// The attempt to declare this epoch of a node down is over.
+    Declared(NodeId, u64),
+    Done,
+}
+
 struct FailureDetector {
     observer: Observer,
-    responses: mpsc::Sender<NodeId>,
+    /// The latest revision, and when it was first seen.
+    last_write: (u64, Instant),
+    /// Whether the cluster was idle, with no node suspected, at the last tick.
+    is_idle: bool,
     /// When this node last sent a report to the voters.
     last_report: Option<Instant>,
     /// The leader that is suspected, and since when.
     suspected_leader: Option<(NodeId, Instant)>,
     last_election: Option<Instant>,
-    /// Probes, reports, declarations and elections in progress.
-    tasks: JoinSet<Option<(NodeId, u64)>>,
+    tasks: FuturesUnordered<BoxFuture<'static, Outcome>>,
     /// Nodes that are being declared down, with their epochs.
     declaring: BTreeSet<(NodeId, u64)>,
 }
 
 impl FailureDetector {
     fn tick(&mut self, node: &Arc<RaftNode>) {
-        while let Some(done) = self.tasks.try_join_next() {
-            if let Ok(Some(declared)) = done {
-                self.declaring.remove(&declared);
-            }
-        }
-        let (state, now) = (node.read_state(), node.uptime());
+        let (state, uptime) = (node.read_state(), node.uptime());
         let up_nodes = up_nodes(&state);
-        if let Some(late) = self.observer.handle_tick(now, &up_nodes, node.observed_leader()) {
+        if let Some(late) = self.observer.handle_tick(uptime, &up_nodes, node.observed_leader()) {
             tracing::info!(?late, "this process was suspended and checks whether it was declared down");
             if !node.catching_up.swap(true, Ordering::SeqCst) {
-                self.tasks.spawn(catch_up(Arc::clone(node)));
+                self.start(catch_up(Arc::clone(node)));
             }
         }
         let observed: Vec<NodeId> = self.observer.observed().collect();
         for target in observed {
             self.probe(node, target);
         }
-        let suspects = self.observer.suspects(now);
-        self.report(node, suspects);
-        let failed = node.observer_reports.lock().failed_nodes(now, &up_nodes);
+        let suspects = self.observer.suspects(uptime);
+        self.report(node, &suspects);
+        let failed = node.observer_reports.lock().failed_nodes(uptime, &up_nodes);
         self.act(node, &failed);
+        if state.revision() != self.last_write.0 {
+            self.last_write = (state.revision(), now());
+        }
+        self.is_idle = state.sessions() == 0
+            && self.last_write.1.elapsed() >= IDLE_AFTER
+            && !node.observer_reports.lock().has_suspicions(uptime);
+    }
+
+    fn start(&self, task: impl Future<Output = Outcome> + Send + 'static) {
+        self.tasks.push(task.boxed());
     }
 
     fn probe(&mut self, node: &Arc<RaftNode>, target: NodeId) {
-        let (node, responses) = (Arc::clone(node), self.responses.clone());
-        self.tasks.spawn(async move {
-            if node.probe(target, PROBE_TIMEOUT).await {
-                // Drop the response if the queue is full. That only happens if the loop was suspended.
-                let _ = responses.try_send(target);
-            }
-            None
+        let round_trip = node.network.round_trip(target);
+        round_trip.into_iter().for_each(|time| self.observer.set_round_trip(target, time));
+        let (node, timeout) = (Arc::clone(node), PROBE_TIMEOUT + round_trip.unwrap_or_default());
+        self.start(async move {
+            if node.probe(target, timeout).await { Outcome::Responded(target) } else { Outcome::Done }
         });
     }
 
     /// Reports to the voters, including this node: on every tick while there are suspicions, otherwise every
     /// [`REPORT_INTERVAL`].
-    fn report(&mut self, node: &Arc<RaftNode>, suspects: Epochs) {
-        let now = Instant::now();
+    fn report(&mut self, node: &Arc<RaftNode>, suspects: &Epochs) {
         node.observer_reports.lock().handle_report(node.uptime(), node.id, suspects.clone());
-        if suspects.is_empty() && self.last_report.is_some_and(|at| now.duration_since(at) < REPORT_INTERVAL) {
+        if suspects.is_empty() && self.last_report.is_some_and(|at| at.elapsed() < REPORT_INTERVAL) {
             return;
         }
-        self.last_report = Some(now);
+        self.last_report = Some(now());
         let clock = (node.read_state().cluster_version() >= 2).then(|| node.clock.now());
         let report = ObserverReport { suspects: suspects.clone(), clock };
         let Ok(request) = encode_request(Kind::Suspects, &report) else { return };
-        let voters: BTreeSet<NodeId> = node.with_metrics(|metrics| metrics.membership_config.voter_ids().collect());
-        for voter in voters.into_iter().filter(|voter| *voter != node.id && !suspects.contains_key(voter)) {
+        for voter in node.voters().into_iter().filter(|voter| *voter != node.id && !suspects.contains_key(voter)) {
             let (node, request) = (Arc::clone(node), request.clone());
-            self.tasks.spawn(async move {
+            self.start(async move {
                 match node.call(voter, request, REPORT_TIMEOUT).await {
                     // Members running format version 1 don't include their time in the reply.
                     Ok(reply) => decode_reply(&reply).into_iter().for_each(|time| node.record_clock(voter, time)),
                     Err(error) => tracing::debug!(%voter, %error, "a report could not be sent"),
                 }
-                None
+                Outcome::Done
             });
         }
     }
@@ -146,7 +173,7 @@ impl FailureDetector {
             for (dead, epoch) in failed.iter().map(|(dead, epoch)| (*dead, *epoch)) {
                 if self.declaring.insert((dead, epoch)) {
                     tracing::warn!(node = %dead, epoch, "a node's observers agree that it is gone; it is declared down");
-                    self.tasks.spawn(declare_down(Arc::clone(node), dead, epoch));
+                    self.start(declare_down(Arc::clone(node), dead, epoch));
                 }
             }
         }
@@ -158,27 +185,29 @@ impl FailureDetector {
             node.released_lease.lock().iter_mut().for_each(|(_, suspected)| *suspected = false);
             return;
         };
-        let now = Instant::now();
+        let now = now();
         let since = match self.suspected_leader.filter(|(of, _)| *of == leader) {
             Some((_, since)) => since,
             None => {
                 tracing::warn!(%leader, "the leader does not respond; this voter is ready to elect another");
-                self.tasks.spawn(node.release_lease(leader));
+                self.start(node.release_lease(leader));
                 now
             }
         };
         self.suspected_leader = Some((leader, since));
         let Some(rank) = node.election_rank(leader, failed) else { return };
-        let due = now.duration_since(since) >= ELECTION_DELAY + ELECTION_STAGGER.saturating_mul(rank);
-        if due && self.last_election.is_none_or(|at| now.duration_since(at) >= ELECTION_INTERVAL) {
+        // An election takes two round trips. Between distant voters, openraft's own timer may start one sooner.
+        let round_trip = node.longest_round_trip();
+        let due = since.elapsed() >= ELECTION_DELAY + (ELECTION_STAGGER + 2 * round_trip).saturating_mul(rank);
+        if due && self.last_election.is_none_or(|at| at.elapsed() >= ELECTION_INTERVAL + round_trip) {
             self.last_election = Some(now);
             let node = Arc::clone(node);
-            self.tasks.spawn(async move {
+            self.start(async move {
                 // The election uses pre-votes, so nothing changes while most voters can reach the leader.
                 if let Err(error) = node.raft.trigger().elect(true).await {
                     tracing::debug!(%error, "this node could not start an election");
                 }
-                None
+                Outcome::Done
             });
         }
     }
@@ -186,20 +215,20 @@ impl FailureDetector {
 
 /// After this process was suspended, reads the current state through a quorum. If the state shows that the node was
 /// declared down in the meantime, it registers again.
-async fn catch_up(node: Arc<RaftNode>) -> Option<(NodeId, u64)> {
+async fn catch_up(node: Arc<RaftNode>) -> Outcome {
     while node.read_linearizable().await.is_err() {}
     node.catching_up.store(false, Ordering::SeqCst);
     if node.epoch() != 0 && node.must_register() {
         tracing::warn!(node = %node.id, epoch = node.epoch(), "this process was declared down while it was suspended");
     }
-    None
+    Outcome::Done
 }
 
-async fn declare_down(node: Arc<RaftNode>, dead: NodeId, epoch: u64) -> Option<(NodeId, u64)> {
+async fn declare_down(node: Arc<RaftNode>, dead: NodeId, epoch: u64) -> Outcome {
     if let Err(error) = node.propose(None, Command::NodeDown { node: dead, epoch }).await {
         tracing::debug!(node = %dead, %error, "a node could not be declared down");
     }
-    Some((dead, epoch))
+    Outcome::Declared(dead, epoch)
 }
 
 /// The nodes that are up in the state.
@@ -236,7 +265,7 @@ impl RaftNode {
 
     /// Releases the leader lease that this voter honours, because openraft won't vote for another node while it lasts.
     /// This is safe, because reads ask a quorum and do not depend on leases.
-    fn release_lease(self: &Arc<Self>, leader: NodeId) -> impl Future<Output = Option<(NodeId, u64)>> + Send + use<> {
+    fn release_lease(self: &Arc<Self>, leader: NodeId) -> impl Future<Output = Outcome> + Send + use<> {
         let node = Arc::clone(self);
         async move {
             let vote = node.with_metrics(|metrics| metrics.vote);
@@ -247,7 +276,7 @@ impl RaftNode {
             if let Err(error) = node.raft.handle_transfer_leader(request).await {
                 tracing::debug!(%error, "the lease on the leader could not be ended");
             }
-            None
+            Outcome::Done
         }
     }
 
@@ -255,20 +284,21 @@ impl RaftNode {
     /// until the next election, so this node enforces the lease itself by refusing to vote for other candidates.
     pub(super) fn has_renewed_lease(&self) -> bool {
         let Some((vote, false)) = *self.released_lease.lock() else { return false };
-        let lease = self.last_leader_message.lock().is_some_and(|at| openraft::Instant::elapsed(&at) < ELECTION_MAX);
+        let lease = self.last_leader_message.lock().is_some_and(|at| at.elapsed() < ELECTION_MAX);
         lease && self.with_metrics(|metrics| metrics.vote) == vote
     }
 
     /// This voter's place in the staggered election order, counting only voters that are up and have disk space; `None`
     /// if this node is not one of them.
     fn election_rank(&self, leader: NodeId, dead: &Epochs) -> Option<u32> {
-        let voters: BTreeSet<NodeId> = self.with_metrics(|metrics| metrics.membership_config.voter_ids().collect());
-        let state = self.read_state();
+        let (voters, state) = (self.voters(), self.read_state());
         let has_space = |voter: &&NodeId| {
             let own = (**voter == self.id).then(|| self.space.status());
             own.or_else(|| Some(state.node(**voter)?.disk)).unwrap_or_default().has_space()
         };
-        let alive = voters.iter().filter(|voter| **voter != leader && !dead.contains_key(voter)).filter(has_space);
+        let is_down = |voter: NodeId| state.node(voter).is_some_and(|node| node.status == NodeStatus::Down);
+        let is_gone = |voter: NodeId| dead.contains_key(&voter) || (voter != self.id && is_down(voter));
+        let alive = voters.iter().filter(|voter| **voter != leader && !is_gone(**voter)).filter(has_space);
         let rank = alive.into_iter().position(|voter| *voter == self.id)?;
         u32::try_from(rank).ok()
     }

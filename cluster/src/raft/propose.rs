@@ -26,7 +26,7 @@ use super::wire::ProposeReply;
 use crate::runtime::{Instant, now, random_below, timeout_at};
 use crate::types::TypeConfig;
 
-/// Deadline of a call. It is long enough for an election after the leader has crashed.
+/// Deadline of a call between nearby nodes. It is long enough for an election after the leader has crashed.
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Delay between two attempts, unless a leader is elected earlier.
@@ -167,9 +167,10 @@ impl RaftNode {
         }
     }
 
-    /// The deadline of a call that begins now.
+    /// The deadline of a call that begins now. A write takes up to four round trips: to the leader, the append in
+    /// progress, its own append, and the news of the commit.
     pub(super) fn deadline(&self) -> Instant {
-        now() + CALL_TIMEOUT
+        now() + CALL_TIMEOUT + 4 * self.longest_round_trip()
     }
 
     /// Picks another member at random, since it may know the leader.

@@ -12,7 +12,7 @@ use plenary_directory::planted;
 use plenary_directory::state::{Command, State};
 use tokio::sync::watch;
 
-use super::config::{ELECTION_MAX, HEARTBEAT_INTERVAL};
+use super::config::HEARTBEAT_INTERVAL;
 use super::measure::record_proposal;
 use super::node::RaftNode;
 use super::propose::RETRY_AFTER;
@@ -20,7 +20,7 @@ use super::wire::{Kind, ReadIndexReply, decode_reply, encode_request};
 use crate::runtime::{Instant, now, timeout_at};
 
 /// The time without messages after which a follower has lost contact with the leader, or the leader with a quorum.
-const LEASE_TIMEOUT: Duration = ELECTION_MAX.saturating_add(HEARTBEAT_INTERVAL.saturating_mul(2));
+const LEASE_TIMEOUT: Duration = HEARTBEAT_INTERVAL.saturating_mul(5);
 
 impl RaftNode {
     /// Waits until the entry at `revision` is applied here.
@@ -86,7 +86,8 @@ impl RaftNode {
         match acknowledged {
             // openraft does not record acknowledgements when there is only one voter.
             Some(_) if only_voter => true,
-            Some(at) => at.is_some_and(|at| at.elapsed() < LEASE_TIMEOUT),
+            // This time is that of sending the heartbeat.
+            Some(at) => at.is_some_and(|at| at.elapsed() < LEASE_TIMEOUT + self.longest_round_trip()),
             None => self.last_leader_message.lock().is_some_and(|at| at.elapsed() < LEASE_TIMEOUT),
         }
     }

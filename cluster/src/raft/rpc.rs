@@ -46,6 +46,11 @@ pub trait Rpc: Send + Sync + 'static {
         deadline: Duration,
     ) -> BoxFuture<'_, Result<Bytes, RpcError>>;
 
+    /// The measured round trip to `target`; `None` without a connection to it.
+    fn round_trip(&self, _target: NodeId) -> Option<Duration> {
+        Some(Duration::ZERO)
+    }
+
     /// Whether `target` responds to a probe before `deadline`. A transport can override this with something cheaper
     /// than a call.
     fn probe(&self, target: NodeId, address: SocketAddr, deadline: Duration) -> BoxFuture<'_, bool> {

@@ -59,6 +59,7 @@ impl RaftNode {
                 reply(&self.clock.now())
             }
             Kind::Probe => reply(&()),
+            Kind::Distance => reply(&self.majority_distance()),
             Kind::RequestTransfer => reply(&self.offer_leadership(body.decode().map_err(to_text)?).await),
         }
     }

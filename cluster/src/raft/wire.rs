@@ -50,10 +50,11 @@ pub(crate) enum Kind {
     RequestTransfer = 9,
     Suspects = 10,
     Probe = 11,
+    Distance = 12,
 }
 
 impl Kind {
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::Append,
         Self::Vote,
         Self::PreVote,
@@ -65,6 +66,7 @@ impl Kind {
         Self::RequestTransfer,
         Self::Suspects,
         Self::Probe,
+        Self::Distance,
     ];
 }
 

@@ -22,6 +22,9 @@ pub struct Tuning {
     pub snapshot_every: u64,
     /// How many entries before a snapshot are kept in the log.
     pub keep_behind: u64,
+    /// Whether to run the failure detector. Its probes are most of the messages, so searches through many seeds do
+    /// without it.
+    pub probes: bool,
 }
 
 /// Starts a member from the content of its disk. Must be called by a task of the member's group.
@@ -37,7 +40,11 @@ pub async fn start(options: Options, disk: &Disk, tuning: Tuning) -> Result<Arc<
     let mut config = config().map_err(|error| failed(error.to_string()))?;
     config.snapshot_policy = SnapshotPolicy::LogsSinceLast(tuning.snapshot_every);
     config.max_in_snapshot_log_to_keep = tuning.keep_behind;
-    RaftNode::start_on(options, config, Log::start(disk.clone(), generation), machine).await
+    let node = RaftNode::start_on(options, config, Log::start(disk.clone(), generation), machine).await?;
+    if tuning.probes {
+        node.start_probes();
+    }
+    Ok(node)
 }
 
 /// The status of a member at one moment.

@@ -1,7 +1,8 @@
 //! Measures this node's load, shares it with the other nodes, and moves clients to them when it is too high.
 //!
-//! Each node sends its load to the voters once a second, and they respond with all the loads that they know. So every
-//! node learns every other node's load within two seconds, without needing a connection to each.
+//! Once a second, each voter sends its load to the other voters, and each learner sends it to each voter in turn. They
+//! respond with all the loads that they know. So every node usually learns every other node's load within three seconds,
+//! without needing a connection to each.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +14,8 @@ use plenary_api::balance::{Clients, Load, LoadReport, Loads};
 use plenary_api::ports::media::Media;
 use plenary_cluster::raft::{RaftNode, Rpc};
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{Node, NodeId};
+use plenary_directory::model::{Node, NodeId, NodeStatus};
+use plenary_directory::placement::mix;
 use plenary_directory::state::State;
 use plenary_protocol::MoveReason;
 use tokio::time::{Instant, MissedTickBehavior};
@@ -27,8 +29,8 @@ use crate::workers::media_adapter::MediaAdapter;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long a voter may take to respond.
-const TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a voter may take to respond. This allows for one retransmission to a distant one.
+const TIMEOUT: Duration = Duration::from_millis(900);
 
 /// Exchanges load reports with the voters.
 pub(crate) struct LoadExchange {
@@ -45,6 +47,7 @@ impl LoadExchange {
         let mut seconds = tokio::time::interval(INTERVAL);
         seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut cpu, mut shedder, mut was_full) = (CpuUsage::default(), LoadShedder::default(), false);
+        let mut choice = mix(self.directory.id().number());
         while cancelled.run_until_cancelled(seconds.tick()).await.is_some() {
             let state = self.directory.read_local();
             let load = self.measure(&state, cpu.used_percent(Instant::now()));
@@ -55,7 +58,8 @@ impl LoadExchange {
                 was_full = is_full;
             }
             self.shed_load(&state, &mut shedder, load);
-            if cancelled.run_until_cancelled(self.exchange(&state, load)).await.is_none() {
+            choice = choice.wrapping_add(1);
+            if cancelled.run_until_cancelled(self.exchange(&state, load, choice)).await.is_none() {
                 return;
             }
         }
@@ -87,15 +91,21 @@ impl LoadExchange {
         metrics::counter!("plenary_relief_moves_total").increment(asked as u64);
     }
 
-    /// Sends this node's load to the voters and stores the loads that they return.
-    async fn exchange(&self, state: &State, load: Load) {
+    /// Sends this node's load to the voters and stores the loads that they return. A learner uses only the voter that
+    /// `choice` selects, since each response lists every node.
+    async fn exchange(&self, state: &State, load: Load, choice: u64) {
         let this = self.directory.id();
         let mut request = vec![request_tag::LOAD];
         serde_json::to_writer(&mut request, &load).expect("a load is plain data");
         let request = Bytes::from(request);
         let understands = |node: &&Node| node.id != this && node.supported_version() >= LoadReport::SINCE_VERSION;
         let voters = self.directory.status().voters;
-        let voters = voters.iter().filter_map(|voter| state.node(*voter)).filter(understands);
+        let mut asked: Vec<&Node> = voters.iter().filter_map(|voter| state.node(*voter)).filter(understands).collect();
+        if !voters.contains(&this) {
+            asked.retain(|voter| voter.status != NodeStatus::Down);
+            let index = choice.checked_rem(asked.len() as u64).and_then(|index| usize::try_from(index).ok());
+            asked = index.map(|index| asked.swap_remove(index)).into_iter().collect();
+        }
         let ask = async |voter: &Node| {
             let response = self.control.call(voter.id, voter.addresses.control, request.clone(), TIMEOUT).await;
             let reports = response.map_err(|error| error.to_string()).and_then(|response| {
@@ -108,7 +118,7 @@ impl LoadExchange {
                 Err(error) => tracing::debug!(voter = %voter.id, error, "could not exchange load reports with a voter"),
             }
         };
-        join_all(voters.map(ask)).await;
+        join_all(asked.into_iter().map(ask)).await;
     }
 }
 

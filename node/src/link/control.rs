@@ -342,6 +342,11 @@ impl Rpc for ControlLink {
         })
     }
 
+    fn round_trip(&self, target: NodeId) -> Option<Duration> {
+        let (_, connection) = self.targets.lock().get(&target)?.current()?;
+        Some(connection.rtt())
+    }
+
     fn probe(&self, target: NodeId, address: SocketAddr, deadline: Duration) -> BoxFuture<'_, bool> {
         Box::pin(async move {
             if self.removed_nodes.lock().contains(&target) {

@@ -27,7 +27,7 @@ const SINCE_VERSION: u8 = 2;
 /// The first cluster version that knows key messages.
 const KEYS_SINCE_VERSION: u8 = 3;
 
-/// How long a node may take to accept notices.
+/// How long a nearby node may take to accept notices.
 const TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The limits for the notices queued per node: their number and their approximate size in bytes. Further notices are
@@ -91,7 +91,11 @@ impl NoticeSender {
     /// Whether a node responds. Check this before collecting the changes that it has missed, which can be large.
     pub(crate) async fn is_reachable(&self, node: NodeId, address: SocketAddr) -> bool {
         let no_notices = Bytes::from_static(&[request_tag::NOTICES, b'[', b']']);
-        self.rpc.call(node, address, no_notices, TIMEOUT).await.is_ok()
+        self.rpc.call(node, address, no_notices, self.timeout(node)).await.is_ok()
+    }
+
+    fn timeout(&self, node: NodeId) -> Duration {
+        TIMEOUT + 2 * self.rpc.round_trip(node).unwrap_or_default()
     }
 
     /// Sends notices to a node. Returns the node's id, and whether it received them.
@@ -99,7 +103,7 @@ impl NoticeSender {
         let mut request = vec![request_tag::NOTICES];
         serde_json::to_writer(&mut request, &notices).expect("notices are plain data");
         let Some(address) = address else { return (node, false) };
-        match self.rpc.call(node, address, request.into(), TIMEOUT).await {
+        match self.rpc.call(node, address, request.into(), self.timeout(node)).await {
             Ok(_) => (node, true),
             Err(error) => {
                 tracing::debug!(%node, %error, "could not send room bus notices to a node");

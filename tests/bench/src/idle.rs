@@ -16,7 +16,7 @@ use crate::journal::Journal;
 use crate::report::{print_progress, say};
 
 /// How long the nodes get to finish the work that follows their start.
-const SETTLE: Duration = Duration::from_secs(15);
+pub(crate) const SETTLE: Duration = Duration::from_secs(15);
 
 /// Measures the cost of an idle cluster.
 #[derive(Debug, Args)]

@@ -26,6 +26,7 @@ mod profile;
 mod quotas;
 mod recording;
 mod report;
+mod scale;
 mod turn;
 mod votes;
 mod whiteboards;
@@ -59,6 +60,8 @@ enum Command {
     Churn(churn::Churn),
     /// CPU time and wake-ups of nodes without clients.
     Idle(idle::Idle),
+    /// Traffic and CPU time per node and per write in clusters of several sizes.
+    Scale(scale::Scale),
     /// Message delivery in a large room, the data that latecomers load, and a flooding client.
     Chat(chat::Chat),
     /// Whether votes, messages, questions and hands survive the loss of the host's node.
@@ -113,6 +116,7 @@ fn main() -> ExitCode {
         Command::Overload(overload) => overload.run(),
         Command::Churn(churn) => block_on(churn.run()),
         Command::Idle(idle) => block_on(idle.run()),
+        Command::Scale(scale) => scale.run(),
         Command::Chat(chat) => block_on(chat.run()),
         Command::Votes(votes) => block_on(votes.run()),
         Command::Whiteboards(whiteboards) => whiteboards.run(),

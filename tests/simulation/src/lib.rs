@@ -35,4 +35,4 @@ mod trace;
 pub use archives::{ArchiveCounts, Bucket};
 pub use check::Violation;
 pub use fault::FaultKind;
-pub use simulation::{Counts, Report, Settings, simulate};
+pub use simulation::{Counts, Measurements, Rate, Report, Scale, Settings, simulate};

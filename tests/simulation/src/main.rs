@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use plenary_cluster::simulation::Bug;
 use plenary_simulation::planted::hunt;
-use plenary_simulation::{Counts, Report, Settings, simulate};
+use plenary_simulation::{Counts, Report, Scale, Settings, simulate};
 
 const HELP: &str = "\
 simulate --seeds A..B [--twice]      run these seeds; with --twice, run each two times and compare the traces
@@ -15,6 +15,7 @@ simulate --seed N [--trace]          replay one seed; --trace prints every event
 simulate --planted [--seeds A..B]    plant each bug in turn and print the seed that catches it
   --partitions N                     inject only partitions: N rounds per seed, each with agreement within 5 s after it
   --archives                         also move meetings into archives, with late writes and erasures
+  --nodes N [--zones]                measure traffic and one failure in a cluster of N nodes, or in three distant zones
   --bug NAME                         plant this bug (with --seed, --seeds or --planted)
   --log FILTER                       print the logs of the nodes to stderr, for example plenary_cluster=debug,openraft=info
 ";
@@ -25,6 +26,8 @@ struct Arguments {
     twice: bool,
     partition_rounds: Option<u64>,
     archives: bool,
+    nodes: Option<usize>,
+    zones: bool,
     trace: bool,
     planted: bool,
     bug: Option<Bug>,
@@ -50,6 +53,8 @@ fn arguments() -> anyhow::Result<Option<Arguments>> {
             "--partitions" => {
                 parsed.partition_rounds = Some(value()?.parse().context("--partitions must be a number")?);
             }
+            "--nodes" => parsed.nodes = Some(value()?.parse().context("--nodes must be a number")?),
+            "--zones" => parsed.zones = true,
             "--archives" => parsed.archives = true,
             "--twice" => parsed.twice = true,
             "--trace" => parsed.trace = true,
@@ -102,7 +107,8 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
     let (mut failed, mut differ, mut all) = (Vec::new(), Vec::new(), Total::default());
     for seed in seeds.clone() {
         let Arguments { bug, partition_rounds, archives, trace, .. } = *arguments;
-        let settings = Settings { seed, bug, partition_rounds, archives, keep_trace: trace, round_trip: None };
+        let scale = arguments.nodes.map(|nodes| Scale { nodes, has_zones: arguments.zones });
+        let settings = Settings { seed, bug, partition_rounds, archives, keep_trace: trace, scale };
         let report = simulate(settings);
         for line in &report.trace {
             writeln!(out, "{line}")?;
@@ -113,8 +119,13 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
         if let Some(violation) = &report.violation {
             failed.push(seed);
             let partitions = partition_rounds.map_or_else(String::new, |rounds| format!(" --partitions {rounds}"));
-            let options = partitions + if archives { " --archives" } else { "" };
+            let nodes = arguments.nodes.map_or_else(String::new, |nodes| format!(" --nodes {nodes}"));
+            let flag = |is_set, name| if is_set { name } else { "" };
+            let options = partitions + flag(archives, " --archives") + &nodes + flag(arguments.zones, " --zones");
             writeln!(out, "seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed}{options} --trace")?;
+        }
+        if let Some(measurements) = &report.measurements {
+            writeln!(out, "{measurements}")?;
         }
         all.add(&report);
         if seeds.end - seeds.start == 1 {

@@ -29,6 +29,16 @@ const CONNECTION_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long links stay cut after a partition if [`Bug::LateReconnect`] is planted.
 const LATE_RECONNECT: Duration = Duration::from_secs(10);
 
+/// The round trips between three distant zones, in milliseconds. The first zone is the most remote.
+const ZONE_ROUND_TRIPS: [[u64; 3]; 3] = [[0, 300, 180], [300, 0, 80], [180, 80, 0]];
+
+/// The requests and responses that a node has sent. Bytes don't include the headers of a real transport.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Traffic {
+    pub(crate) messages: u64,
+    pub(crate) bytes: u64,
+}
+
 /// The process that currently runs as a node.
 #[derive(Clone)]
 pub(crate) struct Host {
@@ -56,6 +66,9 @@ struct State {
     loss: u64,
     duplicates: u64,
     delay: (Duration, Duration),
+    /// Indexes into [`ZONE_ROUND_TRIPS`]. Other nodes are in the first zone.
+    zones: BTreeMap<NodeId, usize>,
+    traffic: BTreeMap<NodeId, Traffic>,
 }
 
 type Response = Result<Bytes, RpcError>;
@@ -70,6 +83,8 @@ impl Network {
             loss: 0,
             duplicates: 0,
             delay: (Duration::from_micros(200), Duration::from_millis(2)),
+            zones: BTreeMap::new(),
+            traffic: BTreeMap::new(),
         };
         Self { handle, history, state: Arc::new(Mutex::new(state)) }
     }
@@ -123,15 +138,37 @@ impl Network {
         }
     }
 
-    /// The delay of each copy of a message: no copies if it is lost, two if it is duplicated.
-    fn delays(&self) -> Vec<Duration> {
+    /// Puts a node into the next of the three zones.
+    pub(crate) fn assign_zone(&self, id: NodeId) {
+        let zones = &mut self.state.lock().zones;
+        zones.insert(id, zones.len() % ZONE_ROUND_TRIPS.len());
+    }
+
+    pub(crate) fn zone(&self, id: NodeId) -> usize {
+        self.state.lock().zones.get(&id).copied().unwrap_or(0)
+    }
+
+    fn round_trip(&self, from: NodeId, to: NodeId) -> Duration {
+        Duration::from_millis(ZONE_ROUND_TRIPS[self.zone(from)][self.zone(to)])
+    }
+
+    /// What each node has sent since the last call.
+    pub(crate) fn take_traffic(&self) -> BTreeMap<NodeId, Traffic> {
+        std::mem::take(&mut self.state.lock().traffic)
+    }
+
+    /// Counts a message, and returns the delay of each copy: no copies if it is lost, two if it is duplicated.
+    fn send(&self, from: NodeId, to: NodeId, bytes: usize) -> Vec<Duration> {
+        let distance = self.round_trip(from, to) / 2;
         let state = &mut *self.state.lock();
+        let traffic = state.traffic.entry(from).or_default();
+        (traffic.messages, traffic.bytes) = (traffic.messages + 1, traffic.bytes + bytes as u64);
         let copies =
             if state.random.chance(state.loss) { 0 } else { 1 + usize::from(state.random.chance(state.duplicates)) };
         let (least, most) = state.delay;
         let mut time = || {
             let stray = state.random.below(LATE_MESSAGE.0) == 0 && state.loss > 0;
-            state.random.time(least, if stray { LATE_MESSAGE.1 } else { most })
+            distance + state.random.time(least, if stray { LATE_MESSAGE.1 } else { most })
         };
         (0..copies).map(|_| time()).collect()
     }
@@ -154,7 +191,7 @@ impl Network {
     async fn exchange(&self, from: NodeId, target: NodeId, request: Bytes, is_lost: Arc<AtomicBool>) -> Response {
         let (sender, response) = oneshot::channel();
         let sender = Reply { sender: Arc::new(Mutex::new(Some(sender))), is_lost: Arc::clone(&is_lost) };
-        let delays = self.delays();
+        let delays = self.send(from, target, request.len());
         sender.is_lost.fetch_or(delays.is_empty(), Ordering::Relaxed);
         for time in delays {
             let (network, request, sender) = (self.clone(), request.clone(), sender.clone());
@@ -200,7 +237,7 @@ impl Network {
     }
 
     fn send_back(&self, from: NodeId, to: NodeId, response: Response, sender: Reply) {
-        let delays = self.delays();
+        let delays = self.send(from, to, response.as_ref().map_or(0, Bytes::len));
         sender.is_lost.fetch_or(delays.is_empty(), Ordering::Relaxed);
         for time in delays {
             let (network, response, sender) = (self.clone(), response.clone(), sender.clone());
@@ -237,6 +274,10 @@ struct End {
 }
 
 impl Rpc for End {
+    fn round_trip(&self, target: NodeId) -> Option<Duration> {
+        Some(self.network.round_trip(self.from, target))
+    }
+
     fn call(
         &self,
         target: NodeId,

@@ -44,20 +44,25 @@ impl Plan {
                 most: [millis(1), millis(6), millis(30)][random.index(3)],
                 rare: millis(400),
             },
-            tuning: Tuning { snapshot_every: random.between(10, 80), keep_behind: random.between(0, 20) },
+            tuning: Tuning {
+                snapshot_every: random.between(10, 80),
+                keep_behind: random.between(0, 20),
+                probes: false,
+            },
             skew: [0, 50, 5_000][random.index(3)],
         }
     }
 
-    /// The same plan without faults, on a reliable but slow network.
-    pub(crate) fn without_faults(self, round_trip: Duration) -> Self {
+    /// The plan of a cluster of `nodes` with the product's timing, on a reliable network.
+    pub(crate) fn without_faults(self, nodes: usize) -> Self {
         let disk = Duration::from_millis(1);
         Self {
+            nodes,
             late: 0,
             between_faults: None,
             loss: 0,
             duplicates: 0,
-            delay: (round_trip / 2, round_trip / 2),
+            tuning: Tuning { snapshot_every: 10_000, keep_behind: 1_000, probes: true },
             latency: Latency { least: disk, most: disk, rare: disk },
             ..self
         }

@@ -102,7 +102,7 @@ impl Process {
                 format: FORMAT,
                 addresses: addresses.clone(),
                 workers: 2,
-                zone: String::new(),
+                zone: self.network.zone(self.id).to_string(),
                 version: "simulated".to_owned(),
             };
             match node.register(registration).await {

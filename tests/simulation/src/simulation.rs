@@ -2,6 +2,7 @@
 
 mod archives;
 mod partitions;
+mod scale;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeId;
 use tempfile::TempDir;
 
+pub use self::scale::{Measurements, Rate, Scale};
 use crate::archive_clients::Workload;
 use crate::archives::{ArchiveCounts, Bucket};
 use crate::check::{Checks, ClusterView, Observation, Violation};
@@ -57,8 +59,8 @@ pub struct Settings {
     pub seed: u64,
     /// A bug to plant.
     pub bug: Option<Bug>,
-    /// If set, no faults are injected, and all messages have this round-trip time.
-    pub round_trip: Option<Duration>,
+    /// If set, measures a cluster of this shape, with one failure and no other faults.
+    pub scale: Option<Scale>,
     /// If set, runs this many rounds of partitions and no other faults. Nodes must agree soon after each round.
     pub partition_rounds: Option<u64>,
     /// Whether meetings move into archives, while clients write to them and erase people.
@@ -106,6 +108,8 @@ pub struct Report {
     /// The first violation of an invariant.
     pub violation: Option<Violation>,
     pub counts: Counts,
+    /// The results of a simulation with [`Settings::scale`].
+    pub measurements: Option<Measurements>,
     /// The trace, if it was requested.
     pub trace: Vec<String>,
 }
@@ -118,8 +122,8 @@ pub struct Report {
 pub fn simulate(settings: Settings) -> Report {
     plant(settings.bug);
     let mut simulation = Simulation::new(settings);
-    simulation.run();
-    let report = simulation.finish();
+    let measurements = simulation.run();
+    let report = simulation.finish(measurements);
     plant(None);
     report
 }
@@ -140,6 +144,7 @@ struct Simulation {
     seed: u64,
     plan: Plan,
     partition_rounds: Option<u64>,
+    scale: Option<Scale>,
     executor: Executor,
     handle: Handle,
     random: Random,
@@ -177,8 +182,8 @@ impl Simulation {
     fn new(settings: Settings) -> Self {
         let mut random = Random::new(settings.seed);
         let mut plan = Plan::draw(&mut random.fork());
-        if let Some(round_trip) = settings.round_trip {
-            plan = plan.without_faults(round_trip);
+        if let Some(scale) = settings.scale {
+            plan = plan.without_faults(scale.nodes);
         }
         if settings.partition_rounds.is_some() {
             plan.late = 0;
@@ -209,6 +214,7 @@ impl Simulation {
             seed: settings.seed,
             plan,
             partition_rounds: settings.partition_rounds,
+            scale: settings.scale,
             executor,
             handle,
             random,
@@ -233,8 +239,11 @@ impl Simulation {
         }
     }
 
-    fn run(&mut self) {
+    fn run(&mut self) -> Option<Measurements> {
         self.start_cluster();
+        if let Some(scale) = self.scale {
+            return self.measure(scale);
+        }
         match self.partition_rounds {
             Some(rounds) => self.run_partitions(rounds),
             None => self.run_faults(),
@@ -242,6 +251,7 @@ impl Simulation {
         if self.clients.bucket.is_some() {
             self.archive_everything();
         }
+        None
     }
 
     /// Injects faults of all kinds while clients send requests, and then lets the cluster recover.
@@ -304,6 +314,9 @@ impl Simulation {
         let disk = Disk::new(id, &folder, self.journal.clone(), self.random.fork(), self.plan.latency);
         let skew = i64::try_from(self.random.below(self.plan.skew + 1)).unwrap_or(0);
         self.disks.insert(id, disk.clone());
+        if self.scale.is_some_and(|scale| scale.has_zones) {
+            self.network.assign_zone(id);
+        }
         let slot = Slot {
             disk,
             process: 0,
@@ -467,6 +480,8 @@ impl Simulation {
                 self.check(&Observation::Followed { node, after, upto, events: events.as_deref() });
             }
             HistoryEvent::NotStarted { node, reason } => self.check(&Observation::Stopped { node, reason: &reason }),
+            // Clients declare nodes down at random if they know their epochs, which would look like false suspicions.
+            HistoryEvent::Registered { .. } if self.scale.is_some() => {}
             HistoryEvent::Registered { node, epoch } => self.commands.registered(node, epoch),
             HistoryEvent::Recovered { node } => drop(self.recovered.insert(node)),
             HistoryEvent::Fault(fault) => self.inject(fault),
@@ -699,7 +714,7 @@ impl Simulation {
         unrecovered
     }
 
-    fn finish(self) -> Report {
+    fn finish(self, measurements: Option<Measurements>) -> Report {
         let Self { seed, mut counts, trace, handle, executor, checks, reference_log, folder, network, .. } = self;
         counts.time = handle.now();
         counts.committed = reference_log.committed_entries().len() as u64;
@@ -711,7 +726,7 @@ impl Simulation {
         drop(executor);
         drop(folder);
         let (hash, trace) = trace.finish();
-        Report { seed, hash, violation: checks.violation, counts, trace }
+        Report { seed, hash, violation: checks.violation, counts, measurements, trace }
     }
 }
 

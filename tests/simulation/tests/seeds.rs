@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plenary_simulation::{Settings, simulate};
+use plenary_simulation::{Measurements, Scale, Settings, simulate};
 
 /// Enough seeds to inject each kind of fault many times.
 const SEEDS: u64 = 100;
@@ -51,12 +51,28 @@ fn the_same_seed_produces_an_identical_trace() {
 }
 
 #[test]
-fn high_latency_causes_no_elections() {
+fn distant_zones_keep_their_leader_and_survive_the_loss_of_any_zone() {
     crate::yield_to_others();
-    for seed in 0..5 {
-        let report = simulate(Settings { seed, round_trip: Some(Duration::from_millis(150)), ..Settings::default() });
-        assert!(report.violation.is_none(), "seed {seed}: {:?}", report.violation);
-        assert!(report.counts.committed > 10, "seed {seed} committed almost nothing");
-        assert_eq!(report.counts.leaders, 1, "seed {seed}: the first leader was replaced");
+    // The seed selects the zone that is lost.
+    for (seed, nodes) in [(0, 3), (1, 3), (2, 3), (0, 6), (1, 6), (2, 6)] {
+        let found = measure(seed, Scale { nodes, has_zones: true });
+        assert_ne!(found.leader_zone, 0, "leadership leaves the most remote zone: {found}");
+        assert!(found.detection < Duration::from_secs(4), "{found}");
     }
+}
+
+#[test]
+fn a_large_cluster_suspects_only_the_node_that_failed() {
+    crate::yield_to_others();
+    let found = measure(0, Scale { nodes: 16, has_zones: false });
+    assert!(found.detection < Duration::from_secs(1), "{found}");
+    assert!(found.idle_learner.messages < 40.0, "probes slow down in an idle cluster: {found}");
+}
+
+fn measure(seed: u64, scale: Scale) -> Measurements {
+    let report = simulate(Settings { seed, scale: Some(scale), ..Settings::default() });
+    assert!(report.violation.is_none(), "seed {seed}, {scale:?}: {:?}", report.violation);
+    let found = report.measurements.expect("the cluster has a leader");
+    assert_eq!((found.elections, found.false_suspicions, found.failed_writes), (0, 0, 0), "seed {seed}: {found}");
+    found
 }
