@@ -77,6 +77,18 @@ async fn a_prepared_session_never_starts_for_somebody_who_is_not_admitted() {
 }
 
 #[tokio::test]
+async fn a_join_is_not_proposed_if_its_prepared_session_was_just_evicted() {
+    let open = LiveServer::new().await;
+    let (meeting, _) = open.world.live().await;
+    let token = open.world.room_token(&meeting, "bob").await;
+    let mut bob = prepared(&open, &meeting).await;
+    // The events stay open, as they do until the worker has closed the session.
+    let _evicted = std::mem::take(&mut *open.world.media.sessions.lock());
+    assert_eq!(bob.ask(join(&meeting, &token)).await["code"], "NODE_FULL");
+    assert_eq!(open.connect().await.ask(join(&meeting, &token)).await["type"], "joined");
+}
+
+#[tokio::test]
 async fn a_session_without_a_token_does_not_become_a_standby() {
     let open = LiveServer::new().await;
     let (meeting, _) = open.world.live().await;

@@ -97,6 +97,10 @@ impl Media for FakeMedia {
         Ok(())
     }
 
+    fn reserve(&self, session: SessionId) -> Result<(), MediaError> {
+        if self.sessions.lock().contains_key(&session) { Ok(()) } else { Err(MediaError::Gone) }
+    }
+
     fn codecs(&self) -> Codecs {
         let names = |names: &[&str]| names.iter().map(ToString::to_string).collect();
         Codecs { audio: names(&["opus"]), video: names(&["VP8", "H264"]) }

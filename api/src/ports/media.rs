@@ -206,6 +206,12 @@ pub trait Media: Send + Sync + 'static {
     /// [`MediaError::Gone`] if the session does not exist, [`MediaError::Full`] if its worker is overloaded.
     fn command(&self, session: SessionId, command: MediaCommand) -> Result<(), MediaError>;
 
+    /// Counts a prepared session as active, so that it is not evicted while it waits for [`MediaCommand::Start`].
+    ///
+    /// # Errors
+    /// [`MediaError::Gone`] if the session was evicted already.
+    fn reserve(&self, session: SessionId) -> Result<(), MediaError>;
+
     /// The codecs that clients can send and receive.
     fn codecs(&self) -> Codecs;
 

@@ -195,6 +195,10 @@ impl Media for MediaAdapter {
         mailbox.control(message).map_err(|_| MediaError::Full)
     }
 
+    fn reserve(&self, session: SessionId) -> Result<(), MediaError> {
+        if self.placement.lock().reserve(session) { Ok(()) } else { Err(MediaError::Gone) }
+    }
+
     fn codecs(&self) -> Codecs {
         let (audio, video): (Vec<Codec>, Vec<Codec>) = Codec::ALL.into_iter().partition(|codec| codec.is_audio());
         let names = |codecs: Vec<Codec>| codecs.into_iter().map(|codec| codec.name().to_owned()).collect();

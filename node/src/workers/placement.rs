@@ -102,6 +102,13 @@ impl Placement {
         Some(surplus)
     }
 
+    /// Counts a prepared session as active, so that it can't be evicted. Returns false if the session is gone.
+    pub(super) fn reserve(&mut self, session: SessionId) -> bool {
+        let Some(place) = self.sessions.get(&session) else { return false };
+        self.prepared[usize::from(place.worker)].remove(&session);
+        true
+    }
+
     /// Activates a prepared session under a new id, for a participant in their room.
     pub(super) fn start(&mut self, prepared: SessionId, id: SessionId, participant: ParticipantId, room: RoomId) {
         self.change_room(prepared, room);
@@ -233,6 +240,20 @@ mod tests {
             placement.place(session(n), owner, meeting, room, LIMITS, true);
         }
         assert_eq!([2, 1].map(|most| placement.take_surplus(0, most)), [Some(session(2)), Some(session(1))]);
+    }
+
+    #[test]
+    fn a_reserved_preview_is_not_evicted() {
+        let mut placement = Placement::new(1);
+        let (participant, meeting, room) = room(1);
+        for n in [1, 2] {
+            placement.place(session(n), NOBODY, meeting, room, LIMITS, true);
+        }
+        assert!(placement.reserve(session(1)));
+        assert_eq!([0, 0].map(|most| placement.take_surplus(0, most)), [Some(session(2)), None]);
+        assert!(!placement.reserve(session(2)), "it was evicted");
+        placement.start(session(1), session(3), participant, room);
+        assert_eq!(placement.active_sessions(0), 1);
     }
 
     #[test]

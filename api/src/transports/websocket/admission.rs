@@ -258,7 +258,13 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         Some((prepared, events)) => {
             let handle = SessionHandle { worker: prepared.worker, events };
             // Media flows as soon as the session starts, so without a ticket the directory has to accept it first.
-            if has_ticket { (prepared.start(request).map(|()| handle), None) } else { (Ok(handle), Some(prepared)) }
+            if has_ticket {
+                (prepared.start(request).map(|()| handle), None)
+            } else {
+                // If the session was just evicted, the client joins on a new connection.
+                prepared.reserve().map_err(|_| node_full())?;
+                (Ok(handle), Some(prepared))
+            }
         }
         None => (app.media().open(request), None),
     };

@@ -98,6 +98,11 @@ impl PreparedSession {
         now.saturating_duration_since(self.renewed_at) > TIMEOUT
     }
 
+    /// Protects the session from eviction while the directory decides on its join.
+    pub(super) fn reserve(&self) -> Result<(), MediaError> {
+        self.app.media().reserve(self.id.ok_or(MediaError::Gone)?)
+    }
+
     /// Adds the session to its room under a new id, because session ids must increase and the participant may have had
     /// newer sessions since.
     pub(super) fn start(mut self, request: SessionRequest) -> Result<(), MediaError> {
