@@ -57,8 +57,8 @@ where
                 Output::Superseded => self.superseded_until = Some(now() + SUPERSEDED_TIMEOUT),
                 Output::Join { token, meeting, resume, redirect, e2ee } => {
                     let (app, address) = (self.app.clone(), self.address);
+                    self.media_setup.observe_join();
                     // If the client can't join with its prepared media session, that session is closed.
-                    self.media_setup.is_optional = false;
                     let prepared = self.prepared.take().zip(self.events.take());
                     let verified = verify(&app, &token, &meeting, resume).and_then(|mut entry| {
                         if app.clients.is_closed() {
