@@ -9,7 +9,7 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use plenary_api::balance::{Load, LoadLimits};
 use plenary_api::ports::media::{
-    Codecs, Media, MediaCommand, MediaError, MeetingStats, NOBODY, SessionHandle, SessionRequest, WorkerStatus,
+    Codecs, Media, MediaCommand, MediaError, MeetingStats, SessionHandle, SessionRequest, WorkerStatus,
 };
 use plenary_codec::packet::Codec;
 use plenary_directory::model::{MeetingId, NodeId, ParticipantId, RoomId, SessionId};
@@ -143,11 +143,7 @@ impl MediaAdapter {
 impl Media for MediaAdapter {
     fn open(&self, request: SessionRequest) -> Result<SessionHandle, MediaError> {
         let SessionRequest { session, participant, meeting, room, audience, is_prepared } = request;
-        let limits = match participant {
-            NOBODY => self.limits.for_previews(),
-            _ if audience || is_prepared => self.limits.for_audience(),
-            _ => self.limits,
-        };
+        let limits = self.limits.for_session(&request);
         let (events, receiver) = mpsc::channel(EVENTS_CAPACITY);
         let command = if is_prepared {
             Command::PrepareSession { session, participant, room, view_only: audience }

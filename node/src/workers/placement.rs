@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use plenary_api::ports::media::NOBODY;
+use plenary_api::ports::media::{NOBODY, SessionRequest};
 use plenary_directory::model::{MeetingId, ParticipantId, RoomId, SessionId};
 
 #[derive(Debug, Clone, Copy)]
@@ -15,6 +15,17 @@ pub(super) struct Limits {
 const AUDIENCE_RESERVE: u32 = 10;
 
 impl Limits {
+    /// The limits that apply to a new session.
+    pub(super) fn for_session(self, request: &SessionRequest) -> Self {
+        if request.participant == NOBODY {
+            self.for_previews()
+        } else if request.audience || request.is_prepared {
+            self.for_audience()
+        } else {
+            self
+        }
+    }
+
     /// The limits for audience and standby sessions.
     pub(super) const fn for_audience(self) -> Self {
         Self { per_worker: self.per_worker - self.per_worker / AUDIENCE_RESERVE, ..self }
@@ -230,6 +241,20 @@ mod tests {
         assert_eq!(place(&mut placement, 6, 6), None);
         placement.remove(session(0));
         assert_eq!(place(&mut placement, 6, 6), Some(0));
+    }
+
+    #[test]
+    fn previews_get_half_of_a_worker_and_leave_room_for_standby_sessions() {
+        let mut placement = Placement::new(1);
+        let (participant, meeting, room) = room(1);
+        let mut prepare = |n: u128, participant: ParticipantId| {
+            let session = session(n);
+            let request = SessionRequest { session, participant, meeting, room, audience: true, is_prepared: true };
+            let limits = Limits { per_shard: 10, per_worker: 10 }.for_session(&request);
+            placement.place(session, participant, meeting, room, limits, true)
+        };
+        assert_eq!((0..10).filter_map(|n| prepare(n, NOBODY)).count(), 5);
+        assert_eq!((10..20).filter_map(|n| prepare(n, participant)).count(), 4);
     }
 
     #[test]
