@@ -212,8 +212,10 @@ export class Connection {
       if (route !== undefined) await this.#start(access, route, ATTEMPT_TIMEOUT_MS, true);
       return route !== undefined;
     } catch (error) {
-      // The connection may have failed unnoticed during the preview.
-      if (this.#isIn('joining') && (error as Partial<PlenaryError>).code === 'CONNECTION_LOST') return false;
+      // The connection may have failed unnoticed during the preview, or the node may have just evicted its session.
+      const isEvicted = error instanceof SignalError && error.code === 'NODE_FULL' && error.body.to === undefined;
+      const isLost = isEvicted || (error as Partial<PlenaryError>).code === 'CONNECTION_LOST';
+      if (this.#isIn('joining') && isLost) return false;
       throw error;
     }
   }

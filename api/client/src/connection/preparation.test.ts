@@ -89,6 +89,18 @@ describe('a prepared join', () => {
     expect(requests()).toEqual(['1 offer join', '1 join offer']);
   });
 
+  it('uses a new connection if the node has just evicted the prepared one', async () => {
+    await meeting.prepare();
+    FakeSocket.slow = { 1: 'join' };
+    const joined = meeting.join({ name: 'Me' });
+    await vi.waitFor(() => expect(requests()).toEqual(['1 offer join']), 30_000);
+    Object.assign(FakeSocket, { slow: {}, refusal: 'NODE_FULL' });
+    FakeSocket.all[0]?.answer();
+    FakeSocket.refusal = undefined;
+    await joined;
+    expect(requests()).toEqual(['1 offer join', '1 join offer']);
+  });
+
   it('does not delay a join that comes first', async () => {
     FakeSocket.slow = { 1: 'prepare' };
     await Promise.all([meeting.prepare(), meeting.join({ name: 'Me' })]);
