@@ -229,7 +229,8 @@ export class Meeting extends Emitter<MeetingEvents> {
 
   /**
    * Connects to the nearest node in advance, so that `join` takes only two round trips. Call it when a preview opens.
-   * Nobody sees us, and nothing is sent or received. It never fails, and has no effect in an encrypted call.
+   * Nobody sees us, and nothing is sent or received. It never fails, gives up after 10 seconds, and has no effect in
+   * an encrypted call.
    */
   async prepare({ audience = false }: Pick<JoinOptions, 'audience'> = {}): Promise<void> {
     if (this.#encryption === undefined && ['idle', 'ended'].includes(this.phase))

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Meeting } from '../meeting';
 import { FakePeerConnection } from '../testing/fake-peer-connection';
 import { FakeSocket } from '../testing/fake-socket';
+import { ATTEMPT_TIMEOUT_MS } from './backoff';
 
 let meeting: Meeting;
 /** The responses to the next requests to join. */
@@ -99,6 +100,24 @@ describe('a prepared join', () => {
     FakeSocket.refusal = undefined;
     await joined;
     expect(requests()).toEqual(['1 offer join', '1 join offer']);
+  });
+
+  it.each(['prepare', 'offer'] as const)('gives up if the node never replies to `%s`', async (type) => {
+    vi.useFakeTimers();
+    FakeSocket.slow = { 1: type };
+    const settled = vi.fn();
+    void meeting.prepare().then(settled);
+    await vi.advanceTimersByTimeAsync(ATTEMPT_TIMEOUT_MS);
+    expect(settled).toHaveBeenCalled();
+    expect(FakeSocket.all.map(({ isClosed }) => isClosed)).toEqual([true]);
+  });
+
+  it('does not give up once it is ready', async () => {
+    vi.useFakeTimers();
+    await meeting.prepare();
+    await vi.advanceTimersByTimeAsync(2 * ATTEMPT_TIMEOUT_MS);
+    await meeting.join({ name: 'Me' });
+    expect(requests()).toEqual(['1 offer join']);
   });
 
   it('does not delay a join that comes first', async () => {

@@ -1,6 +1,7 @@
 // Connects signalling and media while the user looks at the preview, so that the join only has to be admitted.
 import type { StandbyNode } from '../protocol/messages';
 import type { MeetingAccess } from '../rest/api';
+import { ATTEMPT_TIMEOUT_MS } from './backoff';
 import type { Dialer } from './dialer';
 import { hasTurnServer } from './session';
 import { serverOf, type Route } from './standby';
@@ -28,17 +29,18 @@ export class Preparation {
     private readonly dialer: Dialer,
   ) {}
 
-  /** Resolves when the node has answered the offer, or has refused. */
+  /** Resolves when the node has answered the offer, has refused, or has taken too long. */
   async start(audience: boolean, workers: Promise<void> | undefined): Promise<void> {
     if (this.#routes.length > 0) return;
     // Promises of a closed RTCPeerConnection never settle.
     const closed = new Promise<void>((resolve) => (this.#onClosed = resolve));
+    const timer = setTimeout(() => this.close(), ATTEMPT_TIMEOUT_MS);
     let route: Route | undefined;
     try {
       route = this.#connect(this.home);
       const { other_zones: others } = await route.signaling.request({ type: 'prepare', meeting: this.meeting });
       if (others.length > 0) route = await this.#chooseNearest(route, others);
-      await workers;
+      await Promise.race([workers, closed]);
       if (!this.#routes.includes(route)) return;
       const chosen = route;
       const prepared = this.dialer.connectMedia(route, [], !audience, () => this.#drop(chosen));
@@ -48,6 +50,8 @@ export class Preparation {
     } catch {
       // The join makes its own connection, and reports what is wrong.
       if (route !== undefined) this.#drop(route);
+    } finally {
+      clearTimeout(timer);
     }
   }
 
