@@ -39,6 +39,8 @@ export class Connection {
   access: MeetingAccess | undefined;
   readonly preparation: Preparation;
   #request: JoinRequest | undefined;
+  /** Increases when a join starts or is cancelled, so that an earlier join's late results can be ignored. */
+  #generation = 0;
   /** The session that is being started. */
   #starting: Session | undefined;
   #startTimer: ReturnType<typeof setTimeout> | undefined;
@@ -83,13 +85,14 @@ export class Connection {
 
   /** Throws a `PlenaryError` when joining fails. */
   async join(request: JoinRequest): Promise<void> {
+    const generation = ++this.#generation;
     this.#request = { ...request, key: uniqueKey() };
     this.waiting = undefined;
     this.#last.forget();
     this.access = undefined;
     this.#setPhase('joining');
     if (!(await this.options.startWorkers())) return;
-    for (let attempt = 0; this.#isIn('joining'); attempt++) {
+    for (let attempt = 0; this.#isIn('joining') && generation === this.#generation; attempt++) {
       // Reusing an earlier attempt's credentials keeps our position in the waiting room.
       const { access } = this;
       const waiting = this.waiting as Waiting | undefined; // TypeScript ignores that it can change during an `await`.
@@ -99,6 +102,7 @@ export class Connection {
       try {
         return await this.#startFirst(server);
       } catch (error) {
+        if (generation !== this.#generation) return;
         const { code = '', message } = error as Partial<PlenaryError>;
         // The server had accepted the join already: reconnect if the failure is temporary.
         if (this.#isIn('live')) {
@@ -127,6 +131,7 @@ export class Connection {
 
   /** Cancels a join, or ends the call immediately without telling the server. */
   dispose(): void {
+    this.#generation++;
     this.waiting = undefined;
     this.#setPhase('idle');
     this.#close();
@@ -163,7 +168,10 @@ export class Connection {
 
   async #fetchAccess(): Promise<MeetingAccess> {
     if (this.#request === undefined) throw new PlenaryError('NOT_JOINED', 'join the meeting first');
-    this.access = await this.api.join(this.options.meeting, this.#request);
+    const [generation, access] = [this.#generation, await this.api.join(this.options.meeting, this.#request)];
+    // The caller was cancelled, and drops the credentials.
+    if (generation !== this.#generation) return access;
+    this.access = access;
     // After a long interruption, we have to join again.
     this.#request = { ...this.#request, rejoinToken: this.access.rejoinToken };
     this.events.accessRenewed(this.access);

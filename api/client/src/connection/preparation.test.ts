@@ -2,12 +2,12 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { Meeting } from '../meeting';
 import { FakePeerConnection } from '../testing/fake-peer-connection';
-import { FakeSocket } from '../testing/fake-socket';
+import { FakeSocket, joins } from '../testing/fake-socket';
 import { ATTEMPT_TIMEOUT_MS } from './backoff';
 
 let meeting: Meeting;
 /** The responses to the next requests to join. */
-let responses: Response[];
+let responses: (Response | Promise<Response>)[];
 
 const granted = (more = {}): Response =>
   Response.json({ data: { access_token: 'token', participant_id: 'me', ...more } });
@@ -146,5 +146,45 @@ describe('a prepared join', () => {
     expect(FakeSocket.all.filter(({ isClosed }) => !isClosed)).toHaveLength(1);
     await meeting.join({ name: 'Me' });
     expect(requests()).toEqual([expected]);
+  });
+});
+
+describe.each([true, false])('a join that is cancelled during its REST request (prepared: %s)', (isPrepared) => {
+  const late = (): Response => granted({ access_token: 'late', rejoin_token: 'late' });
+  const refused = (): Response => Response.json({ code: 'MEETING_LOCKED' }, { status: 403 });
+
+  /** Starts a join and cancels it. Returns a function that delivers the response. */
+  async function cancelJoin(): Promise<(response: Response) => Promise<void>> {
+    vi.useFakeTimers();
+    if (isPrepared) await meeting.prepare();
+    let respond: (response: Response) => void;
+    responses.push(new Promise((resolve) => (respond = resolve)));
+    const joined = meeting.join({ name: 'Old' });
+    await vi.waitFor(() => expect(responses).toEqual([]), 30_000);
+    meeting.dispose();
+    return async (response) => {
+      respond(response);
+      await joined;
+      await vi.advanceTimersByTimeAsync(0);
+    };
+  }
+
+  it('neither joins nor keeps the credentials', async () => {
+    const respond = await cancelJoin();
+    await respond(late());
+    expect([meeting.phase, meeting.rejoinToken, joins()]).toEqual(['idle', undefined, []]);
+  });
+
+  it.each([late, refused])('does not disturb the next join with the response %o', async (response) => {
+    const respond = await cancelJoin();
+    responses.push(granted({ rejoin_token: 'new' }));
+    FakeSocket.slow = { 1: 'join' };
+    const joined = meeting.join({ name: 'New' });
+    await vi.waitFor(() => expect(joins()).toHaveLength(1), 30_000);
+    await respond(response());
+    expect([meeting.phase, meeting.rejoinToken]).toEqual(['joining', 'new']);
+    FakeSocket.all.at(-1)?.answer();
+    await joined;
+    expect([meeting.phase, joins().length]).toEqual(['live', 1]);
   });
 });
