@@ -47,3 +47,11 @@ it('treats an empty slot as hidden', () => {
   slots.update([slot(ADA, true)]);
   expect(paints).toBe(1);
 });
+
+it('waits for the screen only if the slot may have shown a video', () => {
+  const waits: number[] = [];
+  const slots = new HiddenSlots((frames) => Promise.resolve(void waits.push(frames)));
+  for (const shown of [null, ADA, null]) slots.update([slot(shown, false)]);
+  slots.update([{ ...slot(ADA, true), key: '2/4' }]);
+  expect(waits).toEqual([1, 3, 3]);
+});

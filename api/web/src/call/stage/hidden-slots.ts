@@ -10,15 +10,20 @@ const FRAMES_TO_SCREEN = 3;
 export class HiddenSlots {
   /** For each hidden slot, a promise that resolves once the slot has actually disappeared from the screen. */
   readonly #hidden = new Map<string, Promise<void>>();
+  /** The slots of the previous update. */
+  #known = new Set<string>();
 
-  constructor(private readonly painted: () => Promise<void> = nextPaint) {}
+  constructor(private readonly painted: (frames: number) => Promise<void> = nextPaint) {}
 
   /** Call this when the page renders new `slots`. */
   update(slots: readonly ReceivedSlot[]): void {
     for (const { key, shown, frozen } of slots) {
+      // A new, empty slot has no video to hide. It only needs its element, or else its first frame would be lost.
+      const frames = shown === null && !this.#known.has(key) ? 1 : FRAMES_TO_SCREEN;
       if (shown !== null && !frozen) this.#hidden.delete(key);
-      else if (!this.#hidden.has(key)) this.#hidden.set(key, this.painted());
+      else if (!this.#hidden.has(key)) this.#hidden.set(key, this.painted(frames));
     }
+    this.#known = new Set(slots.map(({ key }) => key));
   }
 
   /** Resolves when the slot's video element is no longer visible. */
@@ -27,8 +32,8 @@ export class HiddenSlots {
   }
 }
 
-/** Resolves when the current state of the page is on the screen, or the page is in the background. */
-function nextPaint(): Promise<void> {
+/** Resolves after this many animation frames, or when the page is in the background. */
+function nextPaint(frames: number): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       document.removeEventListener('visibilitychange', checkVisibility);
@@ -38,9 +43,11 @@ function nextPaint(): Promise<void> {
     const checkVisibility = (): void => {
       if (document.visibilityState === 'hidden') done();
     };
-    const wait = (frames: number): void => void requestAnimationFrame(() => (frames === 1 ? done() : wait(frames - 1)));
+    // The first frame's callback can overtake the tasks that start a new element's player, so let those run.
+    const finish = frames === 1 ? (): void => void setTimeout(done) : done;
+    const wait = (left: number): void => void requestAnimationFrame(() => (left === 1 ? finish() : wait(left - 1)));
     document.addEventListener('visibilitychange', checkVisibility);
-    wait(FRAMES_TO_SCREEN);
+    wait(frames);
     checkVisibility();
   });
 }
