@@ -45,8 +45,10 @@
   let loaded = $state.raw<{ call: Call; CallView: typeof CallPage } | undefined>();
   let failedToLoad = $state(false);
   const call = $derived(loaded?.call);
-  const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch }) => {
+  const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch, warmUp }) => {
     prefetch();
+    // In a later task, so that the preview can start to connect first.
+    setTimeout(warmUp);
     const call = new Call(linkTo(location.origin, meeting), devices, encryption, api, { warmStandby });
     installDebug(call);
     loaded = { call, CallView };
