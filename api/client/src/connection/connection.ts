@@ -25,7 +25,7 @@ import { Handover } from './handover';
 import type { ConnectionEvents, ConnectionOptions, Phase } from './interface';
 import { LastSession } from './last-session';
 import { connectAhead } from './planned-move';
-import { Preparation } from './preparation';
+import { needsNewConnection, Preparation } from './preparation';
 import type { PreparedPeer } from './prepared-peer';
 import { Session, type SessionEvents } from './session';
 import { isForwarded, serverOf, serversOf, Standby, type Move, type Route } from './standby';
@@ -190,12 +190,8 @@ export class Connection {
     try {
       if (await this.#startPrepared()) return;
       // Reuse the credentials, so that an admitted user doesn't have to wait again.
-      return await this.#start(
-        this.access ?? this.#fetchAccess(),
-        this.#dialer.route(server),
-        ATTEMPT_TIMEOUT_MS,
-        true,
-      );
+      const access = this.access ?? this.#fetchAccess();
+      return await this.#start(access, this.#dialer.route(server), ATTEMPT_TIMEOUT_MS, true);
     } catch (error) {
       const to = error instanceof SignalError ? error.body.to : undefined;
       const { access } = this;
@@ -213,17 +209,14 @@ export class Connection {
   async #startPrepared(): Promise<boolean> {
     if (!this.preparation.finish(this.options.encryption() !== undefined)) return false;
     // The preparation survives a refused request, such as one with the wrong password.
-    const [key, access] = [this.#request?.key, await this.#fetchAccess()];
-    if (!this.#isIn('joining') || this.#request?.key !== key) return true;
+    const [generation, access] = [this.#generation, await this.#fetchAccess()];
+    if (!this.#isIn('joining') || generation !== this.#generation) return true;
     const route = this.preparation.take(access, this.#isViewer());
     try {
       if (route !== undefined) await this.#start(access, route, ATTEMPT_TIMEOUT_MS, true);
       return route !== undefined;
     } catch (error) {
-      // The connection may have failed unnoticed during the preview, or the node may have just evicted its session.
-      const isEvicted = error instanceof SignalError && error.code === 'NODE_FULL' && error.body.to === undefined;
-      const isLost = isEvicted || (error as Partial<PlenaryError>).code === 'CONNECTION_LOST';
-      if (this.#isIn('joining') && isLost) return false;
+      if (generation === this.#generation && this.#isIn('joining') && needsNewConnection(error)) return false;
       throw error;
     }
   }
@@ -318,12 +311,8 @@ export class Connection {
       received: () => this.received.update(),
       sourceChange: (mid, csrc, rtpTimestamp, admit) => {
         const { reception } = session();
-        if (reception !== undefined)
-          this.received.sourceChanged(
-            reception,
-            { mid, csrc, rtpTimestamp, participants: this.options.participants() },
-            admit,
-          );
+        const change = { mid, csrc, rtpTimestamp, participants: this.options.participants() };
+        if (reception !== undefined) this.received.sourceChanged(reception, change, admit);
       },
       published: ifCurrent((tracks) => this.events.published(tracks)),
       accessRenewed: ifCurrent((access) => {

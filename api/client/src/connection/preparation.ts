@@ -1,4 +1,5 @@
 // Connects signalling and media while the user looks at the preview, so that the join only has to be admitted.
+import { SignalError, type PlenaryError } from '../errors';
 import type { StandbyNode } from '../protocol/messages';
 import type { MeetingAccess } from '../rest/api';
 import { ATTEMPT_TIMEOUT_MS } from './backoff';
@@ -112,6 +113,12 @@ export class Preparation {
     this.nearest = best === home ? undefined : best.server;
     return best;
   }
+}
+
+/** Whether a join failed because its prepared connection was lost unnoticed, or its session was just evicted. */
+export function needsNewConnection(error: unknown): boolean {
+  const isEvicted = error instanceof SignalError && error.code === 'NODE_FULL' && error.body.to === undefined;
+  return isEvicted || (error as Partial<PlenaryError>).code === 'CONNECTION_LOST';
 }
 
 async function roundTripMs({ signaling }: Route): Promise<number> {
