@@ -108,16 +108,17 @@ async fn serve(node: Arc<RaftNode>, bucket: Option<Bucket>, request: Request) ->
     read.map_or(Outcome::Unknown, Outcome::State)
 }
 
+/// Whether a command joins a meeting that is full. The REST API checks this before proposing. The check may be outdated;
+/// only `apply` guarantees the limit.
+pub(crate) fn exceeds_limit(node: &RaftNode, command: &plenary_directory::state::Command) -> bool {
+    let plenary_directory::state::Command::OpenSession { meeting, .. } = command else { return false };
+    let state = node.read_local();
+    state.meeting(*meeting).is_some_and(|record| state.connected_count(*meeting) >= record.max_participants)
+}
+
 async fn write(node: &RaftNode, bucket: Option<Bucket>, command: plenary_directory::state::Command) -> Outcome {
-    if let plenary_directory::state::Command::OpenSession { meeting, .. } = &command {
-        // Like the REST API, checks the limit before proposing. This check may be outdated; only `apply` guarantees the
-        // limit.
-        let state = node.read_local();
-        let full =
-            state.meeting(*meeting).is_some_and(|record| state.connected_count(*meeting) >= record.max_participants);
-        if full {
-            return Outcome::Unknown;
-        }
+    if exceeds_limit(node, &command) {
+        return Outcome::Unknown;
     }
     let result = match bucket {
         Some(bucket) => archiver::propose(node, &bucket, command).await,

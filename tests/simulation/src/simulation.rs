@@ -242,7 +242,7 @@ impl Simulation {
     fn run(&mut self) -> Option<Measurements> {
         self.start_cluster();
         if let Some(scale) = self.scale {
-            return self.measure(scale);
+            return Some(self.measure(scale));
         }
         match self.partition_rounds {
             Some(rounds) => self.run_partitions(rounds),

@@ -11,7 +11,7 @@ use plenary_directory::model::NodeId;
 use plenary_directory::state::{Command, Proposal};
 
 use super::{RECOVERY_TIMEOUT, Simulation};
-use crate::client::{CLIENTS, Clients};
+use crate::client::{CLIENTS, Clients, exceeds_limit};
 use crate::history::Request;
 use crate::network::Traffic;
 
@@ -62,11 +62,10 @@ pub struct Measurements {
 }
 
 impl Simulation {
-    /// Returns `None` if the cluster has no leader.
-    pub(super) fn measure(&mut self, scale: Scale) -> Option<Measurements> {
+    pub(super) fn measure(&mut self, scale: Scale) -> Measurements {
         self.wait(if scale.has_zones { SETTLE_ZONES } else { SETTLE });
-        let (leader, leaders) = (self.leader()?, self.counts.leaders);
-        let voters = self.network.host(leader)?.node.status().voters;
+        let (leader, leaders) = (self.leader().expect("a cluster without faults has a leader"), self.counts.leaders);
+        let voters = self.network.host(leader).expect("the leader runs").node.status().voters;
         self.network.take_traffic();
         self.wait(PHASE);
         let idle = self.network.take_traffic();
@@ -85,7 +84,7 @@ impl Simulation {
         let detection = self.handle.now() - crashed_at;
         self.wait(PHASE);
         self.heal(RECOVERY_TIMEOUT);
-        Some(Measurements {
+        Measurements {
             leader_zone: self.network.zone(leader),
             idle_leader: idle(&|id| id == leader),
             idle_voter: idle(&|id| id != leader && voters.contains(&id)),
@@ -95,7 +94,7 @@ impl Simulation {
             failed_writes,
             false_suspicions: self.declared_down().filter(|id| !failed.contains(id)).count(),
             detection,
-        })
+        }
     }
 
     fn wait(&mut self, time: Duration) {
@@ -122,6 +121,9 @@ async fn write(clients: Clients, mut random: Random) {
     while !clients.stopped.load(Ordering::Relaxed) {
         if let Some((node, host)) = random.pick(&clients.network.servers()) {
             let command = clients.commands.random_command(&mut random, *node, host.node.epoch());
+            if exceeds_limit(&host.node, &command) {
+                continue;
+            }
             let (client, node) = (clients.clone(), *node);
             drop(clients.handle.spawn(async move { client.request(node, Request::Write(Box::new(command))).await }));
         }
