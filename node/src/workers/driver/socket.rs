@@ -62,9 +62,9 @@ impl BoundSocket {
     /// Receives one batch and passes each datagram to `take`. Returns whether the batch was full, in which case more
     /// may be waiting.
     pub(super) fn receive(&self, buffers: &mut ReceiveBuffers, mut take: impl FnMut(SocketAddr, &[u8])) -> bool {
-        let mut slices: Vec<IoSliceMut<'_>> = buffers.bytes.chunks_mut(buffers.each).map(IoSliceMut::new).collect();
+        let mut chunks = buffers.bytes.chunks_mut(buffers.each);
+        let mut slices: [_; BATCH_SIZE] = std::array::from_fn(|_| IoSliceMut::new(chunks.next().unwrap_or_default()));
         let received = self.state.recv(UdpSockRef::from(&self.socket), &mut slices, &mut buffers.meta);
-        drop(slices);
         // An error is either `WouldBlock` or an ICMP error for one datagram. Either way, there is no data.
         let Ok(count) = received else { return false };
         for (meta, buffer) in buffers.meta.iter().take(count).zip(buffers.bytes.chunks(buffers.each)) {

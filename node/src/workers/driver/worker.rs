@@ -51,6 +51,10 @@ const FENCE_INTERVAL: Duration = Duration::from_millis(5);
 /// The longest that a worker sleeps, which is also how often the gauges are updated.
 const MAX_WAIT: Duration = Duration::from_secs(1);
 
+/// How late a timer may run. Timers are for feedback and retries, not for forwarding. With this slack they mostly run in
+/// a turn that a packet starts, which saves a wake-up: a tenth of the CPU time in small rooms.
+const TIMER_SLACK: Duration = Duration::from_millis(4);
+
 /// The load of a worker, for placing sessions and for health reports.
 #[derive(Debug, Default)]
 pub struct WorkerGauges {
@@ -162,9 +166,11 @@ impl Worker {
             }
         }
         while !self.stopping {
-            self.wait();
+            let has_messages = self.wait();
             let woken = clock();
-            self.messages();
+            if has_messages {
+                self.messages();
+            }
             if !self.parts.fence.is_closed() {
                 self.sockets();
             }
@@ -184,13 +190,13 @@ impl Worker {
         }
     }
 
-    /// Waits for a datagram, a message or the next timeout.
-    fn wait(&mut self) {
+    /// Waits for a datagram, a message or the next timeout. Returns whether there are messages.
+    fn wait(&mut self) -> bool {
         let now = clock();
         let most = if self.sessions.is_empty() { MAX_WAIT } else { MAX_WAIT_WITH_CLIENTS };
         let timer = self.parts.sfu.poll_timeout().map_or(most, |(at, reason)| {
             tracing::trace!(?reason, "next timeout");
-            at.saturating_duration_since(now).min(most)
+            (at + TIMER_SLACK).saturating_duration_since(now).min(most)
         });
         let mut until = if self.deferred.is_empty() { timer } else { Duration::ZERO };
         let mut fds: Vec<PollFd<'_>> = Vec::with_capacity(self.parts.sockets.len() + 1);
@@ -208,6 +214,7 @@ impl Worker {
         self.readable.clear();
         self.readable.extend(fds[..inbox].iter().map(|fd| !fd.revents().is_empty()));
         self.parts.fence.check(now + until, clock());
+        !fds[inbox].revents().is_empty()
     }
 
     fn messages(&mut self) {
