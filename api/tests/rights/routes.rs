@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory as _;
@@ -34,18 +33,18 @@ fn pages(folder: &Path) -> Vec<String> {
     actual
 }
 
-/// A server whose clock shows `millis`.
-fn world_at(millis: Arc<AtomicI64>) -> World {
-    let mut world = World::new();
-    world.services.clock = Clock::from_fn(move || Timestamp::from_millis(millis.load(Ordering::Relaxed)));
+/// A server whose clock shows `stopped_at` while that is set.
+fn with_stoppable_clock(stopped_at: Arc<Mutex<Option<Timestamp>>>) -> World {
+    let (mut world, system) = (World::new(), Clock::system());
+    world.services.clock = Clock::from_fn(move || stopped_at.lock().unwrap().unwrap_or_else(|| system.now()));
     world.router = world.server().router();
     world
 }
 
 pub(crate) async fn actual() -> Table {
     // Responses contain credentials that expire, so the clock stands still between the two requests that are compared.
-    let time = Arc::new(AtomicI64::new(Clock::system().now().millis()));
-    let world = world_at(Arc::clone(&time));
+    let stopped_at = Arc::new(Mutex::new(None));
+    let world = with_stoppable_clock(Arc::clone(&stopped_at));
     let described = world.ask("GET", "/openapi.json", None, None).await.json();
     let paths = described["paths"].as_object().unwrap().iter();
     let operations = paths.flat_map(|(path, methods)| methods.as_object().unwrap().keys().map(move |one| (one, path)));
@@ -60,7 +59,7 @@ pub(crate) async fn actual() -> Table {
             for (who, setting) in CALLERS {
                 let (scene, target) = stages.enter(&world, &method, &path, setting, phase).await;
                 let resident = world.directory.read_local();
-                time.store(Clock::system().now().millis(), Ordering::Relaxed);
+                *stopped_at.lock().unwrap() = Some(Clock::system().now());
                 let answer = send(&world, scene, &target, &method, &path, who).await;
                 cells.push(outcome(&answer));
                 // Pages and probes don't read meetings.
@@ -74,6 +73,7 @@ pub(crate) async fn actual() -> Table {
                             .insert(format!("{method} {path}"), format!("{who}: {}\n{}", answer.text, again.text));
                     }
                 }
+                *stopped_at.lock().unwrap() = None;
             }
         }
         stages.with_target.clear();
