@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
-use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use futures_util::FutureExt;
+use futures_util::future::{join_all, try_join_all};
 use plenary_cluster::raft::RaftNode;
 use plenary_cluster::simulation::sleep;
 use plenary_directory::directory::{Directory, ProposeError, Written};
@@ -85,5 +85,9 @@ async fn restore(node: &RaftNode, bucket: &Bucket, meeting: MeetingId) -> Result
         |(number, bytes): (u32, &[u8])| ArchiveCommand::Restore { meeting, sealed, number, bytes: bytes.into() };
     let chunks: Vec<ArchiveCommand> = (0..).zip(bytes.chunks(CHUNK_BYTES)).map(chunk).collect();
     let propose = |chunk| node.propose(None, Command::Archive(chunk)).map(|written| written.map(drop));
-    stream::iter(chunks).map(Ok).try_for_each_concurrent(CHUNKS_IN_FLIGHT, propose).await
+    // A stream would poll the proposals in the order of their wake-ups, which tokio's channels choose at random.
+    for some in chunks.chunks(CHUNKS_IN_FLIGHT) {
+        try_join_all(some.iter().cloned().map(propose)).await?;
+    }
+    Ok(())
 }
