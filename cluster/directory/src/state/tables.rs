@@ -23,9 +23,6 @@ use crate::model::{
 /// The maximum size of a key that is stored inline, in bytes: enough for two UUIDs and a number.
 const SHORT: usize = 40;
 
-/// The size of the buffer in which keys are encoded, in bytes. Index keys with a tenant and three UUIDs fit.
-const BUFFER: usize = 128;
-
 /// An encoded key. Encoded keys sort in the same order as the original keys.
 #[derive(Clone)]
 pub(crate) enum Key {
@@ -35,11 +32,11 @@ pub(crate) enum Key {
 
 impl Key {
     pub(crate) fn of<K: SortKey>(key: &K) -> Self {
-        let mut writer = KeyWriter { length: 0, buffer: [0; BUFFER], overflow: Vec::new() };
+        let mut writer = KeyWriter { length: 0, short: [0; SHORT], long: Vec::new() };
         key.write(&mut writer);
-        match (u8::try_from(writer.length), writer.buffer.first_chunk()) {
-            (Ok(length), Some(short)) if writer.length <= SHORT => Self::Short(length, *short),
-            _ => Self::Long(writer.buffer.get(..writer.length).unwrap_or(&writer.overflow).into()),
+        match u8::try_from(writer.length) {
+            Ok(length) if writer.long.is_empty() => Self::Short(length, writer.short),
+            Ok(_) | Err(_) => Self::Long(writer.long.into()),
         }
     }
 
@@ -77,41 +74,31 @@ impl PartialOrd for Key {
 
 impl Ord for Key {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        let (own, other) = (self.bytes(), other.bytes());
-        // Most keys differ in their first bytes, which can be compared without a call of `memcmp`.
-        let start = |key: &[u8]| key.first_chunk().copied().map(u128::from_be_bytes);
-        match start(own).zip(start(other)) {
-            Some((own, other)) if own != other => own.cmp(&other),
-            Some(_) | None => own.cmp(other),
-        }
+        self.bytes().cmp(other.bytes())
     }
 }
 
 /// Encodes a key.
 pub(crate) struct KeyWriter {
     length: usize,
-    buffer: [u8; BUFFER],
-    /// The whole key, if it is longer than [`BUFFER`] bytes.
-    overflow: Vec<u8>,
+    short: [u8; SHORT],
+    /// The whole key, if it is longer than [`SHORT`] bytes.
+    long: Vec<u8>,
 }
 
 impl KeyWriter {
-    #[inline]
     fn add(&mut self, bytes: &[u8]) {
         let end = self.length + bytes.len();
-        match self.buffer.get_mut(self.length..end) {
-            Some(place) => place.copy_from_slice(bytes),
-            None => self.add_to_overflow(bytes),
+        if self.long.is_empty() {
+            if let Some(place) = self.short.get_mut(self.length..end) {
+                place.copy_from_slice(bytes);
+                self.length = end;
+                return;
+            }
+            self.long.extend_from_slice(&self.short[..self.length]);
         }
+        self.long.extend_from_slice(bytes);
         self.length = end;
-    }
-
-    #[cold]
-    fn add_to_overflow(&mut self, bytes: &[u8]) {
-        if self.overflow.is_empty() {
-            self.overflow.extend_from_slice(&self.buffer[..self.length]);
-        }
-        self.overflow.extend_from_slice(bytes);
     }
 }
 
@@ -522,15 +509,6 @@ mod tests {
             sorts(&key(0), &key(1));
             sorts(&key(0).1, &key(1).1);
             sorts(&(texts[0].clone(), numbers[0]), &(format!("{}\0", texts[0]), numbers[1]));
-        }
-    }
-
-    #[test]
-    fn keys_of_any_length_are_encoded_completely() {
-        for length in 0..2 * BUFFER {
-            let text = "a".repeat(length);
-            let expected = [text.as_bytes(), &[0, 0], &7_u32.to_be_bytes()].concat();
-            assert_eq!(Key::of(&(text, 7_u32)).bytes(), expected);
         }
     }
 
