@@ -317,6 +317,9 @@ mod tests {
         let (mut slower, mut bob) = (Scene::new(200), testing::Speaker::new());
         slower.hear(1, &mut bob, 6_000, LOUD);
         assert!(slower.done.len() >= 2 && slower.computed <= Duration::from_secs(3), "{:?}", slower.computed);
+        // The second draft begins after 2.8 s and takes 0.96 s. The third is due after 4.2 s, but waits as long again.
+        slower.hear(1, &mut bob, 500, LOUD);
+        assert!(slower.done[2].phrase.end().duration_since(start()) >= Duration::from_millis(4_600));
     }
 
     #[test]

@@ -367,7 +367,8 @@ mod tests {
         assert!(is_pausing);
         hear(400, QUIET);
         let complete = phrases.poll_phrase().unwrap();
-        assert_eq!(complete.packets.len(), before.unwrap().packets.len());
+        let sequences = |phrase: &Phrase| phrase.packets.iter().map(|packet| packet.sequence).collect::<Vec<_>>();
+        assert_eq!(sequences(&complete), sequences(&before.unwrap()));
         assert!(!phrases.is_pausing());
     }
 

@@ -234,7 +234,7 @@ impl Recognizer {
         }
         match judge(&self.vocabulary.text(&found.tokens), found.log_probability, silence) {
             Verdict::Plausible | Verdict::Uncertain => {}
-            Verdict::Wrong | Verdict::Silence => found.tokens.clear(),
+            Verdict::Wrong | Verdict::Silence => found.tokens.truncate(drafts.agreement.agreed().len()),
         }
         let lines = [drafts.settled.clone(), self.lines(&found.tokens, start, phrase.end(), &language)].concat();
         let settled = drafts.agreement.handle_draft(&found.tokens, self.special.first_time(), self.time(samples.len()));

@@ -19,20 +19,21 @@ const NEAR_END: u32 = 15;
 pub(crate) struct Hypothesis {
     /// The text and timestamp tokens, without the special tokens around them.
     pub(crate) tokens: Vec<u32>,
-    /// The average log probability of the tokens. Those of a prefix count as certain.
+    /// The average log probability of the decoded tokens. A prefix would hide that they are invented.
     pub(crate) log_probability: f32,
     /// Whether decoding was stopped before the model ended the text.
     pub(crate) is_cut_off: bool,
-    /// The log probability of each decoded token.
+    /// The log probability of each token after the prefix.
     chances: Vec<f32>,
 }
 
 impl Hypothesis {
     /// Keeps the first tokens, and rates only those: the model is very sure of a repetition, even in noise.
     pub(crate) fn truncate(&mut self, count: usize) {
+        let removed = self.tokens.len().saturating_sub(count);
         self.tokens.truncate(count);
-        self.chances.truncate(count);
-        self.log_probability = self.chances.iter().sum::<f32>() / count.max(1) as f32;
+        self.chances.truncate(self.chances.len().saturating_sub(removed));
+        self.log_probability = self.chances.iter().sum::<f32>() / self.chances.len().max(1) as f32;
     }
 }
 
@@ -46,13 +47,13 @@ pub(crate) fn search(
     end: u32,
     is_endless: impl Fn(&[u32]) -> bool,
 ) -> Result<Hypothesis> {
-    let mut found = Hypothesis { tokens: prefix.to_vec(), chances: vec![0.0; prefix.len()], ..Hypothesis::default() };
+    let mut found = Hypothesis { tokens: prefix.to_vec(), ..Hypothesis::default() };
     let mut log_probability = 0.0;
     loop {
         restrict(&mut logits, &found.tokens, special, end);
         let (token, chance) = most_likely(&logits);
         log_probability += chance;
-        found.log_probability = log_probability / (found.tokens.len() + 1) as f32;
+        found.log_probability = log_probability / (found.chances.len() + 1) as f32;
         if token == special.end {
             return Ok(found);
         }
