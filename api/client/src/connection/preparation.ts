@@ -117,7 +117,9 @@ export class Preparation {
 
 /** Whether a join failed because its prepared connection was lost unnoticed, or its session was just evicted. */
 export function needsNewConnection(error: unknown): boolean {
-  const isEvicted = error instanceof SignalError && error.code === 'NODE_FULL' && error.body.to === undefined;
+  // A cluster that is really full says when to try again.
+  const body = error instanceof SignalError && error.code === 'NODE_FULL' ? error.body : undefined;
+  const isEvicted = body !== undefined && body.to === undefined && body.retry_after_ms === undefined;
   return isEvicted || (error as Partial<PlenaryError>).code === 'CONNECTION_LOST';
 }
 
