@@ -72,6 +72,10 @@ fn a_large_cluster_suspects_only_the_node_that_failed() {
 fn measure(seed: u64, scale: Scale) -> Measurements {
     let report = simulate(Settings { seed, scale: Some(scale), ..Settings::default() });
     assert!(report.violation.is_none(), "seed {seed}, {scale:?}: {:?}", report.violation);
+    assert!(report.counts.committed > 10, "seed {seed} committed almost nothing");
+    // The first leader, the one in a central zone, and a successor if that one fails.
+    let most = if scale.has_zones { 3 } else { 2 };
+    assert!(report.counts.leaders <= most, "seed {seed}: {} leaders", report.counts.leaders);
     let found = report.measurements.expect("the cluster has a leader");
     assert_eq!((found.elections, found.false_suspicions, found.failed_writes), (0, 0, 0), "seed {seed}: {found}");
     found

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::FutureExt;
 use futures_util::future::{join_all, try_join_all};
+use parking_lot::Mutex;
 use plenary_cluster::raft::RaftNode;
 use plenary_cluster::simulation::sleep;
 use plenary_directory::directory::{Directory, ProposeError, Written};
@@ -84,10 +84,14 @@ async fn restore(node: &RaftNode, bucket: &Bucket, meeting: MeetingId) -> Result
     let chunk =
         |(number, bytes): (u32, &[u8])| ArchiveCommand::Restore { meeting, sealed, number, bytes: bytes.into() };
     let chunks: Vec<ArchiveCommand> = (0..).zip(bytes.chunks(CHUNK_BYTES)).map(chunk).collect();
-    let propose = |chunk| node.propose(None, Command::Archive(chunk)).map(|written| written.map(drop));
     // A stream would poll the proposals in the order of their wake-ups, which tokio's channels choose at random.
-    for some in chunks.chunks(CHUNKS_IN_FLIGHT) {
-        try_join_all(some.iter().cloned().map(propose)).await?;
-    }
-    Ok(())
+    let chunks = Mutex::new(chunks.into_iter());
+    let next = || chunks.lock().next();
+    let lane = |_| async move {
+        while let Some(chunk) = next() {
+            node.propose(None, Command::Archive(chunk)).await?;
+        }
+        Ok(())
+    };
+    try_join_all((0..CHUNKS_IN_FLIGHT).map(lane)).await.map(drop)
 }
