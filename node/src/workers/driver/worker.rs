@@ -51,8 +51,8 @@ const FENCE_INTERVAL: Duration = Duration::from_millis(5);
 /// The longest that a worker sleeps, which is also how often the gauges are updated.
 const MAX_WAIT: Duration = Duration::from_secs(1);
 
-/// How late a timer may run. Timers are for feedback and retries, not for forwarding. With this slack they mostly run in
-/// a turn that a packet starts, which saves a wake-up: a tenth of the CPU time in small rooms.
+/// How late a timer may run. Timers send feedback, retries and batched data messages, but no audio or video. With this
+/// slack they mostly run in a turn that a packet starts, which saves a tenth of the CPU time in small rooms.
 const TIMER_SLACK: Duration = Duration::from_millis(4);
 
 /// The load of a worker, for placing sessions and for health reports.
