@@ -95,11 +95,18 @@ describe('a prepared join', () => {
     FakeSocket.slow = { 1: 'join' };
     const joined = meeting.join({ name: 'Me' });
     await vi.waitFor(() => expect(requests()).toEqual(['1 offer join']), 30_000);
-    Object.assign(FakeSocket, { slow: {}, refusal: 'NODE_FULL' });
+    Object.assign(FakeSocket, { slow: {}, refusal: 'NODE_FULL', details: {} });
     FakeSocket.all[0]?.answer();
     FakeSocket.refusal = undefined;
     await joined;
     expect(requests()).toEqual(['1 offer join', '1 join offer']);
+  });
+
+  it('does not open another connection if all nodes are full', async () => {
+    await meeting.prepare();
+    FakeSocket.refusal = 'NODE_FULL';
+    await expect(meeting.join({ name: 'Me' })).rejects.toMatchObject({ code: 'NODE_FULL' });
+    expect(requests()).toEqual(['1 offer join']);
   });
 
   it.each(['prepare', 'offer'] as const)('gives up if the node never replies to `%s`', async (type) => {

@@ -3,6 +3,8 @@ import type { IceServer, Push, Request, StandbyNode } from '../protocol/messages
 
 export type Frame = Request & { id: number };
 
+const RETRY = { retry_after_ms: 10 };
+
 const STANDBYS = [
   { node: 2, url: 'http://two' },
   { node: 3, url: 'http://three' },
@@ -21,6 +23,8 @@ export class FakeSocket {
   static proxied: number[] = [];
   /** If set, new joins are rejected with this error code. */
   static refusal: string | undefined;
+  /** The fields of that error. */
+  static details: object = RETRY;
   /** The redirect target of busy nodes. */
   static to: { node: number; url: string } | undefined;
   /** Nodes that delay their reply to this request type until `answer` is called. */
@@ -29,6 +33,7 @@ export class FakeSocket {
   static reset(): void {
     Object.assign(FakeSocket, { all: [], proxied: [], refusal: undefined, to: undefined, slow: {} });
     Object.assign(FakeSocket, { standbys: STANDBYS, hasTurn: false, drained: undefined, otherZones: [] });
+    FakeSocket.details = RETRY;
   }
 
   readonly node: number;
@@ -88,7 +93,7 @@ export class FakeSocket {
     if (frame.type === 'offer') return { type: 'answer', sdp: 'v=0' };
     if (frame.type !== 'join') return { type: 'ok' };
     if (FakeSocket.refusal !== undefined)
-      return { type: 'error', code: FakeSocket.refusal, message: '', retry_after_ms: 10 };
+      return { type: 'error', code: FakeSocket.refusal, message: '', ...FakeSocket.details };
     if ((frame.redirect === true || FakeSocket.drained === this.node) && FakeSocket.to !== undefined)
       return { type: 'error', code: 'NODE_FULL', message: '', to: FakeSocket.to };
     const roster = ['me', 'ada'].map((id) => ({ id, name: id, role: 'attendee', tracks: [] }));
