@@ -231,6 +231,10 @@ impl Recognizer {
             let length = if length < REPEATED { 0 } else { length };
             let fits = |count: &usize| letters(&self.vocabulary.text(&found.tokens[..*count])).count() <= length;
             found.truncate((0..=found.tokens.len()).rfind(fits).unwrap_or(0));
+        } else if found.is_cut_off {
+            // An endless text repeats punctuation, or too few letters to be found above. The model is very sure of
+            // those tokens, so the text would count as plausible.
+            found.truncate(0);
         }
         match judge(&self.vocabulary.text(&found.tokens), found.log_probability, silence) {
             Verdict::Plausible | Verdict::Uncertain => {}
