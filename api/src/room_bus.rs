@@ -128,7 +128,8 @@ struct ListeningSession {
     participant: ParticipantId,
     /// The participant's breakout room, if any.
     room: Option<RoomId>,
-    queue: mpsc::Sender<RoomNotice>,
+    /// A channel allocates room for 32 items in advance, so they are kept small.
+    queue: mpsc::Sender<Arc<RoomNotice>>,
 }
 
 /// Receives the notices for a participant until it is dropped.
@@ -138,7 +139,7 @@ pub(crate) struct Listener {
     meeting: MeetingId,
     room: Option<RoomId>,
     key: u64,
-    pub(crate) notices: mpsc::Receiver<RoomNotice>,
+    pub(crate) notices: mpsc::Receiver<Arc<RoomNotice>>,
 }
 
 impl RoomBus {
@@ -177,8 +178,9 @@ impl RoomBus {
             meeting.paid_at.retain(|_, paid_at| *paid_at > now);
             meeting.paid_at.insert(notice.room, paid_at + cost);
         }
+        let shared = Arc::new(notice.clone());
         for ListeningSession { queue, .. } in listeners {
-            if queue.try_send(notice.clone()).is_err() {
+            if queue.try_send(Arc::clone(&shared)).is_err() {
                 count_dropped();
             }
         }

@@ -260,11 +260,12 @@ where
                 () = viewer_replaced(&self.viewer), if self.viewer.is_some() => Wake::ViewerReplaced,
             };
             stopping |= matches!(wake, Wake::Shutdown);
-            if let ControlFlow::Break(end) = self.handle(wake).await {
+            // Boxed, here and below, so that an idle connection's task does not reserve the memory of these futures.
+            if let ControlFlow::Break(end) = Box::pin(self.handle(wake)).await {
                 break end;
             }
         };
-        self.finish(end).await;
+        Box::pin(self.finish(end)).await;
     }
 
     async fn handle(&mut self, wake: Wake) -> ControlFlow<Disconnect> {

@@ -1,5 +1,7 @@
 //! The inputs that wake a connection's loop.
 
+use std::sync::Arc;
+
 use axum::extract::ws::Message;
 use futures_util::{Stream, StreamExt};
 use plenary_protocol::Reply;
@@ -27,7 +29,7 @@ pub(super) enum Wake {
     Response(Option<Reply>),
     Media(Option<MediaEvent>),
     Updates(Vec<MeetingUpdate>),
-    Notice(Option<RoomNotice>),
+    Notice(Option<Arc<RoomNotice>>),
     WeakConnections,
     /// An open whiteboard has changed.
     Drawn,
@@ -88,7 +90,7 @@ pub(super) async fn receive(events: &mut Option<mpsc::Receiver<MediaEvent>>) -> 
     }
 }
 
-pub(super) async fn receive_notice(notices: &mut Option<Listener>) -> Option<RoomNotice> {
+pub(super) async fn receive_notice(notices: &mut Option<Listener>) -> Option<Arc<RoomNotice>> {
     match notices {
         Some(listener) => listener.notices.recv().await,
         None => None,
