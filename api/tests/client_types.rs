@@ -26,6 +26,8 @@ const REST_TYPES: &[&str] = &[
     "InvitationPreview",
     "CreatedApiKey",
     "ListedApiKey",
+    "CreatedLiveKitKey",
+    "LiveKitKey",
     "ListedAuditEntry",
     "ListedMeeting",
     "AddressList",

@@ -144,6 +144,18 @@ test('an administrator creates an API key, revokes it, and finds both in the aud
   await page.getByText('No API keys yet').waitFor();
   assert.equal(await status(), 401);
 
+  await page.getByTestId('add-livekit-key').click();
+  await page.getByTestId('livekit-key-name').fill('Voice agent');
+  await page.keyboard.press('Enter');
+  const id = await page.getByTestId('livekit-keys').locator('code').innerText();
+  const [url, apiKey, apiSecret] = (await page.getByTestId('livekit').getByTestId('secret').inputValue()).split('\n');
+  assert.deepEqual([url, apiKey], [`LIVEKIT_URL=${node.origin.replace('http', 'ws')}`, `LIVEKIT_API_KEY=${id}`]);
+  assert.match(apiSecret, /^LIVEKIT_API_SECRET=[\w-]{43}$/);
+  await page.getByTestId('revoke-livekit-key').click();
+  await page.getByTestId('revoke-livekit-key-now').click();
+  await page.getByText('No LiveKit keys yet').waitFor();
+  assert.equal(await page.getByTestId('secret').count(), 0);
+
   await page.getByTestId('admin-audit').click();
   await page.getByTestId('audit-person').fill('ada');
   await page.getByRole('option', { name: EMAIL }).click();

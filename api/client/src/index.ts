@@ -158,6 +158,7 @@ export type { Statistics, TrackStatistics } from './features/analytics/statistic
 export { Webhooks, type DeliveryPage, type Webhook, type WebhookDraft } from './features/webhooks/webhooks';
 export { ApiKeys, type ApiKeyDraft } from './features/accounts/api-keys';
 export { AuditTrail, type AuditQuery } from './features/audit/audit-trail';
+export { LiveKitKeys } from './features/livekit/livekit-keys';
 export { MailOutbox } from './features/mail/mail-outbox';
 export { TenantMeetings, type TenantMeetingsQuery } from './features/meetings/tenant-meetings';
 export { isClusterAdministrator, Nodes } from './features/nodes/nodes';
@@ -176,9 +177,11 @@ export type { WeakConnections, Weakness } from './features/quality/weak-connecti
 export { Usage } from './features/quotas/usage';
 export type {
   CreatedApiKey,
+  CreatedLiveKitKey,
   ListedApiKey,
   ListedAuditEntry,
   ListedMeeting,
+  LiveKitKey,
   MeetingUsage,
   Node as ClusterNode,
   OutboxEntry,

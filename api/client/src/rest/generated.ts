@@ -155,6 +155,16 @@ export interface CreatedInvitation {
   user_type: string | null;
 }
 
+/** A new key for LiveKit's SDKs. */
+export interface CreatedLiveKitKey {
+  created_at: string;
+  /** What LiveKit calls the API key. */
+  id: string;
+  name: string;
+  /** What LiveKit calls the API secret. It is shown only once. */
+  secret: string;
+}
+
 /** The user that the request's token identifies. */
 export interface CurrentUser {
   /** The tenant. */
@@ -451,6 +461,14 @@ export interface ListedRecording {
   started_at: string;
   status: RecordingState;
   type: RecordingType;
+}
+
+/** A key for LiveKit's SDKs. */
+export interface LiveKitKey {
+  created_at: string;
+  /** What LiveKit calls the API key. */
+  id: string;
+  name: string;
 }
 
 /** A meeting that is live or paused. */

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A secret that is shown only once.
+  // A secret that is shown only once. It can have several lines.
   import { onMount } from 'svelte';
 
   import CopyButton from '../../portal/CopyButton.svelte';
@@ -8,14 +8,26 @@
   let { label, hint, secret, ondone }: { label: string; hint: string; secret: string; ondone: () => void } = $props();
 
   const words = portalText.administration;
-  let field: HTMLInputElement | undefined = $state();
+  const rows = $derived(secret.split('\n').length);
+  let field: HTMLInputElement | HTMLTextAreaElement | undefined = $state();
   onMount(() => field?.focus());
 </script>
 
 <div class="secret">
   <label class="field">
     <span>{label}</span>
-    <input readonly value={secret} data-testid="secret" bind:this={field} onfocus={() => field?.select()} />
+    {#if rows === 1}
+      <input readonly value={secret} data-testid="secret" bind:this={field} onfocus={() => field?.select()} />
+    {:else}
+      <textarea
+        readonly
+        dir="ltr"
+        {rows}
+        value={secret}
+        data-testid="secret"
+        bind:this={field}
+        onfocus={() => field?.select()}></textarea>
+    {/if}
   </label>
   <p>{hint}</p>
   <div class="button-row">
@@ -38,8 +50,20 @@
     color: inherit;
   }
 
-  input {
+  input,
+  textarea {
     color: var(--text);
     font-family: ui-monospace, monospace;
+  }
+
+  textarea {
+    width: 100%;
+    padding: 0.7rem 0.9rem;
+    border: 1px solid var(--line);
+    border-radius: var(--radius-m);
+    background: var(--surface);
+    font-size: inherit;
+    white-space: pre;
+    resize: none;
   }
 </style>

@@ -16,6 +16,7 @@
   import Icon from '../../ui/Icon.svelte';
   import { administrationError } from '../administration/errors';
   import NewSecret from '../administration/NewSecret.svelte';
+  import LiveKitKeys from '../livekit/LiveKitKeys.svelte';
   import KeyForm from './KeyForm.svelte';
 
   let { session }: { session: Session } = $props();
@@ -98,3 +99,4 @@
     {/snippet}
   </PagedView>
 </Card>
+<LiveKitKeys api={session.api} />

@@ -29,4 +29,16 @@ export const keys = {
   secretHint: "Copy this key now. It won't be shown again. Your application sends it as a bearer token.",
   revoke: 'Revoke',
   revokeQuestion: (name: string) => `${name} will lose access immediately.`,
+  livekit: {
+    title: 'LiveKit keys',
+    intro:
+      "A LiveKit key lets an application built with LiveKit's SDKs join and administer every meeting of the organisation.",
+    none: 'No LiveKit keys yet',
+    add: 'New LiveKit key',
+    id: 'Key ID',
+    secret: (name: string) => `LiveKit key for ${name}`,
+    secretHint: "Copy these lines into your application's environment now. The secret won't be shown again.",
+    revokeQuestion: (name: string) =>
+      `The tokens of ${name} will stop working immediately, and its clients will be disconnected within five minutes.`,
+  },
 };

@@ -1588,6 +1588,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'Persönliche Räume',
       'branding.': 'Branding',
       'key.': 'API-Schlüssel',
+      'livekit_key.': 'LiveKit-Schlüssel',
+      'agent.': 'Agenten',
       'webhook.': 'Webhooks',
       'mail.': 'Postausgang',
       'node.': 'Knoten',
@@ -1670,6 +1672,9 @@ export const portal: PortalTexts = {
       'branding.update': 'Branding geändert',
       'key.create': 'API-Schlüssel erstellt',
       'key.revoke': 'API-Schlüssel widerrufen',
+      'livekit_key.create': 'LiveKit-Schlüssel erstellt',
+      'livekit_key.revoke': 'LiveKit-Schlüssel widerrufen',
+      'agent.dispatch': 'Agenten in ein Meeting geschickt',
       'webhook.create': 'Webhook erstellt',
       'webhook.update': 'Webhook geändert',
       'webhook.rotate_secret': 'Secret eines Webhooks erneuert',
@@ -1925,6 +1930,19 @@ export const portal: PortalTexts = {
       'Kopieren Sie diesen Schlüssel jetzt. Er wird nicht erneut angezeigt. Ihre Anwendung sendet ihn als Bearer-Token.',
     revoke: 'Widerrufen',
     revokeQuestion: (name) => `${name} verliert sofort den Zugriff.`,
+    livekit: {
+      title: 'LiveKit-Schlüssel',
+      intro:
+        'Mit einem LiveKit-Schlüssel kann eine Anwendung, die die SDKs von LiveKit nutzt, jedem Meeting der Organisation beitreten und es verwalten.',
+      none: 'Noch keine LiveKit-Schlüssel',
+      add: 'Neuer LiveKit-Schlüssel',
+      id: 'Schlüssel-ID',
+      secret: (name) => `LiveKit-Schlüssel für ${name}`,
+      secretHint:
+        'Kopieren Sie diese Zeilen jetzt in die Umgebungsvariablen Ihrer Anwendung. Das Secret wird nicht noch einmal angezeigt.',
+      revokeQuestion: (name) =>
+        `Die Tokens von ${name} werden sofort ungültig, und die Clients werden innerhalb von fünf Minuten getrennt.`,
+    },
   },
   myAccount: {
     title: 'Mein Konto',

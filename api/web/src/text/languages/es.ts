@@ -1596,6 +1596,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'Salas personales',
       'branding.': 'Marca',
       'key.': 'Claves de API',
+      'livekit_key.': 'Claves de LiveKit',
+      'agent.': 'Agentes',
       'webhook.': 'Webhooks',
       'mail.': 'Bandeja de salida',
       'node.': 'Nodos',
@@ -1678,6 +1680,9 @@ export const portal: PortalTexts = {
       'branding.update': 'Cambió la marca',
       'key.create': 'Creó una clave de API',
       'key.revoke': 'Revocó una clave de API',
+      'livekit_key.create': 'Creó una clave de LiveKit',
+      'livekit_key.revoke': 'Revocó una clave de LiveKit',
+      'agent.dispatch': 'Envió un agente a una reunión',
       'webhook.create': 'Creó un webhook',
       'webhook.update': 'Modificó un webhook',
       'webhook.rotate_secret': 'Renovó el secreto de un webhook',
@@ -1932,6 +1937,19 @@ export const portal: PortalTexts = {
       'Copie esta clave ahora: no se volverá a mostrar. Su aplicación la envía como token de portador (bearer).',
     revoke: 'Revocar',
     revokeQuestion: (name) => `${name} perderá el acceso de inmediato.`,
+    livekit: {
+      title: 'Claves de LiveKit',
+      intro:
+        'Una clave de LiveKit permite a una aplicación creada con los SDK de LiveKit unirse a todas las reuniones de la organización y administrarlas.',
+      none: 'Aún no hay claves de LiveKit',
+      add: 'Nueva clave de LiveKit',
+      id: 'ID de la clave',
+      secret: (name) => `Clave de LiveKit para ${name}`,
+      secretHint:
+        'Copie ahora estas líneas en las variables de entorno de su aplicación. El secreto no se volverá a mostrar.',
+      revokeQuestion: (name) =>
+        `Los tokens de ${name} dejarán de funcionar de inmediato y sus clientes se desconectarán en un máximo de cinco minutos.`,
+    },
   },
   myAccount: {
     title: 'Mi cuenta',

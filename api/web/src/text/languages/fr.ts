@@ -1626,6 +1626,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'Salles personnelles',
       'branding.': 'Personnalisation',
       'key.': 'Clés API',
+      'livekit_key.': 'Clés LiveKit',
+      'agent.': 'Agents',
       'webhook.': 'Webhooks',
       'mail.': 'Boîte d’envoi',
       'node.': 'Nœuds',
@@ -1708,6 +1710,9 @@ export const portal: PortalTexts = {
       'branding.update': 'A modifié la personnalisation',
       'key.create': 'A créé une clé API',
       'key.revoke': 'A révoqué une clé API',
+      'livekit_key.create': 'A créé une clé LiveKit',
+      'livekit_key.revoke': 'A révoqué une clé LiveKit',
+      'agent.dispatch': 'A envoyé un agent dans une réunion',
       'webhook.create': 'A créé un webhook',
       'webhook.update': 'A modifié un webhook',
       'webhook.rotate_secret': 'A renouvelé le secret d’un webhook',
@@ -1966,6 +1971,19 @@ export const portal: PortalTexts = {
       'Copiez cette clé maintenant\u00a0: elle ne sera plus affichée. Votre application l’envoie comme jeton Bearer.',
     revoke: 'Révoquer',
     revokeQuestion: (name) => `${name} perdra immédiatement son accès.`,
+    livekit: {
+      title: 'Clés LiveKit',
+      intro:
+        'Une clé LiveKit permet à une application conçue avec les SDK de LiveKit de rejoindre et d’administrer toutes les réunions de l’organisation.',
+      none: 'Aucune clé LiveKit pour l’instant',
+      add: 'Nouvelle clé LiveKit',
+      id: 'ID de la clé',
+      secret: (name) => `Clé LiveKit pour ${name}`,
+      secretHint:
+        'Copiez ces lignes maintenant dans les variables d’environnement de votre application. Le secret ne sera plus affiché.',
+      revokeQuestion: (name) =>
+        `Les jetons de ${name} cesseront immédiatement de fonctionner et ses clients seront déconnectés sous cinq minutes.`,
+    },
   },
   myAccount: {
     title: 'Mon compte',

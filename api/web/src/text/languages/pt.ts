@@ -1588,6 +1588,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'Salas pessoais',
       'branding.': 'Marca',
       'key.': 'Chaves de API',
+      'livekit_key.': 'Chaves do LiveKit',
+      'agent.': 'Agentes',
       'webhook.': 'Webhooks',
       'mail.': 'Caixa de saída',
       'node.': 'Nós',
@@ -1670,6 +1672,9 @@ export const portal: PortalTexts = {
       'branding.update': 'Alterou a marca',
       'key.create': 'Criou uma chave de API',
       'key.revoke': 'Revogou uma chave de API',
+      'livekit_key.create': 'Criou uma chave do LiveKit',
+      'livekit_key.revoke': 'Revogou uma chave do LiveKit',
+      'agent.dispatch': 'Enviou um agente para uma reunião',
       'webhook.create': 'Criou um webhook',
       'webhook.update': 'Alterou um webhook',
       'webhook.rotate_secret': 'Trocou o segredo de um webhook',
@@ -1922,6 +1927,19 @@ export const portal: PortalTexts = {
       'Copie esta chave agora. Ela não será mostrada de novo. Seu aplicativo deve enviá-la como token Bearer.',
     revoke: 'Revogar',
     revokeQuestion: (name) => `${name} perderá o acesso imediatamente.`,
+    livekit: {
+      title: 'Chaves do LiveKit',
+      intro:
+        'Uma chave do LiveKit permite que um aplicativo criado com os SDKs do LiveKit entre em todas as reuniões da organização e as administre.',
+      none: 'Ainda não há chaves do LiveKit',
+      add: 'Nova chave do LiveKit',
+      id: 'ID da chave',
+      secret: (name) => `Chave do LiveKit para ${name}`,
+      secretHint:
+        'Copie estas linhas agora para as variáveis de ambiente do seu aplicativo. O segredo não será exibido novamente.',
+      revokeQuestion: (name) =>
+        `Os tokens de ${name} deixarão de funcionar imediatamente, e seus clientes serão desconectados em até cinco minutos.`,
+    },
   },
   myAccount: {
     title: 'Minha conta',
