@@ -15,6 +15,7 @@ pub mod captions;
 pub(crate) mod chat;
 pub(crate) mod codes;
 pub(crate) mod files;
+pub(crate) mod livekit;
 pub mod mail;
 pub(crate) mod meetings;
 pub(crate) mod moderation;
@@ -62,6 +63,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Codes and personal rooms", codes::routes::endpoints()),
         tagged("Files", files::routes::endpoints()),
         tagged("Email", mail::routes::endpoints()),
+        tagged("LiveKit", livekit::endpoints()),
         tagged("Meetings", meetings::routes::endpoints()),
         tagged("Moderation", moderation::routes::endpoints()),
         tagged("Nodes", nodes::routes::endpoints()),

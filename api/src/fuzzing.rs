@@ -13,6 +13,7 @@ use uuid::Uuid;
 use crate::features::whiteboards::picture::{Part, Resources, draw};
 use crate::input::time;
 use crate::room_bus::Element;
+pub use crate::transports::livekit::fuzz as read_livekit;
 pub use crate::transports::socket_io::read_event;
 pub use requests::{Upload, read_body, read_upload};
 

@@ -29,3 +29,4 @@ pub use http::redirect::HttpsRedirect;
 pub use http::starting::{Reason, answer_https_while_starting, answer_while_starting};
 pub use server::Server;
 pub use transports::forward::ForwardedRequests;
+pub use transports::livekit::webhook::LiveKitEvent;

@@ -73,6 +73,20 @@ pub enum NoticeContent {
         /// The new versions of elements.
         elements: Vec<Element>,
     },
+    /// A notice that only LiveKit clients get.
+    LiveKit(LiveKitNotice),
+}
+
+/// A notice for a LiveKit client.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum LiveKitNotice {
+    /// Another client has subscribed to the track with this sid.
+    Subscribed { track: String },
+    /// The server API changes the client's subscriptions to the tracks with these sids.
+    Subscribe { tracks: Vec<String>, is_subscribed: bool },
+    /// The server API sends a data packet.
+    Packet { is_reliable: bool, bytes: Arc<[u8]> },
 }
 
 /// A key message, as sent between nodes.
@@ -92,7 +106,10 @@ impl RoomNotice {
         const KEY_ENVELOPE: usize = 70;
         ENVELOPE
             + match &self.content {
-                NoticeContent::Typing { .. } => 0,
+                NoticeContent::Typing { .. } | NoticeContent::LiveKit(LiveKitNotice::Subscribed { .. }) => 0,
+                NoticeContent::LiveKit(LiveKitNotice::Subscribe { tracks, .. }) => tracks.iter().map(String::len).sum(),
+                // JSON takes up to four characters for a byte.
+                NoticeContent::LiveKit(LiveKitNotice::Packet { bytes, .. }) => 4 * bytes.len(),
                 NoticeContent::Data { push } => push.len(),
                 NoticeContent::Keys { messages } => messages.iter().map(|one| KEY_ENVELOPE + one.data.len()).sum(),
                 NoticeContent::Drawn { elements, .. } => {
@@ -166,8 +183,8 @@ impl RoomBus {
             one.participant != notice.from && notice.to.map_or(one.room == notice.room, |to| to == one.participant)
         };
         let listeners = meeting.sessions.values().filter(is_for);
-        // Key messages are limited per sender instead, so that other traffic in the room can't hold up new keys.
-        if !matches!(notice.content, NoticeContent::Keys { .. }) {
+        // These are limited per sender instead, so that other traffic in the room can't make them disappear.
+        if !matches!(notice.content, NoticeContent::Keys { .. } | NoticeContent::LiveKit(_)) {
             let count = u32::try_from(listeners.clone().count()).unwrap_or(u32::MAX);
             let kibibytes = u32::try_from(notice.size().div_ceil(1024)).unwrap_or(u32::MAX);
             let cost = (COST + COST_PER_LISTENER.saturating_mul(count)).saturating_mul(kibibytes);

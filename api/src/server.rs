@@ -26,6 +26,7 @@ use crate::http::{accept, assets, compression};
 use crate::input::path::tidy_uri;
 use crate::settings::Settings;
 use crate::transports::forward::ForwardedRequests;
+use crate::transports::livekit;
 use crate::transports::node_url::{self, SessionRoutes};
 use crate::transports::socket_io::SocketIo;
 use crate::transports::websocket::upgrade::upgrade;
@@ -56,6 +57,7 @@ fn without_prefix(mut request: Request, prefix: &str) -> Request {
 pub struct Server {
     app: App,
     rest: InProcess,
+    resumable: livekit::Resumable,
     socket_io: SocketIo,
     /// Another port for Socket.IO.
     socket_io_listener: Option<TcpListener>,
@@ -71,7 +73,14 @@ impl Server {
         let app = App::new(settings, services, features);
         let rest = InProcess::new(routes::finish(routes::routes(&app), app.clone()));
         let socket_io = SocketIo::new(app.clone(), rest.clone());
-        Self { app, rest, socket_io, socket_io_listener: None, https_listener: None }
+        Self {
+            app,
+            rest,
+            resumable: livekit::Resumable::default(),
+            socket_io,
+            socket_io_listener: None,
+            https_listener: None,
+        }
     }
 
     /// Serves Socket.IO on another port, too. Nothing else is available there.
@@ -98,7 +107,8 @@ impl Server {
     /// Serves the clients that other nodes forward to this one.
     #[must_use]
     pub fn forwarded_requests(&self) -> ForwardedRequests {
-        let sessions = SessionRoutes(self.finish(self.session_routes().merge(node_url::entry_routes())));
+        let livekit = livekit::routes(&self.app, &self.rest, &self.resumable);
+        let sessions = SessionRoutes(self.finish(self.session_routes().merge(node_url::entry_routes()).merge(livekit)));
         ForwardedRequests { app: self.app.clone(), socket_io: self.socket_io.clone(), sessions }
     }
 
@@ -116,7 +126,8 @@ impl Server {
     fn public_routes(&self) -> Router<App> {
         let nodes = node_url::routes(&self.app, SessionRoutes(self.finish(self.session_routes())));
         let sessions = self.session_routes().merge(nodes).merge(self.socket_io.routes());
-        routes::routes(&self.app).merge(assets::routes()).merge(sessions)
+        let livekit = livekit::routes(&self.app, &self.rest, &self.resumable);
+        routes::routes(&self.app).merge(assets::routes()).merge(sessions).merge(livekit)
     }
 
     /// The routes of signalling, WHIP and WHEP.

@@ -12,6 +12,7 @@ mod flood;
 mod https;
 mod input;
 mod limits;
+mod livekit;
 mod node_url;
 mod prefix;
 mod prepare;

@@ -37,6 +37,9 @@ fn all(version: u8) -> Lines {
     add::<PollCommand, _>(to, "command about polls", version);
     add::<plenary_directory::state::CalendarFeedCommand, _>(to, "command about calendar feeds", version);
     add::<QuestionCommand, _>(to, "command about questions", version);
+    add::<plenary_directory::state::LiveKitCommand, _>(to, "command for LiveKit", version);
+    add::<plenary_directory::state::ClientChange, _>(to, "change of a LiveKit client", version);
+    add::<plenary_directory::state::DispatchChange, _>(to, "change of a dispatch", version);
     add::<plenary_directory::state::PersonalRoomCommand, _>(to, "command about personal rooms", version);
     add::<FileCommand, _>(to, "command about files", version);
     add::<ObjectCommand, _>(to, "command about objects", version);

@@ -2,6 +2,6 @@
 
 mod changes;
 pub(crate) mod export;
-mod fields;
+pub(crate) mod fields;
 pub(crate) mod routes;
 pub(crate) mod view;

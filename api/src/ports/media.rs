@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use plenary_directory::model::{MeetingId, NodeId, ParticipantId, RoomId, SessionId, Source};
+use plenary_directory::model::{
+    LiveKitEvent, LiveKitRequest, MeetingId, NodeId, ParticipantId, RoomId, SessionId, Source,
+};
 use plenary_protocol::{Interest, SlotAnnouncement, SourceName, UnsupportedTrack};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
@@ -63,6 +65,8 @@ pub enum MediaCommand {
     },
     /// Activates a prepared session with this id and participant, so that it joins the room.
     Start(SessionRequest),
+    /// A request about the session of a LiveKit client.
+    LiveKit(LiveKitRequest),
     /// Closes the session.
     Close,
 }
@@ -109,6 +113,8 @@ pub enum MediaEvent {
     },
     /// The participants who are speaking, loudest first.
     Speakers(Vec<ParticipantId>),
+    /// An event that only the sessions of LiveKit clients have.
+    LiveKit(LiveKitEvent),
     /// The session has ended.
     Closed(MediaClose),
 }

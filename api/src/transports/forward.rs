@@ -87,7 +87,8 @@ impl ForwardedRequests {
             let address = ClientAddress(address.and_then(|address| address.parse::<IpAddr>().ok()));
             let request = request.map(Body::new);
             async move {
-                let answered = if SessionRoutes::include(request.uri().path()) {
+                let path = request.uri().path();
+                let answered = if SessionRoutes::include(path) || path.starts_with("/rtc") {
                     Ok(self.sessions.serve_forwarded(request, address).await)
                 } else {
                     self.socket_io.serve(request, address).await

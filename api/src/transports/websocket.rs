@@ -17,5 +17,5 @@ mod waiting;
 mod wire;
 
 pub(crate) use internal_client::{Incoming, InternalClient, connection_lost};
-pub(crate) use pace::{JOIN as COST_OF_JOIN, Pace};
+pub(crate) use pace::{CHANGE as COST_OF_CHANGE, JOIN as COST_OF_JOIN, OFFER as COST_OF_OFFER, Pace};
 pub(crate) use upgrade::refusal;

@@ -224,6 +224,9 @@ impl Target {
                 let url = text(&post("/api/me/calendar", json!({})).await.json()["data"]["url"]);
                 url.rsplit('=').next().unwrap().clone_into(&mut target.secret);
             }
+            ("delete", "/api/livekit/keys/{key_id}") => {
+                target.id = text(&post("/api/livekit/keys", json!({"name": "Tutor"})).await.json()["data"]["id"]);
+            }
             ("delete", "/api/keys/{key_id}") => {
                 let key = post("/api/keys", json!({"name": "Timetable", "user_id": "timetable"})).await.json();
                 target.id = text(&key["data"]["id"]);

@@ -51,6 +51,9 @@ pub use features::chat::{
 pub use features::codes::PersonalRoomCommand;
 pub use features::encryption::ENCRYPTED_PARTICIPANTS_MAX;
 pub use features::files::{FILE_NAME_MAX, FileCommand, MEDIA_TYPE_MAX, MESSAGE_FILES_MAX};
+pub use features::livekit::{
+    ClientChange, DispatchChange, LIVEKIT_KEYS_MAX, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand,
+};
 pub use features::mail::MAILS_CAP;
 pub use features::meetings::invitations::Invitee;
 pub use features::meetings::settings::{MeetingPatch, NewMeeting, OptionalField};
@@ -257,6 +260,10 @@ macro_rules! for_each_table {
             126 since 3: profiles: Table<(TenantId, UserId), Arc<crate::model::Profile>> => kept,
             /// The times of the invitations that were added after a meeting had been held.
             133 since 3: later_invitations: Table<(MeetingId, String), Timestamp> => deleted,
+            134 since 3: livekit_keys: Table<crate::model::KeyId, crate::model::LiveKitKey> => kept,
+            /// The rows of these two tables are deleted when their meeting ends.
+            135 since 3: livekit_rooms: Table<MeetingId, Arc<crate::model::LiveKitRoom>> => kept,
+            136 since 3: livekit_room_names: Table<(TenantId, String), MeetingId> => kept,
         }
     };
 }

@@ -13,6 +13,7 @@ mod duplicate_names;
 mod files;
 mod folding;
 mod id;
+mod livekit;
 mod mail;
 mod meetings;
 mod nodes;
@@ -45,6 +46,9 @@ pub use folding::{folded, words};
 pub use id::{
     DeliveryId, ElementId, FileId, IdError, InvitationId, KeyId, MailId, MeetingId, MessageId, NodeId, ObjectId,
     ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId, WhiteboardId,
+};
+pub use livekit::{
+    AgentJob, Binding, Dispatch, LiveKitClient, LiveKitEvent, LiveKitKey, LiveKitRequest, LiveKitRoom, Packet,
 };
 pub use mail::{Mail, MailCount, MailKind, MailPause, MailQuota, MailStatus, RESET_MAIL_LIFETIME, WebhookProblem};
 pub use meetings::{

@@ -1,11 +1,13 @@
 //! Participants of meetings, and their sessions.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::{
-    MeetingId, NodeId, ParticipantId, Pseudonym, PublishedTrack, RoomId, SessionId, Source, Timestamp, UserId,
+    LiveKitClient, MeetingId, NodeId, ParticipantId, Pseudonym, PublishedTrack, RoomId, SessionId, Source, Timestamp,
+    UserId,
 };
 
 /// A participant's role. `plenary-api` defines the permissions of each.
@@ -75,6 +77,8 @@ pub struct Session {
     /// The published tracks, ordered by source.
     pub tracks: Vec<PublishedTrack>,
     pub opened_at: Timestamp,
+    /// Set if the client speaks LiveKit's protocol.
+    pub livekit: Option<Arc<LiveKitClient>>,
 }
 
 /// A session that was lost although the participant did not leave.
@@ -243,6 +247,18 @@ impl Participant {
     #[must_use]
     pub fn account(&self) -> Option<&UserId> {
         self.user.as_ref().filter(|user| user.address().is_none())
+    }
+
+    /// Their identity, if they have joined with a LiveKit access token.
+    #[must_use]
+    pub fn livekit_identity(&self) -> Option<&str> {
+        self.user.as_ref()?.livekit_identity()
+    }
+
+    /// What their LiveKit client has added to the current session.
+    #[must_use]
+    pub fn livekit(&self) -> Option<&LiveKitClient> {
+        self.session.as_ref()?.livekit.as_deref()
     }
 
     /// The role that a host or an invitation assigned. Access to stored data depends on it, not on [`Self::role`].

@@ -13,7 +13,9 @@ use openraft::raft::Precondition;
 use openraft::{ChangeMembers, Instant as _};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, NodeId, NodeStatus, Timestamp};
-use plenary_directory::state::{BreakoutCommand, Command, FileCommand, PollCommand, State, UNSENT_FILES_KEPT_MS};
+use plenary_directory::state::{
+    BreakoutCommand, Command, FileCommand, LiveKitCommand, PollCommand, State, UNSENT_FILES_KEPT_MS,
+};
 
 use super::config::{ENTRIES_KEPT, log_is_large, snapshot_is_due};
 use super::disks::DiskTimers;
@@ -179,6 +181,10 @@ impl RaftNode {
         }
         for due in due_successors(&state, self.time()) {
             self.propose_or_log(due).await;
+        }
+        let idle: Vec<MeetingId> = state.idle_livekit_rooms(self.time()).take(MAX_ABANDONED_PER_TICK).collect();
+        for meeting in idle {
+            self.propose_or_log(Command::LiveKit(LiveKitCommand::EndIdleRoom { meeting })).await;
         }
         let due: Vec<MeetingId> = state.due_breakouts(self.time()).collect();
         for meeting in due {

@@ -5,7 +5,9 @@ use std::hash::{Hash, Hasher};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use plenary_codec::packet::Codec;
-use plenary_model::{NodeId, ParticipantId, PublishedTrack, RoomId, SessionId, Source, TrackId};
+use plenary_model::{
+    LiveKitEvent, LiveKitRequest, NodeId, ParticipantId, PublishedTrack, RoomId, SessionId, Source, TrackId,
+};
 
 pub use crate::relay::Peer;
 use crate::relay::{Cascade, Frame};
@@ -202,6 +204,8 @@ pub enum Command {
         /// The slot's mid.
         mid: String,
     },
+    /// A request about the session of a LiveKit client.
+    LiveKit { session: SessionId, request: LiveKitRequest },
     /// Moves a session to another room, such as a breakout room. Its connection is unaffected.
     EnterRoom { session: SessionId, room: RoomId },
     /// Closes a session. No event follows.
@@ -248,6 +252,8 @@ pub struct MemberView {
     pub worker: u16,
     /// The published tracks. Muted ones are not forwarded.
     pub tracks: Vec<PublishedTrack>,
+    /// Whether the tracks only go to the slots that the API binds to them, and so only to LiveKit's clients.
+    pub is_restricted: bool,
 }
 
 /// The tracks that a subscriber wants to receive.
@@ -370,6 +376,8 @@ pub enum SessionEvent {
     },
     /// The participants who are speaking, loudest first. Sent to every session on change.
     Speakers(Vec<ParticipantId>),
+    /// An event that only the sessions of LiveKit clients have.
+    LiveKit(LiveKitEvent),
     /// The session was closed.
     Closed(CloseReason),
 }

@@ -11,13 +11,21 @@
 //! Numbers are big-endian. `participant` is the UUID in the sender's participant id. `number` counts the messages that
 //! were accepted from the sender's session in this lane, starting at 0. It shows the order of lossy messages, and
 //! reveals when a reliable one was lost because a link between nodes failed.
+//!
+//! The packets of LiveKit's clients take the same path, but only reach such clients, and without their header:
+//!
+//! ```text
+//! | version u8 = 2 | count u8 | recipient u128 × count | packet … |
+//! ```
 
 use std::sync::Arc;
 
-use plenary_model::ParticipantId;
+use plenary_model::{Packet, ParticipantId};
 
 /// The version of the header.
 const VERSION: u8 = 1;
+/// The version of the header that names recipients.
+const ADDRESSED: u8 = 2;
 
 /// The length of the header in bytes.
 pub const HEADER: usize = 21;
@@ -76,6 +84,37 @@ impl Message {
         contents.extend_from_slice(&number.to_be_bytes());
         contents.extend_from_slice(sent);
         Self { lane, contents: contents.into() }
+    }
+
+    /// Adds the recipients to the packet of a LiveKit client. Without any, it is for everyone.
+    #[must_use]
+    pub(crate) fn to(recipients: &[ParticipantId], packet: &Packet) -> Self {
+        let count = u8::try_from(recipients.len()).unwrap_or(u8::MAX);
+        let mut contents = vec![ADDRESSED, count];
+        contents.extend(recipients.iter().take(count.into()).flat_map(|one| one.uuid().into_bytes()));
+        contents.extend_from_slice(&packet.bytes);
+        Self { lane: if packet.is_reliable { Lane::Reliable } else { Lane::Lossy }, contents: contents.into() }
+    }
+
+    /// The recipients and the packet, if the message was created by [`Self::to`].
+    pub(crate) fn addressed(&self) -> Option<(Recipients<'_>, &[u8])> {
+        let [ADDRESSED, count, rest @ ..] = &*self.contents else { return None };
+        let (recipients, packet) = rest.split_at_checked(usize::from(*count) * size_of::<u128>())?;
+        Some((Recipients(recipients.as_chunks().0), packet))
+    }
+}
+
+/// The recipients of a LiveKit client's packet.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Recipients<'m>(&'m [[u8; 16]]);
+
+impl Recipients<'_> {
+    pub(crate) fn includes(self, participant: ParticipantId) -> bool {
+        self.0.is_empty() || self.0.contains(participant.uuid().as_bytes())
+    }
+
+    pub(crate) fn is_only(self, participant: ParticipantId) -> bool {
+        self.0 == [participant.uuid().into_bytes()]
     }
 }
 

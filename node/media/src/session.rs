@@ -37,6 +37,7 @@ mod fault;
 mod handover;
 pub(crate) mod ingress;
 mod key;
+mod livekit;
 mod liveness;
 mod output;
 mod paths;
@@ -52,6 +53,7 @@ use egress::stream::Stream;
 use egress::{Egress, Rtcp};
 use ingress::Ingress;
 pub(crate) use key::{SessionKey, Sessions};
+use livekit::LiveKit;
 use liveness::{Liveness, LivenessEvent};
 pub(crate) use output::{Delivery, SessionOutput};
 use paths::Checks;
@@ -106,6 +108,8 @@ pub(crate) struct Session {
     ingress: Ingress,
     egress: Egress,
     channels: Channels,
+    /// Set if the client speaks LiveKit's protocol.
+    livekit: Option<Box<LiveKit>>,
     mids: Vec<String>,
     changes: Vec<SlotChange>,
     /// The mids of the slots that are switching tracks, as last reported to the client.
@@ -163,6 +167,7 @@ impl Session {
             ingress: Ingress::new(now, epoch),
             egress: Egress::new(now, wallclock),
             channels: Channels::default(),
+            livekit: None,
             mids: Vec::new(),
             changes: Vec::new(),
             switching: Vec::new(),
@@ -185,9 +190,11 @@ impl Session {
     ) -> Result<String, OfferError> {
         let checked = {
             let known: Vec<&str> = self.slots.iter().map(|slot| slot.name.as_str()).collect();
-            sdp::offer::check(now, template, &self.mids, &known, sdp, tracks, slots)?
+            let limits = if self.livekit.is_some() { sdp::offer::LIVEKIT_LIMITS } else { sdp::offer::LIMITS };
+            let negotiated = sdp::offer::Negotiated { mids: &self.mids, slots: &known, limits };
+            sdp::offer::check(now, template, negotiated, sdp, tracks, slots)?
         };
-        self.slots.iter().filter_map(|slot| slot.stream.as_ref()).for_each(|stream| stream.declare(&mut self.rtc));
+        self.declare_streams();
         let answer = self.rtc.sdp_api().accept_offer(checked.offer);
         self.due = now;
         if answer.is_ok() {
@@ -198,9 +205,7 @@ impl Session {
             self.renew_slots(now, checked.slots);
             self.ufrag = Some(self.rtc.direct_api().local_ice_credentials().ufrag);
         }
-        for slot in &mut self.slots {
-            slot.stream = Stream::take_over(&mut self.rtc, slot.mid, slot.kind, slot.stream.take());
-        }
+        self.take_over_streams();
         // An m-line may become a slot later. Until then, str0m must not send reports with its SSRC.
         for line in &self.mids {
             egress::stream::remove_str0m_stream(&mut self.rtc, line.as_str().into());
@@ -209,6 +214,21 @@ impl Session {
         answer
             .map(|answer| checked.form.answer(&sdp::answer::complete(&answer.to_sdp_string(), sdp)))
             .map_err(|error| OfferError::Unsupported(error.to_string()))
+    }
+
+    /// Declares the streams of the slots to str0m for a negotiation. [`Self::take_over_streams`] must follow.
+    fn declare_streams(&mut self) {
+        self.slots.iter().filter_map(|slot| slot.stream.as_ref()).for_each(|stream| stream.declare(&mut self.rtc));
+    }
+
+    fn take_over_streams(&mut self) {
+        for slot in &mut self.slots {
+            slot.stream = Stream::take_over(&mut self.rtc, slot.mid, slot.kind, slot.stream.take());
+            // LiveKit's clients may encrypt their frames, and a browser can't decrypt a frame that is wrapped in RED.
+            if let (Some(stream), Some(_)) = (&mut slot.stream, &self.livekit) {
+                stream.disable_red();
+            }
+        }
     }
 
     /// The ICE password, with which the client signs its connectivity checks.
@@ -552,6 +572,7 @@ impl Session {
                 let reason = if self.is_connected() { CloseReason::MediaLost } else { CloseReason::NeverConnected };
                 outputs.push(SessionOutput::Closed(reason));
             }
+            event if self.livekit.is_some() => outputs.extend(self.handle_livekit_channel(now, event)),
             event => self.handle_channel_event(now, event, outputs),
         }
     }

@@ -27,6 +27,7 @@ mod binding;
 mod command;
 mod demux;
 mod drive;
+mod livekit;
 mod timers;
 
 /// The maximum number of queued pulls for tracks not yet in this worker's view. When full, the oldest is dropped.

@@ -200,6 +200,7 @@ impl Shard {
                 });
                 track.participant = member.participant;
                 track.origin = origin;
+                track.is_restricted = member.is_restricted;
                 if !published.muted {
                     live.push(id);
                 }

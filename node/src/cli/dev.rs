@@ -34,6 +34,9 @@ pub(super) struct Dev {
     /// Log filter, such as `info` or `warn,plenary=debug`.
     #[arg(long, default_value = "warn,openraft=error")]
     log: String,
+    /// Accept LiveKit's development key (`devkey`, `secret`) from clients on this machine.
+    #[arg(long)]
+    livekit: bool,
 }
 
 impl Dev {
@@ -77,7 +80,7 @@ impl Dev {
                 allow_http: true,
                 ..Webhooks::default()
             },
-            auth: Auth { guest_users: true, ..Auth::default() },
+            auth: Auth { guest_users: true, livekit_development_key: self.livekit, ..Auth::default() },
             log: Log { filter: self.log.clone(), ..Log::default() },
             ..Config::default()
         }

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use plenary_api::LiveKitEvent;
 use plenary_api::features::webhooks::payload;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
@@ -188,9 +189,17 @@ impl WebhookSender {
         let (receivers, schedule, clock) = (Arc::clone(&self.receivers), self.schedule, self.clock.clone());
         let lane = (webhook.id, delivery.meeting);
         let task = self.running.spawn(async move {
-            let outcome = match payload(&*directory, state, &delivery).await {
-                Ok(body) => receivers.send(Request::new(&webhook, delivery.id, body.to_string(), clock.now())).await,
-                Err(_) => Outcome::Unreachable("the archive of the meeting could not be read".to_owned()),
+            let request = match webhook.livekit_key {
+                Some(key) => LiveKitEvent::new(&state, &delivery, key, clock.now())
+                    .map(|event| Request::for_livekit(&webhook, delivery.id, event, clock.now()))
+                    .ok_or("the webhook's LiveKit key has been revoked"),
+                None => (payload(&*directory, state, &delivery).await)
+                    .map(|body| Request::new(&webhook, delivery.id, body.to_string(), clock.now()))
+                    .map_err(|_| "the archive of the meeting could not be read"),
+            };
+            let outcome = match request {
+                Ok(request) => receivers.send(request).await,
+                Err(fault) => Outcome::Unreachable(fault.to_owned()),
             };
             attempt(&webhook, &delivery, outcome, schedule, clock.now())
         });

@@ -24,8 +24,9 @@ use super::placement::{Assignment, Limits, Placement};
 use super::stats::{self, OtherNodes, StatsQuery};
 use crate::config;
 
-/// The capacity of a session's event queue, far more than a layout change needs. Overflow closes the session.
-const EVENTS_CAPACITY: usize = 256;
+/// The capacity of a session's event queue. It holds the largest burst of data packets that a LiveKit client may send,
+/// and takes memory only as it fills. Overflow closes the session.
+const EVENTS_CAPACITY: usize = 8_192;
 
 /// The media workers of this node, as `api` uses them.
 #[derive(Debug)]

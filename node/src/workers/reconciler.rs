@@ -321,6 +321,7 @@ fn member(participant: &Participant) -> Option<MemberView> {
         node: session.node,
         worker: session.worker,
         tracks: session.tracks.clone(),
+        is_restricted: session.livekit.as_ref().is_some_and(|client| client.is_restricted()),
     })
 }
 

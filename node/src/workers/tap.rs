@@ -185,6 +185,7 @@ mod tests {
             node: PUBLISHER,
             worker: 0,
             tracks: vec![PublishedTrack { source, muted: false }],
+            is_restricted: false,
         };
         let locations = [(PUBLISHER, 0)].into();
         let view = RoomView { room, members: vec![member], locations, cascade: Cascade::default() };

@@ -130,6 +130,10 @@ export async function startCluster(count, options = []) {
     async partition(parts) {
       await cluster('partition', parts);
     },
+    /** Moves everyone from a node to the others. */
+    async drain(number) {
+      await cluster('drain', String(number));
+    },
     async heal() {
       await cluster('heal');
     },

@@ -21,7 +21,11 @@ export async function startProxy(origins, ownPort = 0) {
     next = chosen + 1;
     return chosen;
   };
+  const clients = new Set();
+  /** Closes all connections, as a proxy does when it restarts. */
+  proxy.cut = () => clients.forEach((client) => client.destroy());
   const server = createServer((client) => {
+    clients.add(client.on('close', () => clients.delete(client)));
     const { hostname, port } = new URL(origins[choose()]);
     const node = connect(Number(port), hostname);
     for (const [from, to] of [[client, node], [node, client]]) {

@@ -8,7 +8,8 @@ use crate::client::Publishes;
 use crate::simulation::Simulation;
 
 /// The names of all scenarios, for the error message.
-pub(crate) const NAMES: &str = "forwarder, fanout-1, fanout-25, audio-3x10, relay, viewers-100, viewers-2000";
+pub(crate) const NAMES: &str =
+    "forwarder, fanout-1, fanout-25, livekit-25, audio-3x10, relay, viewers-100, viewers-2000";
 
 /// The deadline for all clients to connect after their offers. One second normally suffices, but a lost DTLS flight may
 /// have to be retransmitted.
@@ -30,6 +31,8 @@ pub(crate) struct Scenario {
     /// How often the scenario is repeated. str0m keeps its streams in hash maps whose order differs between sessions,
     /// which affects the cost of a packet. With few sessions, more rounds are needed for a stable average.
     rounds: u64,
+    /// Whether the sessions are those of LiveKit's clients.
+    is_livekit: bool,
 }
 
 impl Scenario {
@@ -38,7 +41,7 @@ impl Scenario {
         let both = Publishes::SoundAndPicture;
         let (publishers, publishes, subscribers, nodes, rounds) = match name {
             "fanout-1" => (1, both, 1, 1, 6),
-            "fanout-25" => (1, both, 25, 1, 1),
+            "fanout-25" | "livekit-25" => (1, both, 25, 1, 1),
             "audio-3x10" => (3, Publishes::Sound, 10, 1, 3),
             "relay" => (1, both, 1, 2, 6),
             // Measures one of four nodes, which serves a quarter of the viewers.
@@ -46,7 +49,7 @@ impl Scenario {
             "viewers-2000" => (3, Publishes::Sound, 500, 4, 1),
             _ => return None,
         };
-        Some(Self { publishers, publishes, subscribers, nodes, rounds })
+        Some(Self { publishers, publishes, subscribers, nodes, rounds, is_livekit: name.starts_with("livekit") })
     }
 }
 
@@ -56,7 +59,7 @@ pub(crate) fn run(scenario: &Scenario, packets: u64) -> anyhow::Result<u64> {
 }
 
 fn round(scenario: &Scenario, packets: u64) -> anyhow::Result<u64> {
-    let mut simulation = Simulation::new(scenario.nodes);
+    let mut simulation = Simulation::new(scenario.nodes, scenario.is_livekit);
     let last = usize::from(scenario.nodes) - 1;
     for number in 0..scenario.publishers {
         simulation.join(number % last.max(1), scenario.publishes)?;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, ensure};
 use plenary_media::io::{Command, MemberView, RoomView};
 use plenary_media::relay::Cascade;
-use plenary_model::{ParticipantId, PublishedTrack, RoomId, SessionId};
+use plenary_model::{Binding, LiveKitRequest, ParticipantId, PublishedTrack, RoomId, SessionId, Source};
 use uuid::Uuid;
 
 use crate::client::{Client, Publishes};
@@ -36,11 +36,12 @@ pub(crate) struct Simulation {
     network: BTreeMap<(Instant, u64), InTransit>,
     sent: u64,
     room: RoomId,
+    is_livekit: bool,
 }
 
 impl Simulation {
     /// Creates `nodes` nodes without participants.
-    pub(crate) fn new(nodes: u8) -> Self {
+    pub(crate) fn new(nodes: u8, is_livekit: bool) -> Self {
         let now = start();
         Self {
             now,
@@ -50,6 +51,7 @@ impl Simulation {
             network: BTreeMap::new(),
             sent: 0,
             room: RoomId::from_uuid(Uuid::from_u128(1)),
+            is_livekit,
         }
     }
 
@@ -65,6 +67,14 @@ impl Simulation {
         self.clients.push(client);
         self.command(server, Command::OpenSession { session, participant, room: self.room, view_only: false })?;
         let (sdp, tracks, slots) = (offer.sdp, offer.tracks, offer.slots);
+        if self.is_livekit {
+            self.command(server, Command::LiveKit { session, request: LiveKitRequest::Start })?;
+            // The first and the last slot carry the tracks of the first participant.
+            let participant = self.clients[0].participant;
+            let lines = slots.first().into_iter().chain(slots.last()).zip([Source::Microphone, Source::Camera]);
+            let bindings = lines.map(|(mid, source)| Binding { mid: mid.clone(), participant, source, size: (0, 0) });
+            self.command(server, Command::LiveKit { session, request: LiveKitRequest::Bind(bindings.collect()) })?;
+        }
         self.command(server, Command::Offer { session, request: 1, sdp, tracks, slots })
     }
 
@@ -82,6 +92,7 @@ impl Simulation {
                 .iter()
                 .map(|source| PublishedTrack { source: *source, muted: false })
                 .collect(),
+            is_restricted: false,
         });
         let members: Vec<MemberView> = members.collect();
         let locations = self.clients.iter().map(|client| (self.servers[client.server].node, 0)).collect();

@@ -31,6 +31,7 @@ pub use member::member;
 pub use neighbour::neighbour;
 pub use offer::offer;
 pub use payload::payload;
+pub use plenary_api::fuzzing::read_livekit as livekit;
 pub use recording::recording;
 pub use recurrence::recurrence;
 pub use relay::relay;
@@ -45,9 +46,10 @@ pub use whiteboard::whiteboard;
 pub type Target = fn(&[u8]);
 
 /// All fuzz targets by name.
-pub const TARGETS: [(&str, Target); 15] = [
+pub const TARGETS: [(&str, Target); 16] = [
     ("body", body),
     ("datagrams", datagrams),
+    ("livekit", livekit),
     ("member", member),
     ("neighbour", neighbour),
     ("offer", offer),

@@ -84,6 +84,7 @@ impl Node {
             node: NodeId::new(node),
             worker,
             tracks: [Source::Microphone, Source::Camera].map(|source| PublishedTrack { source, muted: false }).into(),
+            is_restricted: false,
         };
         let members: Vec<MemberView> = [(1, 1, 0), (2, 1, 1), (3, 2, 0)].map(member).into();
         let locations = members.iter().map(|member| (member.node, member.worker)).collect();

@@ -248,6 +248,7 @@ impl Simulation {
             node: node_id(*home),
             worker: 0,
             tracks: vec![track(Source::Microphone), track(Source::Camera)],
+            is_restricted: false,
         });
         let members: Vec<MemberView> = members.collect();
         let locations = members.iter().map(|member| (member.node, member.worker)).collect();

@@ -135,7 +135,10 @@ async fn remove(
     let before = app.directory().read_linearizable().await?;
     before.account(&admin.tenant, &user).ok_or(Rejection::AccountNotFound)?;
     let (created, _) = before.issued_by(&admin.tenant, &user, &[]);
-    if let Some(other) = keep.iter().find(|id| !created.iter().any(|key| key.id == **id && key.user != user)) {
+    let created = created.into_iter().filter(|key| key.user != user).map(|key| key.id);
+    let created: Vec<KeyId> =
+        created.chain(before.livekit_keys_by(&admin.tenant, &user, &[]).iter().map(|key| key.id)).collect();
+    if let Some(other) = keep.iter().find(|id| !created.contains(id)) {
         let message = format!(
             "the key {other} can't be kept: this user did not create it, or it acts as this user. Check GET /api/keys"
         );
@@ -149,7 +152,7 @@ async fn remove(
 
 /// Reads `keep`: the ids of the deleted user's API keys that should stay valid.
 fn read_kept_keys(fields: &mut Fields<'_>) -> Vec<KeyId> {
-    fields.about("keep", "Comma-separated ids of the user's API keys to keep. You become their creator.");
+    fields.about("keep", "Comma-separated ids of the user's API and LiveKit keys to keep. You become their creator.");
     let text = fields.text("keep", 0..=4000).unwrap_or_default();
     let ids = text.split([',', ' ']).filter(|id| !id.is_empty()).map(str::parse);
     let ids: Result<Vec<KeyId>, _> = ids.collect();

@@ -8,6 +8,7 @@ use plenary_directory::state::{DisabledBy, State, Webhook};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::features::livekit;
 use crate::features::webhooks::view::WebhookView;
 
 /// An account on this cluster.
@@ -103,6 +104,9 @@ pub(crate) struct Revocations {
     disabled_webhooks: Vec<WebhookView>,
     /// API keys that the user created, or that acted as the user.
     revoked_keys: Vec<ApiKeyView>,
+    /// LiveKit keys that the user created. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    revoked_livekit_keys: Vec<livekit::KeyView>,
     /// Invitations that the user created.
     revoked_invitations: Vec<InvitationView>,
 }
@@ -120,7 +124,10 @@ impl Revocations {
             was_enabled && one.disabled == Some(DisabledBy::AccountRemoval)
         };
         let disabled = after.webhooks(tenant).filter(is_newly_disabled);
+        let livekit_keys =
+            before.livekit_keys_by(tenant, user, &[]).into_iter().filter(|key| after.livekit_key(key.id).is_none());
         Self {
+            revoked_livekit_keys: livekit_keys.map(livekit::KeyView::new).collect(),
             disabled_webhooks: disabled.map(|webhook| WebhookView::new(after, webhook)).collect(),
             revoked_keys: keys.map(ApiKeyView::new).collect(),
             revoked_invitations: invitations.map(InvitationView::new).collect(),

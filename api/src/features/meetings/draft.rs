@@ -15,6 +15,9 @@ use crate::http::fields::Fields;
 /// The maximum length of `meeting_meta_data` in bytes of JSON.
 const MAX_META_BYTES: usize = 16 * 1024;
 
+/// The highest value of `max_participants`.
+pub(crate) const MAX_PARTICIPANTS: u32 = 100_000;
+
 /// The maximum number of people who are invited in one request.
 const MAX_INVITED: usize = 1000;
 
@@ -120,7 +123,7 @@ impl Draft {
                 .map(remove_server_key),
             meeting_type: fields.choice("meeting_type", &TYPES),
             max_participants: fields
-                .integer("max_participants", 1..=100_000)
+                .integer("max_participants", 1..=MAX_PARTICIPANTS.into())
                 .and_then(|number| u32::try_from(number).ok()),
             password: password(fields),
             waiting_room_enabled: fields.boolean("waiting_room_enabled"),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use plenary_directory::model::KeyId;
 use plenary_directory::state::{WebhookEvent, WebhookPatch};
 use url::Url;
 
@@ -18,6 +19,7 @@ pub(crate) struct NewWebhook {
     pub(crate) description: String,
     /// See [`plenary_directory::state::Webhook::events`].
     pub(crate) events: Option<BTreeSet<WebhookEvent>>,
+    pub(crate) livekit_key: Option<KeyId>,
 }
 
 pub(crate) fn read_new(fields: &mut Fields<'_>, rules: &ReceiverRules) -> Option<NewWebhook> {
@@ -25,7 +27,9 @@ pub(crate) fn read_new(fields: &mut Fields<'_>, rules: &ReceiverRules) -> Option
     let url = read_url(fields, rules);
     let description = fields.text("description", 0..=500).unwrap_or_default();
     let events = read_events(fields);
-    Some(NewWebhook { url: fields.require("url", url)?, description, events })
+    fields.about("livekit_key", "The `id` of a LiveKit key. If set, events have LiveKit's format, and it signs them.");
+    let livekit_key = fields.id("livekit_key", "key");
+    Some(NewWebhook { url: fields.require("url", url)?, description, events, livekit_key })
 }
 
 pub(crate) fn read_patch(fields: &mut Fields<'_>, rules: &ReceiverRules) -> Option<WebhookPatch> {

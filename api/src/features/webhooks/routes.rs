@@ -14,7 +14,7 @@ use crate::http::body::JsonObject;
 use crate::http::caller::{Admin, SignedInUser};
 use crate::http::endpoint::{Access, Endpoint};
 use crate::http::path::Path;
-use crate::http::problem::Problem;
+use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, Created, MessageResponse};
 use crate::http::revision::Consistency;
 use crate::input;
@@ -82,6 +82,12 @@ async fn create(
     body: JsonObject,
 ) -> Result<Created<ApiResponse<Option<WebhookWithSecret>>>, Problem> {
     let new = body.read(|fields| read_new(fields, &app.settings.receivers))?;
+    if let Some(id) = new.livekit_key
+        && app.directory().read_linearizable().await?.livekit_key(id).is_none_or(|key| key.tenant != user.tenant)
+    {
+        let message = "`livekit_key` is not a LiveKit key: take the `id` from GET /api/livekit/keys";
+        return Err(Problem::of_field(Code::ValidationFailed, "livekit_key", "not_found", message));
+    }
     if user.email.is_some() {
         // Remember the creator, so that they can be emailed if the receiver fails.
         people::remember(&app, &user).await;
@@ -102,6 +108,7 @@ async fn create(
         is_reported: false,
         paused_until: Timestamp::default(),
         lost: 0,
+        livekit_key: new.livekit_key,
     };
     let revision = propose(&app, &user, WebhookCommand::Create(Arc::new(webhook))).await?;
     let state = app.directory().read_local();

@@ -30,6 +30,9 @@ pub(crate) struct WebhookView {
     failed_events: u32,
     /// The number of undelivered events that were dropped because of storage limits.
     lost_events: u64,
+    /// Present if events have LiveKit's format: the key that signs them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    livekit_key: Option<plenary_directory::model::KeyId>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -48,6 +51,7 @@ impl WebhookView {
     pub(crate) fn new(state: &State, webhook: &Webhook) -> Self {
         let stored = state.stored_deliveries(webhook.id);
         Self {
+            livekit_key: webhook.livekit_key,
             id: webhook.id,
             url: webhook.url.clone(),
             description: webhook.description.clone(),

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use plenary_directory::model::Permission;
 use plenary_directory::state::{
-    BREAKOUT_ROOMS_MAX, ENCRYPTED_PARTICIPANTS_MAX, POLLS_MAX, RECORDINGS_MAX, Rejection, SPOTLIGHTS_MAX, WEBHOOKS_MAX,
-    WHITEBOARDS_MAX,
+    BREAKOUT_ROOMS_MAX, ENCRYPTED_PARTICIPANTS_MAX, LIVEKIT_KEYS_MAX, POLLS_MAX, RECORDINGS_MAX, Rejection,
+    SPOTLIGHTS_MAX, WEBHOOKS_MAX, WHITEBOARDS_MAX,
 };
 use plenary_protocol::ErrorCode;
 
@@ -328,6 +328,10 @@ impl From<Rejection> for Problem {
             Rejection::WebhookNotFound => {
                 Self::new(Code::NotFound, "there is no webhook with this id: take the `id` from GET /api/webhooks")
             }
+            Rejection::TooManyLiveKitKeys => Self::new(
+                Code::Conflict,
+                format!("your organisation can have at most {LIVEKIT_KEYS_MAX} LiveKit keys: revoke some of them"),
+            ),
             Rejection::TooManyWebhooks => Self::new(
                 Code::Conflict,
                 format!("your organisation can have at most {WEBHOOKS_MAX} webhooks: delete some of them"),

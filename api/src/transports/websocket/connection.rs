@@ -25,7 +25,7 @@ use futures_util::stream::FuturesOrdered;
 use futures_util::{Sink, Stream, StreamExt};
 use plenary_directory::model::{MeetingId, ParticipantId, SessionId, Timestamp};
 use plenary_protocol::{ErrorCode, ProtocolError, Reply, ServerFrame, StandbyNode, WaitingRoomMessage};
-use tokio::sync::{RwLock, mpsc, watch};
+use tokio::sync::{RwLock, mpsc, oneshot, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 
@@ -105,6 +105,8 @@ pub(super) struct Connection<Tx, Rx> {
     /// their own queue, so that slow responses don't block `operations`.
     responses: FuturesOrdered<BoxFuture<'static, Option<Reply>>>,
     events: Option<mpsc::Receiver<MediaEvent>>,
+    /// Gets the media events instead, if an internal client drives the media session itself.
+    pub(super) media_owner: Option<oneshot::Sender<mpsc::Receiver<MediaEvent>>>,
     media_setup: MediaSetup,
     subscription: Option<Subscription>,
     /// Notices from the room bus.
@@ -195,6 +197,7 @@ where
             operations: FuturesOrdered::new(),
             responses: FuturesOrdered::new(),
             events: None,
+            media_owner: None,
             media_setup: MediaSetup::default(),
             subscription: None,
             notices: None,
@@ -357,7 +360,10 @@ where
                     admission.joined.resume.as_ref().map_or_else(Vec::new, |resume| resume.standbys.clone());
                 self.viewer = viewer;
                 self.opened = Some((admission.meeting, admission.participant, admission.session));
-                self.events = Some(events);
+                self.events = match self.media_owner.take() {
+                    Some(owner) => owner.send(events).err(),
+                    None => Some(events),
+                };
                 self.subscription = Some(subscription);
                 let bus = &self.app.services.room_bus;
                 self.notices = Some(bus.listen(admission.meeting, admission.participant, admission.room));

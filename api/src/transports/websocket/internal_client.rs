@@ -7,7 +7,7 @@ use plenary_directory::state::Rejection;
 use plenary_protocol::{
     ProtocolError, Push, PushFrame, Reply, ReplyFrame, Request, RequestFrame, ServerFrame, VERSION, WaitingFor,
 };
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 use tokio_util::sync::PollSender;
 
@@ -17,6 +17,7 @@ use crate::app::App;
 use crate::client_address::ClientAddress;
 use crate::http::in_process::InProcess;
 use crate::limits::connections::ConnectionPermits;
+use crate::ports::media::MediaEvent;
 
 /// The capacity of the queues in both directions. The client reads continuously.
 const QUEUE_CAPACITY: usize = 64;
@@ -43,7 +44,7 @@ pub(crate) struct InternalClient {
 impl InternalClient {
     /// Opens a connection for a client with this address.
     pub(crate) fn connect(app: &App, address: ClientAddress) -> Self {
-        Self::open(app, address, None, None)
+        Self::open(app, address, None, None, None)
     }
 
     /// Opens a connection with all capabilities of `/ws`. Returns the sender for requests and the receiver for frames.
@@ -53,27 +54,58 @@ impl InternalClient {
         permits: ConnectionPermits,
         rest: InProcess,
     ) -> (mpsc::Sender<Incoming>, mpsc::Receiver<Message>) {
-        let Self { requests, frames, .. } = Self::open(app, address, Some(permits), Some(rest));
+        let Self { requests, frames, .. } = Self::open(app, address, Some(permits), Some(rest), None);
         (requests, frames)
     }
 
-    fn open(app: &App, address: ClientAddress, permits: Option<ConnectionPermits>, rest: Option<InProcess>) -> Self {
+    /// Opens a connection whose caller drives the media session. The caller gets its events once it has joined.
+    pub(crate) fn connect_without_media(
+        app: &App,
+        address: ClientAddress,
+        permits: ConnectionPermits,
+        rest: InProcess,
+    ) -> (Self, oneshot::Receiver<mpsc::Receiver<MediaEvent>>) {
+        let (owner, events) = oneshot::channel();
+        (Self::open(app, address, Some(permits), Some(rest), Some(owner)), events)
+    }
+
+    fn open(
+        app: &App,
+        address: ClientAddress,
+        permits: Option<ConnectionPermits>,
+        rest: Option<InProcess>,
+        media_owner: Option<oneshot::Sender<mpsc::Receiver<MediaEvent>>>,
+    ) -> Self {
         let (requests, mut incoming) = mpsc::channel(QUEUE_CAPACITY);
         let (outgoing, frames) = mpsc::channel(QUEUE_CAPACITY);
         let sink = PollSender::new(outgoing).sink_map_err(axum::Error::new);
         let stream = stream::poll_fn(move |context| incoming.poll_recv(context));
-        let connection = Connection::new(app.clone(), address, permits, rest, sink, stream);
+        let mut connection = Connection::new(app.clone(), address, permits, rest, sink, stream);
+        connection.media_owner = media_owner;
         Self { connection: app.sessions.spawn(connection.run()), requests, frames, last_id: 0 }
+    }
+
+    /// Sends a request. If the connection has ended, the next read says so.
+    pub(crate) async fn send(&mut self, request: Request) {
+        self.last_id += 1;
+        let frame = RequestFrame { v: VERSION, id: self.last_id, request };
+        let text = serde_json::to_string(&frame).expect("frames are plain data");
+        let _ = self.requests.send(Ok(Message::Text(text.into()))).await;
+    }
+
+    /// The next reply or notification. `None` once the connection has ended.
+    pub(crate) async fn next_frame(&mut self) -> Option<ServerFrame> {
+        loop {
+            if let Ok(frame) = serde_json::from_str(&self.read().await?) {
+                return Some(frame);
+            }
+        }
     }
 
     /// Sends a request and waits for the reply. A join fails if it would have to wait for a host or for the meeting to
     /// start.
     pub(crate) async fn request(&mut self, request: Request) -> Result<Reply, ProtocolError> {
-        self.last_id += 1;
-        let frame = RequestFrame { v: VERSION, id: self.last_id, request };
-        let text = serde_json::to_string(&frame).expect("frames are plain data");
-        // If the connection has ended, the read below returns `None`.
-        let _ = self.requests.send(Ok(Message::Text(text.into()))).await;
+        self.send(request).await;
         while let Some(text) = self.read().await {
             match serde_json::from_str(&text) {
                 Ok(ServerFrame::Reply(ReplyFrame { re, reply: Reply::Error(fault), .. })) if re == self.last_id => {
@@ -97,6 +129,15 @@ impl InternalClient {
         let Self { connection, requests, frames, last_id: _ } = self;
         drop((requests, frames));
         // If the task of the connection failed, the participant has left as well.
+        let _ = connection.await;
+    }
+
+    /// Disconnects like a client whose network has failed, so that the participant keeps their place for a while.
+    pub(crate) async fn lose(self) {
+        let _ = self.requests.send(Err(connection_lost())).await;
+        let Self { connection, requests, mut frames, last_id: _ } = self;
+        while frames.recv().await.is_some() {}
+        drop(requests);
         let _ = connection.await;
     }
 

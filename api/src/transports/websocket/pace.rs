@@ -14,8 +14,8 @@ const BURST: Duration = Duration::from_secs(4);
 
 /// The extra costs of expensive requests. A `CHANGE` is broadcast to the whole meeting, an `OFFER` renegotiates the
 /// media session, and a `CHOICE` selects different video tracks.
-pub(super) const CHANGE: Duration = Duration::from_millis(90);
-pub(super) const OFFER: Duration = Duration::from_millis(240);
+pub(crate) const CHANGE: Duration = Duration::from_millis(90);
+pub(crate) const OFFER: Duration = Duration::from_millis(240);
 pub(super) const CHOICE: Duration = Duration::from_millis(30);
 
 /// The extra cost of a key message for each of its recipients. A new key for 200 people thus costs 50 ms.

@@ -448,6 +448,8 @@ impl Session {
             NoticeContent::Keys { messages } => self.receive_keys(*from, messages),
             // Ignored here: sessions receive drawings from the node's open whiteboards instead.
             NoticeContent::Drawn { .. } => {}
+            // The LiveKit transport has a listener of its own.
+            NoticeContent::LiveKit(_) => {}
         }
     }
 

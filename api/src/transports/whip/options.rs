@@ -83,6 +83,7 @@ impl Options {
         Ok(JoinRequest {
             name,
             password: None,
+            is_vouched_for: false,
             device,
             separate: true,
             audience: false,

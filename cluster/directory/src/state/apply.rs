@@ -92,6 +92,7 @@ impl State {
                     worker: *worker,
                     tracks: tracks.clone(),
                     opened_at: self.now,
+                    livekit: None,
                 };
                 self.resume_session(*meeting, *participant, *continues, session)
             }
@@ -197,6 +198,7 @@ impl State {
             Command::CalendarFeed(command) => self.execute_calendar_feed_command(command),
             Command::Question(command) => self.execute_question_command(command),
             Command::PersonalRoom(command) => self.execute_personal_room_command(command),
+            Command::LiveKit(command) => self.execute_livekit_command(command),
             Command::SetBranding { tenant, branding } => Ok(self.set_branding(tenant, branding)),
             Command::File(command) => self.execute_file_command(command),
             Command::Object(command) => self.execute_object_command(command),

@@ -450,6 +450,7 @@ pub enum Command {
     Certificate(super::CertificateCommand),
     Question(QuestionCommand),
     PersonalRoom(super::PersonalRoomCommand),
+    LiveKit(super::LiveKitCommand),
     /// Replaces the branding of a tenant.
     SetBranding {
         tenant: TenantId,
@@ -545,4 +546,5 @@ enum_layout!(Command {
     97 since 3: SetBranding { tenant, branding },
     101 since 3: Share(command),
     105 since 3: Profile(command),
+    106 since 3: LiveKit(command),
 });

@@ -13,6 +13,7 @@ pub(crate) mod chat;
 pub(crate) mod codes;
 pub(crate) mod encryption;
 pub(crate) mod files;
+pub(crate) mod livekit;
 pub(crate) mod mail;
 pub(crate) mod meetings;
 pub(crate) mod moderation;

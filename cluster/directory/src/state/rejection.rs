@@ -271,6 +271,8 @@ pub enum Rejection {
     /// `max_participants` exceeds the limit for encrypted meetings.
     #[error("meeting is too large for end-to-end encryption")]
     TooManyToEncrypt,
+    #[error("the tenant has the maximum number of LiveKit keys")]
+    TooManyLiveKitKeys,
 }
 
 enum_layout!(Rejection {
@@ -366,4 +368,5 @@ enum_layout!(Rejection {
     212 since 3: ImportInterrupted,
     230 since 3: MeetingEncrypted,
     231 since 3: TooManyToEncrypt,
+    232 since 3: TooManyLiveKitKeys,
 });

@@ -9,6 +9,7 @@
 
 use std::time::{Duration, Instant};
 
+use plenary_model::Packet;
 use str0m::channel::{ChannelData, ChannelId};
 use str0m::{Event, Rtc};
 
@@ -22,7 +23,7 @@ const CLIENT_RATE: Rate = Rate::new(100_000, 100_000);
 /// The reliable channel is closed when more bytes than this are buffered. A slow path takes seconds to send that.
 pub(super) const MAX_BUFFERED: usize = 256 * 1024;
 /// If more bytes than this are buffered, lossy messages are dropped, since buffering would only delay them.
-const MAX_BUFFERED_FOR_LOSSY: usize = 32 * 1024;
+pub(super) const MAX_BUFFERED_FOR_LOSSY: usize = 32 * 1024;
 
 /// Minimum time between two writes to a client. Messages that arrive in between are written together, because a write
 /// costs a worker as much as several media packets, however short the message is.
@@ -37,6 +38,8 @@ const MAX_OPENED: u8 = 32;
 pub(crate) enum ChannelEvent {
     /// The client sent a message.
     Message(Message),
+    /// A LiveKit client sent a packet, which the API has to check.
+    Packet(Packet),
     /// A message from the client was rejected: it was too long, or the rate limit was exceeded.
     Rejected(Lane),
     /// A message was written to the client.
@@ -94,9 +97,14 @@ impl Channels {
 }
 
 impl Session {
-    /// Whether the client has opened a channel for this lane.
-    pub(crate) const fn has_channel(&self, lane: Lane) -> bool {
-        self.channels.open[lane as usize].is_some()
+    /// Whether a message is for this client, and the client has a channel for it.
+    pub(crate) fn receives(&self, message: &Message) -> bool {
+        match (message.addressed(), &self.livekit) {
+            (None, None) => self.channels.open[message.lane as usize].is_some(),
+            // The second connection of a LiveKit client is view-only, and has no channels.
+            (Some((to, _)), Some(_)) => !self.view_only && to.includes(self.participant),
+            (None, Some(_)) | (Some(_), None) => false,
+        }
     }
 
     /// Queues a message for the client. It is written by the next [`Session::flush`] that is due.
@@ -106,7 +114,9 @@ impl Session {
 
     /// Signals the loss of a message to the client. A reliable channel is closed; for a lossy one, nothing happens.
     pub(crate) fn signal_message_loss(&mut self, now: Instant, lane: Lane) {
-        if lane == Lane::Reliable
+        if let Some(livekit) = &mut self.livekit {
+            livekit.has_lost_packet |= lane == Lane::Reliable;
+        } else if lane == Lane::Reliable
             && let Some(id) = self.channels.close(lane)
         {
             self.rtc.direct_api().close_data_channel(id);
@@ -116,11 +126,19 @@ impl Session {
 
     /// Writes the queued messages.
     pub(super) fn write_messages(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) {
+        if self.livekit.as_ref().is_some_and(|livekit| livekit.has_lost_packet) {
+            return outputs.push(SessionOutput::Closed(crate::io::CloseReason::MediaLost));
+        }
         if self.channels.outgoing.is_empty() || self.channels.write_at.is_some_and(|at| now < at) {
             return;
         }
         self.channels.write_at = Some(now + WRITE_INTERVAL);
         self.due = now;
+        if self.livekit.is_some() {
+            let messages = std::mem::take(&mut self.channels.outgoing);
+            self.channels.outgoing = self.write_packets(messages, outputs);
+            return;
+        }
         let mut buffered = self.channels.buffered(&mut self.rtc);
         for Message { lane, contents } in std::mem::take(&mut self.channels.outgoing) {
             let Some(id) = self.channels.open[lane as usize] else { continue };

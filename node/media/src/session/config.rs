@@ -49,6 +49,12 @@ impl RtcTemplate {
         Self { config, host_candidates }
     }
 
+    /// The same configuration with another maximum size of data channel messages, in bytes.
+    pub(crate) fn with_message_size(&self, bytes: usize) -> Self {
+        let config = self.config.clone().set_sctp_max_message_size(u32::try_from(bytes).unwrap_or(u32::MAX));
+        Self { config, host_candidates: self.host_candidates.clone() }
+    }
+
     /// Creates an `Rtc` with our host candidates.
     pub(crate) fn build(&self, now: Instant) -> Rtc {
         let mut rtc = self.config.clone().build(now);

@@ -3,6 +3,7 @@
 mod loss;
 pub(crate) mod spatial;
 
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use plenary_codec::av1::dependency::{Descriptor, Structure};
@@ -167,6 +168,8 @@ impl Spatial {
 #[derive(Debug)]
 pub(crate) struct Ingress {
     publications: Vec<Publication>,
+    /// The last sequence number of each source whose m-line was given up. The source continues from it on a new one.
+    ended: BTreeMap<Source, u64>,
     clock: CaptureClock,
     /// The payload types that were negotiated.
     formats: Vec<PayloadFormat>,
@@ -176,7 +179,13 @@ pub(crate) struct Ingress {
 
 impl Ingress {
     pub(crate) fn new(now: Instant, epoch: Instant) -> Self {
-        Self { publications: Vec::new(), clock: CaptureClock::new(now), formats: Vec::new(), epoch }
+        Self {
+            publications: Vec::new(),
+            ended: BTreeMap::new(),
+            clock: CaptureClock::new(now),
+            formats: Vec::new(),
+            epoch,
+        }
     }
 
     /// Replaces the publish m-lines. Unchanged m-lines keep their state.
@@ -190,6 +199,10 @@ impl Ingress {
                 known.map_or_else(|| Publication::new(line), |at| before.swap_remove(at))
             })
             .collect();
+        for old in before {
+            let last = old.layers.iter().filter(|layer| layer.ssrc.is_some()).map(|layer| layer.last).max();
+            self.ended.extend(last.map(|last| (old.source, last)));
+        }
     }
 
     pub(crate) fn publications(&self) -> &[Publication] {
@@ -320,9 +333,10 @@ impl Ingress {
     /// Assigns a new SSRC to its layer.
     fn assign_ssrc(&mut self, ssrc: Ssrc, sequence: u64, mid: Mid, rid: Option<Rid>) -> Option<(usize, usize)> {
         let found = self.find(|line, layer| line.mid == mid && layer.rid == rid)?;
-        let layer = &mut self.publications[found.0].layers[found.1];
-        if layer.ssrc.is_some() {
-            layer.shift = (layer.last + RESTART_GAP).wrapping_sub(sequence);
+        let publication = &mut self.publications[found.0];
+        let layer = &mut publication.layers[found.1];
+        if let Some(last) = layer.ssrc.map(|_| layer.last).or_else(|| self.ended.get(&publication.source).copied()) {
+            layer.shift = (last + RESTART_GAP).wrapping_sub(sequence);
         }
         layer.ssrc = Some(ssrc);
         Some(found)

@@ -102,6 +102,20 @@ impl SlotTable {
         self.moves_since(&before)
     }
 
+    /// Puts each track into the given slot, and empties all other slots. Returns the changes.
+    pub(crate) fn bind(&mut self, tracks: impl Iterator<Item = (SlotIndex, TrackId)>) -> Vec<SlotMove> {
+        let before = self.clone();
+        self.audio.fill(None);
+        self.video.fill(None);
+        for (SlotIndex { kind, index }, track) in tracks {
+            match kind {
+                MediaKind::Audio => self.audio[index] = Some(track),
+                MediaKind::Video => self.video[index] = Some(track),
+            }
+        }
+        self.moves_since(&before)
+    }
+
     /// Places new tracks next to partners that already have a slot.
     fn join_partners(&mut self, new_audio: &mut Vec<TrackId>, new_video: &mut Vec<TrackId>) {
         new_audio.retain(|track| !join(*track, &self.video, &mut self.audio));

@@ -50,6 +50,11 @@ impl Sfu {
                 }
                 Ok(())
             }
+            Command::LiveKit { session, request } => {
+                let key = self.key(session)?;
+                self.handle_livekit(key, request);
+                Ok(())
+            }
             Command::EnterRoom { session, room } => {
                 let key = self.key(session)?;
                 self.change_room(key, room);

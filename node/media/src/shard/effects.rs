@@ -19,9 +19,10 @@ pub(crate) struct Effects {
     /// The sessions that have unsent data, each listed once.
     pub(crate) dirty: Vec<SessionKey>,
     pub(crate) stats: Stats,
-    /// The rate limits for reliable messages to peers, and for messages to clients.
-    pub(crate) relay_message_bucket: Bucket,
-    pub(crate) client_message_bucket: Bucket,
+    /// The rate limits for reliable messages to peers, and for messages to clients. LiveKit's clients may send
+    /// more, so their packets have the second bucket of each pair to themselves.
+    pub(crate) relay_message_buckets: [Bucket; 2],
+    pub(crate) client_message_buckets: [Bucket; 2],
 }
 
 impl Effects {

@@ -13,10 +13,10 @@
 
 use std::collections::BTreeSet;
 
-use plenary_model::NodeId;
+use plenary_model::{LiveKitEvent, NodeId};
 
 use super::{Shard, ShardContext};
-use crate::io::{Peer, RoomView};
+use crate::io::{Peer, RoomView, SessionEvent};
 use crate::limits::bucket::Rate;
 use crate::message::{Lane, Message, cost};
 use crate::relay::{Frame, WorkerLocation};
@@ -72,6 +72,11 @@ impl Shard {
         let stats = &mut context.effects.stats;
         match event {
             ChannelEvent::Message(message) => self.handle_message(context, key, message),
+            ChannelEvent::Packet(packet) => {
+                if let Some(session) = context.sessions.get(key) {
+                    context.effects.notify(session.id, SessionEvent::LiveKit(LiveKitEvent::Received(packet)));
+                }
+            }
             ChannelEvent::Written => stats.messages_sent += 1,
             ChannelEvent::Rejected(lane) => count_rejected(stats, lane),
             ChannelEvent::Dropped(lane) => count_dropped(stats, lane),
@@ -80,25 +85,49 @@ impl Shard {
 
     /// Handles a message that a local session sent.
     fn handle_message(&mut self, context: &mut ShardContext<'_>, key: SessionKey, message: Message) {
-        let Some(session) = context.sessions.get_mut(key).filter(|session| !session.is_prepared) else { return };
+        let Some(session) = context.sessions.get(key).filter(|session| !session.is_prepared) else { return };
+        if !session.view_only && self.distribute(context, key, &message) {
+            return;
+        }
+        count_rejected(&mut context.effects.stats, message.lane);
+        if let Some(session) = context.sessions.get_mut(key) {
+            session.signal_message_loss(context.now, message.lane);
+            context.effects.mark_dirty(key, session);
+        }
+    }
+
+    /// Sends a packet for the LiveKit client of a local session. Returns false if that exceeds the rate limit.
+    pub(crate) fn send_packet(&self, context: &mut ShardContext<'_>, key: SessionKey, message: &Message) -> bool {
+        let Some(session) = context.sessions.get_mut(key) else { return true };
+        // The API uses such packets to tell the client about Plenary's chat.
+        if message.addressed().is_some_and(|(to, _)| to.is_only(session.participant)) {
+            session.send_message(message);
+            context.effects.mark_dirty(key, session);
+            return true;
+        }
+        let is_sent = self.distribute(context, key, message);
+        context.effects.stats.messages_refused += u64::from(!is_sent);
+        is_sent
+    }
+
+    /// Sends a message of a local session to all others. Returns false if that exceeds the rate limit.
+    fn distribute(&self, context: &mut ShardContext<'_>, sender: SessionKey, message: &Message) -> bool {
         let within_limit = message.lane == Lane::Lossy
             || self.message_peers.all().next().is_none()
-            || context.effects.relay_message_bucket.take(
+            || context.effects.relay_message_buckets[bucket_of(message)].take(
                 context.now,
                 &RELAY_MESSAGE_RATE,
                 cost(message.contents.len()),
             );
-        if !within_limit || session.view_only {
-            session.signal_message_loss(context.now, message.lane);
-            context.effects.mark_dirty(key, session);
-            count_rejected(&mut context.effects.stats, message.lane);
-            return;
+        if !within_limit {
+            return false;
         }
         context.effects.stats.messages_received += 1;
-        self.broadcast(context, Some(key), &message);
+        self.broadcast(context, Some(sender), message);
         for peer in self.message_peers.all() {
             context.effects.relay(peer, Frame::Message { room: self.room, message: message.clone() });
         }
+        true
     }
 
     /// Handles a message that a peer relayed.
@@ -118,12 +147,13 @@ impl Shard {
     fn broadcast(&self, context: &mut ShardContext<'_>, sender: Option<SessionKey>, message: &Message) {
         for key in self.sessions.iter().filter(|key| Some(**key) != sender) {
             let Some(session) = context.sessions.get_mut(*key) else { continue };
-            if !session.has_channel(message.lane) {
+            if !session.receives(message) {
                 continue;
             }
-            if context.effects.client_message_bucket.take(
+            let rate = client_message_rate(message.lane);
+            if context.effects.client_message_buckets[bucket_of(message)].take(
                 context.now,
-                &client_message_rate(message.lane),
+                &rate,
                 cost(message.contents.len()),
             ) {
                 session.send_message(message);
@@ -134,6 +164,10 @@ impl Shard {
             context.effects.mark_dirty(*key, session);
         }
     }
+}
+
+fn bucket_of(message: &Message) -> usize {
+    usize::from(message.addressed().is_some())
 }
 
 /// Counts a message that was rejected, and the channel that was closed because of it.

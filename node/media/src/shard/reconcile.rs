@@ -54,8 +54,19 @@ impl Shard {
             // Wait until the client is connected: an earlier keyframe would be lost, and the next takes half a second.
             return;
         }
-        let mut audio = self.select_audio(session.participant, &session.interest, context.loudest);
-        session.wanted_video = self.select_video(session.participant, &session.interest);
+        let bound = self.select_bound(session);
+        let mut audio;
+        (audio, session.wanted_video) = match &bound {
+            Some(bound) => {
+                let of_kind = |kind| bound.iter().filter(move |(slot, ..)| slot.kind == kind);
+                let video = of_kind(MediaKind::Video).map(|(_, track, size)| (*track, *size));
+                (of_kind(MediaKind::Audio).map(|(_, track, _)| *track).collect(), video.collect())
+            }
+            None => (
+                self.select_audio(session.participant, &session.interest, context.loudest),
+                self.select_video(session.participant, &session.interest),
+            ),
+        };
         let known = session.unsupported.len();
         let wanted =
             |track: &TrackId| audio.contains(track) || session.wanted_video.iter().any(|(other, _)| other == track);
@@ -68,7 +79,13 @@ impl Shard {
         audio.retain(supported);
         session.wanted_video.retain(|(track, _)| supported(track));
         let video: Vec<TrackId> = session.wanted_video.iter().map(|(track, _)| *track).collect();
-        let moves = session.table.assign(&audio, &video);
+        let moves = match &bound {
+            Some(bound) => {
+                let bound = bound.iter().map(|(slot, track, _)| (*slot, *track));
+                session.table.bind(bound.filter(|(_, track)| supported(track)))
+            }
+            None => session.table.assign(&audio, &video),
+        };
         for change in &moves {
             let Some(index) = session.slot_index(change.slot.kind, change.slot.index) else { continue };
             if change.to.is_none() || change.slot.kind == MediaKind::Audio {
@@ -77,6 +94,7 @@ impl Shard {
         }
         let slots = session.table.len(MediaKind::Video);
         if let Some(pool) = slot_table::wanted_pool(video.len(), slots)
+            && bound.is_none()
             && !session.slots.is_empty()
             && pool > session.requested_pool
             && let (Ok(audio), Ok(video)) = (u16::try_from(AUDIO_SLOTS), u16::try_from(pool))

@@ -5,7 +5,8 @@ use plenary_model::{MediaKind, ParticipantId, Source, TrackId};
 
 use super::Shard;
 use crate::io::{Interest, VideoInterest};
-use crate::session::slot_table;
+use crate::session::Session;
+use crate::session::slot_table::{self, SlotIndex};
 
 impl Shard {
     /// The audio tracks for a participant: the loudest ones of the other participants.
@@ -36,6 +37,15 @@ impl Shard {
         }
     }
 
+    /// The live tracks that are bound to the slots of a LiveKit client, with their sizes. `None` for other clients.
+    pub(super) fn select_bound(&self, session: &Session) -> Option<Vec<(SlotIndex, TrackId, Size)>> {
+        let found = session.bound_slots()?.filter_map(|(slot, binding)| {
+            let (width, height) = binding.size;
+            Some((slot, self.find_track(binding.participant, binding.source)?, Size { width, height }))
+        });
+        Some(found.collect())
+    }
+
     fn screens_then_speakers(&self) -> Vec<TrackId> {
         let of_source = |source: Source| self.tracks.keys().filter(move |track| track.source == source).copied();
         let mut wanted: Vec<TrackId> = of_source(Source::Screen).collect();
@@ -56,9 +66,10 @@ impl Shard {
         ids.filter(|(id, track)| track.live && !self.is_replaced(**id)).map(|(id, _)| *id).next_back()
     }
 
-    /// Whether a track is live and belongs to another participant.
+    /// Whether a track is live, open to every client, and belongs to another participant.
     fn is_available_to(&self, own: ParticipantId, id: TrackId) -> bool {
-        !self.is_replaced(id) && self.tracks.get(&id).is_some_and(|track| track.live && track.participant != own)
+        !self.is_replaced(id)
+            && self.tracks.get(&id).is_some_and(|track| track.live && track.participant != own && !track.is_restricted)
     }
 
     /// Whether any local listener would hear this track.

@@ -54,7 +54,9 @@ impl Shard {
         if !std::mem::take(&mut self.taps_changed) && self.taps.is_empty() {
             return;
         }
-        let is_available = |(id, track): &(&TrackId, &Track)| track.live && !self.replaced.contains_key(&id.session);
+        let is_available = |(id, track): &(&TrackId, &Track)| {
+            track.live && !track.is_restricted && !self.replaced.contains_key(&id.session)
+        };
         let available = self.tracks.iter().filter(is_available);
         // If the view still contains an old session of a participant, the newest one counts.
         let published: BTreeMap<(ParticipantId, Source), TrackId> =

@@ -43,6 +43,8 @@ pub(super) struct Track {
     pub(super) origin: WorkerLocation,
     /// Whether the track is published and not muted.
     pub(super) live: bool,
+    /// See [`crate::io::MemberView::is_restricted`].
+    pub(super) is_restricted: bool,
     /// The peers to pull the layers from: normally one, and more during a failover.
     pub(super) sources: Vec<Peer>,
     /// The failover state that selects `sources` when the shard pulls from other nodes.
@@ -97,6 +99,7 @@ impl Track {
             participant,
             origin,
             live: false,
+            is_restricted: false,
             sources: Vec::new(),
             uplinks: Uplinks::new(source),
             choose_at: None,

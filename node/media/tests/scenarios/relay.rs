@@ -179,6 +179,7 @@ fn a_node_keeps_what_others_report_about_a_track_until_it_knows_the_track() {
         node: publisher,
         worker: 0,
         tracks: vec![PublishedTrack { source: Source::Camera, muted: false }],
+        is_restricted: false,
     };
     let locations: BTreeSet<(NodeId, u16)> = [publisher, here, below].map(|node| (node, 0)).into();
     let view = RoomView { room, members: vec![member], locations, cascade: Cascade::default() };

@@ -155,3 +155,21 @@ fn nothing_is_relayed_for_a_tap_that_is_closed_or_wants_nothing() {
         assert_eq!((world.link_media_frames, world.tapped.len()), (after, got));
     }
 }
+
+#[test]
+fn restricted_tracks_reach_neither_taps_nor_unbound_slots() {
+    let mut world = World::new(79, &[1, 1]);
+    world.join(1, 0);
+    world.join(2, 1);
+    tap(&mut world, 1, 1);
+    world.run(secs(3));
+    world.restrict(1);
+    world.run(secs(1));
+    let counts = |world: &mut World| {
+        [world.tapped.len(), world.client(2).from(1, true).len(), world.client(2).from(1, false).len()]
+    };
+    let before = counts(&mut world);
+    assert!(before.iter().all(|count| *count > 0), "{before:?}");
+    world.run(secs(2));
+    assert_eq!(counts(&mut world), before);
+}

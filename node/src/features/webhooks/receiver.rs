@@ -9,11 +9,12 @@ use aws_lc_rs::hmac::{HMAC_SHA256, Key, sign};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use chrono::DateTime;
+use plenary_api::LiveKitEvent;
 use plenary_api::settings::ReceiverRules;
 use plenary_directory::model::{DeliveryId, Timestamp};
 use plenary_directory::state::{RESPONSE_TEXT_MAX, Webhook, WebhookSecret};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
-use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
+use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, RETRY_AFTER};
 use reqwest::redirect::Policy;
 use reqwest::{Client, Response, Url};
 
@@ -33,13 +34,19 @@ pub(super) struct Request {
     signature: String,
     sent_at: Timestamp,
     body: String,
+    /// The token of an event in LiveKit's format.
+    authorization: Option<String>,
 }
 
 impl Request {
     pub(super) fn new(webhook: &Webhook, id: DeliveryId, body: String, sent_at: Timestamp) -> Self {
         let valid = webhook.secrets.iter().filter(|secret| secret.is_valid(sent_at));
         let signatures: Vec<String> = valid.map(|secret| signature(secret, id, sent_at, &body)).collect();
-        Self { url: webhook.url.clone(), id, signature: signatures.join(" "), sent_at, body }
+        Self { url: webhook.url.clone(), id, signature: signatures.join(" "), sent_at, body, authorization: None }
+    }
+
+    pub(super) fn for_livekit(webhook: &Webhook, id: DeliveryId, event: LiveKitEvent, sent_at: Timestamp) -> Self {
+        Self { authorization: Some(event.authorization), ..Self::new(webhook, id, event.body, sent_at) }
     }
 }
 
@@ -88,7 +95,11 @@ impl Receivers {
         let url: Url = request.url.parse()?;
         // An IP address in the URL bypasses the resolver, so check it here.
         self.rules.check(&url).map_err(|problem| anyhow::anyhow!("the URL {problem}"))?;
-        let sent = self.client()?.post(url).header(CONTENT_TYPE, "application/json").header(ID, request.id.to_string());
+        let sent = self.client()?.post(url).header(ID, request.id.to_string());
+        let sent = match request.authorization {
+            Some(token) => sent.header(CONTENT_TYPE, LiveKitEvent::CONTENT_TYPE).header(AUTHORIZATION, token),
+            None => sent.header(CONTENT_TYPE, "application/json"),
+        };
         let sent = sent.header(TIMESTAMP, seconds(request.sent_at)).header(SIGNATURE, request.signature);
         // Remove the URL from errors, since it can contain a password.
         let response = sent.body(request.body).send().await.map_err(reqwest::Error::without_url)?;

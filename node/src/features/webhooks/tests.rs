@@ -115,6 +115,7 @@ impl World {
             failures: 0,
             failing_since: None,
             is_reported: false,
+            livekit_key: None,
             paused_until: Timestamp::default(),
             lost: 0,
         };

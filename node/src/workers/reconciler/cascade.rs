@@ -56,6 +56,7 @@ mod tests {
             node: NodeId::new(1),
             worker: 0,
             tracks: Vec::new(),
+            is_restricted: false,
         };
         let links = |here: u64| {
             let here = NodeId::new(here);

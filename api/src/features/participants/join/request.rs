@@ -16,6 +16,8 @@ const MAX_CAPABILITIES_BYTES: usize = 4 * 1024;
 pub(crate) struct JoinRequest {
     pub(crate) name: String,
     pub(crate) password: Option<String>,
+    /// An application of the tenant has granted access to this meeting, so no password is needed.
+    pub(crate) is_vouched_for: bool,
     pub(crate) device: Device,
     /// Join as a separate participant in addition to the user's own, as WHIP and WHEP clients do.
     pub(crate) separate: bool,
@@ -74,6 +76,7 @@ impl JoinRequest {
             request: None,
             rejoin: None,
             recording_consent,
+            is_vouched_for: false,
         })
     }
 }

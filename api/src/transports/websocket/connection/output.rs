@@ -218,7 +218,9 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let cost = match &command {
             MediaCommand::Offer { .. } => OFFER,
             MediaCommand::Interest(_) | MediaCommand::Keyframe { .. } => CHOICE,
-            MediaCommand::Candidate(_) | MediaCommand::Start(_) | MediaCommand::Close => Duration::ZERO,
+            MediaCommand::Candidate(_) | MediaCommand::Start(_) | MediaCommand::LiveKit(_) | MediaCommand::Close => {
+                Duration::ZERO
+            }
         };
         self.pace.charge(cost, now());
         self.media_setup.observe_command(&command, now());

@@ -40,6 +40,8 @@ impl Session {
             MediaEvent::Speakers(speakers) => {
                 self.push(Push::Speakers { speakers: speakers.iter().map(ToString::to_string).collect() });
             }
+            // The LiveKit transport reads the events of its sessions itself.
+            MediaEvent::LiveKit(_) => {}
             MediaEvent::Closed(reason) => self.media_closed(reason),
         }
     }

@@ -133,6 +133,7 @@ impl Command {
             Self::CalendarFeed(command) => command.properties(),
             Self::Question(command) => command.properties(),
             Self::PersonalRoom(command) => command.properties(),
+            Self::LiveKit(command) => command.properties(),
             Self::SetBranding { .. } => Properties::audited("branding.update"),
             Self::File(command) => command.properties(),
             Self::Object(command) => command.properties(),

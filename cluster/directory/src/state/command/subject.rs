@@ -94,6 +94,7 @@ impl Command {
             | Self::SetTimeBack { .. }
             | Self::Quota(_)
             | Self::PersonalRoom(_)
+            | Self::LiveKit(_)
             | Self::SetBranding { .. }
             | Self::ReportDisk { .. }
             | Self::ReportSettings { .. }

@@ -226,6 +226,7 @@ impl State {
         self.unlink_anonymous_questions(id, |_| true);
         self.end_whiteboards(id);
         self.close_breakouts(id);
+        self.close_livekit_room(id, &meeting.tenant);
         self.put_meeting(meeting.clone());
         self.put_room(Room { id: room, meeting: id, home: None, home_epoch: self.revision }, false);
         self.record_occurrence(&meeting);

@@ -139,6 +139,11 @@ impl Stream {
         self.formats.iter().find(|known| known.codec == codec).copied()
     }
 
+    /// Sends no redundant audio, even if it was negotiated.
+    pub(crate) fn disable_red(&mut self) {
+        self.formats.iter_mut().for_each(|format| format.red = None);
+    }
+
     /// Any payload type of the RTX stream.
     pub(crate) fn rtx_format(&self) -> Option<u8> {
         self.formats.iter().find_map(|known| known.rtx)

@@ -5,9 +5,6 @@
 
 use plenary_model::MediaKind;
 
-/// The maximum length of a description in bytes. A browser's offer with 100 m-lines is about 150 KiB.
-pub(crate) const MAX_BYTES: usize = 256 * 1024;
-
 /// The maximum length of a mid. str0m stores 16 bytes, and replaces everything but letters and digits.
 const MAX_MID: usize = 16;
 

@@ -11,7 +11,6 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::h264;
-use super::offer::MAX_M_LINES;
 
 /// A normalised offer.
 #[derive(Debug)]
@@ -76,12 +75,12 @@ fn sections(sdp: &str) -> Vec<Section<'_>> {
 /// # Errors
 ///
 /// When the offer has too many m-lines, or needs several transports.
-pub(crate) fn offer(sdp: &str, purpose: impl Fn(&str) -> Purpose) -> Result<Offer, String> {
+pub(crate) fn offer(sdp: &str, max_lines: usize, purpose: impl Fn(&str) -> Purpose) -> Result<Offer, String> {
     let mut sections = sections(sdp.trim_start_matches('\u{feff}')).into_iter();
     let session = sections.next().expect("there is a first");
     let media: Vec<Section<'_>> = sections.collect();
-    if media.len() > MAX_M_LINES {
-        return Err(format!("at most {MAX_M_LINES} m-lines are supported"));
+    if media.len() > max_lines {
+        return Err(format!("at most {max_lines} m-lines are supported"));
     }
     let groups = session.attributes().filter_map(|attribute| attribute.strip_prefix("group:BUNDLE"));
     let grouped: Vec<&str> = groups.flat_map(str::split_ascii_whitespace).collect();

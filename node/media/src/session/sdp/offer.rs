@@ -13,10 +13,27 @@ use crate::io::OfferError;
 use crate::layer::MAX_LAYERS;
 use crate::session::config::RtcTemplate;
 
-/// The maximum number of slots. The largest pool has 3 audio and 25 video slots.
-const MAX_SLOTS: usize = 32;
-/// The maximum number of m-lines: the slots, the publish m-lines, and some that are not used any more.
-pub(crate) const MAX_M_LINES: usize = 64;
+/// The size limits of an offer.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Limits {
+    slots: usize,
+    /// The slots, the publish m-lines, and some that are not used any more.
+    lines: usize,
+    bytes: usize,
+}
+
+/// The largest pool has 3 audio and 25 video slots. A browser's offer with 100 m-lines is about 150 KiB.
+pub(crate) const LIMITS: Limits = Limits { slots: 32, lines: 64, bytes: 256 * 1024 };
+/// LiveKit's clients need a slot for each track that they have ever subscribed to.
+pub(crate) const LIVEKIT_LIMITS: Limits = Limits { slots: 160, lines: 160, bytes: 1024 * 1024 };
+
+/// What a session has negotiated so far, and how much it may negotiate.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Negotiated<'s> {
+    pub(crate) mids: &'s [String],
+    pub(crate) slots: &'s [&'s str],
+    pub(crate) limits: Limits,
+}
 
 #[derive(Debug)]
 pub(crate) struct CheckedOffer {
@@ -44,14 +61,13 @@ pub(crate) struct PublishLine {
 pub(crate) fn check(
     now: Instant,
     template: &RtcTemplate,
-    negotiated: &[String],
-    known_slots: &[&str],
+    Negotiated { mids: negotiated, slots: known_slots, limits }: Negotiated<'_>,
     sdp: &str,
     tracks: &[(String, Source)],
     slots: &[String],
 ) -> Result<CheckedOffer, OfferError> {
-    if sdp.len() > description::MAX_BYTES {
-        return Err(OfferError::Malformed(format!("it is longer than {} bytes", description::MAX_BYTES)));
+    if sdp.len() > limits.bytes {
+        return Err(OfferError::Malformed(format!("it is longer than {} bytes", limits.bytes)));
     }
     let purpose = |mid: &str| {
         let published = tracks.iter().any(|(track, _)| track == mid);
@@ -64,11 +80,11 @@ pub(crate) fn check(
             Purpose::Other
         }
     };
-    let form = normal_form::offer(sdp, purpose).map_err(OfferError::Unsupported)?;
+    let form = normal_form::offer(sdp, limits.lines, purpose).map_err(OfferError::Unsupported)?;
     let sdp = form.text.as_str();
     SdpOffer::from_sdp_string(sdp).map_err(|error| OfferError::Malformed(error.to_string()))?;
     let lines = description::media_lines(sdp).map_err(OfferError::Malformed)?;
-    check_lines(&lines, negotiated, slots)?;
+    check_lines(&lines, negotiated, slots, limits)?;
     if !known_slots.iter().zip(slots).all(|(known, slot)| known == slot) || slots.len() < known_slots.len() {
         return Err(OfferError::Unsupported(format!("`slots` must begin with {}", known_slots.join(", "))));
     }
@@ -86,11 +102,10 @@ pub(crate) fn check(
     Ok(CheckedOffer { offer, tracks, slots: checked_slots, mids, form })
 }
 
-fn check_lines(lines: &[MediaLine], negotiated: &[String], slots: &[String]) -> Result<(), OfferError> {
-    if lines.len() > MAX_M_LINES || slots.len() > MAX_SLOTS {
-        return Err(OfferError::Unsupported(format!(
-            "at most {MAX_M_LINES} m-lines and {MAX_SLOTS} slots are supported"
-        )));
+fn check_lines(lines: &[MediaLine], negotiated: &[String], slots: &[String], limits: Limits) -> Result<(), OfferError> {
+    if lines.len() > limits.lines || slots.len() > limits.slots {
+        let Limits { lines, slots, .. } = limits;
+        return Err(OfferError::Unsupported(format!("at most {lines} m-lines and {slots} slots are supported")));
     }
     // RFC 8829 §5.2.2: an m-line keeps its position for the life of the session.
     for (index, mid) in negotiated.iter().enumerate() {

@@ -341,6 +341,7 @@ impl Mesh {
             node: node_id(*home),
             worker: 1,
             tracks: vec![PublishedTrack { source: self.source, muted: false }],
+            is_restricted: false,
         };
         let zones = people.values().map(|home| (node_id(*home), self.zones[*home].to_owned()));
         RoomView {

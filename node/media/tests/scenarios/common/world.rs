@@ -87,6 +87,7 @@ pub(crate) struct World {
     rooms_of: BTreeMap<Tag, RoomId>,
     breakout_rooms: BTreeSet<RoomId>,
     muted: Vec<(Tag, Source)>,
+    restricted: Vec<Tag>,
     unpublished: Vec<Tag>,
     gone: Vec<Tag>,
     /// Clients that the directory does not know yet.
@@ -149,6 +150,7 @@ impl World {
             rooms_of: BTreeMap::new(),
             breakout_rooms: BTreeSet::new(),
             muted: Vec::new(),
+            restricted: Vec::new(),
             unpublished: Vec::new(),
             gone: Vec::new(),
             prepared: Vec::new(),
@@ -293,6 +295,11 @@ impl World {
         self.announce();
     }
 
+    pub(crate) fn restrict(&mut self, tag: Tag) {
+        self.restricted.push(tag);
+        self.announce();
+    }
+
     pub(crate) fn unmute(&mut self, tag: Tag, source: Source) {
         self.muted.retain(|muted| *muted != (tag, source));
         self.announce();
@@ -376,6 +383,7 @@ impl World {
                 node: self.workers[client.worker].node,
                 worker: self.workers[client.worker].worker,
                 tracks: sources.into_iter().map(published).collect(),
+                is_restricted: self.restricted.contains(&client.tag),
             }
         });
         let members: Vec<MemberView> = members.collect();

@@ -39,6 +39,7 @@ impl Cluster {
             failures: 0,
             failing_since: None,
             is_reported: false,
+            livekit_key: None,
             paused_until: Timestamp::default(),
             lost: 0,
         };

@@ -73,6 +73,7 @@ impl State {
         if self.cluster_version() < 2 {
             return;
         }
+        self.revoke_livekit_keys_by(tenant, user, keep, by);
         let kept: Vec<ApiKey> =
             self.issued_by(tenant, user, &[]).0.into_iter().filter(|key| keep.contains(&key.id)).cloned().collect();
         let (keys, invitations) = self.issued_by(tenant, user, keep);

@@ -15,6 +15,11 @@ use crate::state::{Applied, Rejection, State};
 /// How long a successor has only co-host rights before being promoted to host, in milliseconds.
 const SUCCESSION_MS: i64 = 10 * 60 * 1000;
 
+/// Whether a participant can use the permissions of a host. LiveKit's clients have no controls for them.
+fn can_host(participant: &Participant) -> bool {
+    participant.account().is_some_and(|user| user.livekit_identity().is_none())
+}
+
 impl State {
     pub(crate) fn set_role(
         &mut self,
@@ -31,7 +36,7 @@ impl State {
         }
         // A participant who joined without an account can't be host. An invitee can, because they may still sign in.
         // Cluster version 1 has no such check.
-        let is_guest = participant.account().is_none() && participant.status != ParticipantStatus::Invited;
+        let is_guest = !can_host(&participant) && participant.status != ParticipantStatus::Invited;
         if role == Role::Host && is_guest && self.cluster_version() >= 2 {
             return Err(Rejection::HostNeedsAccount);
         }
@@ -84,7 +89,7 @@ impl State {
     /// Appoints a successor if no host is connected: a co-host, or else the participant who joined first. Only
     /// participants with an account are eligible, since others can't use the permissions of a host.
     pub(crate) fn ensure_host(&mut self, meeting: MeetingId) {
-        let here = || self.visible(meeting).filter(|one| one.account().is_some());
+        let here = || self.visible(meeting).filter(|one| can_host(one));
         if here().any(leads) {
             return;
         }

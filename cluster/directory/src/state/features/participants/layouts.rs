@@ -19,7 +19,7 @@ enum_layout!(ParticipantStatus {
 enum_layout!(Source { 0: Microphone, 1: Camera, 2: Screen, 3: ScreenAudio });
 struct_layout!(PublishedTrack { source, muted });
 struct_layout!(Device { platform, browser } since 3 { owner, network });
-struct_layout!(Session { id, node, node_epoch, worker, tracks, opened_at });
+struct_layout!(Session { id, node, node_epoch, worker, tracks, opened_at } since 3 { livekit });
 struct_layout!(LostSession { id, at });
 struct_layout!(Absence { from, to });
 struct_layout!(WaitingClient { id, node });

@@ -52,7 +52,8 @@ impl State {
         }
         let participant = Participant::clone(participant);
         let (tracks, opened_at) = (Vec::new(), self.now);
-        self.connect(participant, Session { id: session, node, node_epoch, worker, tracks, opened_at }, None);
+        let session = Session { id: session, node, node_epoch, worker, tracks, opened_at, livekit: None };
+        self.connect(participant, session, None);
         Ok(Applied::Done)
     }
 

@@ -6,8 +6,8 @@ use crate::model::MeetingId;
 use crate::record::measure;
 use crate::state::features::meetings::settings::patched;
 use crate::state::{
-    BreakoutCommand, CaptionCommand, Command, FileCommand, MeetingPatch, PersonalRoomCommand, PollCommand,
-    QuestionCommand, RecordingCommand, Rejection, State, WhiteboardCommand,
+    BreakoutCommand, CaptionCommand, Command, FileCommand, LiveKitCommand, MeetingPatch, PersonalRoomCommand,
+    PollCommand, QuestionCommand, RecordingCommand, Rejection, State, WhiteboardCommand,
 };
 
 /// The number of bytes by which a change of settings can enlarge a meeting's record without counting as content. It
@@ -20,7 +20,8 @@ impl State {
     pub(crate) fn check_quotas(&self, command: &Command) -> Result<(), Rejection> {
         match command {
             Command::CreateMeeting(new) => self.check_new_meeting(&new.tenant, &new.creator),
-            Command::PersonalRoom(PersonalRoomCommand::Open { meeting, .. }) => {
+            Command::PersonalRoom(PersonalRoomCommand::Open { meeting, .. })
+            | Command::LiveKit(LiveKitCommand::OpenRoom { meeting, .. }) => {
                 self.check_new_meeting(&meeting.tenant, &meeting.creator)
             }
             Command::JoinMeeting { meeting, user: None, device, .. } => self.check_new_guest(*meeting, device),

@@ -84,6 +84,7 @@ fn anonymous(participant: &Participant) -> Participant {
         attributes: BTreeMap::new(),
         device: Device::default(),
         revoked: Vec::new(),
+        session: participant.session.clone().map(|session| crate::model::Session { livekit: None, ..session }),
         ..participant.clone()
     }
 }

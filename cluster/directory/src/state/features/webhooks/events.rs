@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::EventContent;
+use super::records::Webhook;
 use crate::format::enum_layout;
 use crate::model::{MeetingId, MeetingStatus, ParticipantId, Recording, RecordingStatus, WebhookId};
 use crate::state::State;
@@ -62,6 +63,19 @@ impl WebhookEvent {
         matches!(self, Self::MessageSent)
     }
 
+    /// The name of the corresponding event of LiveKit, if there is one.
+    #[must_use]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "LiveKit has few of Plenary's events")]
+    pub const fn livekit_name(self) -> Option<&'static str> {
+        match self {
+            Self::MeetingStarted => Some("room_started"),
+            Self::MeetingEnded => Some("room_finished"),
+            Self::ParticipantJoined => Some("participant_joined"),
+            Self::ParticipantLeft | Self::ParticipantRemoved => Some("participant_left"),
+            _ => None,
+        }
+    }
+
     /// The event for a change of a meeting's status. `before` is `None` for a new meeting.
     pub(crate) const fn of_meeting(before: Option<MeetingStatus>, now: MeetingStatus) -> Self {
         use MeetingStatus::{Ended, Live, Paused, Scheduled};
@@ -95,12 +109,22 @@ impl WebhookEvent {
 impl State {
     /// Queues a meeting's event for the webhooks of its tenant.
     pub(crate) fn notify(&mut self, event: WebhookEvent, meeting: MeetingId, content: &EventContent) {
+        self.notify_some(event, meeting, content, |_| true);
+    }
+
+    fn notify_some(
+        &mut self,
+        event: WebhookEvent,
+        meeting: MeetingId,
+        content: &EventContent,
+        is_receiver: impl Fn(&Webhook) -> bool,
+    ) {
         if self.webhooks.is_empty() {
             return;
         }
         let Some(tenant) = self.meeting(meeting).map(|record| record.tenant.clone()) else { return };
         let receivers: Vec<WebhookId> =
-            self.webhooks(&tenant).filter(|one| one.wants(event)).map(|one| one.id).collect();
+            self.webhooks(&tenant).filter(|one| one.wants(event) && is_receiver(one)).map(|one| one.id).collect();
         for webhook in receivers {
             self.queue_event(&tenant, webhook, event, Some(meeting), content.clone());
         }
@@ -108,9 +132,18 @@ impl State {
 
     /// Queues an event about a participant.
     pub(crate) fn notify_of_participant(&mut self, event: WebhookEvent, meeting: MeetingId, id: ParticipantId) {
-        if let Some(participant) = self.participants.get(&(meeting, id)).map(Arc::clone) {
-            self.notify(event, meeting, &EventContent::Participant(participant));
-        }
+        let Some(participant) = self.participants.get(&(meeting, id)).map(Arc::clone) else { return };
+        // In LiveKit's format, a join includes the client's metadata, which follows the session.
+        let is_early = event == WebhookEvent::ParticipantJoined && participant.livekit_identity().is_some();
+        let is_receiver = |webhook: &Webhook| !is_early || webhook.livekit_key.is_none();
+        self.notify_some(event, meeting, &EventContent::Participant(participant), is_receiver);
+    }
+
+    /// Queues the join of a LiveKit client for the webhooks in LiveKit's format.
+    pub(crate) fn notify_of_livekit_client(&mut self, meeting: MeetingId, id: ParticipantId) {
+        let Some(participant) = self.participants.get(&(meeting, id)).map(Arc::clone) else { return };
+        let content = EventContent::Participant(participant);
+        self.notify_some(WebhookEvent::ParticipantJoined, meeting, &content, |webhook| webhook.livekit_key.is_some());
     }
 
     /// Queues the event that corresponds to a change of a recording, if there is such an event.

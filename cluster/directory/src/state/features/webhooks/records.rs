@@ -42,6 +42,8 @@ pub struct Webhook {
     pub paused_until: Timestamp,
     /// The number of deliveries that were evicted before they were accepted.
     pub lost: u64,
+    /// If set, events have LiveKit's format, and this key signs them.
+    pub livekit_key: Option<crate::model::KeyId>,
 }
 
 impl Webhook {
@@ -71,7 +73,7 @@ impl Webhook {
 
     pub(super) fn wants(&self, event: WebhookEvent) -> bool {
         let is_chosen = self.events.as_ref().map_or_else(|| !event.must_be_named(), |events| events.contains(&event));
-        self.disabled.is_none() && is_chosen
+        self.disabled.is_none() && is_chosen && (self.livekit_key.is_none() || event.livekit_name().is_some())
     }
 
     pub(super) fn forget_failures(&mut self) {
@@ -184,6 +186,8 @@ struct_layout!(Webhook {
     paused_until,
     lost,
     is_reported,
+} since 3 {
+    livekit_key,
 });
 enum_layout!(DisabledBy { 0 since 2: Administrator, 1 since 2: Receiver, 2 since 2: AccountRemoval });
 struct_layout!(WebhookSecret { key, expires_at });

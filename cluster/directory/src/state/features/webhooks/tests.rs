@@ -34,6 +34,7 @@ fn new_webhook(n: u128) -> Webhook {
         failures: 0,
         failing_since: None,
         is_reported: false,
+        livekit_key: None,
         paused_until: Timestamp::default(),
         lost: 0,
     }

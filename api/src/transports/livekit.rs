@@ -1,0 +1,86 @@
+//! LiveKit's protocol, so that its SDKs connect unchanged ([decision](../../adr/0009-livekit.md)).
+//!
+//! ```text
+//! GET  /rtc/v1, /rtc              signalling, for a client with one PeerConnection or with two
+//! GET  /rtc/v1/validate, …        why a client could not connect
+//! GET  /agent                     agent workers
+//! POST /twirp/{service}/{method}  the server API
+//! ```
+
+mod access;
+mod agent;
+mod client;
+mod entry;
+mod resume;
+mod rooms;
+mod sdp;
+mod services;
+mod socket;
+mod token;
+mod view;
+pub(crate) mod webhook;
+
+use axum::extract::Request;
+use axum::http::Method;
+use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+use tower_http::cors::{Any, CorsLayer};
+
+use crate::app::App;
+use crate::client_address::ClientAddress;
+use crate::http::caller::count_anonymous;
+use crate::http::envelope::route_not_found;
+use crate::http::in_process::InProcess;
+use entry::Mode;
+pub(crate) use resume::Resumable;
+
+pub(crate) fn routes(app: &App, rest: &InProcess, resumable: &Resumable) -> Router<App> {
+    let mode = |mode: Mode| Extension((mode, rest.clone(), resumable.clone()));
+    // Applications run on other origins. They authenticate with tokens, never with cookies.
+    let origins = CorsLayer::new()
+        .allow_origin(Any)
+        .allow_methods([Method::GET, Method::POST])
+        .allow_headers([AUTHORIZATION, CONTENT_TYPE]);
+    Router::new()
+        .route("/rtc", get(entry::connect).layer(mode(Mode::TwoConnections)))
+        .route("/rtc/v1", get(entry::connect).layer(mode(Mode::OneConnection)))
+        .route("/rtc/validate", get(entry::validate))
+        .route("/rtc/v1/validate", get(entry::validate))
+        .route("/agent", get(agent::connect))
+        .route("/twirp/{service}/{method}", post(services::call))
+        .layer(origins)
+        .route_layer(from_fn_with_state(app.clone(), require_a_key))
+}
+
+/// Serves nothing in a cluster that has no key.
+async fn require_a_key(app: App, address: ClientAddress, request: Request, next: Next) -> Response {
+    let is_used = |state: &plenary_directory::state::State| state.livekit_keys().next().is_some();
+    // The first key may just have been created through another node.
+    if app.settings.livekit_development_key
+        || is_used(&app.directory().read_local())
+        || count_anonymous(&app, address).is_ok()
+            && app.directory().read_linearizable().await.is_ok_and(|state| is_used(&state))
+    {
+        return next.run(request).await;
+    }
+    route_not_found(request.uri()).into_response()
+}
+
+/// Passes untrusted bytes to the parsers of this transport.
+pub fn fuzz(bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes);
+    let description = sdp::Description::parse(&text);
+    let _ = description.rewrite(|section| {
+        section.prefer("vp8");
+        section.order_layers();
+        section.set_track(section.track_id().map(|id| (id.to_owned(), id.to_owned())));
+        section.deactivate();
+    });
+    let _ = entry::read_join_request(&text);
+    let _ = token::issuer(&text);
+    let _ = serde_json::from_slice::<token::Claims>(bytes).map(|claims| claims.video.permissions());
+    client::fuzz_packet(bytes);
+}

@@ -1,0 +1,99 @@
+//! Connects LiveKit's chat, which consists of text streams, with the chat of the meeting.
+//!
+//! LiveKit's clients get each other's streams directly, with their attachments. Only the text is stored.
+
+use livekit_protocol::DataPacket;
+use livekit_protocol::data_packet::Value;
+use livekit_protocol::data_stream::header::ContentHeader;
+use livekit_protocol::data_stream::{Chunk, Header, TextHeader, Trailer};
+use plenary_directory::model::{Packet, Permission};
+use plenary_protocol::{ChatMessage, Request};
+use prost::Message;
+use serde_json::json;
+
+use super::{Client, End};
+use crate::features::chat::fields::MAX_TEXT;
+
+const TOPIC: &str = "lk.chat";
+const OLD_TOPIC: &str = "lk-chat-topic";
+
+/// The maximum number of messages that a client can be sending at a time.
+const MAX_STREAMS: usize = 8;
+
+/// The maximum number of bytes of a character.
+const CHARACTER_BYTES: usize = 4;
+
+impl Client {
+    /// Collects a chat message from its packets, and stores it once it is complete. Returns false if the packet starts
+    /// a message that the participant may not send.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "only streams carry chat messages")]
+    pub(super) async fn read_chat(&mut self, packet: &DataPacket, is_for_everyone: bool) -> bool {
+        match &packet.value {
+            Some(Value::StreamHeader(header)) if header.topic == TOPIC => {
+                if !self.may_chat() {
+                    return false;
+                }
+                let is_text = matches!(header.content_header, Some(ContentHeader::TextHeader(_)));
+                if is_text && is_for_everyone {
+                    if self.chat_streams.len() == MAX_STREAMS {
+                        self.chat_streams.pop_first();
+                    }
+                    self.chat_streams.insert(header.stream_id.clone(), Vec::new());
+                }
+            }
+            Some(Value::StreamChunk(chunk)) => {
+                let text = self.chat_streams.get_mut(&chunk.stream_id);
+                if let Some(text) = text.filter(|text| text.len() < MAX_TEXT * CHARACTER_BYTES) {
+                    text.extend(&chunk.content);
+                }
+            }
+            Some(Value::StreamTrailer(trailer)) => {
+                if let Some(text) = self.chat_streams.remove(&trailer.stream_id) {
+                    let message: String = String::from_utf8_lossy(&text).chars().take(MAX_TEXT).collect();
+                    let (method, path, body) = ("POST".to_owned(), "chat".to_owned(), json!({"message": message}));
+                    self.signalling.send(Request::Rest { method, path, body, idempotency_key: None }).await;
+                }
+            }
+            // Older SDKs send a copy of each message in these forms.
+            Some(Value::ChatMessage(_)) => return self.may_chat(),
+            Some(Value::User(user)) if user.topic() == OLD_TOPIC => return self.may_chat(),
+            _ => {}
+        }
+        true
+    }
+
+    fn may_chat(&self) -> bool {
+        let (state, meeting) = (self.app.directory().read_local(), self.entry.meeting);
+        state.meeting(meeting).is_some_and(|record| record.features.chat_enabled)
+            && state.check_permission(meeting, Some(self.entry.participant), Permission::Chat).is_ok()
+    }
+
+    /// Sends a message of the meeting's chat to the client, unless it came from a LiveKit client.
+    pub(super) fn tell_chat_message(&self, message: &ChatMessage) -> Result<(), End> {
+        let state = self.app.directory().read_local();
+        let sender = message.participant_id.parse().ok().and_then(|id| state.participant(self.entry.meeting, id));
+        if sender.is_some_and(|sender| sender.livekit_identity().is_some()) || message.message.is_empty() {
+            return Ok(());
+        }
+        // LiveKit's chat has no private messages, and a reply goes to everyone.
+        let mark = if message.to.is_some() { "[private] " } else { "" };
+        let (stream_id, content) = (message.id.clone(), format!("{mark}{}", message.message).into_bytes());
+        let header = Header {
+            stream_id: stream_id.clone(),
+            timestamp: self.app.services.clock.now().millis(),
+            topic: TOPIC.to_owned(),
+            mime_type: "text/plain".to_owned(),
+            total_length: u64::try_from(content.len()).ok(),
+            content_header: Some(ContentHeader::TextHeader(TextHeader::default())),
+            ..Header::default()
+        };
+        let chunk = Chunk { stream_id: stream_id.clone(), content, ..Chunk::default() };
+        let trailer = Trailer { stream_id, ..Trailer::default() };
+        for value in [Value::StreamHeader(header), Value::StreamChunk(chunk), Value::StreamTrailer(trailer)] {
+            let participant_identity = message.participant_id.clone();
+            let packet = DataPacket { participant_identity, value: Some(value), ..DataPacket::default() };
+            self.send_to_self(Packet { is_reliable: true, bytes: packet.encode_to_vec() })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,214 @@
+//! The tracks that a client publishes. Each takes one of the four sources that a session has.
+
+use std::time::Duration;
+
+use livekit_protocol::request_response::{Reason, Request};
+use livekit_protocol::signal_response::Message as Response;
+use livekit_protocol::{
+    AddTrackRequest, MuteTrackRequest, ParticipantPermission, RequestResponse, SimulcastCodecInfo, SubscribedCodec,
+    SubscribedQuality, SubscribedQualityUpdate, TrackInfo, TrackPublishedResponse, TrackSource, TrackSubscribed,
+    TrackType, TrackUnpublishedResponse, VideoQuality, encryption,
+};
+use plenary_directory::model::{PublishedTrack, Source};
+use plenary_directory::state::ClientChange;
+use prost::Message;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+use super::Client;
+use crate::http::problem::Problem;
+use crate::transports::livekit::sdp::RIDS;
+use crate::transports::livekit::view;
+
+/// The maximum size of a track's description, in bytes.
+const MAX_DESCRIPTION_BYTES: usize = 1_000;
+
+/// How long a track waits for the end of one with the same name and source, and how many tracks can wait. The SDKs wait
+/// 10 s for the response.
+const REPLACEMENT_TIME: Duration = Duration::from_secs(5);
+const MAX_DEFERRED: usize = 4;
+
+#[derive(Debug)]
+pub(super) struct Publication {
+    pub(super) source: Source,
+    /// The client's own id for the track.
+    pub(super) cid: String,
+    /// The m-line, once the client has offered it.
+    pub(super) mid: Option<String>,
+    pub(super) info: TrackInfo,
+    /// Whether the client has been told that the track has a subscriber.
+    is_subscribed: bool,
+}
+
+impl Publication {
+    /// The name of the codec, such as `vp8`.
+    pub(super) fn codec(&self) -> &str {
+        self.info.mime_type.rsplit('/').next().unwrap_or_default()
+    }
+}
+
+fn may_publish(permissions: &ParticipantPermission, source: TrackSource) -> bool {
+    let sources = &permissions.can_publish_sources;
+    permissions.can_publish && (sources.is_empty() || sources.contains(&source.into()))
+}
+
+/// The sources that can carry a track, the most fitting one first.
+fn sources_for(request: &AddTrackRequest) -> Option<[Source; 2]> {
+    match (request.r#type(), request.source()) {
+        (TrackType::Audio, TrackSource::ScreenShareAudio) => Some([Source::ScreenAudio, Source::Microphone]),
+        (TrackType::Audio, _) => Some([Source::Microphone, Source::ScreenAudio]),
+        (TrackType::Video, TrackSource::ScreenShare) => Some([Source::Screen, Source::Screen]),
+        (TrackType::Video, _) => Some([Source::Camera, Source::Screen]),
+        (TrackType::Data, _) => None,
+    }
+}
+
+#[expect(deprecated, reason = "older SDKs read only these fields")]
+fn describe(request: &AddTrackRequest) -> TrackInfo {
+    let requested = request.simulcast_codecs.first();
+    let codec = requested.and_then(|one| one.codec.rsplit('/').next()).filter(|codec| !codec.is_empty());
+    let mime_type = match request.r#type() {
+        TrackType::Video => format!("video/{}", codec.unwrap_or("vp8").to_uppercase()),
+        TrackType::Audio | TrackType::Data => "audio/opus".to_owned(),
+    };
+    let layers = requested.map(|one| &one.layers).filter(|layers| !layers.is_empty()).unwrap_or(&request.layers);
+    let codec = SimulcastCodecInfo { mime_type: mime_type.clone(), layers: layers.clone(), ..Default::default() };
+    TrackInfo {
+        sid: view::sid("TR", Uuid::new_v4()),
+        r#type: request.r#type,
+        name: request.name.clone(),
+        muted: request.muted,
+        width: request.width,
+        height: request.height,
+        simulcast: layers.len() > 1,
+        source: request.source,
+        layers: layers.clone(),
+        mime_type,
+        codecs: vec![codec],
+        encryption: request.encryption,
+        stream: request.stream.clone(),
+        audio_features: request.audio_features.clone(),
+        ..TrackInfo::default()
+    }
+}
+
+impl Client {
+    pub(super) fn add_track(&mut self, request: AddTrackRequest) {
+        self.deferred.push_back((request, Instant::now() + REPLACEMENT_TIME));
+    }
+
+    /// Answers the requests to publish. A track that replaces another one can be announced before the offer that ends
+    /// the old one, so it waits for that offer.
+    pub(super) async fn add_tracks(&mut self) {
+        loop {
+            let (publications, is_full) = (&self.publications, self.deferred.len() > MAX_DEFERRED);
+            let is_ready = |(request, until): &mut (AddTrackRequest, Instant)| {
+                let is_alike = |one: &Publication| {
+                    (one.info.r#type, one.info.source, &one.info.name)
+                        == (request.r#type, request.source, &request.name)
+                };
+                is_full || *until <= Instant::now() || !publications.iter().any(is_alike)
+            };
+            let Some((request, _)) = self.deferred.pop_front_if(is_ready) else { return };
+            let response = match self.publish(&request).await {
+                Ok(track) => Response::TrackPublished(TrackPublishedResponse { cid: request.cid, track: Some(track) }),
+                Err((reason, message)) => Response::RequestResponse(RequestResponse {
+                    reason: reason.into(),
+                    message,
+                    request: Some(Request::AddTrack(request)),
+                    request_id: 0,
+                }),
+            };
+            self.outbox.push(response);
+        }
+    }
+
+    async fn publish(&mut self, request: &AddTrackRequest) -> Result<TrackInfo, (Reason, String)> {
+        let sources = sources_for(request).filter(|_| may_publish(&self.roster.permissions(), request.source()));
+        let sources = sources.ok_or_else(|| (Reason::NotAllowed, "you may not publish this track".to_owned()))?;
+        let is_free = |source: &Source| self.publications.iter().all(|one| one.source != *source);
+        let limit = "a participant can publish two audio and two video tracks, with one shared screen: unpublish one";
+        let source = sources.into_iter().find(is_free).ok_or_else(|| (Reason::LimitExceeded, limit.to_owned()))?;
+        let info = describe(request);
+        if info.encoded_len() > MAX_DESCRIPTION_BYTES {
+            return Err((Reason::LimitExceeded, "the name of the track is too long: shorten it".to_owned()));
+        }
+        let cid = request.cid.clone();
+        self.publications.push(Publication { source, cid, mid: None, info: info.clone(), is_subscribed: false });
+        let stored = self.store_publications().await;
+        let state = self.app.directory().read_local();
+        // The directory drops a screen that attendees may not share.
+        if self.record(&state).is_some_and(|record| view::tracks(record).any(|(_, track)| track.sid == info.sid)) {
+            return Ok(info);
+        }
+        self.publications.pop();
+        let withheld = || "a host does not allow you to publish this track".to_owned();
+        Err((Reason::NotAllowed, stored.map_or_else(|problem| problem.message, |()| withheld())))
+    }
+
+    pub(super) async fn store_publications(&mut self) -> Result<(), Problem> {
+        let tracks = self.publications.iter().map(|Publication { source, info, .. }| {
+            (PublishedTrack { source: *source, muted: info.muted }, info.encode_to_vec().into())
+        });
+        let is_encrypted = self.publications.iter().any(|one| one.info.encryption() != encryption::Type::None);
+        self.change(ClientChange::Publish { tracks: tracks.collect(), is_encrypted }).await
+    }
+
+    pub(super) async fn mute(&mut self, MuteTrackRequest { sid, muted }: MuteTrackRequest) {
+        let Some(one) = self.publications.iter_mut().find(|one| one.info.sid == sid) else { return };
+        if std::mem::replace(&mut one.info.muted, muted) != muted {
+            // If this fails or a host forbids it, the next step corrects the client or tries again.
+            let _ = self.store_publications().await;
+            self.follow_directory().await;
+        }
+    }
+
+    /// Mutes and unpublishes the tracks that a host or the server API has taken away.
+    pub(super) async fn follow_directory(&mut self) {
+        let state = self.app.directory().read_local();
+        let Some(record) = self.record(&state) else { return };
+        let (permissions, stored) = (view::permissions(record), view::tracks(record).collect::<Vec<_>>());
+        self.publications.retain_mut(|Publication { info, .. }| {
+            let track = stored.iter().map(|(_, track)| track).find(|track| track.sid == info.sid);
+            let Some(track) = track.filter(|_| may_publish(&permissions, info.source())) else {
+                self.outbox.push(Response::TrackUnpublished(TrackUnpublishedResponse { track_sid: info.sid.clone() }));
+                return false;
+            };
+            if track.muted && !std::mem::replace(&mut info.muted, true) {
+                self.outbox.push(Response::Mute(MuteTrackRequest { sid: info.sid.clone(), muted: true }));
+            }
+            true
+        });
+        let tracks = self.publications.iter().map(|one| (one.source, one.info.muted));
+        let is_stored = |(source, muted)| stored.iter().any(|(one, track)| (*one, track.muted) == (source, muted));
+        if stored.len() != self.publications.len() || !tracks.into_iter().all(is_stored) {
+            // If this fails, it is tried again with the next change of the room.
+            let _ = self.store_publications().await;
+        }
+    }
+
+    /// Tells the client, once for each track, that it has a subscriber. Agents wait for that before they speak.
+    pub(super) fn tell_subscribed(&mut self, is_subscribed: impl Fn(&str) -> bool) {
+        for one in self.publications.iter_mut().filter(|one| !one.is_subscribed && is_subscribed(&one.info.sid)) {
+            one.is_subscribed = true;
+            self.outbox.push(Response::TrackSubscribed(TrackSubscribed { track_sid: one.info.sid.clone() }));
+        }
+    }
+
+    /// Tells the client which simulcast layers of a source have subscribers, which LiveKit calls dynacast.
+    #[expect(deprecated, reason = "older SDKs read only `subscribed_qualities`")]
+    pub(super) fn tell_layers(&mut self, source: Source, rids: &[String]) {
+        let Some(one) = self.publications.iter().find(|one| one.source == source && one.info.simulcast) else { return };
+        let qualities = [VideoQuality::Low, VideoQuality::Medium, VideoQuality::High].into_iter().zip(RIDS);
+        let qualities = qualities.map(|(quality, rid)| SubscribedQuality {
+            quality: quality.into(),
+            enabled: rids.iter().any(|used| used == rid),
+        });
+        let qualities: Vec<_> = qualities.collect();
+        self.outbox.push(Response::SubscribedQualityUpdate(SubscribedQualityUpdate {
+            track_sid: one.info.sid.clone(),
+            subscribed_qualities: qualities.clone(),
+            subscribed_codecs: vec![SubscribedCodec { codec: one.codec().to_lowercase(), qualities }],
+        }));
+    }
+}

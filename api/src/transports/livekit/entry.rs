@@ -1,0 +1,171 @@
+//! Admits a LiveKit client to the meeting of its room, by the same rules as other participants.
+
+use std::io::Read;
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::{FromRequestParts, Request, WebSocketUpgrade};
+use axum::http::Uri;
+use axum::response::{IntoResponse, Response};
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use livekit_protocol::wrapped_join_request::Compression;
+use livekit_protocol::{ConnectionSettings, DisconnectReason, JoinRequest, WrappedJoinRequest};
+use plenary_directory::model::{Device, LiveKitClient, MeetingId, ParticipantId, UserId};
+use prost::Message;
+
+use super::access::{Access, Credentials, parameter};
+use super::client::{self, End, Entry};
+use super::resume::{self, Resumable};
+use super::rooms;
+use super::socket::{Socket, refuse};
+use super::view::display_name;
+use crate::app::App;
+use crate::auth::{GUEST, User};
+use crate::features::participants::join;
+use crate::http::in_process::InProcess;
+use crate::http::problem::{Code, Problem};
+use crate::transports::websocket::refusal;
+
+/// The maximum size of a join request after decompression.
+const MAX_JOIN_BYTES: u64 = 1024 * 1024;
+
+/// The number of PeerConnections that a client uses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mode {
+    OneConnection,
+    /// The node makes the offers for the second one, on which the client receives media.
+    TwoConnections,
+}
+
+pub(super) async fn connect(
+    app: App,
+    Extension((mode, rest, resumable)): Extension<(Mode, InProcess, Resumable)>,
+    Credentials(access): Credentials,
+    http: Request,
+) -> Response {
+    let connecting = async {
+        let (access, request) = (access?, join_request(http.uri())?);
+        let permits = app.connections.take(access.address).map_err(refusal)?;
+        let (mut head, _) = http.into_parts();
+        let session = resume::find(&app, &access, &request.participant_sid).filter(|_| request.reconnect);
+        if let Some(node) = session.as_ref().map(|session| session.node).filter(|node| *node != app.media().node().0) {
+            let copy = Request::from_parts(head.clone(), Body::empty());
+            if let Some(response) = resume::forward_to(&app, node, &access, copy).await {
+                return Ok(response);
+            }
+        }
+        let upgrade = match WebSocketUpgrade::from_request_parts(&mut head, &()).await {
+            Ok(upgrade) => upgrade,
+            Err(rejection) => return Ok(rejection.into_response()),
+        };
+        if request.reconnect {
+            return Ok(Socket::accept(upgrade, move |socket| async move {
+                // A PeerConnection can't continue on another node, so without its session the client starts again.
+                if let Some(socket) = resumable.hand_over(session.map(|session| session.id), socket) {
+                    End::reconnect(DisconnectReason::StateMismatch).tell(socket).await;
+                }
+                drop(permits);
+            }));
+        }
+        let (meeting, participant, token) = admit(&app, &access).await?;
+        let entry = Entry {
+            client: Arc::new(client_of(&access)),
+            access,
+            meeting,
+            participant,
+            has_one_connection: mode == Mode::OneConnection,
+            auto_subscribe: request.connection_settings.is_none_or(|settings| settings.auto_subscribe),
+            offer: request.publisher_offer,
+        };
+        Ok(Socket::accept(upgrade, move |socket| client::run(app, socket, entry, token, permits, rest, resumable)))
+    };
+    connecting.await.unwrap_or_else(refuse)
+}
+
+/// Browsers hide why a handshake failed, so the SDKs repeat it here. Joining twice does no harm.
+pub(super) async fn validate(app: App, Credentials(access): Credentials) -> Response {
+    let admitted = async { admit(&app, &access?).await };
+    admitted.await.map_or_else(refuse, |_| "success".into_response())
+}
+
+/// Joins the meeting. Returns its id, the participant and their room token.
+async fn admit(app: &App, access: &Access) -> Result<(MeetingId, ParticipantId, String), Problem> {
+    let Access { key, claims, address } = access;
+    access.require(claims.video.room_join, "roomJoin")?;
+    let id = UserId::of_livekit_identity(&claims.sub).filter(|_| claims.sub.parse::<ParticipantId>().is_err());
+    let message = "the token needs an identity of 1 to 250 printable bytes that is not a participant id";
+    let id = id.ok_or_else(|| Problem::new(Code::InvalidToken, message))?;
+    rooms::check_metadata(&claims.metadata, &claims.attributes)?;
+    if app.clients.is_draining() {
+        return Err(Problem::new(Code::NodeFull, "this node is about to be stopped: connect again"));
+    }
+    let settings = claims.room_config.clone().unwrap_or_default();
+    let meeting = rooms::open(app, access, &claims.video.room, &settings).await?;
+    let state = app.directory().read_local();
+    if state.is_encrypted(meeting) {
+        let message = "this meeting is end-to-end encrypted by Plenary: LiveKit's clients can't join it";
+        return Err(Problem::new(Code::E2eeRequired, message));
+    }
+    if claims.video.hidden || claims.video.recorder {
+        access.check_may_hide(&state, meeting)?;
+    }
+    let name = display_name(&claims.name).or_else(|| display_name(&claims.sub)).unwrap_or_default();
+    // An answer from an earlier visit must not outlive the token that gave it.
+    let has_answered = state.participant_of(meeting, &id).is_some_and(|one| state.consent(meeting, one.id).is_some());
+    let (tenant, user_type) = (key.tenant.clone(), Some(GUEST.to_owned()));
+    let user = User { id, tenant, name: Some(name.clone()), email: None, user_type, picture: None };
+    let request = join::JoinRequest {
+        name,
+        password: None,
+        is_vouched_for: true,
+        device: Device { platform: "LiveKit".to_owned(), ..Device::default() },
+        separate: false,
+        audience: false,
+        address: *address,
+        invitation: None,
+        request: None,
+        rejoin: None,
+        recording_consent: client::consent_in(&claims.attributes).or_else(|| has_answered.then_some(false)),
+    };
+    let joined = app.history.about(meeting, true, request.join(app, meeting, Some(user))).await??;
+    Ok((meeting, joined.grant.participant, joined.token))
+}
+
+fn client_of(Access { claims, .. }: &Access) -> LiveKitClient {
+    LiveKitClient {
+        is_agent: claims.kind.eq_ignore_ascii_case("agent"),
+        metadata: claims.metadata.clone(),
+        attributes: claims.attributes.clone(),
+        permissions: claims.video.permissions().encode_to_vec().into(),
+        subscribers: claims.limits_subscribers.then(Arc::default),
+        ..LiveKitClient::default()
+    }
+}
+
+/// What the client asks for. Older clients use plain parameters.
+fn join_request(uri: &Uri) -> Result<JoinRequest, Problem> {
+    if let Some(wrapped) = parameter(uri, "join_request") {
+        let unreadable = || Problem::new(Code::ValidationFailed, "`join_request` can't be read: use a LiveKit SDK");
+        return read_join_request(&wrapped).ok_or_else(unreadable);
+    }
+    let flag = |name| parameter(uri, name).map(|value| value == "1" || value == "true");
+    let settings = ConnectionSettings { auto_subscribe: flag("auto_subscribe").unwrap_or(true), ..Default::default() };
+    let (reconnect, participant_sid) = (flag("reconnect").unwrap_or(false), parameter(uri, "sid").unwrap_or_default());
+    Ok(JoinRequest { connection_settings: Some(settings), reconnect, participant_sid, ..JoinRequest::default() })
+}
+
+pub(super) fn read_join_request(text: &str) -> Option<JoinRequest> {
+    // The SDKs use both alphabets of Base64.
+    let text = text.trim_end_matches('=').replace(['+', ' '], "-").replace('/', "_");
+    let wrapped = WrappedJoinRequest::decode(&*URL_SAFE_NO_PAD.decode(text).ok()?).ok()?;
+    let mut bytes = Vec::new();
+    match wrapped.compression() {
+        Compression::None => bytes = wrapped.join_request,
+        Compression::Gzip => {
+            flate2::read::GzDecoder::new(&*wrapped.join_request).take(MAX_JOIN_BYTES).read_to_end(&mut bytes).ok()?;
+        }
+    }
+    JoinRequest::decode(&*bytes).ok()
+}

@@ -1,0 +1,70 @@
+//! Gives a new WebSocket to the session that has lost its own, on whichever node that session is.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::extract::Request;
+use axum::response::Response;
+use parking_lot::Mutex;
+use plenary_directory::model::{NodeId, Session, SessionId};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+use super::access::Access;
+use super::socket::Socket;
+use super::view;
+use crate::app::App;
+use crate::transports::forward::forward;
+
+/// How long the session's node has to accept the WebSocket. If that node has failed, this delays the full reconnect.
+const FORWARD_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// The sessions on this node that accept a new WebSocket.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Resumable(Arc<Mutex<HashMap<SessionId, mpsc::Sender<Socket>>>>);
+
+/// The new WebSockets of one session.
+#[derive(Debug)]
+pub(super) struct Registration {
+    all: Resumable,
+    session: SessionId,
+    pub(super) sockets: mpsc::Receiver<Socket>,
+}
+
+impl Resumable {
+    pub(super) fn register(&self, session: SessionId) -> Registration {
+        let (sender, sockets) = mpsc::channel(1);
+        self.0.lock().insert(session, sender);
+        Registration { all: self.clone(), session, sockets }
+    }
+
+    /// Returns the socket if the session does not take it.
+    pub(super) fn hand_over(&self, session: Option<SessionId>, socket: Socket) -> Option<Socket> {
+        let Some(sender) = session.and_then(|session| self.0.lock().get(&session).cloned()) else {
+            return Some(socket);
+        };
+        sender.try_send(socket).err().map(mpsc::error::TrySendError::into_inner)
+    }
+}
+
+impl Drop for Registration {
+    fn drop(&mut self) {
+        self.all.0.lock().remove(&self.session);
+    }
+}
+
+/// The session that has this sid, if it belongs to the token's identity and room.
+pub(super) fn find(app: &App, Access { key, claims, .. }: &Access, sid: &str) -> Option<Session> {
+    let state = app.directory().read_local();
+    let meeting = state.meeting_of_room(&key.tenant, &claims.video.room).filter(|_| claims.video.room_join)?;
+    let record = view::find(&state, meeting, &claims.sub).filter(|record| view::participant_sid(record) == sid)?;
+    record.session.clone().filter(|session| session.livekit.is_some())
+}
+
+/// Forwards the handshake to another node. `None` if that node does not answer.
+pub(super) async fn forward_to(app: &App, node: NodeId, access: &Access, request: Request) -> Option<Response> {
+    let forwarding =
+        async { forward(app, app.services.peers.open(node).await.ok()?, request, access.address).await.ok() };
+    timeout(FORWARD_TIMEOUT, forwarding).await.ok()?
+}

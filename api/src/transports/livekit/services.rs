@@ -1,0 +1,140 @@
+//! LiveKit's server API over Twirp: each call is a POST with a message in protobuf or JSON.
+
+mod dispatches;
+mod participants;
+mod rooms;
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::Path;
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Response};
+use plenary_directory::model::{MeetingId, MeetingStatus};
+use plenary_directory::state::State;
+use prost::Message;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+
+use super::access::{Access, Credentials};
+use crate::app::App;
+use crate::http::problem::{Code, Problem};
+use crate::input::encoding::media_type;
+
+const PROTOBUF: &str = "application/protobuf";
+
+/// An authenticated call.
+struct Call {
+    app: App,
+    access: Access,
+    is_protobuf: bool,
+    body: Bytes,
+}
+
+pub(super) async fn call(
+    app: App,
+    Path((service, method)): Path<(String, String)>,
+    Credentials(access): Credentials,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Response {
+    let is_protobuf = media_type(&headers).as_deref() == Some(PROTOBUF);
+    let call = match access {
+        Ok(access) => Call { app, access, is_protobuf, body },
+        Err(problem) => return failure(problem),
+    };
+    let unimplemented = |instead: &str| {
+        error(StatusCode::NOT_IMPLEMENTED, "unimplemented", &format!("Plenary has no {service}/{method}: {instead}"))
+    };
+    match (service.strip_prefix("livekit.").unwrap_or_default(), method.as_str()) {
+        ("RoomService", "CreateRoom") => call.run(rooms::create).await,
+        ("RoomService", "ListRooms") => call.run(rooms::list).await,
+        ("RoomService", "DeleteRoom") => call.run(rooms::delete).await,
+        ("RoomService", "UpdateRoomMetadata") => call.run(rooms::update_metadata).await,
+        ("RoomService", "SendData") => call.run(participants::send_data).await,
+        ("RoomService", "ListParticipants") => call.run(participants::list).await,
+        ("RoomService", "GetParticipant") => call.run(participants::get).await,
+        ("RoomService", "RemoveParticipant") => call.run(participants::remove).await,
+        ("RoomService", "MutePublishedTrack") => call.run(participants::mute).await,
+        ("RoomService", "UpdateParticipant") => call.run(participants::update).await,
+        ("RoomService", "UpdateSubscriptions") => call.run(participants::update_subscriptions).await,
+        ("RoomService", "ForwardParticipant" | "MoveParticipant") => unimplemented("use breakout rooms"),
+        ("RoomService", "PerformRpc") => unimplemented("call the method from a participant in the room"),
+        ("AgentDispatchService", "CreateDispatch") => call.run(dispatches::create).await,
+        ("AgentDispatchService", "ListDispatch") => call.run(dispatches::list).await,
+        ("AgentDispatchService", "DeleteDispatch") => call.run(dispatches::delete).await,
+        ("Egress", _) => unimplemented("record with POST /api/meeting/:id/recordings/start, or receive with WHEP"),
+        ("Ingress", _) => unimplemented("publish with WHIP at /whip/:id"),
+        ("SIP", _) => unimplemented("connect a SIP gateway as a participant, or with WHIP and WHEP"),
+        _ => error(StatusCode::NOT_FOUND, "bad_route", &format!("there is no {service}/{method}")),
+    }
+}
+
+impl Call {
+    async fn run<Q, R>(&self, handle: impl AsyncFnOnce(&Self, Q) -> Result<R, Problem>) -> Response
+    where
+        Q: Message + Default + DeserializeOwned,
+        R: Message + Serialize,
+    {
+        let request = match self.is_protobuf {
+            true => Q::decode(&*self.body).map_err(|fault| fault.to_string()),
+            false => serde_json::from_slice(&self.body).map_err(|fault| fault.to_string()),
+        };
+        let request = match request {
+            Ok(request) => request,
+            Err(fault) => return error(StatusCode::BAD_REQUEST, "malformed", &format!("the body is invalid: {fault}")),
+        };
+        match handle(self, request).await {
+            Ok(response) if self.is_protobuf => ([(CONTENT_TYPE, PROTOBUF)], response.encode_to_vec()).into_response(),
+            Ok(response) => Json(response).into_response(),
+            Err(problem) => failure(problem),
+        }
+    }
+
+    fn require_admin(&self, room: &str) -> Result<(), Problem> {
+        let grants = &self.access.claims.video;
+        self.access.require(grants.room_admin && grants.room == room, "roomAdmin")
+    }
+
+    /// The running meeting of a room that the token may administer, and a state that includes all earlier writes.
+    async fn administer(&self, room: &str) -> Result<(Arc<State>, MeetingId), Problem> {
+        self.require_admin(room)?;
+        self.find(room).await
+    }
+
+    async fn find(&self, room: &str) -> Result<(Arc<State>, MeetingId), Problem> {
+        let state = self.app.directory().read_linearizable().await?;
+        let meeting = running(&state, &self.access, room);
+        Ok((state, meeting.ok_or_else(|| Problem::new(Code::NotFound, "requested room does not exist"))?))
+    }
+}
+
+/// The meeting of a room, if it is running.
+fn running(state: &State, access: &Access, room: &str) -> Option<MeetingId> {
+    let meeting = state.meeting(state.meeting_of_room(&access.key.tenant, room)?)?;
+    matches!(meeting.status, MeetingStatus::Live | MeetingStatus::Paused).then_some(meeting.id)
+}
+
+/// Converts a problem to Twirp's error of the same meaning.
+fn failure(problem: Problem) -> Response {
+    let (status, code) = match problem.code.status() {
+        StatusCode::UNAUTHORIZED => (StatusCode::UNAUTHORIZED, "unauthenticated"),
+        StatusCode::FORBIDDEN => (StatusCode::FORBIDDEN, "permission_denied"),
+        StatusCode::NOT_FOUND => (StatusCode::NOT_FOUND, "not_found"),
+        StatusCode::CONFLICT | StatusCode::GONE => (StatusCode::PRECONDITION_FAILED, "failed_precondition"),
+        StatusCode::TOO_MANY_REQUESTS | StatusCode::INSUFFICIENT_STORAGE => {
+            (StatusCode::TOO_MANY_REQUESTS, "resource_exhausted")
+        }
+        StatusCode::SERVICE_UNAVAILABLE => (StatusCode::SERVICE_UNAVAILABLE, "unavailable"),
+        other if other.is_client_error() => (StatusCode::BAD_REQUEST, "invalid_argument"),
+        _ => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
+    };
+    error(status, code, &problem.message)
+}
+
+fn error(status: StatusCode, code: &str, message: &str) -> Response {
+    (status, Json(json!({"code": code, "msg": message}))).into_response()
+}

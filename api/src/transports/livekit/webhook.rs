@@ -1,0 +1,46 @@
+//! Webhook events in LiveKit's format.
+
+use aws_lc_rs::digest::{SHA256, digest};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use livekit_protocol::WebhookEvent;
+use plenary_directory::model::{KeyId, Timestamp};
+use plenary_directory::state::{Delivery, EventContent, State};
+
+use super::token::{self, Claims};
+use super::view;
+
+/// An event that is ready to be sent.
+#[derive(Debug)]
+pub struct LiveKitEvent {
+    pub body: String,
+    /// The value of the `Authorization` header: a token that contains the hash of the body.
+    pub authorization: String,
+}
+
+impl LiveKitEvent {
+    /// LiveKit's own type, which keeps web frameworks from parsing the body before it is verified.
+    pub const CONTENT_TYPE: &str = "application/webhook+json";
+
+    /// Describes and signs an event. `None` if the key has been revoked.
+    #[must_use]
+    pub fn new(state: &State, delivery: &Delivery, key: KeyId, now: Timestamp) -> Option<Self> {
+        let listed = delivery.meeting.and_then(|id| state.listed_meeting(id)).map(|one| view::room(state, &one));
+        let mut event = WebhookEvent {
+            event: delivery.event.livekit_name().unwrap_or_else(|| delivery.event.name()).to_owned(),
+            id: delivery.id.to_string(),
+            created_at: delivery.at.millis() / 1_000,
+            room: listed,
+            ..WebhookEvent::default()
+        };
+        if let EventContent::Meeting(meeting) = &delivery.content {
+            event.room = Some(view::room(state, meeting));
+        }
+        if let EventContent::Participant(participant) = &delivery.content {
+            event.participant = Some(view::participant(participant));
+        }
+        let body = serde_json::to_string(&event).ok()?;
+        let claims = Claims { sha256: STANDARD.encode(digest(&SHA256, body.as_bytes())), ..Claims::default() };
+        Some(Self { body, authorization: token::sign(claims, state.livekit_key(key)?, now) })
+    }
+}

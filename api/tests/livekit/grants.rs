@@ -1,0 +1,192 @@
+//! Each grant of an access token, with and without it.
+
+use axum::http::StatusCode;
+use livekit_protocol::data_packet::Value as Content;
+use livekit_protocol::request_response::Reason;
+use livekit_protocol::{AddTrackRequest, DataPacket, TrackSource, TrackType, UpdateParticipantMetadata, UserPacket};
+use plenary_api::ports::media::{MediaCommand, MediaEvent};
+use plenary_directory::directory::Directory as _;
+use plenary_directory::model::{LiveKitEvent, LiveKitRequest, Packet, SessionId};
+use prost::Message as _;
+use serde_json::{Value, json};
+
+use super::{Application, Client, Request, Response, connect};
+use crate::support::socket::LiveServer;
+
+#[derive(Debug, Clone, Copy)]
+enum Action {
+    Publish(TrackSource),
+    Subscribe,
+    SendData,
+    UpdateMetadata,
+    BeSeen,
+}
+
+async fn publishes(client: &mut Client, source: TrackSource) -> bool {
+    let kind = if source == TrackSource::Microphone { TrackType::Audio } else { TrackType::Video };
+    client
+        .send(Request::AddTrack(AddTrackRequest { r#type: kind.into(), source: source.into(), ..Default::default() }))
+        .await;
+    let is_published = |message: Response| matches!(message, Response::TrackPublished(_));
+    client.pending().await.into_iter().any(is_published)
+}
+
+/// The commands that the media worker has got for LiveKit's clients since the last call.
+fn requests(server: &LiveServer) -> Vec<LiveKitRequest> {
+    let commands = std::mem::take(&mut *server.world.media.commands.lock()).into_iter();
+    commands
+        .filter_map(|(_, command)| if let MediaCommand::LiveKit(request) = command { Some(request) } else { None })
+        .collect()
+}
+
+fn session_of(server: &LiveServer, room: &str, identity: &str) -> SessionId {
+    let state = server.world.directory.read_local();
+    let meeting = state.meeting_of_room(&"campus".parse().unwrap(), room).unwrap();
+    let record = state.participant_of(meeting, &format!("livekit:{identity}").parse().unwrap());
+    record.unwrap().session.as_ref().unwrap().id
+}
+
+/// Whether a client with these grants can do something in a new room, in which another one publishes.
+async fn is_allowed(application: &Application<'_>, room: &str, grants: &Value, action: Action) -> bool {
+    let server = application.server;
+    let (mut other, _) = application.join("other", room, &json!({"canSubscribe": false})).await;
+    assert!(publishes(&mut other, TrackSource::Camera).await);
+    requests(server);
+    let (mut client, _) = application.join("ada", room, grants).await;
+    match action {
+        Action::Publish(source) => publishes(&mut client, source).await,
+        Action::Subscribe => {
+            client.pending().await;
+            requests(server).iter().any(|request| matches!(request, LiveKitRequest::Offer { .. }))
+        }
+        Action::SendData => {
+            let value = Some(Content::User(UserPacket::default()));
+            let packet =
+                Packet { is_reliable: true, bytes: DataPacket { value, ..Default::default() }.encode_to_vec() };
+            let session = session_of(server, room, "ada");
+            let events = server.world.media.sessions.lock()[&session].clone();
+            events.try_send(MediaEvent::LiveKit(LiveKitEvent::Received(packet))).unwrap();
+            // The client is told about this event, so it shows that the packet has been handled.
+            events.try_send(MediaEvent::Paused(Vec::new())).unwrap();
+            client.until(|message| matches!(message, Response::StreamStateUpdate(_)).then_some(())).await;
+            requests(server).iter().any(|request| matches!(request, LiveKitRequest::Send { .. }))
+        }
+        Action::UpdateMetadata => {
+            client
+                .send(Request::UpdateMetadata(UpdateParticipantMetadata {
+                    metadata: "new".to_owned(),
+                    ..Default::default()
+                }))
+                .await;
+            let is_done =
+                |message| matches!(message, Response::RequestResponse(response) if response.reason() == Reason::Ok);
+            client.pending().await.into_iter().any(is_done)
+        }
+        Action::BeSeen => {
+            application.join("late", room, &json!({"canSubscribe": false})).await.1.other_participants.len() == 2
+        }
+    }
+}
+
+#[tokio::test]
+async fn each_grant_of_a_participant_is_enforced() {
+    use Action::{BeSeen, Publish, SendData, Subscribe, UpdateMetadata};
+    use TrackSource::{Camera, Microphone, ScreenShare};
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let table = [
+        (json!({}), Publish(Camera), true),
+        (json!({"canPublish": false}), Publish(Camera), false),
+        (json!({"canPublishSources": ["microphone"]}), Publish(Microphone), true),
+        (json!({"canPublishSources": ["microphone"]}), Publish(Camera), false),
+        (json!({"canPublishSources": ["camera"]}), Publish(ScreenShare), false),
+        (json!({"canPublishSources": ["screen_share"]}), Publish(ScreenShare), true),
+        (json!({}), Subscribe, true),
+        (json!({"canSubscribe": false}), Subscribe, false),
+        (json!({}), SendData, true),
+        (json!({"canPublishData": false}), SendData, false),
+        (json!({"canPublish": false}), SendData, false),
+        (json!({"canPublish": false, "canPublishData": true}), SendData, true),
+        (json!({}), UpdateMetadata, false),
+        (json!({"canUpdateOwnMetadata": true}), UpdateMetadata, true),
+        (json!({}), BeSeen, true),
+        (json!({"hidden": true}), BeSeen, false),
+    ];
+    for (row, (grants, action, expected)) in table.into_iter().enumerate() {
+        assert_eq!(
+            is_allowed(&application, &format!("room {row}"), &grants, action).await,
+            expected,
+            "{grants} {action:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn each_call_of_the_server_api_needs_its_grant() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let _ada = application.join("ada", "lab", &json!({})).await;
+    let table = [
+        ("RoomService/CreateRoom", "roomCreate", StatusCode::OK),
+        ("RoomService/ListRooms", "roomList", StatusCode::OK),
+        ("RoomService/UpdateRoomMetadata", "roomAdmin", StatusCode::OK),
+        ("RoomService/SendData", "roomAdmin", StatusCode::OK),
+        ("RoomService/ListParticipants", "roomAdmin", StatusCode::OK),
+        ("RoomService/GetParticipant", "roomAdmin", StatusCode::OK),
+        ("RoomService/MutePublishedTrack", "roomAdmin", StatusCode::NOT_FOUND),
+        ("RoomService/UpdateParticipant", "roomAdmin", StatusCode::OK),
+        ("RoomService/UpdateSubscriptions", "roomAdmin", StatusCode::OK),
+        ("RoomService/RemoveParticipant", "roomAdmin", StatusCode::OK),
+        ("AgentDispatchService/CreateDispatch", "roomAdmin", StatusCode::OK),
+        ("AgentDispatchService/ListDispatch", "roomAdmin", StatusCode::OK),
+        ("AgentDispatchService/DeleteDispatch", "roomAdmin", StatusCode::NOT_FOUND),
+        ("RoomService/DeleteRoom", "roomCreate", StatusCode::OK),
+    ];
+    let body = json!({"name": "lab", "room": "lab", "identity": "ada"});
+    for (method, grant, status) in table {
+        let mut others =
+            json!({"room": "lab", "roomJoin": true, "roomCreate": true, "roomList": true, "roomAdmin": true});
+        others[grant] = false.into();
+        assert_eq!(application.call(method, &others, &body).await.code(), "permission_denied", "{method}");
+        if grant == "roomAdmin" {
+            let elsewhere = json!({"room": "hall", "roomAdmin": true});
+            assert_eq!(application.call(method, &elsewhere, &body).await.code(), "permission_denied", "{method}");
+        }
+        let answer = application.call(method, &json!({"room": "lab", grant: true}), &body).await;
+        assert_eq!(answer.status, status, "{method}: {}", answer.text);
+    }
+}
+
+#[tokio::test]
+async fn joining_hiding_and_working_need_their_grants() {
+    let server = LiveServer::new().await;
+    let [first, second] = [Application::of(&server, "campus_123").await, Application::of(&server, "campus_123").await];
+    let _ada = first.join("ada", "lab", &json!({})).await;
+    let (meeting, _) = server.world.live().await;
+    let table = [
+        (&first, "/rtc", "lab", json!({"roomJoin": false}), Some(403)),
+        (&first, "/rtc", "lab", json!({"hidden": true, "recorder": true}), None),
+        (&second, "/rtc", "lab", json!({}), None),
+        (&second, "/rtc", "lab", json!({"hidden": true}), Some(403)),
+        (&second, "/rtc/v1", "lab", json!({"recorder": true}), Some(403)),
+        (&first, "/rtc", &meeting, json!({}), None),
+        (&first, "/rtc", &meeting, json!({"hidden": true}), Some(403)),
+        (&first, "/rtc", &meeting, json!({"recorder": true}), Some(403)),
+        (&first, "/agent", "", json!({}), Some(403)),
+        (&first, "/agent", "", json!({"agent": true}), None),
+    ];
+    for (application, path, room, grants, refusal) in table {
+        let connected = connect(&server, path, &application.token("bob", room, &grants)).await;
+        assert_eq!(connected.err(), refusal, "{path} {room} {grants}");
+    }
+}
+
+#[tokio::test]
+async fn a_third_video_track_is_refused() {
+    use TrackSource::{Camera, Microphone, ScreenShare, Unknown};
+    let server = LiveServer::new().await;
+    let (mut ada, _) = Application::of(&server, "campus").await.join("ada", "lab", &json!({})).await;
+    for (source, expected) in [(Microphone, true), (Camera, true), (ScreenShare, true), (Unknown, false)] {
+        assert_eq!(publishes(&mut ada, source).await, expected, "{source:?}");
+    }
+}

@@ -1,0 +1,209 @@
+//! Keys, rooms and clients of LiveKit's protocol.
+//!
+//! A room lasts only while its meeting runs, and a client's data only as long as its session. So neither reaches an
+//! archive. Only queued webhook events keep a copy, from which erasure removes it.
+
+mod clients;
+mod dispatches;
+mod rooms;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use uuid::Uuid;
+
+use crate::format::{enum_layout, struct_layout};
+use crate::model::{
+    AgentJob, Dispatch, KeyId, LiveKitClient, LiveKitKey, LiveKitRoom, MeetingId, ParticipantId, PublishedTrack,
+    SessionId, TenantId, UserId,
+};
+use crate::state::{Applied, NewMeeting, Properties, Rejection, State};
+
+/// The maximum size of the metadata and attributes of a client, and of the metadata of a room and its dispatches, in
+/// bytes. With the rest of its record, each has to fit into one value of the store (32 KiB).
+pub const LIVEKIT_METADATA_BYTES_MAX: usize = 16 * 1024;
+
+/// The maximum number of keys of a tenant.
+pub const LIVEKIT_KEYS_MAX: usize = 100;
+
+/// A command for LiveKit's protocol.
+#[derive(Debug, Clone, PartialEq)]
+pub enum LiveKitCommand {
+    CreateKey(LiveKitKey),
+    RevokeKey {
+        tenant: TenantId,
+        key: KeyId,
+    },
+    /// Creates and starts the meeting of a room, unless the tenant has a room of that name.
+    OpenRoom {
+        room: Arc<LiveKitRoom>,
+        meeting: Arc<NewMeeting>,
+    },
+    SetRoomMetadata {
+        meeting: MeetingId,
+        metadata: String,
+    },
+    /// Ends a meeting, if it is still one of [`State::idle_livekit_rooms`].
+    EndIdleRoom {
+        meeting: MeetingId,
+    },
+    ChangeClient {
+        meeting: MeetingId,
+        participant: ParticipantId,
+        session: SessionId,
+        change: ClientChange,
+    },
+    ChangeDispatch {
+        meeting: MeetingId,
+        dispatch: Uuid,
+        change: DispatchChange,
+    },
+}
+
+/// A change to a [`LiveKitClient`].
+#[derive(Debug, Clone, PartialEq)]
+pub enum ClientChange {
+    /// Adds the record to a new session, which makes it visible to the other LiveKit clients.
+    Introduce(Arc<LiveKitClient>),
+    /// `None` keeps a value, and an empty attribute is removed.
+    Update {
+        metadata: Option<String>,
+        attributes: BTreeMap<String, String>,
+        permissions: Option<Arc<[u8]>>,
+    },
+    /// Replaces the published tracks, each with its description.
+    Publish {
+        tracks: Vec<(PublishedTrack, Arc<[u8]>)>,
+        is_encrypted: bool,
+    },
+    SetSubscribers(Option<Arc<[u8]>>),
+}
+
+/// A change to a [`Dispatch`].
+#[derive(Debug, Clone, PartialEq)]
+pub enum DispatchChange {
+    Create {
+        agent_name: String,
+        metadata: String,
+    },
+    Delete,
+    /// Reserves the dispatch for a job, so that only one worker is asked at a time.
+    Claim {
+        job: Uuid,
+    },
+    /// Keeps the claim for good, or gives it up.
+    Settle {
+        job: Uuid,
+        is_accepted: bool,
+    },
+}
+
+enum_layout!(LiveKitCommand {
+    0 since 3: CreateKey(key),
+    1 since 3: RevokeKey { tenant, key },
+    2 since 3: OpenRoom { room, meeting },
+    3 since 3: SetRoomMetadata { meeting, metadata },
+    4 since 3: EndIdleRoom { meeting },
+    5 since 3: ChangeClient { meeting, participant, session, change },
+    6 since 3: ChangeDispatch { meeting, dispatch, change },
+});
+enum_layout!(ClientChange {
+    0 since 3: Introduce(client),
+    1 since 3: Update { metadata, attributes, permissions },
+    2 since 3: Publish { tracks, is_encrypted },
+    3 since 3: SetSubscribers(subscribers),
+});
+enum_layout!(DispatchChange {
+    0 since 3: Create { agent_name, metadata },
+    1 since 3: Delete,
+    2 since 3: Claim { job },
+    3 since 3: Settle { job, is_accepted },
+});
+struct_layout!(LiveKitKey { id, tenant, name, secret, created_at, created_by });
+struct_layout!(LiveKitRoom { name, key, empty_timeout, departure_timeout, metadata, dispatches });
+struct_layout!(Dispatch { id, agent_name, metadata, job });
+struct_layout!(AgentJob { id, claimed_at, is_accepted });
+struct_layout!(LiveKitClient { is_agent, metadata, attributes, permissions, tracks, subscribers, is_encrypted });
+
+impl LiveKitCommand {
+    pub(crate) fn properties(&self) -> Properties<'_> {
+        match self {
+            Self::CreateKey(key) => Properties::audited("livekit_key.create").creates(key.id.uuid()),
+            Self::RevokeKey { .. } => Properties::audited("livekit_key.revoke").frees_space(),
+            Self::OpenRoom { meeting, .. } => Properties::audited_in("meeting.create", meeting.id),
+            Self::EndIdleRoom { .. } => Properties::default().frees_space(),
+            Self::ChangeDispatch { meeting, change: DispatchChange::Create { .. }, .. } => {
+                Properties::audited_in("agent.dispatch", *meeting)
+            }
+            Self::SetRoomMetadata { .. } | Self::ChangeClient { .. } | Self::ChangeDispatch { .. } => {
+                Properties::default()
+            }
+        }
+    }
+}
+
+impl State {
+    #[must_use]
+    pub fn livekit_key(&self, id: KeyId) -> Option<&LiveKitKey> {
+        self.livekit_keys.get(&id)
+    }
+
+    /// The keys of all tenants, oldest first.
+    pub fn livekit_keys(&self) -> impl Iterator<Item = &LiveKitKey> {
+        self.livekit_keys.values()
+    }
+
+    /// The keys that a user has created, directly or with one of their API keys.
+    #[must_use]
+    pub fn livekit_keys_by(&self, tenant: &TenantId, user: &UserId, keep: &[KeyId]) -> Vec<&LiveKitKey> {
+        let api_keys = self.issued_by(tenant, user, keep).0;
+        let is_theirs = |by: &UserId| by == user || api_keys.iter().any(|key| key.id.to_string() == by.as_str());
+        self.livekit_keys()
+            .filter(|key| key.tenant == *tenant && key.created_by.as_ref().is_some_and(is_theirs))
+            .collect()
+    }
+
+    /// Revokes the keys that a user has created. Those in `keep` get a new creator.
+    pub(crate) fn revoke_livekit_keys_by(
+        &mut self,
+        tenant: &TenantId,
+        user: &UserId,
+        keep: &[KeyId],
+        by: Option<&UserId>,
+    ) {
+        for key in self.livekit_keys_by(tenant, user, keep).into_iter().cloned().collect::<Vec<_>>() {
+            if keep.contains(&key.id) {
+                self.livekit_keys.insert(key.id, LiveKitKey { created_by: by.cloned(), ..key });
+            } else {
+                self.livekit_keys.remove(&key.id);
+            }
+        }
+    }
+
+    pub(crate) fn execute_livekit_command(&mut self, command: &LiveKitCommand) -> Result<Applied, Rejection> {
+        match command {
+            LiveKitCommand::CreateKey(key) => {
+                if self.livekit_keys().filter(|other| other.tenant == key.tenant).count() >= LIVEKIT_KEYS_MAX {
+                    return Err(Rejection::TooManyLiveKitKeys);
+                }
+                self.livekit_keys.insert(key.id, LiveKitKey { created_at: self.now, ..key.clone() });
+            }
+            LiveKitCommand::RevokeKey { tenant, key } => {
+                self.livekit_key(*key).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?;
+                self.livekit_keys.remove(key);
+            }
+            LiveKitCommand::OpenRoom { room, meeting } => self.open_livekit_room(room, meeting)?,
+            LiveKitCommand::SetRoomMetadata { meeting, metadata } => self.set_room_metadata(*meeting, metadata)?,
+            LiveKitCommand::EndIdleRoom { meeting } => self.end_idle_room(*meeting)?,
+            LiveKitCommand::ChangeClient { meeting, participant, session, change } => {
+                self.change_client(*meeting, *participant, *session, change)?;
+            }
+            LiveKitCommand::ChangeDispatch { meeting, dispatch, change } => {
+                self.change_dispatch(*meeting, *dispatch, change)?;
+            }
+        }
+        Ok(Applied::Done)
+    }
+}

@@ -1,0 +1,79 @@
+//! Changes what a LiveKit client has added to its session.
+
+use std::sync::Arc;
+
+use super::{ClientChange, LIVEKIT_METADATA_BYTES_MAX};
+use crate::model::{LiveKitClient, MeetingId, ParticipantId, SessionId};
+use crate::state::{Rejection, State};
+
+/// The maximum size of a client's permissions, track descriptions and list of subscribers together, in bytes.
+const MESSAGES_BYTES_MAX: usize = 8 * 1024;
+
+/// The bytes that an attribute takes besides its name and value.
+const ATTRIBUTE_BYTES: usize = 4;
+
+impl State {
+    pub(super) fn change_client(
+        &mut self,
+        meeting: MeetingId,
+        id: ParticipantId,
+        session: SessionId,
+        change: &ClientChange,
+    ) -> Result<(), Rejection> {
+        let participant = self.participant(meeting, id).ok_or(Rejection::ParticipantNotFound)?;
+        let open =
+            participant.session.as_ref().filter(|open| open.id == session).ok_or(Rejection::SessionNotCurrent)?;
+        let client = changed(open.livekit.as_deref(), change).ok_or(Rejection::SessionNotCurrent)?;
+        check_size(&client)?;
+        match change {
+            ClientChange::Introduce(_) => self.change_livekit_room(meeting, |_| Ok(()))?,
+            ClientChange::Publish { tracks, .. } => {
+                let tracks: Vec<_> = tracks.iter().map(|(track, _)| *track).collect();
+                self.publish_tracks(meeting, id, session, &tracks)?;
+            }
+            ClientChange::Update { .. } | ClientChange::SetSubscribers(_) => {}
+        }
+        let mut participant = self.participant(meeting, id).cloned().ok_or(Rejection::ParticipantNotFound)?;
+        if participant.livekit() == Some(&client) {
+            return Ok(());
+        }
+        if let Some(open) = &mut participant.session {
+            open.livekit = Some(Arc::new(client));
+        }
+        self.put_and_notify(participant);
+        if matches!(change, ClientChange::Introduce(_)) {
+            self.notify_of_livekit_client(meeting, id);
+        }
+        Ok(())
+    }
+}
+
+/// The client after a change. `None` if it has not been introduced.
+fn changed(before: Option<&LiveKitClient>, change: &ClientChange) -> Option<LiveKitClient> {
+    Some(match change {
+        ClientChange::Introduce(client) => LiveKitClient::clone(client),
+        ClientChange::Update { metadata, attributes, permissions } => {
+            let mut client = before?.clone();
+            client.metadata = metadata.clone().unwrap_or(client.metadata);
+            client.permissions = permissions.clone().unwrap_or(client.permissions);
+            client.attributes.extend(attributes.clone());
+            client.attributes.retain(|_, value| !value.is_empty());
+            client
+        }
+        ClientChange::Publish { tracks, is_encrypted } => {
+            let tracks = tracks.iter().map(|(track, description)| (track.source, Arc::clone(description))).collect();
+            LiveKitClient { tracks, is_encrypted: *is_encrypted, ..before?.clone() }
+        }
+        ClientChange::SetSubscribers(subscribers) => {
+            LiveKitClient { subscribers: subscribers.clone(), ..before?.clone() }
+        }
+    })
+}
+
+fn check_size(client: &LiveKitClient) -> Result<(), Rejection> {
+    let attributes = client.attributes.iter().map(|(name, value)| ATTRIBUTE_BYTES + name.len() + value.len());
+    let texts = client.metadata.len() + attributes.sum::<usize>();
+    let messages = client.tracks.values().chain(&client.subscribers).chain([&client.permissions]);
+    let messages: usize = messages.map(|message| message.len()).sum();
+    if texts > LIVEKIT_METADATA_BYTES_MAX || messages > MESSAGES_BYTES_MAX { Err(Rejection::TooLarge) } else { Ok(()) }
+}

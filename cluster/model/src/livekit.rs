@@ -1,0 +1,124 @@
+//! The records behind LiveKit's protocol: keys, rooms, agent dispatches, and what a client adds to its session.
+
+mod media;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use uuid::Uuid;
+
+pub use self::media::{Binding, LiveKitEvent, LiveKitRequest, Packet};
+use super::{KeyId, Source, TenantId, Timestamp, UserId};
+
+/// The prefix that turns an identity into a user id, so that an application can't name a user who has an account.
+const IDENTITY_PREFIX: &str = "livekit:";
+/// The prefix of the user id that creates a key's meetings.
+const KEY_PREFIX: &str = "livekit-key:";
+
+impl UserId {
+    /// The user with a LiveKit identity. `None` if the identity is empty, too long or not printable.
+    #[must_use]
+    pub fn of_livekit_identity(identity: &str) -> Option<Self> {
+        let user: Self = format!("{IDENTITY_PREFIX}{identity}").parse().ok()?;
+        user.livekit_identity().is_some_and(|kept| kept == identity && !kept.is_empty()).then_some(user)
+    }
+
+    /// The LiveKit identity, if this user has one.
+    #[must_use]
+    pub fn livekit_identity(&self) -> Option<&str> {
+        self.as_str().strip_prefix(IDENTITY_PREFIX)
+    }
+
+    /// The user as whom a LiveKit key creates meetings and calls the server API.
+    #[must_use]
+    pub fn of_livekit_key(key: KeyId) -> Self {
+        format!("{KEY_PREFIX}{key}").parse().expect("ids are short and printable")
+    }
+
+    /// Whether this user stands for a LiveKit key.
+    #[must_use]
+    pub fn is_livekit_key(&self) -> bool {
+        self.as_str().starts_with(KEY_PREFIX)
+    }
+}
+
+/// A key with which an application signs access tokens.
+#[derive(Clone, PartialEq, Eq)]
+pub struct LiveKitKey {
+    pub id: KeyId,
+    pub tenant: TenantId,
+    /// The name of the application.
+    pub name: String,
+    /// Stored as it is, like the secrets of webhooks, because nodes sign with it too.
+    pub secret: String,
+    pub created_at: Timestamp,
+    /// Removing this administrator revokes the key.
+    pub created_by: Option<UserId>,
+}
+
+impl std::fmt::Debug for LiveKitKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        // The secret must not appear in logs.
+        f.debug_struct("LiveKitKey").field("id", &self.id).finish_non_exhaustive()
+    }
+}
+
+/// A running meeting, as LiveKit's clients see it. The record is deleted when the meeting ends.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct LiveKitRoom {
+    /// The name that the application chose, or else the meeting's id.
+    pub name: String,
+    /// The key that created the meeting. Only such a meeting ends when it is empty.
+    pub key: Option<KeyId>,
+    /// Seconds after which the meeting ends if nobody has joined.
+    pub empty_timeout: u32,
+    /// Seconds after which the meeting ends once everyone has left.
+    pub departure_timeout: u32,
+    pub metadata: String,
+    pub dispatches: Vec<Dispatch>,
+}
+
+/// A request for an agent to join a room.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Dispatch {
+    pub id: Uuid,
+    /// The name under which workers register. Empty for the automatic dispatch.
+    pub agent_name: String,
+    pub metadata: String,
+    /// Set once a worker has claimed the dispatch.
+    pub job: Option<AgentJob>,
+}
+
+/// A worker's claim on a [`Dispatch`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct AgentJob {
+    pub id: Uuid,
+    pub claimed_at: Timestamp,
+    /// Whether the worker has accepted the job. Until then, the claim can expire.
+    pub is_accepted: bool,
+}
+
+/// What a LiveKit client adds to its session. Byte fields are protobuf messages that only the API reads.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct LiveKitClient {
+    /// Whether the client is an agent, which does not keep its room open.
+    pub is_agent: bool,
+    pub metadata: String,
+    pub attributes: BTreeMap<String, String>,
+    /// A `ParticipantPermission`.
+    pub permissions: Arc<[u8]>,
+    /// A `TrackInfo` for each published source.
+    pub tracks: BTreeMap<Source, Arc<[u8]>>,
+    /// A `SubscriptionPermission`; `None` if everyone may subscribe.
+    pub subscribers: Option<Arc<[u8]>>,
+    /// Whether the SDK encrypts the frames of a track.
+    pub is_encrypted: bool,
+}
+
+impl LiveKitClient {
+    /// Whether the tracks are only for LiveKit's clients. Others can't be named as subscribers, and can't decrypt.
+    #[must_use]
+    pub const fn is_restricted(&self) -> bool {
+        self.subscribers.is_some() || self.is_encrypted
+    }
+}

@@ -1,0 +1,54 @@
+//! Requests about the sessions of LiveKit's clients.
+
+use plenary_model::{LiveKitRequest, MediaKind};
+
+use super::Sfu;
+use crate::io::{CloseReason, SessionEvent};
+use crate::message::Message;
+use crate::session::SessionKey;
+
+impl Sfu {
+    pub(super) fn handle_livekit(&mut self, key: SessionKey, request: LiveKitRequest) {
+        let now = self.now;
+        let Some(session) = self.sessions.get_mut(key) else { return };
+        let is_done = match request {
+            LiveKitRequest::Start => {
+                session.start_livekit(now, &self.template);
+                true
+            }
+            LiveKitRequest::Bind(bindings) => {
+                session.bind(bindings);
+                true
+            }
+            LiveKitRequest::Offer { add, retire } => self.make_offer(key, &add, &retire).is_some(),
+            LiveKitRequest::Answer(sdp) => {
+                self.run_isolated(key, |session, _| session.accept_answer(now, &sdp)).flatten().is_some()
+            }
+            LiveKitRequest::Send { to, packet } => {
+                let (room, message, mut is_lost) = (session.room, Message::to(&to, &packet), false);
+                self.with_shard(room, |shard, context| is_lost = !shard.send_packet(context, key, &message));
+                // The sender reconnects, and so learns that a reliable packet was lost.
+                if is_lost && packet.is_reliable {
+                    self.drop_session(key, CloseReason::MediaLost);
+                }
+                return;
+            }
+        };
+        let Some(session) = self.sessions.get_mut(key) else { return };
+        if is_done {
+            self.effects.mark_dirty(key, session);
+            self.session_changed(key);
+        } else {
+            self.drop_session(key, CloseReason::MediaLost);
+        }
+    }
+
+    fn make_offer(&mut self, key: SessionKey, add: &[MediaKind], retire: &[String]) -> Option<()> {
+        let now = self.now;
+        let offer = self.run_isolated(key, |session, _| session.make_offer(now, add, retire))??;
+        let session = self.sessions.get(key)?;
+        self.demux.register(session.ufrag.as_ref()?, key);
+        self.effects.notify(session.id, SessionEvent::LiveKit(offer));
+        Some(())
+    }
+}

@@ -1,0 +1,97 @@
+// LiveKit's unmodified SDKs and Plenary's page in one meeting on three nodes.
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+
+import { RoomServiceClient } from 'livekit-server-sdk';
+
+import { eventually, join, receivesMedia, visit } from './lib/browser.mjs';
+import { crowd } from './lib/crowd.mjs';
+import { launchFirefox } from './lib/firefox.mjs';
+import { inBrowser, inNode, inPython, receives, startAll, useLiveKit } from './lib/livekit.mjs';
+import { startProxy } from './lib/proxy.mjs';
+import { CHECK_LIMITS, reportDuration } from './lib/times.mjs';
+
+const shared = useLiveKit(3);
+let firefox;
+after(() => firefox?.close());
+
+const othersOf = (clients, name) => Object.keys(clients).filter((other) => other !== name);
+const each = (clients, check) => Promise.all(Object.entries(clients).map(([name, client]) => check(client, name)));
+const allReceive = (clients) => each(clients, (client, name) => receives(client, name, othersOf(clients, name)));
+const noneIsWrong = (clients) =>
+  each(clients, async (client, name) => {
+    const wrong = Object.entries(await client.heard()).filter(([, counts]) => counts.wrong > 0);
+    assert.deepEqual(wrong, [], `${name} got frames under the wrong participant`);
+  });
+
+test("five of LiveKit's clients and Plenary's page receive each other, while publishers come and go", async (t) => {
+  const { site, origins } = shared;
+  firefox = await launchFirefox();
+  const { url } = shared.cluster.nodes[0];
+  const room = /meeting_\w+/u.exec(url)[0];
+  const clients = await startAll(t, shared.key, room, {
+    red: (token) => inBrowser(shared.browser, site, origins[0], token),
+    blue: (token) => inBrowser(firefox, site, origins[1], token),
+    yellow: (token) => inNode(origins[2], token),
+    magenta: (token) => inPython(origins[0], token, 1),
+    cyan: (token) => inPython(origins[1], token, 2),
+  });
+  await allReceive(clients);
+
+  // Chromium's fake camera is green.
+  const page = await join(await visit(shared.browser, shared.cluster.nodes[2].url), 'green');
+  await each(clients, (client, name) => receives(client, name, ['green'], ['frames', 'loud']));
+  await eventually("Plenary's page plays all five videos", page, (names) => {
+    const plays = ({ slotMid }) => document.querySelector(`video[data-slot-mid="${slotMid}"]`)?.videoWidth > 0;
+    return names.every((name) => window.plenary.debug().tiles.some((tile) => tile.name === name && plays(tile)));
+  }, Object.keys(clients));
+  await receivesMedia(page, 'green');
+  await page.context().close();
+
+  for (const visitor of ['white', 'grey']) {
+    const visit = await crowd(room, { [visitor]: origins[1] });
+    t.after(visit.close);
+    await each(clients, (client, name) => receives(client, name, [visitor], ['frames']));
+    await Promise.all([visit.close(), each(clients, (client) => client.republish())]);
+  }
+  await allReceive(clients);
+  await noneIsWrong(clients);
+});
+
+test('clients behind a proxy resume, and are back with their tracks after the loss of a node and after a drain', async (t) => {
+  const { site, origins } = shared;
+  const proxy = await startProxy(origins);
+  t.after(proxy.stop);
+  // The proxy takes the nodes in turn, so each node has a client.
+  const clients = await startAll(t, shared.key, 'failover', {
+    red: (token) => inBrowser(shared.browser, site, proxy.origin, token),
+    yellow: (token) => inNode(proxy.origin, token),
+    cyan: (token) => inPython(proxy.origin, token, 2),
+  });
+  await allReceive(clients);
+
+  const rooms = new RoomServiceClient(origins[0], shared.key.id, shared.key.secret);
+  const sids = async () => (await rooms.listParticipants('failover')).map(({ sid }) => sid).sort();
+  const before = await sids();
+  // A request makes the proxy take other nodes than before.
+  await fetch(`${proxy.origin}/readyz`);
+  await clients.red.page.evaluate(() => window.room.once('reconnected', () => (window.hasResumed = true)) && undefined);
+  proxy.cut();
+  await eventually('red has resumed', clients.red.page, () => window.hasResumed);
+  await each(clients, (client) => client.republish());
+  await allReceive(clients);
+  assert.deepEqual(await sids(), before, 'the sessions continue');
+
+  for (const number of Array.from({ length: CHECK_LIMITS ? 20 : 1 }, (_, round) => (round % 3) + 1)) {
+    const from = performance.now();
+    await shared.cluster.kill(number);
+    await allReceive(clients);
+    reportDuration(t, `everyone receives everyone after the loss of node ${number}`, performance.now() - from, 5000);
+    await shared.cluster.start(number);
+    await shared.cluster.untilReady(number);
+  }
+  // The command returns when the node is empty.
+  await shared.cluster.drain(2);
+  await allReceive(clients);
+  await noneIsWrong(clients);
+});
