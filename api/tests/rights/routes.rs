@@ -30,6 +30,8 @@ fn pages(folder: &Path) -> Vec<String> {
     }
     // Exclude `/ws`, because signalling has its own part of the table. Paths below `/node/ID` only lead to other rows.
     actual.retain(|path| path != "/ws" && !path.starts_with("/node/"));
+    // LiveKit's paths take only its tokens, and `livekit/grants.rs` has their table.
+    actual.retain(|path| !["/rtc", "/agent", "/twirp/"].iter().any(|start| path.starts_with(start)));
     actual
 }
 

@@ -1473,6 +1473,8 @@ export interface Webhook {
   failing_since: string | null;
   id: string;
   is_enabled: boolean;
+  /** Present if events have LiveKit's format: the key that signs them. */
+  livekit_key?: string;
   /** The number of undelivered events that were dropped because of storage limits. */
   lost_events: number;
   /** Deliveries are paused until this time, after failed attempts. */

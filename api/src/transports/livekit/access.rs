@@ -35,6 +35,8 @@ impl FromRequestParts<App> for Credentials {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
         let address = ClientAddress::from_request_parts(parts, app).await?;
         Ok(Self(match authenticate(app, parts, address).await {
+            // Only participants are counted. The application's own calls are like those with an API key.
+            Ok(access) if !access.claims.video.room_join => Ok(access),
             Ok(access) => {
                 count_request(app, &format!("{} {}", access.key.id, access.claims.sub), parts).map(|()| access)
             }

@@ -61,10 +61,12 @@ impl Shard {
         // If the view still contains an old session of a participant, the newest one counts.
         let published: BTreeMap<(ParticipantId, Source), TrackId> =
             available.map(|(id, track)| ((track.participant, id.source), *id)).collect();
+        let restricted: Vec<_> =
+            self.tracks.values().filter(|one| one.is_restricted).map(|one| one.participant).collect();
         for (key, stream) in self.taps.values_mut().flatten() {
             let track = published.get(key).copied();
             stream.set_live(context.now, track.is_some());
-            let Some(max_height) = stream.max_height else {
+            let Some(max_height) = stream.max_height.filter(|_| !restricted.contains(&key.0)) else {
                 stream.switch(None);
                 continue;
             };

@@ -115,6 +115,7 @@ fn keys_are_limited_and_are_revoked_with_their_creator() {
         assert_eq!(log.run(create_key(n, "cyd")), Applied::Done);
     }
     assert_eq!(log.run(create_key(1_000, "bob")), refused(Rejection::TooManyLiveKitKeys));
+    log.run(join(1, 1, Some("cyd"), Role::Attendee));
     log.run(forget("cyd"));
     assert_eq!(log.state.livekit_keys().map(|one| one.id).collect::<Vec<_>>(), [key(0)]);
 }
