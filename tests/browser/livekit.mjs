@@ -15,6 +15,9 @@ const shared = useLiveKit(3);
 let firefox;
 after(() => firefox?.close());
 
+/** The SDKs' own calls can wait forever. */
+const TIMEOUT = { timeout: 400_000 };
+
 const othersOf = (clients, name) => Object.keys(clients).filter((other) => other !== name);
 const each = (clients, check) => Promise.all(Object.entries(clients).map(([name, client]) => check(client, name)));
 const allReceive = (clients) => each(clients, (client, name) => receives(client, name, othersOf(clients, name)));
@@ -24,7 +27,7 @@ const noneIsWrong = (clients) =>
     assert.deepEqual(wrong, [], `${name} got frames under the wrong participant`);
   });
 
-test("five of LiveKit's clients and Plenary's page receive each other, while publishers come and go", async (t) => {
+test("five of LiveKit's clients and Plenary's page receive each other, while publishers come and go", TIMEOUT, async (t) => {
   const { site, origins } = shared;
   firefox = await launchFirefox();
   const { url } = shared.cluster.nodes[0];
@@ -58,7 +61,7 @@ test("five of LiveKit's clients and Plenary's page receive each other, while pub
   await noneIsWrong(clients);
 });
 
-test('clients behind a proxy resume, and are back with their tracks after the loss of a node and after a drain', async (t) => {
+test('clients behind a proxy resume, and are back with their tracks after the loss of a node and after a drain', TIMEOUT, async (t) => {
   const { site, origins } = shared;
   const proxy = await startProxy(origins);
   t.after(proxy.stop);
@@ -75,9 +78,8 @@ test('clients behind a proxy resume, and are back with their tracks after the lo
   const before = await sids();
   // A request makes the proxy take other nodes than before.
   await fetch(`${proxy.origin}/readyz`);
-  await clients.red.page.evaluate(() => window.room.once('reconnected', () => (window.hasResumed = true)) && undefined);
   proxy.cut();
-  await eventually('red has resumed', clients.red.page, () => window.hasResumed);
+  await each(clients, (client) => client.reconnected());
   await each(clients, (client) => client.republish());
   await allReceive(clients);
   assert.deepEqual(await sids(), before, 'the sessions continue');

@@ -2,6 +2,7 @@
 //
 // Each client has `heard()`, which returns `{ NAME: { frames, wrong, loud, greetings } }`: the number of video frames under that
 // name, those of them with another colour, the audio frames that were not silent, and the data packets with the sender's name.
+// `republish()` replaces its video track, and `reconnected()` waits for the end of its first reconnection.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -72,7 +73,9 @@ export async function inBrowser(browser, site, origin, token, options = {}) {
   const page = await newPage(browser);
   await page.goto(site.origin);
   await page.evaluate((given) => window.start(given), { url: socketUrl(origin), token, colours: COLOURS, options });
-  return { page, heard: () => page.evaluate(() => window.heard()), republish: () => page.evaluate(() => window.republish()), close: () => page.context().close() };
+  const run = (action) => () => page.evaluate(action);
+  const [heard, republish, reconnected] = [() => window.heard(), () => window.republish(), () => window.reconnected].map(run);
+  return { page, heard, republish, reconnected, close: () => page.context().close() };
 }
 
 /** Runs a program in `livekit/` that answers each line with a line of JSON, and ends with its input. */
@@ -100,7 +103,7 @@ export function startProgram(name, args, environment = {}) {
 async function inProcess(name, origin, token, ...args) {
   const { ask, close } = startProgram(name, [socketUrl(origin), token, JSON.stringify(COLOURS), ...args]);
   await ask('heard');
-  return { heard: () => ask('heard'), republish: () => ask('republish'), close };
+  return { heard: () => ask('heard'), republish: () => ask('republish'), reconnected: () => ask('reconnected'), close };
 }
 
 /** `@livekit/rtc-node`. */

@@ -53,6 +53,8 @@ async def greet(me):
 
 async def main():
     room = rtc.Room()
+    reconnected = asyncio.Event()
+    room.on("reconnected", reconnected.set)
     room.on("data_received", count_packet)
     room.on("track_subscribed", lambda track, _, sender: tasks.append(asyncio.create_task(receive(track, sender.name))))
     await room.connect(URL, TOKEN, rtc.RoomOptions(single_peer_connection=CONNECTIONS == 1))
@@ -68,6 +70,8 @@ async def main():
     await me.publish_track(rtc.LocalAudioTrack.create_audio_track("microphone", microphone), options)
     tasks.extend(map(asyncio.create_task, [play(me.name, camera, microphone), greet(me)]))
     while line := await asyncio.to_thread(sys.stdin.readline):
+        if line.strip() == "reconnected":
+            await reconnected.wait()
         if line.strip() == "republish":
             await me.unpublish_track(published.sid)
             published = await publish_camera()

@@ -1,4 +1,5 @@
 // A participant with `@livekit/rtc-node`; see ../livekit.mjs.
+import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
 import * as rtc from '@livekit/rtc-node';
@@ -11,6 +12,7 @@ const colours = JSON.parse(process.argv[4]);
 const { heard, from, countFrame, countPacket } = counters(colours);
 
 const room = new rtc.Room();
+const reconnected = once(room, rtc.RoomEvent.Reconnected);
 room.on(rtc.RoomEvent.DataReceived, countPacket);
 room.on(rtc.RoomEvent.TrackSubscribed, async (track, _, { name }) => {
   if (track.kind === rtc.TrackKind.KIND_AUDIO) {
@@ -39,6 +41,7 @@ setInterval(() => {
 setInterval(() => me.publishData(new TextEncoder().encode(me.name), { reliable: true }).catch(() => undefined), 500);
 
 for await (const line of createInterface({ input: process.stdin })) {
+  if (line === 'reconnected') await reconnected;
   if (line === 'republish') {
     await me.unpublishTrack(published.sid);
     published = await publishCamera();

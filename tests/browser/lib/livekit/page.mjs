@@ -33,6 +33,7 @@ window.start = async ({ url, token, colours, options: { width = 160, connect, pa
   const probe = Object.assign(document.createElement('canvas'), { width: 1, height: 1 }).getContext('2d', { willReadFrequently: true });
   window.packets = [];
   room.on(RoomEvent.DataReceived, (payload, sender, _, topic) => (topic ? window.packets.push(topic) : countPacket(payload, sender)));
+  window.reconnected = new Promise((resolve) => room.once(RoomEvent.Reconnected, resolve));
   room.on(RoomEvent.Disconnected, (reason) => (window.reason = livekit.DisconnectReason[reason]));
   room.on(RoomEvent.TrackUnsubscribed, (track) => document.getElementById(track.sid)?.remove());
   room.on(RoomEvent.TrackSubscribed, (track, _, { name }) => {
