@@ -90,6 +90,18 @@ test('subscribers choose tracks, and publishers choose subscribers', async (t) =
     window.room.activeSpeakers.some(({ name, connectionQuality }) => name === 'blue' && connectionQuality === 'excellent'));
 });
 
+test("Plenary's page gets nothing from a publisher who has chosen subscribers", async (t) => {
+  const { url } = shared.cluster.nodes[1];
+  const start = (token) => inBrowser(shared.browser, shared.site, shared.origins[0], token);
+  const { red } = await startAll(t, shared.key, /meeting_\w+/u.exec(url)[0], { red: start });
+  const page = await join(await visit(shared.browser, url, { devices: false }), 'Dan');
+  t.after(() => page.context().close());
+  const getsRed = (expected) => window.plenary.debug().tiles.some(({ name, slotMid }) => name === 'red' && Boolean(slotMid)) === expected;
+  await eventually("the page gets red's video", page, getsRed, true);
+  await red.page.evaluate(() => window.room.localParticipant.setTrackSubscriptionPermissions(false));
+  await eventually("the page does not get red's video", page, getsRed, false);
+});
+
 test('RPC, files and lossy packets cross nodes', async (t) => {
   const { red, blue } = await startPair(t);
   await blue.page.evaluate(() => {

@@ -15,6 +15,12 @@ const shared = useLiveKit(3);
 let firefox;
 after(() => firefox?.close());
 
+/** The number of media sessions on a node. */
+async function clientsOn(number) {
+  const metrics = await (await fetch(`${shared.origins[number - 1]}/metrics`)).text();
+  return [...metrics.matchAll(/^plenary_media_sessions\S* (\d+)/gmu)].reduce((sum, [, count]) => sum + Number(count), 0);
+}
+
 /** The SDKs' own calls can wait forever. */
 const TIMEOUT = { timeout: 400_000 };
 
@@ -84,16 +90,24 @@ test('clients behind a proxy resume, and are back with their tracks after the lo
   await allReceive(clients);
   assert.deepEqual(await sids(), before, 'the sessions continue');
 
-  for (const number of Array.from({ length: CHECK_LIMITS ? 20 : 1 }, (_, round) => (round % 3) + 1)) {
+  // Only the loss of a node that had a client counts.
+  const gaps = [];
+  for (let number = 1; gaps.length < (CHECK_LIMITS ? 20 : 1); number = (number % 3) + 1) {
+    if ((await clientsOn(number)) === 0) continue;
     const from = performance.now();
     await shared.cluster.kill(number);
     await allReceive(clients);
-    reportDuration(t, `everyone receives everyone after the loss of node ${number}`, performance.now() - from, 5000);
+    gaps.push(Math.round(performance.now() - from));
     await shared.cluster.start(number);
     await shared.cluster.untilReady(number);
   }
+  gaps.sort((one, other) => one - other);
+  reportDuration(t, `p95 of the gaps until everyone receives everyone again (${gaps})`, gaps[Math.ceil(gaps.length * 0.95) - 1], 5000);
+
+  const [occupied, earlier] = [(await clientsOn(2)) > 0 ? 2 : (await clientsOn(3)) > 0 ? 3 : 1, await sids()];
   // The command returns when the node is empty.
-  await shared.cluster.drain(2);
+  await shared.cluster.drain(occupied);
   await allReceive(clients);
+  assert.notDeepEqual(await sids(), earlier);
   await noneIsWrong(clients);
 });

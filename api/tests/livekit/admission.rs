@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 
-use super::{Application, Client, Response, connect, now};
+use super::{Application, Client, Request, Response, connect, now};
 use crate::support::World;
 use crate::support::socket::LiveServer;
 
@@ -163,14 +163,45 @@ async fn a_session_is_resumed_on_any_node_but_only_by_its_own_identity() {
     let application = Application::of(&server, "campus").await;
     let (_ada, joined) = application.join("ada", "lab", &json!({})).await;
     let sid = joined.participant.unwrap().sid;
-    for (node, identity, sid, resumes) in [
-        (&server, "ada", &*sid, true),
-        (&second, "ada", &sid, true),
-        (&server, "eve", &sid, false),
-        (&server, "ada", "PA_old", false),
-    ] {
+    for (node, identity, sid, resumes) in
+        [(&server, "ada", &*sid, true), (&second, "ada", &sid, true), (&server, "eve", &sid, false)]
+    {
         let token = application.token(identity, "lab", &json!({}));
         let first = connect(node, &format!("/rtc?reconnect=1&sid={sid}"), &token).await.unwrap().until(Some).await;
         assert_eq!(matches!(first, Response::Reconnect(_)), resumes, "{identity}: {first:?}");
     }
+}
+
+#[tokio::test]
+async fn a_client_that_has_missed_the_end_of_its_session_stays_out() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let (grants, target) =
+        (json!({"room": "lab", "roomAdmin": true, "roomCreate": true}), json!({"room": "lab", "identity": "ada"}));
+    let (ada, joined) = application.join("ada", "lab", &json!({})).await;
+    drop(ada);
+    let (path, token) = (
+        format!("/rtc?reconnect=1&sid={}", joined.participant.unwrap().sid),
+        application.token("ada", "lab", &json!({})),
+    );
+    let resume = async || left(&mut connect(&server, &path, &token).await.unwrap()).await;
+    let _newer = application.join("ada", "lab", &json!({})).await;
+    assert_eq!(resume().await, DisconnectReason::DuplicateIdentity);
+    application.call("RoomService/RemoveParticipant", &grants, &target).await;
+    assert_eq!(resume().await, DisconnectReason::ParticipantRemoved);
+    application.call("RoomService/DeleteRoom", &grants, &target).await;
+    assert_eq!(resume().await, DisconnectReason::RoomDeleted);
+}
+
+#[tokio::test]
+async fn restricted_tracks_stay_restricted_after_a_reconnect() {
+    let server = LiveServer::new().await;
+    let (mut ada, _) = Application::of(&server, "campus").await.join("ada", "lab", &json!({})).await;
+    ada.send(Request::SubscriptionPermission(Default::default())).await;
+    let token = ada.until(|message| if let Response::RefreshToken(token) = message { Some(token) } else { None }).await;
+    let mut again = connect(&server, "/rtc", &token).await.unwrap();
+    again.joined().await;
+    let state = server.world.directory.read_local();
+    let record = state.connected(state.livekit_rooms().next().unwrap().0).next().unwrap();
+    assert!(record.livekit().unwrap().is_restricted());
 }

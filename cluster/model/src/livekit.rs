@@ -116,6 +116,13 @@ pub struct LiveKitClient {
 }
 
 impl LiveKitClient {
+    /// The number of bytes that metadata and attributes take in a record.
+    #[must_use]
+    pub fn size_of(metadata: &str, attributes: &BTreeMap<String, String>) -> usize {
+        const LENGTHS: usize = 4;
+        metadata.len() + attributes.iter().map(|(name, value)| LENGTHS + name.len() + value.len()).sum::<usize>()
+    }
+
     /// Whether the tracks are only for LiveKit's clients. Others can't be named as subscribers, and can't decrypt.
     #[must_use]
     pub const fn is_restricted(&self) -> bool {

@@ -165,7 +165,8 @@ impl Worker {
             let name = self.registration.agent_name.clone();
             for dispatch in state.open_dispatches(meeting, time).filter(|dispatch| dispatch.agent_name == name) {
                 let id = Uuid::now_v7();
-                let is_due = *self.not_before.entry(dispatch.id).or_insert(now + LOAD_DELAY.mul_f32(load)) <= now;
+                let is_due =
+                    *self.not_before.entry(dispatch.id).or_insert_with(|| now + LOAD_DELAY.mul_f32(load)) <= now;
                 let Some(job) = is_due.then(|| view::job(state, meeting, dispatch, id)).flatten() else { continue };
                 if self.change(meeting, dispatch.id, DispatchChange::Claim { job: id }).await {
                     self.send(Order::Availability(AvailabilityRequest { job: Some(job.clone()), resuming: false }))

@@ -75,7 +75,7 @@ impl End {
     const LOST: Self = Self::reconnect(DisconnectReason::SignalClose);
     const MEDIA_FAILED: Self = Self::reconnect(DisconnectReason::MediaFailure);
 
-    pub(super) const fn reconnect(reason: DisconnectReason) -> Self {
+    const fn reconnect(reason: DisconnectReason) -> Self {
         Self { action: Action::Reconnect, reason }
     }
 
@@ -99,7 +99,16 @@ impl End {
         Self { action, reason: DisconnectReason::JoinFailure }
     }
 
-    pub(super) async fn tell(self, mut socket: Socket) {
+    /// Tells a client that can't resume to join again, or why it must not.
+    pub(super) async fn refuse_resume(mut socket: Socket, reason: Option<DisconnectReason>) {
+        let Some(reason) = reason else { return Self::reconnect(DisconnectReason::StateMismatch).tell(socket).await };
+        // The browser SDK joins again after any `Leave` that is the first message.
+        if socket.send(&SignalResponse { message: Some(Response::Reconnect(Default::default())) }).await.is_ok() {
+            Self::disconnect(reason).tell(socket).await;
+        }
+    }
+
+    async fn tell(self, mut socket: Socket) {
         let (action, reason, can_reconnect) =
             (self.action.into(), self.reason.into(), self.action == Action::Reconnect);
         let leave = Response::Leave(LeaveRequest { action, reason, can_reconnect, regions: None });
@@ -192,6 +201,7 @@ pub(super) async fn run(
 }
 
 /// Waits for the reply to `join`, and collects the notifications that precede it.
+#[expect(clippy::wildcard_enum_match_arm, reason = "all other notifications are handled later")]
 async fn admission(signalling: &mut InternalClient, early: &mut Vec<Push>) -> Result<Box<Joined>, End> {
     loop {
         match signalling.next_frame().await.ok_or(End::LOST)? {
@@ -286,7 +296,7 @@ impl Client {
         }
     }
 
-    /// Continues on a new socket. The last messages on the old one may have been lost, so the roster is sent again.
+    /// Continues on a new socket. The last messages on the old one may have been lost, so the state is sent again.
     async fn resume(&mut self, mut socket: Socket) -> Result<(), End> {
         // Reconnecting must not reset the rate limit.
         std::mem::swap(&mut socket.pace, &mut self.socket.pace);
@@ -297,7 +307,9 @@ impl Client {
         let (ice_servers, server_info) = (self.ice_servers.clone(), Some(view::server()));
         self.outbox
             .insert(0, Response::Reconnect(ReconnectResponse { ice_servers, server_info, ..Default::default() }));
+        self.repeat_publications();
         self.repeat_roster();
+        self.renew_token();
         self.refresh(None).await;
         Ok(())
     }

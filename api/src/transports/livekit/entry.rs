@@ -11,7 +11,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use livekit_protocol::wrapped_join_request::Compression;
-use livekit_protocol::{ConnectionSettings, DisconnectReason, JoinRequest, WrappedJoinRequest};
+use livekit_protocol::{ConnectionSettings, JoinRequest, WrappedJoinRequest};
 use plenary_directory::model::{Device, LiveKitClient, MeetingId, ParticipantId, UserId};
 use prost::Message;
 
@@ -64,7 +64,11 @@ pub(super) async fn connect(
             return Ok(Socket::accept(upgrade, move |socket| async move {
                 // A PeerConnection can't continue on another node, so without its session the client starts again.
                 if let Some(socket) = resumable.hand_over(session.map(|session| session.id), socket) {
-                    End::reconnect(DisconnectReason::StateMismatch).tell(socket).await;
+                    End::refuse_resume(
+                        socket,
+                        resume::reason_to_stay_out(&app, &access, &request.participant_sid).await,
+                    )
+                    .await;
                 }
                 drop(permits);
             }));

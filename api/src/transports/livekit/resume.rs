@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use axum::extract::Request;
 use axum::response::Response;
+use livekit_protocol::DisconnectReason;
 use parking_lot::Mutex;
-use plenary_directory::model::{NodeId, Session, SessionId};
+use plenary_directory::model::{NodeId, NodeStatus, ParticipantStatus, Session, SessionId, UserId};
+use plenary_directory::state::State;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
@@ -17,8 +19,8 @@ use super::view;
 use crate::app::App;
 use crate::transports::forward::forward;
 
-/// How long the session's node has to accept the WebSocket. If that node has failed, this delays the full reconnect.
-const FORWARD_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long the session's node has to accept the WebSocket, unless it is declared down first.
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The sessions on this node that accept a new WebSocket.
 #[derive(Debug, Clone, Default)]
@@ -66,5 +68,35 @@ pub(super) fn find(app: &App, Access { key, claims, .. }: &Access, sid: &str) ->
 pub(super) async fn forward_to(app: &App, node: NodeId, access: &Access, request: Request) -> Option<Response> {
     let forwarding =
         async { forward(app, app.services.peers.open(node).await.ok()?, request, access.address).await.ok() };
-    timeout(FORWARD_TIMEOUT, forwarding).await.ok()?
+    let is_down = async {
+        let mut revisions = app.directory().revisions();
+        let is_up = || app.directory().read_local().node(node).is_some_and(|node| node.status == NodeStatus::Up);
+        while is_up() && revisions.changed().await.is_ok() {}
+    };
+    tokio::select! {
+        response = timeout(FORWARD_TIMEOUT, forwarding) => response.ok()?,
+        () = is_down => None,
+    }
+}
+
+/// Why a client whose session is gone must not join again, if it has missed that message.
+pub(super) async fn reason_to_stay_out(
+    app: &App,
+    Access { key, claims, .. }: &Access,
+    sid: &str,
+) -> Option<DisconnectReason> {
+    let reason_in = |state: &State| {
+        let Some(meeting) = state.meeting_of_room(&key.tenant, &claims.video.room) else {
+            return Some(DisconnectReason::RoomDeleted);
+        };
+        let record = state.participant_of(meeting, &UserId::of_livekit_identity(&claims.sub)?)?;
+        if record.status == ParticipantStatus::Removed {
+            return Some(DisconnectReason::ParticipantRemoved);
+        }
+        (record.session.is_some() && view::participant_sid(record) != sid)
+            .then_some(DisconnectReason::DuplicateIdentity)
+    };
+    // This node may lag behind, so a reason needs confirmation.
+    reason_in(&app.directory().read_local())?;
+    reason_in(&*app.directory().read_linearizable().await.ok()?)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use livekit_protocol::RoomConfiguration;
-use plenary_directory::model::{Dispatch, LiveKitRoom, MeetingId, MeetingType, RoomId, UserId};
+use plenary_directory::model::{Dispatch, LiveKitClient, LiveKitRoom, MeetingId, MeetingType, RoomId, UserId};
 use plenary_directory::state::{Command, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand, NewMeeting};
 use uuid::Uuid;
 
@@ -71,8 +71,7 @@ fn new_room(access: &Access, name: &str, settings: &RoomConfiguration) -> LiveKi
 
 /// Refuses metadata that the directory would, before it takes room in the log.
 pub(super) fn check_metadata(metadata: &str, attributes: &BTreeMap<String, String>) -> Result<(), Problem> {
-    let bytes = metadata.len() + attributes.iter().map(|(name, value)| name.len() + value.len()).sum::<usize>();
-    if bytes <= LIVEKIT_METADATA_BYTES_MAX {
+    if LiveKitClient::size_of(metadata, attributes) <= LIVEKIT_METADATA_BYTES_MAX {
         return Ok(());
     }
     let message = format!("metadata and attributes can have at most {LIVEKIT_METADATA_BYTES_MAX} bytes: shorten them");

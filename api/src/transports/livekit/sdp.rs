@@ -97,7 +97,7 @@ impl Section {
 
     /// Names the participant and the track that a section carries, by their sids. Clients read both from the `msid`.
     pub(super) fn set_track(&mut self, sids: Option<(String, String)>) {
-        self.0.retain(|line| !line.starts_with("a=msid:") && !(line.starts_with("a=ssrc:") && line.contains(" msid:")));
+        self.0.retain(|line| !(line.starts_with("a=msid:") || line.starts_with("a=ssrc:") && line.contains(" msid:")));
         self.0.extend(sids.map(|(participant, track)| format!("a=msid:{participant}|{track} {track}")));
     }
 }

@@ -10,7 +10,7 @@ pub enum LiveKitRequest {
     /// Sets the track of each slot. All other slots are empty.
     Bind(Vec<Binding>),
     /// Makes an offer that adds slots, and deactivates those with these mids. The result is [`LiveKitEvent::Offer`].
-    Offer { add: Vec<MediaKind>, retire: Vec<String> },
+    Offer { add: Vec<MediaKind>, retire: Vec<String>, restarts_ice: bool },
     /// The client's answer to that offer. An invalid one closes the session.
     Answer(String),
     /// Sends a packet to these participants of the room, or to all others if the list is empty.

@@ -20,13 +20,15 @@ use crate::message::{Lane, Message, cost};
 const CLIENT_RATE: Rate = Rate::new(8_000_000, 8_000_000);
 
 /// A client for which more bytes than this are waiting is disconnected. These clients can't reopen a channel.
-const MAX_WAITING: u64 = 4 << 20;
+const MAX_WAITING: u64 = 8 << 20;
+
+/// An offer that awaits its answer, and the slots that it adds.
+type Pending = (SdpPendingOffer, Vec<(Mid, MediaKind)>);
 
 #[derive(Default)]
 pub(crate) struct LiveKit {
     bindings: Vec<Binding>,
-    /// The node's offer that awaits its answer, and the slots that it adds.
-    offered: Option<(SdpPendingOffer, Vec<(Mid, MediaKind)>)>,
+    offered: Option<Pending>,
     /// The data channel of each lane.
     channels: [Option<ChannelId>; 2],
     allowance: Bucket,
@@ -63,11 +65,17 @@ impl Session {
     }
 
     /// Makes an offer. Returns `None` if it would change nothing.
-    pub(crate) fn make_offer(&mut self, now: Instant, add: &[MediaKind], retire: &[String]) -> Option<LiveKitEvent> {
+    pub(crate) fn make_offer(
+        &mut self,
+        now: Instant,
+        add: &[MediaKind],
+        retire: &[String],
+        restarts_ice: bool,
+    ) -> Option<LiveKitEvent> {
         self.declare_streams();
-        let offer = offer(&mut self.rtc, add, retire);
+        let offer = offer(&mut self.rtc, add, retire, restarts_ice);
         self.take_over_streams();
-        let (sdp, pending, added) = offer?;
+        let (sdp, (pending, added)) = offer?;
         let mids = added.iter().map(|(mid, _)| mid.to_string()).collect();
         self.livekit.as_mut()?.offered = Some((pending, added));
         self.ufrag = Some(self.rtc.direct_api().local_ice_credentials().ufrag);
@@ -82,6 +90,8 @@ impl Session {
         let answer = SdpAnswer::from_sdp_string(sdp).ok()?;
         self.declare_streams();
         self.rtc.sdp_api().accept_answer(pending, answer).ok()?;
+        // After an ICE restart, str0m uses the new credentials from now on.
+        self.ufrag = Some(self.rtc.direct_api().local_ice_credentials().ufrag);
         let known = self.slots.iter().map(|slot: &Slot| (slot.mid, slot.kind));
         let slots = known.chain(added).map(|(mid, kind)| (mid, mid.to_string(), kind)).collect();
         self.renew_slots(now, slots);
@@ -147,12 +157,12 @@ impl Session {
     }
 }
 
-fn offer(
-    rtc: &mut Rtc,
-    add: &[MediaKind],
-    retire: &[String],
-) -> Option<(String, SdpPendingOffer, Vec<(Mid, MediaKind)>)> {
+fn offer(rtc: &mut Rtc, add: &[MediaKind], retire: &[String], restarts_ice: bool) -> Option<(String, Pending)> {
     let mut changes = rtc.sdp_api();
+    if restarts_ice {
+        let keeps_candidates = true;
+        changes.ice_restart(keeps_candidates);
+    }
     for mid in retire {
         changes.set_direction(mid.as_str().into(), Direction::Inactive);
     }
@@ -165,5 +175,5 @@ fn offer(
     });
     let added = added.collect();
     let (offer, pending) = changes.apply()?;
-    Some((offer.to_sdp_string(), pending, added))
+    Some((offer.to_sdp_string(), (pending, added)))
 }

@@ -11,6 +11,7 @@ impl Sfu {
     pub(super) fn handle_livekit(&mut self, key: SessionKey, request: LiveKitRequest) {
         let now = self.now;
         let Some(session) = self.sessions.get_mut(key) else { return };
+        let before = session.ufrag.clone();
         let is_done = match request {
             LiveKitRequest::Start => {
                 session.start_livekit(now, &self.template);
@@ -20,7 +21,9 @@ impl Sfu {
                 session.bind(bindings);
                 true
             }
-            LiveKitRequest::Offer { add, retire } => self.make_offer(key, &add, &retire).is_some(),
+            LiveKitRequest::Offer { add, retire, restarts_ice } => {
+                self.make_offer(key, &add, &retire, restarts_ice).is_some()
+            }
             LiveKitRequest::Answer(sdp) => {
                 self.run_isolated(key, |session, _| session.accept_answer(now, &sdp)).flatten().is_some()
             }
@@ -35,6 +38,10 @@ impl Sfu {
             }
         };
         let Some(session) = self.sessions.get_mut(key) else { return };
+        if session.ufrag != before {
+            before.iter().for_each(|ufrag| self.demux.deregister(ufrag));
+            session.ufrag.iter().for_each(|ufrag| self.demux.register(ufrag, key));
+        }
         if is_done {
             self.effects.mark_dirty(key, session);
             self.session_changed(key);
@@ -43,11 +50,10 @@ impl Sfu {
         }
     }
 
-    fn make_offer(&mut self, key: SessionKey, add: &[MediaKind], retire: &[String]) -> Option<()> {
+    fn make_offer(&mut self, key: SessionKey, add: &[MediaKind], retire: &[String], restarts_ice: bool) -> Option<()> {
         let now = self.now;
-        let offer = self.run_isolated(key, |session, _| session.make_offer(now, add, retire))??;
+        let offer = self.run_isolated(key, |session, _| session.make_offer(now, add, retire, restarts_ice))??;
         let session = self.sessions.get(key)?;
-        self.demux.register(session.ufrag.as_ref()?, key);
         self.effects.notify(session.id, SessionEvent::LiveKit(offer));
         Some(())
     }

@@ -24,7 +24,8 @@ use crate::session::{ChannelEvent, SessionKey};
 use crate::stats::Stats;
 
 /// The byte rate limit for reliable messages to peers: 2,000 small messages per second, with bursts of 400. They share
-/// a queue with media control frames, and the link is closed when that queue is full (1,024 frames).
+/// a queue with media control frames, and the link is closed when that queue is full (1,024 frames). LiveKit's
+/// packets have the same limit again.
 const RELAY_MESSAGE_RATE: Rate = Rate::new(2_000_000, 400_000);
 
 /// The byte rate limit for messages to all clients of a worker: 20,000 small messages per second. Each takes about 20
@@ -117,7 +118,8 @@ impl Shard {
             || context.effects.relay_message_buckets[bucket_of(message)].take(
                 context.now,
                 &RELAY_MESSAGE_RATE,
-                cost(message.contents.len()),
+                // The link's queue counts frames, and LiveKit's clients send files in large packets.
+                cost(message.contents.len() / if message.addressed().is_some() { 8 } else { 1 }),
             );
         if !within_limit {
             return false;

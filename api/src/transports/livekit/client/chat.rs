@@ -26,7 +26,6 @@ const CHARACTER_BYTES: usize = 4;
 impl Client {
     /// Collects a chat message from its packets, and stores it once it is complete. Returns false if the packet starts
     /// a message that the participant may not send.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "only streams carry chat messages")]
     pub(super) async fn read_chat(&mut self, packet: &DataPacket, is_for_everyone: bool) -> bool {
         match &packet.value {
             Some(Value::StreamHeader(header)) if header.topic == TOPIC => {

@@ -46,6 +46,8 @@ pub(super) struct Negotiation {
     is_waiting: bool,
     /// The tracks for which the node's offer adds m-lines, until their mids are known.
     adding: Vec<Track>,
+    /// Whether the node's next offer restarts ICE, because the client may be in another network.
+    restarts_ice: bool,
     offers_made: u32,
     second: Option<SecondConnection>,
     /// What the media worker has been told.
@@ -118,7 +120,7 @@ impl Client {
         let missing = negotiation.missing(tracks);
         let has_ended =
             negotiation.slots.iter().filter_map(|slot| slot.track.as_ref()).any(|one| !tracks.contains(one));
-        if negotiation.is_waiting || missing.is_empty() && !has_ended {
+        if negotiation.is_waiting || missing.is_empty() && !has_ended && !negotiation.restarts_ice {
             return Ok(());
         }
         let (lines, unused) = &negotiation.offered;
@@ -129,8 +131,9 @@ impl Client {
         if !self.entry.has_one_connection {
             let (add, retire) = (missing.iter().map(|track| track.source.kind()).collect(), negotiation.retire(tracks));
             (negotiation.adding, negotiation.is_waiting) = (missing, true);
+            let restarts_ice = std::mem::take(&mut negotiation.restarts_ice);
             let session = self.open_second()?;
-            return self.command(session, MediaCommand::LiveKit(LiveKitRequest::Offer { add, retire }));
+            return self.command(session, MediaCommand::LiveKit(LiveKitRequest::Offer { add, retire, restarts_ice }));
         }
         // The first offer comes without a request, and an answer has to arrive before the next offer can be made.
         if negotiation.offers_made > 0 && negotiation.unanswered.is_empty() {
@@ -149,6 +152,7 @@ impl Client {
     /// On the first connection, the client itself makes a new offer.
     pub(super) fn resume_negotiation(&mut self) -> bool {
         self.outbox.retain(|message| !matches!(message, Response::Answer(_)));
+        self.negotiation.restarts_ice = self.negotiation.second.is_some();
         let is_unsent =
             !self.negotiation.adding.is_empty() || self.outbox.iter().any(|one| matches!(one, Response::Offer(_)));
         self.entry.has_one_connection || !self.negotiation.is_waiting || is_unsent

@@ -23,10 +23,12 @@ use crate::transports::livekit::view;
 /// The maximum size of a track's description, in bytes.
 const MAX_DESCRIPTION_BYTES: usize = 1_000;
 
-/// How long a track waits for the end of one with the same name and source, and how many tracks can wait. The SDKs wait
-/// 10 s for the response.
+/// How long a track waits for the end of one with the same name and source, and how many tracks can wait.
 const REPLACEMENT_TIME: Duration = Duration::from_secs(5);
 const MAX_DEFERRED: usize = 4;
+
+/// How long the SDKs wait for the response to a request to publish.
+const RESPONSE_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 pub(super) struct Publication {
@@ -38,6 +40,9 @@ pub(super) struct Publication {
     pub(super) info: TrackInfo,
     /// Whether the client has been told that the track has a subscriber.
     is_subscribed: bool,
+    announced_at: Instant,
+    /// What the client was last told about the layers.
+    layers: Option<SubscribedQualityUpdate>,
 }
 
 impl Publication {
@@ -94,6 +99,9 @@ fn describe(request: &AddTrackRequest) -> TrackInfo {
 
 impl Client {
     pub(super) fn add_track(&mut self, request: AddTrackRequest) {
+        // A client that has missed a response never offers that track, and may ask again.
+        let is_abandoned = |one: &Publication| one.cid == request.cid || one.announced_at.elapsed() > RESPONSE_TIME;
+        self.publications.retain(|one| one.mid.is_some() || !is_abandoned(one));
         self.deferred.push_back((request, Instant::now() + REPLACEMENT_TIME));
     }
 
@@ -134,7 +142,15 @@ impl Client {
             return Err((Reason::LimitExceeded, "the name of the track is too long: shorten it".to_owned()));
         }
         let cid = request.cid.clone();
-        self.publications.push(Publication { source, cid, mid: None, info: info.clone(), is_subscribed: false });
+        self.publications.push(Publication {
+            source,
+            cid,
+            mid: None,
+            info: info.clone(),
+            is_subscribed: false,
+            announced_at: Instant::now(),
+            layers: None,
+        });
         let stored = self.store_publications().await;
         let state = self.app.directory().read_local();
         // The directory drops a screen that attendees may not share.
@@ -198,17 +214,28 @@ impl Client {
     /// Tells the client which simulcast layers of a source have subscribers, which LiveKit calls dynacast.
     #[expect(deprecated, reason = "older SDKs read only `subscribed_qualities`")]
     pub(super) fn tell_layers(&mut self, source: Source, rids: &[String]) {
-        let Some(one) = self.publications.iter().find(|one| one.source == source && one.info.simulcast) else { return };
+        let Some(one) = self.publications.iter_mut().find(|one| one.source == source && one.info.simulcast) else {
+            return;
+        };
         let qualities = [VideoQuality::Low, VideoQuality::Medium, VideoQuality::High].into_iter().zip(RIDS);
         let qualities = qualities.map(|(quality, rid)| SubscribedQuality {
             quality: quality.into(),
             enabled: rids.iter().any(|used| used == rid),
         });
         let qualities: Vec<_> = qualities.collect();
-        self.outbox.push(Response::SubscribedQualityUpdate(SubscribedQualityUpdate {
+        one.layers = Some(SubscribedQualityUpdate {
             track_sid: one.info.sid.clone(),
             subscribed_qualities: qualities.clone(),
             subscribed_codecs: vec![SubscribedCodec { codec: one.codec().to_lowercase(), qualities }],
-        }));
+        });
+        self.outbox.extend(one.layers.clone().map(Response::SubscribedQualityUpdate));
+    }
+
+    /// Tells the client again which of its tracks are muted, and which layers to send.
+    pub(super) fn repeat_publications(&mut self) {
+        for Publication { info, layers, .. } in &self.publications {
+            let mute = info.muted.then(|| Response::Mute(MuteTrackRequest { sid: info.sid.clone(), muted: true }));
+            self.outbox.extend(mute.into_iter().chain(layers.clone().map(Response::SubscribedQualityUpdate)));
+        }
     }
 }

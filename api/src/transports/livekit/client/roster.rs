@@ -227,7 +227,7 @@ impl Client {
         });
         let updates: Vec<_> = updates.collect();
         self.outbox
-            .extend((!updates.is_empty()).then(|| Response::ConnectionQuality(ConnectionQualityUpdate { updates })));
+            .extend((!updates.is_empty()).then_some(Response::ConnectionQuality(ConnectionQualityUpdate { updates })));
     }
 
     /// Tells the client who is speaking, loudest first.
@@ -240,6 +240,6 @@ impl Client {
             Some(SpeakerInfo { sid: self.roster.sid_of(id, self.entry.participant)?, level, active: level > 0.0 })
         });
         let speakers: Vec<_> = speakers.collect();
-        self.outbox.extend((!speakers.is_empty()).then(|| Response::SpeakersChanged(SpeakersChanged { speakers })));
+        self.outbox.extend((!speakers.is_empty()).then_some(Response::SpeakersChanged(SpeakersChanged { speakers })));
     }
 }

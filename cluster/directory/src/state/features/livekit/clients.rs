@@ -9,9 +9,6 @@ use crate::state::{Rejection, State};
 /// The maximum size of a client's permissions, track descriptions and list of subscribers together, in bytes.
 const MESSAGES_BYTES_MAX: usize = 8 * 1024;
 
-/// The bytes that an attribute takes besides its name and value.
-const ATTRIBUTE_BYTES: usize = 4;
-
 impl State {
     pub(super) fn change_client(
         &mut self,
@@ -71,8 +68,7 @@ fn changed(before: Option<&LiveKitClient>, change: &ClientChange) -> Option<Live
 }
 
 fn check_size(client: &LiveKitClient) -> Result<(), Rejection> {
-    let attributes = client.attributes.iter().map(|(name, value)| ATTRIBUTE_BYTES + name.len() + value.len());
-    let texts = client.metadata.len() + attributes.sum::<usize>();
+    let texts = LiveKitClient::size_of(&client.metadata, &client.attributes);
     let messages = client.tracks.values().chain(&client.subscribers).chain([&client.permissions]);
     let messages: usize = messages.map(|message| message.len()).sum();
     if texts > LIVEKIT_METADATA_BYTES_MAX || messages > MESSAGES_BYTES_MAX { Err(Rejection::TooLarge) } else { Ok(()) }

@@ -6,8 +6,8 @@ use crate::model::MeetingId;
 use crate::record::measure;
 use crate::state::features::meetings::settings::patched;
 use crate::state::{
-    BreakoutCommand, CaptionCommand, Command, FileCommand, LiveKitCommand, MeetingPatch, PersonalRoomCommand,
-    PollCommand, QuestionCommand, RecordingCommand, Rejection, State, WhiteboardCommand,
+    BreakoutCommand, CaptionCommand, ClientChange, Command, DispatchChange, FileCommand, LiveKitCommand, MeetingPatch,
+    PersonalRoomCommand, PollCommand, QuestionCommand, RecordingCommand, Rejection, State, WhiteboardCommand,
 };
 
 /// The number of bytes by which a change of settings can enlarge a meeting's record without counting as content. It
@@ -50,6 +50,15 @@ impl State {
             Command::EditMessage { meeting, message, text, .. } => {
                 (meeting, self.message(*meeting, *message).is_some_and(|(_, old)| text.len() > old.text.len()))
             }
+            Command::LiveKit(LiveKitCommand::SetRoomMetadata { meeting, metadata }) => (meeting, !metadata.is_empty()),
+            Command::LiveKit(LiveKitCommand::ChangeDispatch { meeting, change, .. }) => {
+                (meeting, matches!(change, DispatchChange::Create { .. }))
+            }
+            Command::LiveKit(LiveKitCommand::ChangeClient {
+                meeting,
+                change: ClientChange::Update { metadata, attributes, .. },
+                ..
+            }) => (meeting, metadata.is_some() || attributes.values().any(|value| !value.is_empty())),
             Command::ReactToMessage { meeting, is_added, .. } => (meeting, *is_added),
             Command::SetAttributes { meeting, changes, .. } => (meeting, changes.values().any(Option::is_some)),
             Command::Poll(PollCommand::Update { meeting, patch, .. }) => {
