@@ -21,10 +21,10 @@ mod view;
 pub(crate) mod webhook;
 
 use axum::extract::Request;
-use axum::http::Method;
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
+use axum::http::{Method, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use tower_http::cors::{Any, CorsLayer};
@@ -32,7 +32,6 @@ use tower_http::cors::{Any, CorsLayer};
 use crate::app::App;
 use crate::client_address::ClientAddress;
 use crate::http::caller::count_anonymous;
-use crate::http::envelope::route_not_found;
 use crate::http::in_process::InProcess;
 use entry::Mode;
 pub(crate) use resume::Resumable;
@@ -51,8 +50,8 @@ pub(crate) fn routes(app: &App, rest: &InProcess, resumable: &Resumable) -> Rout
         .route("/rtc/v1/validate", get(entry::validate))
         .route("/agent", get(agent::connect))
         .route("/twirp/{service}/{method}", post(services::call))
-        .layer(origins)
         .route_layer(from_fn_with_state(app.clone(), require_a_key))
+        .layer(origins)
 }
 
 /// Serves nothing in a cluster that has no key.
@@ -66,7 +65,9 @@ async fn require_a_key(app: App, address: ClientAddress, request: Request, next:
     {
         return next.run(request).await;
     }
-    route_not_found(request.uri()).into_response()
+    let message =
+        "this cluster has no LiveKit key: create one under Administration, API keys, or run `plenary dev --livekit`";
+    services::error(StatusCode::NOT_FOUND, "not_found", message)
 }
 
 /// Passes untrusted bytes to the parsers of this transport.

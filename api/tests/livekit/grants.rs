@@ -1,12 +1,15 @@
-//! Each grant of an access token, with and without it.
+//! Each grant of an access token, with and without it, and what clients send with them.
 
 use axum::http::StatusCode;
 use livekit_protocol::data_packet::Value as Content;
+use livekit_protocol::data_stream::header::ContentHeader;
+use livekit_protocol::data_stream::{Chunk, CompressionType, Header};
 use livekit_protocol::request_response::Reason;
 use livekit_protocol::{AddTrackRequest, DataPacket, TrackSource, TrackType, UpdateParticipantMetadata, UserPacket};
 use plenary_api::ports::media::{MediaCommand, MediaEvent};
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{LiveKitEvent, LiveKitRequest, Packet, SessionId};
+use plenary_directory::state::State;
 use prost::Message as _;
 use serde_json::{Value, json};
 
@@ -189,4 +192,38 @@ async fn a_third_video_track_is_refused() {
     for (source, expected) in [(Microphone, true), (Camera, true), (ScreenShare, true), (Unknown, false)] {
         assert_eq!(publishes(&mut ada, source).await, expected, "{source:?}");
     }
+}
+
+#[tokio::test]
+async fn chat_messages_are_stored_in_each_form_that_the_sdks_send() {
+    let server = LiveServer::new().await;
+    let _ada = Application::of(&server, "campus").await.join("ada", "lab", &json!({})).await;
+    let deflated = |text: &str| miniz_oxide::deflate::compress_to_vec(text.as_bytes(), 6);
+    let header = |inline_content, compression: CompressionType| {
+        let content_header = Some(ContentHeader::TextHeader(Default::default()));
+        let (topic, compression) = ("lk.chat".to_owned(), compression.into());
+        Content::StreamHeader(Header { topic, content_header, inline_content, compression, ..Default::default() })
+    };
+    let chunk = |content| Content::StreamChunk(Chunk { content, ..Default::default() });
+    let trailer = || Content::StreamTrailer(Default::default());
+    let packets = [
+        header(None, CompressionType::None),
+        chunk("one".into()),
+        trailer(),
+        header(None, CompressionType::DeflateRaw),
+        chunk(deflated("two")),
+        trailer(),
+        header(Some("three".into()), CompressionType::None),
+        header(Some(deflated("four")), CompressionType::DeflateRaw),
+    ];
+    let events = server.world.media.sessions.lock()[&session_of(&server, "lab", "ada")].clone();
+    for value in packets {
+        let bytes = DataPacket { value: Some(value), ..Default::default() }.encode_to_vec();
+        events.try_send(MediaEvent::LiveKit(LiveKitEvent::Received(Packet { is_reliable: true, bytes }))).unwrap();
+    }
+    let texts = |state: &State| {
+        let messages = state.messages(state.livekit_rooms().next().unwrap().0);
+        messages.map(|(_, message)| message.text.clone()).collect::<Vec<_>>()
+    };
+    server.until(|state| texts(state) == ["one", "two", "three", "four"]).await;
 }

@@ -56,6 +56,12 @@ impl Dev {
             // Otherwise all of a script's clients would join as the same user.
             say(&format!("open {url} in two browser windows"))?;
             say(&format!("to host the meeting, open {url}#token={token} in one of them"))?;
+            if self.livekit {
+                let site = url.split("/m/").next().unwrap_or_default().replacen("http", "ws", 1);
+                say(&format!(
+                    "LiveKit's SDKs: URL {site}, key devkey, secret secret, and room {meeting} for this meeting"
+                ))?;
+            }
             say("guests may join; press Ctrl-C to stop")?;
             say(&url)?;
             node.run_until_signalled().await

@@ -63,7 +63,11 @@ async fn authenticate(app: &App, parts: &Parts, address: ClientAddress) -> Resul
         }
         Err(_) => None,
     };
-    let unknown = || token::invalid("has an unknown API key: create one with POST /api/livekit/keys");
+    let unknown = || {
+        token::invalid(
+            "has an API key that is not a LiveKit key of this cluster: create one with POST /api/livekit/keys",
+        )
+    };
     let key = key.ok_or_else(unknown)?;
     let claims = token::verify(token.trim(), &key, app.services.clock.now())?;
     Ok(Access { key, claims, address })

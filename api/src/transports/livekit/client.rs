@@ -30,7 +30,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 pub(super) use self::data::fuzz_packet;
 pub(super) use self::requests::{consent_in, update};
 use super::access::Access;
-use super::resume::{Registration, Resumable};
+use super::resume::{self, Registration, Resumable};
 use super::socket::{Closed, Socket};
 use super::view;
 use crate::app::App;
@@ -137,7 +137,7 @@ struct Client {
     negotiation: negotiation::Negotiation,
     packets: data::Queue,
     /// The chat messages that the client is still sending, by the id of their stream.
-    chat_streams: BTreeMap<String, Vec<u8>>,
+    chat_streams: BTreeMap<String, chat::ChatStream>,
 }
 
 pub(super) async fn run(
@@ -190,9 +190,13 @@ pub(super) async fn run(
         packets: data::Queue::default(),
         chat_streams: BTreeMap::new(),
     };
-    let Err(end) = client.serve(*joined, early, events, resumable.register(session)).await;
-    let Client { socket, signalling, negotiation, .. } = client;
+    let Err(mut end) = client.serve(*joined, early, events, resumable.register(session)).await;
+    let Client { app, entry, socket, signalling, negotiation, roster, .. } = client;
     drop(negotiation);
+    // The media session of a removed client can end before the notification arrives that says why.
+    if end.action == Action::Reconnect {
+        end = resume::reason_to_stay_out(&app, &entry.access, &roster.own.sid).await.map_or(end, End::disconnect);
+    }
     if end.action == Action::Reconnect {
         tokio::join!(signalling.lose(), end.tell(socket));
     } else {

@@ -8,7 +8,9 @@ use axum::extract::Request;
 use axum::response::Response;
 use livekit_protocol::DisconnectReason;
 use parking_lot::Mutex;
-use plenary_directory::model::{NodeId, NodeStatus, ParticipantStatus, Session, SessionId, UserId};
+use plenary_directory::model::{
+    MeetingId, MeetingStatus, NodeId, NodeStatus, ParticipantStatus, Session, SessionId, UserId,
+};
 use plenary_directory::state::State;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -86,14 +88,16 @@ pub(super) async fn reason_to_stay_out(
     sid: &str,
 ) -> Option<DisconnectReason> {
     let reason_in = |state: &State| {
-        let Some(meeting) = state.meeting_of_room(&key.tenant, &claims.video.room) else {
+        let is_open = |id: &MeetingId| state.meeting(*id).is_some_and(|meeting| meeting.status != MeetingStatus::Ended);
+        let Some(meeting) = state.meeting_of_room(&key.tenant, &claims.video.room).filter(is_open) else {
             return Some(DisconnectReason::RoomDeleted);
         };
         let record = state.participant_of(meeting, &UserId::of_livekit_identity(&claims.sub)?)?;
         if record.status == ParticipantStatus::Removed {
             return Some(DisconnectReason::ParticipantRemoved);
         }
-        (record.session.is_some() && view::participant_sid(record) != sid)
+        // The sid is empty if the session has ended before the client was told about it.
+        (record.session.is_some() && !sid.is_empty() && view::participant_sid(record) != sid)
             .then_some(DisconnectReason::DuplicateIdentity)
     };
     // This node may lag behind, so a reason needs confirmation.

@@ -57,6 +57,11 @@ impl Section {
         self.value("a=msid:")?.split(' ').nth(1)
     }
 
+    /// The names of the section's codecs.
+    pub(super) fn codecs(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter_map(|line| line.strip_prefix("a=rtpmap:")?.split([' ', '/']).nth(1))
+    }
+
     pub(super) fn sends(&self) -> bool {
         self.0.iter().any(|line| DIRECTIONS[..2].contains(&line.as_str()))
     }

@@ -135,6 +135,6 @@ fn failure(problem: Problem) -> Response {
     error(status, code, &problem.message)
 }
 
-fn error(status: StatusCode, code: &str, message: &str) -> Response {
+pub(super) fn error(status: StatusCode, code: &str, message: &str) -> Response {
     (status, Json(json!({"code": code, "msg": message}))).into_response()
 }

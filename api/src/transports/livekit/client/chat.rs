@@ -2,10 +2,13 @@
 //!
 //! LiveKit's clients get each other's streams directly, with their attachments. Only the text is stored.
 
+use std::io::Read;
+
+use flate2::read::DeflateDecoder;
 use livekit_protocol::DataPacket;
 use livekit_protocol::data_packet::Value;
 use livekit_protocol::data_stream::header::ContentHeader;
-use livekit_protocol::data_stream::{Chunk, Header, TextHeader, Trailer};
+use livekit_protocol::data_stream::{Chunk, CompressionType, Header, TextHeader, Trailer};
 use plenary_directory::model::{Packet, Permission};
 use plenary_protocol::{ChatMessage, Request};
 use prost::Message;
@@ -20,8 +23,29 @@ const OLD_TOPIC: &str = "lk-chat-topic";
 /// The maximum number of messages that a client can be sending at a time.
 const MAX_STREAMS: usize = 8;
 
-/// The maximum number of bytes of a character.
-const CHARACTER_BYTES: usize = 4;
+/// The maximum size of a message's text. A character has up to 4 bytes.
+const MAX_BYTES: usize = 4 * MAX_TEXT;
+
+/// A chat message as it arrives.
+#[derive(Debug)]
+pub(super) struct ChatStream {
+    is_compressed: bool,
+    bytes: Vec<u8>,
+}
+
+impl ChatStream {
+    fn text(&self) -> String {
+        let mut inflated = Vec::new();
+        if self.is_compressed {
+            // A stream that was cut off at the limit ends with an error, after the text that counts.
+            let _ = DeflateDecoder::new(&*self.bytes).take(MAX_BYTES as u64).read_to_end(&mut inflated);
+        }
+        String::from_utf8_lossy(if self.is_compressed { &inflated } else { &self.bytes })
+            .chars()
+            .take(MAX_TEXT)
+            .collect()
+    }
+}
 
 impl Client {
     /// Collects a chat message from its packets, and stores it once it is complete. Returns false if the packet starts
@@ -33,24 +57,29 @@ impl Client {
                     return false;
                 }
                 let is_text = matches!(header.content_header, Some(ContentHeader::TextHeader(_)));
-                if is_text && is_for_everyone {
-                    if self.chat_streams.len() == MAX_STREAMS {
-                        self.chat_streams.pop_first();
-                    }
-                    self.chat_streams.insert(header.stream_id.clone(), Vec::new());
+                if !is_text || !is_for_everyone {
+                    return true;
                 }
+                // The SDKs use both shortcuts when nobody is there who lacks them, so also in an empty room.
+                let is_compressed = header.compression() == CompressionType::DeflateRaw;
+                if let Some(bytes) = header.inline_content.clone() {
+                    self.store_chat_message(&ChatStream { is_compressed, bytes }).await;
+                    return true;
+                }
+                if self.chat_streams.len() == MAX_STREAMS {
+                    self.chat_streams.pop_first();
+                }
+                self.chat_streams.insert(header.stream_id.clone(), ChatStream { is_compressed, bytes: Vec::new() });
             }
             Some(Value::StreamChunk(chunk)) => {
-                let text = self.chat_streams.get_mut(&chunk.stream_id);
-                if let Some(text) = text.filter(|text| text.len() < MAX_TEXT * CHARACTER_BYTES) {
-                    text.extend(&chunk.content);
+                let stream = self.chat_streams.get_mut(&chunk.stream_id);
+                if let Some(stream) = stream.filter(|stream| stream.bytes.len() < MAX_BYTES) {
+                    stream.bytes.extend(&chunk.content);
                 }
             }
             Some(Value::StreamTrailer(trailer)) => {
-                if let Some(text) = self.chat_streams.remove(&trailer.stream_id) {
-                    let message: String = String::from_utf8_lossy(&text).chars().take(MAX_TEXT).collect();
-                    let (method, path, body) = ("POST".to_owned(), "chat".to_owned(), json!({"message": message}));
-                    self.signalling.send(Request::Rest { method, path, body, idempotency_key: None }).await;
+                if let Some(stream) = self.chat_streams.remove(&trailer.stream_id) {
+                    self.store_chat_message(&stream).await;
                 }
             }
             // Older SDKs send a copy of each message in these forms.
@@ -59,6 +88,11 @@ impl Client {
             _ => {}
         }
         true
+    }
+
+    async fn store_chat_message(&mut self, stream: &ChatStream) {
+        let (method, path, body) = ("POST".to_owned(), "chat".to_owned(), json!({"message": stream.text()}));
+        self.signalling.send(Request::Rest { method, path, body, idempotency_key: None }).await;
     }
 
     fn may_chat(&self) -> bool {

@@ -214,7 +214,7 @@ impl Client {
             negotiation.retire(&subscriptions.tracks);
             (missing, negotiation.is_waiting) = (negotiation.missing(&subscriptions.tracks), false);
         }
-        let (published, mut lines, mut unused) = (publications.len(), 0, Vec::new());
+        let (published, mut lines, mut unused, mut has_new_codec) = (publications.len(), 0, Vec::new(), false);
         let sdp = Description::parse(&offer.sdp).rewrite(|section| {
             let (mid, Some(kind)) = (section.mid().to_owned(), section.kind()) else { return };
             lines += 1;
@@ -227,7 +227,8 @@ impl Client {
                 found.into_iter().for_each(|one| one.mid = Some(mid.clone()));
             }
             publications.retain(|one| one.mid.as_ref() != Some(&mid) || section.sends());
-            if publications.iter().any(|one| one.mid.as_ref() == Some(&mid)) {
+            if let Some(one) = publications.iter_mut().find(|one| one.mid.as_ref() == Some(&mid)) {
+                has_new_codec |= one.adopt_codec(section);
                 return section.order_layers();
             }
             let is_new = negotiation.slots.iter().all(|slot| slot.mid != mid) && !negotiation.published.contains(&mid);
@@ -252,7 +253,7 @@ impl Client {
         let slots =
             negotiation.slots.iter().filter(|_| entry.has_one_connection).map(|slot| slot.mid.clone()).collect();
         self.command(self.session, MediaCommand::Offer { request: 0, sdp, tracks, slots })?;
-        if self.publications.len() < published {
+        if self.publications.len() < published || has_new_codec {
             // If this fails, it is tried again with the next change of the room.
             let _ = self.store_publications().await;
         }

@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use super::Client;
 use crate::http::problem::Problem;
-use crate::transports::livekit::sdp::RIDS;
+use crate::transports::livekit::sdp::{RIDS, Section};
 use crate::transports::livekit::view;
 
 /// The maximum size of a track's description, in bytes.
@@ -49,6 +49,16 @@ impl Publication {
     /// The name of the codec, such as `vp8`.
     pub(super) fn codec(&self) -> &str {
         self.info.mime_type.rsplit('/').next().unwrap_or_default()
+    }
+
+    /// Takes the codec from the offer, because the native SDKs don't announce theirs. Returns whether it has changed.
+    pub(super) fn adopt_codec(&mut self, section: &Section) -> bool {
+        let is_offered = section.codecs().any(|codec| codec.eq_ignore_ascii_case(self.codec()));
+        let is_known = |codec: &&str| ["VP8", "VP9", "H264", "H265", "AV1"].contains(codec);
+        let Some(codec) = section.codecs().find(is_known).filter(|_| !is_offered) else { return false };
+        self.info.mime_type = format!("video/{codec}");
+        self.info.codecs.iter_mut().for_each(|one| one.mime_type.clone_from(&self.info.mime_type));
+        true
     }
 }
 
@@ -120,12 +130,17 @@ impl Client {
             let Some((request, _)) = self.deferred.pop_front_if(is_ready) else { return };
             let response = match self.publish(&request).await {
                 Ok(track) => Response::TrackPublished(TrackPublishedResponse { cid: request.cid, track: Some(track) }),
-                Err((reason, message)) => Response::RequestResponse(RequestResponse {
-                    reason: reason.into(),
-                    message,
-                    request: Some(Request::AddTrack(request)),
-                    request_id: 0,
-                }),
+                Err((reason, message)) => {
+                    // Today's SDKs ignore this response and report a timeout, so developers need the log.
+                    tracing::warn!(participant = %self.entry.participant, "a LiveKit track was refused: {message}");
+                    let request = Some(Request::AddTrack(request));
+                    Response::RequestResponse(RequestResponse {
+                        reason: reason.into(),
+                        message,
+                        request,
+                        request_id: 0,
+                    })
+                }
             };
             self.outbox.push(response);
         }
