@@ -198,7 +198,10 @@ async fn restricted_tracks_stay_restricted_after_a_reconnect() {
     let server = LiveServer::new().await;
     let (mut ada, _) = Application::of(&server, "campus").await.join("ada", "lab", &json!({})).await;
     ada.send(Request::SubscriptionPermission(Default::default())).await;
-    let token = ada.until(|message| if let Response::RefreshToken(token) = message { Some(token) } else { None }).await;
+    let mut messages = ada.pending().await.into_iter().rev();
+    let token = messages
+        .find_map(|message| if let Response::RefreshToken(token) = message { Some(token) } else { None })
+        .unwrap();
     let mut again = connect(&server, "/rtc", &token).await.unwrap();
     again.joined().await;
     let state = server.world.directory.read_local();

@@ -28,7 +28,12 @@ enum Action {
 async fn publishes(client: &mut Client, source: TrackSource) -> bool {
     let kind = if source == TrackSource::Microphone { TrackType::Audio } else { TrackType::Video };
     client
-        .send(Request::AddTrack(AddTrackRequest { r#type: kind.into(), source: source.into(), ..Default::default() }))
+        .send(Request::AddTrack(AddTrackRequest {
+            cid: source.as_str_name().to_owned(),
+            r#type: kind.into(),
+            source: source.into(),
+            ..Default::default()
+        }))
         .await;
     let is_published = |message: Response| matches!(message, Response::TrackPublished(_));
     client.pending().await.into_iter().any(is_published)

@@ -93,7 +93,7 @@ pub(super) async fn reason_to_stay_out(
             return Some(DisconnectReason::RoomDeleted);
         };
         let record = state.participant_of(meeting, &UserId::of_livekit_identity(&claims.sub)?)?;
-        if record.status == ParticipantStatus::Removed {
+        if record.status == ParticipantStatus::Removed || record.was_removed {
             return Some(DisconnectReason::ParticipantRemoved);
         }
         // The sid is empty if the session has ended before the client was told about it.
