@@ -94,8 +94,9 @@ test('clients behind a proxy resume, and are back with their tracks after the lo
   const gaps = [];
   for (let number = 1; gaps.length < (CHECK_LIMITS ? 20 : 1); number = (number % 3) + 1) {
     if ((await clientsOn(number)) === 0) continue;
-    const from = performance.now();
     await shared.cluster.kill(number);
+    // The script takes longer to start than to return once the process is gone.
+    const from = performance.now();
     await allReceive(clients);
     gaps.push(Math.round(performance.now() - from));
     await shared.cluster.start(number);
