@@ -173,6 +173,7 @@ async fn joining_hiding_and_working_need_their_grants() {
     let (meeting, _) = server.world.live().await;
     let table = [
         (&first, "/rtc", "lab", json!({"roomJoin": false}), Some(403)),
+        (&first, "/rtc?reconnect=1", "lab", json!({"roomJoin": false}), Some(403)),
         (&first, "/rtc", "lab", json!({"hidden": true, "recorder": true}), None),
         (&second, "/rtc", "lab", json!({}), None),
         (&second, "/rtc", "lab", json!({"hidden": true}), Some(403)),

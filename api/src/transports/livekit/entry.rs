@@ -47,6 +47,7 @@ pub(super) async fn connect(
 ) -> Response {
     let connecting = async {
         let (access, request) = (access?, join_request(http.uri())?);
+        access.require(access.claims.video.room_join, "roomJoin")?;
         let permits = app.connections.take(access.address).map_err(refusal)?;
         let (mut head, _) = http.into_parts();
         let session = resume::find(&app, &access, &request.participant_sid).filter(|_| request.reconnect);
@@ -64,11 +65,8 @@ pub(super) async fn connect(
             return Ok(Socket::accept(upgrade, move |socket| async move {
                 // A PeerConnection can't continue on another node, so without its session the client starts again.
                 if let Some(socket) = resumable.hand_over(session.map(|session| session.id), socket) {
-                    End::refuse_resume(
-                        socket,
-                        resume::reason_to_stay_out(&app, &access, &request.participant_sid).await,
-                    )
-                    .await;
+                    let reason = resume::reason_to_stay_out(&app, &access, &request.participant_sid).await;
+                    End::refuse_resume(socket, reason).await;
                 }
                 drop(permits);
             }));

@@ -61,7 +61,7 @@ impl Drop for Registration {
 /// The session that has this sid, if it belongs to the token's identity and room.
 pub(super) fn find(app: &App, Access { key, claims, .. }: &Access, sid: &str) -> Option<Session> {
     let state = app.directory().read_local();
-    let meeting = state.meeting_of_room(&key.tenant, &claims.video.room).filter(|_| claims.video.room_join)?;
+    let meeting = state.meeting_of_room(&key.tenant, &claims.video.room)?;
     let record = view::find(&state, meeting, &claims.sub).filter(|record| view::participant_sid(record) == sid)?;
     record.session.clone().filter(|session| session.livekit.is_some())
 }
