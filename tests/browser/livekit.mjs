@@ -67,6 +67,20 @@ test("five of LiveKit's clients and Plenary's page receive each other, while pub
   await noneIsWrong(clients);
 });
 
+test('Chromium and Firefox receive each other again after a reload', TIMEOUT, async (t) => {
+  const { site, origins } = shared;
+  firefox ??= await launchFirefox();
+  const clients = await startAll(t, shared.key, 'reload', {
+    red: (token) => inBrowser(shared.browser, site, origins[0], token),
+    blue: (token) => inBrowser(firefox, site, origins[1], token),
+  });
+  for (const client of Object.values(clients)) {
+    await client.reload();
+    await allReceive(clients);
+  }
+  await noneIsWrong(clients);
+});
+
 test('clients behind a proxy resume, and are back with their tracks after the loss of a node and after a drain', TIMEOUT, async (t) => {
   const { site, origins } = shared;
   const proxy = await startProxy(origins);

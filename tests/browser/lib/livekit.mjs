@@ -71,11 +71,14 @@ export async function servePage(script) {
 /** `livekit-client` in a page of `site`, where `window.room` is its room. */
 export async function inBrowser(browser, site, origin, token, options = {}) {
   const page = await newPage(browser);
-  await page.goto(site.origin);
-  await page.evaluate((given) => window.start(given), { url: socketUrl(origin), token, colours: COLOURS, options });
+  const load = async () => {
+    await page.goto(site.origin);
+    await page.evaluate((given) => window.start(given), { url: socketUrl(origin), token, colours: COLOURS, options });
+  };
+  await load();
   const run = (action) => () => page.evaluate(action);
   const [heard, republish, reconnected] = [() => window.heard(), () => window.republish(), () => window.reconnected].map(run);
-  return { page, heard, republish, reconnected, close: () => page.context().close() };
+  return { page, heard, republish, reconnected, reload: load, close: () => page.context().close() };
 }
 
 /** Runs a program in `livekit/` that answers each line with a line of JSON, and ends with its input. */
