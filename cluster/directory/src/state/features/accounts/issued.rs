@@ -1,5 +1,5 @@
-//! The API keys and invitations that an administrator has created. Removing the administrator revokes them, and
-//! disables the administrator's webhooks.
+//! The API keys and invitations that an administrator has created. Removing the administrator revokes them and the
+//! administrator's LiveKit keys, and disables the administrator's webhooks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
