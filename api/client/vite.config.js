@@ -1,5 +1,5 @@
-// Builds the library: `plenary.js`, and the workers, models and chunks that it loads on demand. It runs with the tools of
-// the web client.
+// Builds the library: `plenary.js`, and the workers and models that it loads on demand. It runs with the tools of the web
+// client.
 import { litert } from '../web/litert.plugin.ts';
 import { precompress } from '../web/precompress.plugin.ts';
 
@@ -16,7 +16,8 @@ export default {
     rollupOptions: {
       input: 'src/index.ts',
       preserveEntrySignatures: 'strict',
-      output: { entryFileNames: 'plenary.js' },
+      // Applications copy this file alone, so it must not import chunks.
+      output: { entryFileNames: 'plenary.js', codeSplitting: false },
     },
   },
 };
