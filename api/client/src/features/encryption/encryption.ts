@@ -108,15 +108,18 @@ export class MeetingEncryption implements Encryption {
 
   async #load(): Promise<Loaded> {
     if (!hasWebCrypto()) throw unsupported();
-    this.#loaded ??= import('./encrypted-call').then(async (cryptography) => ({
-      cryptography,
-      keys: await cryptography.deriveMeetingKeys(this.#secret, this.meeting.id),
-    }));
+    this.#loaded ??= load(this.#secret, this.meeting.id);
     return this.#loaded.catch((error: unknown) => {
       this.#loaded = undefined;
       throw error instanceof PlenaryError ? error : failure('the code for encryption could not be loaded');
     });
   }
+}
+
+async function load(secret: MeetingSecret, meeting: string): Promise<Loaded> {
+  // Vite reports the errors of an `import().then()` callback to `window`, which Node.js lacks, so this uses `await`.
+  const cryptography = await import('./encrypted-call');
+  return { cryptography, keys: await cryptography.deriveMeetingKeys(secret, meeting) };
 }
 
 function unsupported(): PlenaryError {
