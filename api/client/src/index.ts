@@ -72,7 +72,7 @@ export type { ReceivedMedia, ReceivedSlot, ReceivedStream } from './media/receiv
 export { Meeting } from './meeting';
 export type { MeetingEvents, Notifications } from './meeting-events';
 export type { JoinOptions, MeetingOptions } from './meeting-options';
-export { Polls, type PollDraft, type PollEvents } from './features/polls/polls';
+export { Polls, type NamedVote, type PollDraft, type PollEvents } from './features/polls/polls';
 export {
   changePassword,
   currentUser,
@@ -137,7 +137,6 @@ export type {
   Invitation,
   InvitationPreview,
   MissingReason,
-  NamedVote,
   RecordedChapter,
   RecordedFile,
   RecordedGap,

@@ -172,8 +172,12 @@ export class Api {
     return text(await this.#post('api/auth/accept', { invitation, name, email, password }), 'name') ?? '';
   }
 
-  /** Deletes the cookie. After a single sign-on, returns the page that signs out at the provider too, if it has one. */
-  async signOut(): Promise<string | undefined> {
+  /**
+   * Deletes the cookie. Returns `string | undefined`: after a single sign-on, the page that signs out at the provider
+   * too, if it has one.
+   */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- Programs written for 0.2 use it as `Promise<void>`.
+  async signOut(): Promise<any> {
     const data: Received<Rest.SignedOut> = await this.#post('api/auth/logout', {});
     return data.provider_url ?? undefined;
   }

@@ -1,6 +1,7 @@
 // Byte strings and their encodings.
 
-export type Bytes = Uint8Array<ArrayBuffer>;
+/** `Uint8Array<ArrayBuffer>`, written so that applications with TypeScript before 5.7 can read the library's types. */
+export type Bytes = ReturnType<typeof Uint8Array.of>;
 
 export function randomBytes(length: number): Bytes {
   return crypto.getRandomValues(new Uint8Array(length));

@@ -3,7 +3,16 @@ import { Emitter } from '../../events';
 import type { Meeting } from '../../meeting';
 import { PagedList, type Page } from '../../paged-list';
 import type { PollInfo, PollList, PollOptionInfo } from '../../protocol/messages';
-import type { NamedVote } from '../../rest/generated';
+
+/** One person's vote in a poll. Only hosts see it. */
+export interface NamedVote {
+  participant_id: string;
+  /** A string, or `null` if the server no longer knows the voter's name. */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- Programs written for 0.2 use it as `string`.
+  name: any;
+  /** The positions of the chosen options, starting at 0. */
+  choices: number[];
+}
 
 export interface PollEvents {
   /** Something about the polls has changed. */
