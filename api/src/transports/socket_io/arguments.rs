@@ -4,7 +4,7 @@
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use plenary_directory::model::ParticipantId;
+use plenary_directory::model::{MeetingId, ParticipantId};
 use plenary_input::json;
 use plenary_input::spelling::snake_case;
 use serde_json::{Map, Value};
@@ -13,7 +13,7 @@ use socketioxide::handler::{self, FromMessageParts};
 use socketioxide::socket::Socket;
 
 use super::events::refusal;
-use crate::input::misnamed;
+use crate::input::{self, misnamed};
 
 pub(super) type Fields = Map<String, Value>;
 
@@ -55,13 +55,18 @@ pub(super) fn fields_of(event: &str, arguments: Vec<Value>, plain: &str) -> Resu
         let argument = if plain == "message" { message_of(argument)? } else { decoded(argument) };
         if index == 0 || argument.is_object() {
             merge(&mut all, fields(argument, plain));
-        } else if !argument.is_null() && ADDRESSED.contains(&event) {
+        } else if could_be_recipient(&argument) && ADDRESSED.contains(&event) {
             let number = index + 1;
             let message = format!("argument {number} of `{event}` has no field name: send one object with all fields");
             return Err(refusal("VALIDATION_FAILED", &message));
         }
     }
     Ok(all)
+}
+
+/// Many clients add the meeting's id to each event. Any other value could narrow down whom the event affects.
+fn could_be_recipient(argument: &Value) -> bool {
+    !argument.is_null() && argument.as_str().and_then(input::id::<MeetingId>).is_none()
 }
 
 /// Unwraps an encoded object; other values are unchanged. Java and C# clients send an object as a JSON string, and
@@ -167,6 +172,19 @@ mod tests {
             json!([json!([private]).to_string()]),
         ] {
             assert!(message(&arguments).is_err(), "{arguments}");
+        }
+    }
+
+    #[test]
+    fn the_id_of_the_meeting_may_follow_any_event() {
+        let meeting = format!("meeting_{:032x}", 1);
+        for event in ADDRESSED {
+            let fields = fields_of(event, vec![json!(true), json!(meeting)], "value");
+            assert_eq!(fields.map(Value::Object), Ok(json!({"value": true})), "{event}");
+        }
+        assert_eq!(message(&json!(["hello", meeting])), Ok(json!({"message": "hello"})));
+        for other in [json!("Ada"), json!("meeting_room"), json!(7), json!([meeting, "Ada"])] {
+            assert!(message(&json!(["psst", meeting, other])).is_err(), "{other}");
         }
     }
 
