@@ -15,12 +15,11 @@ fn main() {
     } else {
         build_client()
     };
-    match client.and_then(|folder| embed(&folder)) {
-        Ok(()) => {}
-        Err(reason) => println!(
-            "cargo::error=the web client can't be built ({reason}): install Node.js 20.19 or newer with npm, make sure that the \
-             npm registry can be reached, and try again"
-        ),
+    if let Err(reason) = client.and_then(|folder| embed(&folder)) {
+        // Cargo shows only the first line of each message.
+        for line in format!("the web client can't be built: {reason}").lines() {
+            println!("cargo::error={line}");
+        }
     }
 }
 
@@ -36,27 +35,9 @@ fn embed(folder: &Path) -> Result<(), String> {
     fs::write(out_dir()?.join("web_client.rs"), code).map_err(|error| error.to_string())
 }
 
-/// Builds a copy of the sources in the output folder, since the source tree may not be writable.
+/// Builds a copy of the sources in the output folder, since the source tree may not be writable. The npm commands are
+/// those of `web` in `scripts/lib.sh`.
 fn build_client() -> Result<PathBuf, String> {
-    // Watching the missing folder itself would make Cargo rerun this script on every build.
-    for source in [
-        "src",
-        "public",
-        "index.html",
-        "docs.html",
-        "package-lock.json",
-        "vite.config.ts",
-        "early.plugin.ts",
-        "excalidraw.plugin.ts",
-        "languages.plugin.ts",
-        "litert.plugin.ts",
-        "precompress.plugin.ts",
-        "../client/src",
-    ] {
-        if Path::new("web").join(source).exists() {
-            println!("cargo::rerun-if-changed=web/{source}");
-        }
-    }
     let folder = out_dir()?.join("web");
     for source in ["web", "client"] {
         let copied = folder.with_file_name(source);
@@ -75,12 +56,14 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let target = to.join(entry.file_name());
-        if entry.file_name() == "node_modules" {
+        if entry.file_name() == "node_modules" || entry.file_name() == "dist" {
             continue;
         }
         if entry.file_type()?.is_dir() {
             copy(&entry.path(), &target)?;
         } else {
+            // Watching the missing `web/dist` instead would make Cargo rerun this script on every build.
+            println!("cargo::rerun-if-changed={}", entry.path().display());
             fs::copy(entry.path(), target)?;
         }
     }
@@ -88,12 +71,12 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 fn run(folder: &Path, arguments: &[&str]) -> Result<(), String> {
+    let output = Command::new("npm").args(arguments).current_dir(folder).output();
     let output =
-        Command::new("npm").args(arguments).current_dir(folder).output().map_err(|error| format!("npm: {error}"))?;
+        output.map_err(|error| format!("npm can't be run ({error}); install Node.js 20.19 or newer with npm"))?;
     if output.status.success() {
         return Ok(());
     }
-    let said =
-        String::from_utf8_lossy(if output.stderr.is_empty() { &output.stdout } else { &output.stderr }).into_owned();
-    Err(format!("npm {}: {}", arguments[0], said.lines().last().unwrap_or_default()))
+    let printed = [output.stdout, output.stderr].concat();
+    Err(format!("`npm {}` failed in {}:\n{}", arguments.join(" "), folder.display(), String::from_utf8_lossy(&printed)))
 }
