@@ -156,8 +156,11 @@ impl FromRequestParts<Self> for App {
 
 impl App {
     pub(crate) fn new(settings: Settings, services: Services, features: Extensions) -> Self {
-        let tokens =
+        let mut tokens =
             Tokens::with_keys(&settings.token_keys).with_issuers(settings.issuers.clone()).with_clock(&services.clock);
+        if settings.development_tokens {
+            tokens.accept_development_tokens();
+        }
         let (hub, shutdown) = (Hub::new(Arc::clone(&services.directory)), CancellationToken::new());
         let limits = settings.limits;
         let request_key = RequestKey::new(&settings.secret);

@@ -25,6 +25,8 @@ pub struct Settings {
     pub token_keys: watch::Receiver<TokenKeys>,
     /// Whether `POST /api/auth/guest` gives everyone a user token. Meant for development.
     pub guest_tokens: bool,
+    /// Whether the token in the host link of `plenary dev` is accepted.
+    pub development_tokens: bool,
     /// Whether clients on this machine can use LiveKit's well-known development key.
     pub livekit_development_key: bool,
     /// The lifetime of these guest tokens.
@@ -87,6 +89,7 @@ impl Settings {
             token_keys: TokenKeys::fixed(&secret),
             secret,
             guest_tokens: false,
+            development_tokens: false,
             livekit_development_key: false,
             guest_lifetime,
             issuers: Vec::new(),

@@ -6,6 +6,7 @@
 //! **Invitation tokens** (audience `plenary-invited`) are part of the links in emails and name the invited email
 //! address. No type of token is accepted in place of another.
 
+mod development;
 mod keys;
 mod room;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use ipnet::IpNet;
-use plenary_api::auth::{Tokens, User};
+use plenary_api::auth::{ADMIN, Tokens, User};
 use plenary_api::settings::Limits;
 
 use super::{runtime, say};
@@ -56,6 +56,9 @@ impl Dev {
             // Otherwise all of a script's clients would join as the same user.
             say(&format!("open {url} in two browser windows"))?;
             say(&format!("to host the meeting, open {url}#token={token} in one of them"))?;
+            say(
+                "that link also signs you in as an administrator; click the logo before joining to reach the home page",
+            )?;
             if self.livekit {
                 let site = url.split("/m/").next().unwrap_or_default().replacen("http", "ws", 1);
                 say(&format!(
@@ -86,23 +89,28 @@ impl Dev {
                 allow_http: true,
                 ..Webhooks::default()
             },
-            auth: Auth { guest_users: true, livekit_development_key: self.livekit, ..Auth::default() },
+            auth: Auth {
+                guest_users: true,
+                development_tokens: true,
+                livekit_development_key: self.livekit,
+                ..Auth::default()
+            },
             log: Log { filter: self.log.clone(), ..Log::default() },
             ..Config::default()
         }
     }
 }
 
-/// Creates the user who hosts the meeting.
+/// Creates the user who hosts the meeting and administers the node.
 fn host() -> anyhow::Result<User> {
     let (id, tenant, name) = ("plenary-dev".parse()?, "default".parse()?, Some("Host".to_owned()));
-    Ok(User { id, tenant, name, email: None, user_type: None, picture: None })
+    Ok(User { id, tenant, name, email: None, user_type: Some(ADMIN.to_owned()), picture: None })
 }
 
-/// Issues a user token with the secret in a data folder.
+/// Issues the host's token with the secret in a data folder.
 fn token_of(user: &User, data_dir: &Path) -> anyhow::Result<String> {
     let tokens = Tokens::new(identity::load(data_dir)?.secret().as_bytes());
-    Ok(tokens.issue_user(user, crate::clock::now(), HOST_LIFETIME)?)
+    Ok(tokens.issue_development(user, crate::clock::now(), HOST_LIFETIME)?)
 }
 
 /// A temporary data folder, deleted when the process ends.

@@ -115,6 +115,7 @@ impl Node {
                 (false, None) => found,
             };
             let identity_folder = identity::folder(&config.data_dir);
+            let data_dir = config.data_dir.clone();
             let has_files = !config.tls.certificate.as_os_str().is_empty();
             let node = Running::start(config, origin).await?;
             if self.domain.is_some() {
@@ -122,6 +123,9 @@ impl Node {
             }
             names::remember(&identity_folder, self.domain.as_deref(), self.node_domain.as_deref())?;
             say(&node.ready_line())?;
+            if init && node.site().is_none() {
+                welcome::print_init_command(&data_dir)?;
+            }
             welcome::print_while(node.site(), init, node.run_until_signalled()).await
         })
     }

@@ -1,7 +1,8 @@
-//! What a node with a domain prints after its `ready` line: that it waits for a certificate, its URL, and the link for
-//! the first administrator.
+//! What a node prints after its `ready` line: how to get the first administrator and, if it has a domain, that it waits
+//! for a certificate, and its URL.
 
 use std::io::{self, IsTerminal};
+use std::path::{self, Path};
 use std::pin::pin;
 use std::time::Duration;
 
@@ -12,6 +13,12 @@ use crate::runtime::Site;
 
 /// The link may end up in a log that others can read, so it expires much sooner than the link of `plenary init`.
 const LINK_LIFETIME: Duration = Duration::from_hours(1);
+
+/// A node without a domain doesn't know when its proxy is ready, so it prints the command instead of a link.
+pub(super) fn print_init_command(data_dir: &Path) -> anyhow::Result<()> {
+    let folder = path::absolute(data_dir)?.display().to_string();
+    say(&format!("to create the first administrator, run: plenary init --data-dir {}", shlex::try_quote(&folder)?))
+}
 
 /// Prints the lines, if the node has a site, while the node is `running`. `is_new` says that the node has just
 /// bootstrapped its cluster.

@@ -73,6 +73,7 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
     let Config { http, turn, mail, storage, .. } = config;
     Ok(Settings {
         guest_tokens: config.auth.guest_users,
+        development_tokens: config.auth.development_tokens,
         livekit_development_key: config.auth.livekit_development_key,
         limits: config.limits,
         origins: http.origins.iter().map(|origin| config::origin(origin)).collect::<Result<_, _>>()?,

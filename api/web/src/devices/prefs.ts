@@ -9,6 +9,8 @@ export interface Prefs {
   name: string;
   /** The name of the signed-in account, for display only. The server relies on an HttpOnly cookie. */
   account: string;
+  /** The token of the host link of `plenary dev`, which takes the place of the cookie in the portal. */
+  developmentToken: string;
   /** The account's time zone. Empty for that of the browser. */
   timeZone: string;
   /** The language of the signed-in account. Empty for the browser's. */
@@ -40,6 +42,7 @@ const KEY = 'plenary.prefs';
 const DEFAULTS: Prefs = {
   name: '',
   account: '',
+  developmentToken: '',
   timeZone: '',
   language: '',
   chosenLanguage: '',
@@ -100,6 +103,7 @@ export function saveUserToken(token: string | undefined): void {
 
 /** Forgets a user token that the server no longer accepts, wherever it came from. */
 export function forgetUserToken(token: string): void {
+  if (loadPrefs().developmentToken === token) savePrefs({ developmentToken: '' });
   try {
     const keys = Object.keys(sessionStorage).filter((key) => sessionStorage.getItem(key) === token);
     for (const key of keys) sessionStorage.removeItem(key);

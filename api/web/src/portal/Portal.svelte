@@ -2,6 +2,8 @@
   // A page for signed-in users. Anyone else signs in first, and then returns.
   import type { Snippet } from 'svelte';
 
+  import { saveUserToken } from '../devices/prefs';
+  import { developmentToken } from '../rest/development';
   import { ROOT } from '../rest/link';
   import Layout from './Layout.svelte';
   import Loaded from './Loaded.svelte';
@@ -20,6 +22,8 @@
 
   async function open(): Promise<void> {
     session = await openSession(section === 'administration');
+    // Without a cookie, the meetings that this tab goes on to open need the token.
+    if (developmentToken() !== undefined) saveUserToken(developmentToken());
     if (session !== undefined) return;
     // The home page has a version for visitors.
     if (section === 'home' && `${location.pathname}/`.length <= ROOT.length + 1) location.reload();

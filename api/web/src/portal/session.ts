@@ -1,9 +1,10 @@
 // The signed-in user of a portal page.
 import { Api, ApiError, type CurrentUser, currentUser } from '@plenary/client';
 
-import { forgetMeeting, loadPrefs, rememberSecret, savePrefs, saveReturnPath } from '../devices/prefs';
+import { forgetMeeting, forgetUserToken, loadPrefs, rememberSecret, savePrefs, saveReturnPath } from '../devices/prefs';
 import { PageApi } from '../rest/access';
 import { forgetSecrets } from '../features/encryption/secrets';
+import { developmentToken } from '../rest/development';
 import { ROOT, userTokenIn } from '../rest/link';
 import { knownZone } from './time';
 
@@ -21,10 +22,11 @@ const SIGNED_OUT = { account: '', language: '', timeZone: '' };
  * precedence over the cookie, so that an application can send its administrators here.
  */
 export async function openSession(acceptsLinkToken = false): Promise<Session | undefined> {
-  const api = new PageApi(ROOT, { userToken: acceptsLinkToken ? linkToken() : undefined, usesCookie: true });
+  const userToken = (acceptsLinkToken ? linkToken() : undefined) ?? developmentToken();
+  const api = new PageApi(ROOT, { userToken, usesCookie: true });
   try {
     const me = await api.withValidToken(() => currentUser(api));
-    if (api.userToken === undefined) rememberUser(me);
+    if (api.userToken === undefined || api.userToken === developmentToken()) rememberUser(me);
     return { api, me };
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 401) throw error;
@@ -53,6 +55,8 @@ function linkToken(): string | undefined {
 /** Forgets the token of an administrator's link, which would take precedence over the next user's cookie. */
 export function forgetLinkToken(): void {
   forgetMeeting(LINK_SCOPE);
+  const token = developmentToken();
+  if (token !== undefined) forgetUserToken(token);
 }
 
 export function nameOf(me: CurrentUser): string {

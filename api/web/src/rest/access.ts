@@ -4,6 +4,7 @@ import { Api, ApiError, type JoinRequest, type MeetingAccess } from '@plenary/cl
 import { forgetUserToken, loadUserToken, rememberSecret } from '../devices/prefs';
 import { saveKeyOfLink } from '../features/encryption/secrets';
 import { loadChoice, rememberPerson, saveChoice, type Choice, type Person } from '../features/participants/remembered';
+import { developmentToken, signInForDevelopment } from './development';
 import { invitationIn, ROOT, routeOf, userTokenIn } from './link';
 
 export class PageApi extends Api {
@@ -49,8 +50,11 @@ export function openApi(meeting: string): PageApi {
   const isPersonal = (link.invitation ?? link.token) !== undefined;
   const person = isPersonal ? null : loadChoice(meeting);
   const invitation = rememberSecret('invitation', meeting, link.invitation);
-  const userToken = rememberSecret('token', meeting, link.token) ?? (person ? undefined : loadUserToken());
   const route = routeOf(location.pathname);
+  if (link.token !== undefined) signInForDevelopment(link.token);
+  const isCall = route.page === 'meeting' || route.page === 'code';
+  const ownToken = loadUserToken() ?? (isCall ? undefined : developmentToken());
+  const userToken = rememberSecret('token', meeting, link.token) ?? (person ? undefined : ownToken);
   saveKeyOfLink(meeting, location.hash, route.page === 'code' ? route.code : undefined);
   // Remove the secrets from the address bar, so that users don't pass them on with the link or on a shared screen.
   if (location.hash !== '') history.replaceState(history.state, '', location.pathname + location.search);

@@ -11,6 +11,9 @@ use super::Secret;
 pub struct Auth {
     /// Serve `POST /api/auth/guest`, which issues a user token to anyone.
     pub guest_users: bool,
+    /// Accept the token of the host link. Only `plenary dev` sets this; it is not a configuration key.
+    #[serde(skip)]
+    pub development_tokens: bool,
     /// Accept LiveKit's development key. Only `plenary dev --livekit` sets this; it is not a configuration key.
     #[serde(skip)]
     pub livekit_development_key: bool,

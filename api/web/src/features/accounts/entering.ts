@@ -44,11 +44,11 @@ export function urlOf(path: string): string {
 
 /** Takes over the user of the new cookie, and opens a page. */
 export async function enter(path: string): Promise<void> {
-  const session = await openSession();
-  if (session === undefined) throw new NoCookie();
   // Clear the tokens of an earlier guest or link, which would take precedence over the account.
   saveUserToken(undefined);
   forgetLinkToken();
+  const session = await openSession();
+  if (session === undefined) throw new NoCookie();
   forgetChoices();
   savePrefs({ name: nameOf(session.me) });
   takeReturnPath();

@@ -3,7 +3,7 @@
   import { ApiError, type CodeTarget, openPersonalRoom, resolveCode } from '@plenary/client';
   import { onMount } from 'svelte';
 
-  import { loadPrefs } from '../../devices/prefs';
+  import { loadPrefs, loadUserToken } from '../../devices/prefs';
   import Meeting from '../../pages/Meeting.svelte';
   import Message from '../../pages/Message.svelte';
   import { PageApi } from '../../rest/access';
@@ -19,7 +19,7 @@
   const POLL_MS = 4000;
 
   const words = text.codes;
-  const api = new PageApi(ROOT, { userToken: userTokenIn(location.hash) });
+  const api = new PageApi(ROOT, { userToken: userTokenIn(location.hash) ?? loadUserToken() });
 
   let target = $state.raw<CodeTarget | undefined>();
   let failure = $state.raw<unknown>();
