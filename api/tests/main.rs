@@ -24,6 +24,6 @@ mod socket_io;
 mod support;
 mod whip;
 
-/// Counts allocated bytes for the `cost` tests. Each of them needs its own process, which cargo-nextest provides.
+/// Counts allocated bytes for the `cost` tests. No other test may run in their process meanwhile (`.cargo/config.toml`).
 #[global_allocator]
 static ALLOCATOR: cap::Cap<std::alloc::System> = cap::Cap::new(std::alloc::System, usize::MAX);

@@ -9,12 +9,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use anyhow::{Context, Result, ensure};
 use parking_lot::Mutex;
 use plenary_participant::{Options, Participant};
-use plenary_tests::{Cluster, Meeting, Rest, Signalling, clip, plenary, say, until};
+use plenary_tests::{Cluster, Meeting, Rest, Signalling, clip, files_with, plenary, say, until};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::process::Command;
-
-use crate::erasure::files_with;
 
 /// The result of a command.
 #[derive(Debug)]

@@ -55,21 +55,3 @@ async fn sends_described_requests_from_a_shell() -> Result<()> {
     assert!(error.trim_end().ends_with("set a token with --token or PLENARY_TOKEN, or use --data-dir"), "{error}");
     Ok(())
 }
-
-#[tokio::test]
-async fn config_check_names_the_line_of_a_mistake_and_creates_nothing() -> Result<()> {
-    let folder = tempfile::tempdir()?;
-    let check = async |text: &str| {
-        std::fs::write(folder.path().join("plenary.toml"), text)?;
-        let mut command = Command::new(plenary()?);
-        let output = command.args(["config", "check", "plenary.toml"]).current_dir(&folder).output().await?;
-        anyhow::Ok((output.status.code(), String::from_utf8([output.stdout, output.stderr].concat())?))
-    };
-    assert_eq!(check("[media]\nworkers = 2\n").await?, (Some(0), "plenary.toml is valid\n".to_owned()));
-    let (code, text) = check("[media]\nworkers = 200\n").await?;
-    assert!(code == Some(1) && text.contains("plenary.toml, line 2: `media.workers`"), "{text}");
-    let (code, text) = check("log.filter = 'plenary=loud'").await?;
-    assert!(code == Some(1) && text.contains("`log.filter`"), "{text}");
-    assert_eq!(std::fs::read_dir(&folder)?.count(), 1);
-    Ok(())
-}

@@ -1,4 +1,5 @@
-//! Tests with real nodes. They are one binary, because each binary would compile and link the same dependencies again.
+//! Quick tests with real nodes or simulated calls, which need no root; the others are in `tests/full`. They are one binary,
+//! because each binary would compile and link the same dependencies again.
 
 mod accounts;
 mod audience;
@@ -8,25 +9,15 @@ mod cluster;
 mod command_line;
 mod contract;
 mod decoders;
-mod erasure;
-mod files;
+mod first_start;
 mod https;
-mod invalid_input;
-mod joins_and_leaves;
-mod limits;
-mod load;
 mod memory;
 mod metrics;
 mod mute;
-mod network;
 mod participants;
 mod quality;
 mod recorders;
-mod recordings;
 mod relay;
 mod sframe;
 mod sfu;
 mod slots;
-mod turn;
-mod webhooks;
-mod whiteboards;

@@ -1,41 +1,49 @@
 //! Records one hour of a meeting, faster than real time, and opens the track files with ffprobe and ffmpeg. Packets are
 //! lost and reordered, all clocks of the publisher drift, the camera changes its layer, and both camera and microphone
-//! are muted for some minutes.
+//! are muted for a while. The quick run records six minutes, in which the clocks still drift by more than is allowed.
 //!
 //! ```text
 //! ffmpeg ─▶ frames ─▶ RTP ─▶ loss, delay ─▶ CaptureClock ─▶ Depacketizer ─▶ PartWriter ─▶ track files ─▶ ffprobe, ffmpeg
 //! ```
 
-pub(crate) mod player;
 mod publisher;
 mod recorder;
 
-use std::time::Duration;
+use std::ops::Range;
 
 use anyhow::{Context, Result, ensure};
 use plenary_recording::{Codec, Piece, Track};
+use plenary_tests::Player;
 use plenary_tests::say;
 
 use crate::decoders::format::Format;
+use crate::decoders::test_size;
 use crate::decoders::video::{self, FRAME_RATE};
-use crate::recorders::player::Player;
-use crate::recorders::publisher::{BAD_NETWORK, MUTED_CAMERA, MUTED_MICROPHONE, Publisher, layer_at};
+use crate::recorders::publisher::{Publisher, layer_at};
 use crate::recorders::recorder::{Recorded, Recorder};
 
-/// The duration of the recording.
-const HOUR: Duration = Duration::from_secs(3_600);
+/// The duration of a recording and the times of its events, in seconds.
+pub(crate) struct Schedule {
+    duration: u32,
+    muted_camera: Range<u32>,
+    muted_microphone: Range<u32>,
+    /// When many packets are lost.
+    bad_network: Range<u32>,
+}
+
+const HOUR: Schedule =
+    Schedule { duration: 3_600, muted_camera: 1_200..1_440, muted_microphone: 1_300..1_500, bad_network: 2_400..2_404 };
+const SIX_MINUTES: Schedule =
+    Schedule { duration: 360, muted_camera: 120..144, muted_microphone: 130..150, bad_network: 240..244 };
 
 /// How far the times of audio and video may be apart, in milliseconds.
 const IN_SYNC_MS: i64 = 80;
 
-/// The sections that are decoded: the beginning, a layer switch, bad network, and the end. Start and duration, in
-/// seconds.
-const WATCHED: [(u32, u32); 4] = [(0, 4), (78, 4), (BAD_NETWORK.start, 6), (3_590, 10)];
-
-/// Records an hour with a camera of this codec, and plays the files.
+/// Records a meeting with a camera of this codec, and plays the files.
 fn check_codec(format: &Format) -> Result<()> {
     let encodings = video::encode_test_video(format)?;
-    let mut publisher = Publisher::new(format, &encodings)?;
+    let schedule = test_size(SIX_MINUTES, HOUR);
+    let mut publisher = Publisher::new(format, &encodings, &schedule)?;
     let mut recorder = Recorder::new(publisher.begin(), publisher.frames()?);
     while let Some((now, packet)) = publisher.poll_packet()? {
         recorder.handle_packet(now, &packet)?;
@@ -46,11 +54,12 @@ fn check_codec(format: &Format) -> Result<()> {
     let [microphone, camera] = recorded.index.tracks() else {
         anyhow::bail!("{} tracks", recorded.index.tracks().len())
     };
-    let sound = play(&recorded, microphone, recorded.sound.len())?;
-    let video = play(&recorded, camera, recorded.pictures.len())?;
-    ensure!(sound.decode(600, 5)?.len() >= 248, "five seconds have 250 packets");
+    let sound = play(&schedule, &recorded, microphone, recorded.sound.len())?;
+    let video = play(&schedule, &recorded, camera, recorded.pictures.len())?;
+    ensure!(sound.decode(schedule.duration / 6, 5)?.len() >= 248, "five seconds have 250 packets");
     let mut decoded = 0;
-    for (from, seconds) in WATCHED {
+    // Decode the beginning, a layer switch, the bad network, and the end.
+    for (from, seconds) in [(0, 4), (78, 4), (schedule.bad_network.start, 6), (schedule.duration - 10, 10)] {
         let pictures = video.decode(from, seconds)?;
         ensure!(!pictures.is_empty(), "nothing is shown from {from} s on");
         for (time_ms, hash) in pictures {
@@ -80,7 +89,7 @@ fn check_sync(recorded: &Recorded) -> Result<i64> {
 }
 
 /// Opens the file of a track in a player. `frames` is the number of frames that were recorded.
-fn play(recorded: &Recorded, track: &Track, frames: usize) -> Result<Player> {
+fn play(schedule: &Schedule, recorded: &Recorded, track: &Track, frames: usize) -> Result<Player> {
     let file = track.file();
     let mut bytes = Vec::with_capacity(usize::try_from(file.len())?);
     for piece in file.read(0..file.len()) {
@@ -97,9 +106,10 @@ fn play(recorded: &Recorded, track: &Track, frames: usize) -> Result<Player> {
     let expected = track.span.duration_ms();
     let duration = player.duration_ms()?;
     ensure!(duration.abs_diff(expected) <= expected / 100, "ffprobe says {duration} ms instead of {expected} ms");
-    ensure!(expected.abs_diff(3_600_000) <= 36_000, "{expected} ms of an hour");
+    let scheduled = u64::from(schedule.duration) * 1_000;
+    ensure!(expected.abs_diff(scheduled) <= scheduled / 100, "{expected} ms of {scheduled} ms");
 
-    let muted = if track.codec() == Codec::Opus { MUTED_MICROPHONE } else { MUTED_CAMERA };
+    let muted = if track.codec() == Codec::Opus { &schedule.muted_microphone } else { &schedule.muted_camera };
     // Take the longest gap; shorter gaps lie between a loss and the next keyframe.
     let gap = track.gaps().into_iter().max_by_key(|gap| gap.duration_ms()).context("no gap")?;
     let [start, end] = [muted.start, muted.end].map(|seconds| u64::from(seconds) * 1_000);
@@ -116,26 +126,26 @@ fn play(recorded: &Recorded, track: &Track, frames: usize) -> Result<Player> {
 }
 
 #[test]
-fn an_hour_of_vp8_can_be_played() -> Result<()> {
+fn a_long_recording_of_vp8_can_be_played() -> Result<()> {
     check_codec(&Format::VP8)
 }
 
 #[test]
-fn an_hour_of_vp9_can_be_played() -> Result<()> {
+fn a_long_recording_of_vp9_can_be_played() -> Result<()> {
     check_codec(&Format::VP9)
 }
 
 #[test]
-fn an_hour_of_h264_can_be_played() -> Result<()> {
+fn a_long_recording_of_h264_can_be_played() -> Result<()> {
     check_codec(&Format::H264)
 }
 
 #[test]
-fn an_hour_of_h265_can_be_played() -> Result<()> {
+fn a_long_recording_of_h265_can_be_played() -> Result<()> {
     check_codec(&Format::H265)
 }
 
 #[test]
-fn an_hour_of_av1_can_be_played() -> Result<()> {
+fn a_long_recording_of_av1_can_be_played() -> Result<()> {
     check_codec(&Format::AV1)
 }

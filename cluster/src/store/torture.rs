@@ -39,8 +39,9 @@ use super::{Store, StoreError};
 /// The step count for a child process that should run until it is killed.
 const ENDLESS: u64 = u64::MAX;
 
-/// The number of rounds that `scripts/torture` requests, or else `default`.
-fn rounds(default: u64) -> u64 {
+/// The number of rounds that `scripts/torture` requests, or else `full` in `scripts/test --full`, and a quarter otherwise.
+fn rounds(full: u64) -> u64 {
+    let default = if env::var_os("FULL_TESTS").is_some() { full } else { full / 4 };
     env::var("PLENARY_TORTURE_ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(default)
 }
 

@@ -1,4 +1,4 @@
-//! Recognises real speech with the smallest model, openai/whisper-tiny, which `scripts/test --install` downloads.
+//! Recognises real speech with the smallest model, openai/whisper-tiny, which `scripts/test --full` downloads.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -22,7 +22,7 @@ fn model() -> PathBuf {
 }
 
 fn recognizer() -> Recognizer {
-    Recognizer::load(&model(), 1, || {}).expect("`scripts/test --install` downloads the model")
+    Recognizer::load(&model(), 1, || {}).expect("`scripts/test --full` downloads the model")
 }
 
 fn packets(payloads: Vec<Vec<u8>>) -> Vec<Packet> {

@@ -10,7 +10,6 @@ const TWICE: u64 = 2;
 
 #[test]
 fn archiving_under_faults_loses_nothing_and_completes_erasures() {
-    crate::yield_to_others();
     let mut total = ArchiveCounts::default();
     for seed in 0..SEEDS {
         let settings = Settings { seed, archives: true, ..Settings::default() };

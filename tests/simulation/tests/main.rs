@@ -2,13 +2,9 @@
 
 mod archives;
 mod executor;
-mod planted;
 mod seeds;
 
-/// The lowest priority.
-const NICENESS: i32 = 19;
-
-/// Lowers the CPU priority, so as not to slow down parallel tests with real nodes. Simulated time is unaffected.
-fn yield_to_others() {
-    let _ = rustix::process::nice(NICENESS);
+/// Chooses a number of runs: `scripts/test --full` tries more.
+fn runs<T>(quick: T, full: T) -> T {
+    if std::env::var_os("FULL_TESTS").is_some() { full } else { quick }
 }

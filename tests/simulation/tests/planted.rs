@@ -15,7 +15,6 @@ const FIRST_SEEDS: &[(Bug, u64)] =
 
 #[test]
 fn every_planted_bug_is_detected() {
-    crate::yield_to_others();
     // Suppress the backtraces of simulated nodes, which would bury the results table.
     std::panic::set_hook(Box::new(|_| {}));
     let mut table = String::new();

@@ -4,16 +4,12 @@ use std::time::Duration;
 
 use plenary_simulation::{Measurements, Scale, Settings, simulate};
 
-/// Enough seeds to inject each kind of fault many times.
-const SEEDS: u64 = 100;
-
-/// The number of seeds that are run twice to compare their traces.
-const TWICE: u64 = 25;
+use crate::runs;
 
 #[test]
 fn all_invariants_hold_for_the_fixed_seeds() {
-    crate::yield_to_others();
-    for seed in 0..SEEDS {
+    // The full run injects each kind of fault many times.
+    for seed in 0..runs(10, 100) {
         let report = simulate(Settings { seed, ..Settings::default() });
         if let Some(violation) = report.violation {
             panic!("seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed} --trace");
@@ -24,8 +20,7 @@ fn all_invariants_hold_for_the_fixed_seeds() {
 
 #[test]
 fn nodes_agree_within_seconds_after_each_partition() {
-    crate::yield_to_others();
-    for seed in 0..5 {
+    for seed in 0..runs(1, 5) {
         let report = simulate(Settings { seed, partition_rounds: Some(4), ..Settings::default() });
         if let Some(violation) = report.violation {
             panic!("seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed} --partitions 4 --trace");
@@ -37,24 +32,22 @@ fn nodes_agree_within_seconds_after_each_partition() {
 
 #[test]
 fn the_same_seed_produces_an_identical_trace() {
-    crate::yield_to_others();
     let hash = |seed| simulate(Settings { seed, ..Settings::default() }).hash;
-    let mut hashes = Vec::new();
-    for seed in 0..TWICE {
+    let (seeds, mut hashes) = (runs(2, 25), Vec::new());
+    for seed in 0..seeds {
         let first = hash(seed);
         assert_eq!(first, hash(seed), "two runs of seed {seed} differ: scripts/simulate --seed {seed} --trace");
         hashes.push(first);
     }
     hashes.sort();
     hashes.dedup();
-    assert_eq!(hashes.len() as u64, TWICE, "two seeds gave the same run");
+    assert_eq!(hashes.len() as u64, seeds, "two seeds gave the same run");
 }
 
 #[test]
 fn distant_zones_keep_their_leader_and_survive_the_loss_of_any_zone() {
-    crate::yield_to_others();
     // The seed selects the zone that is lost.
-    for (seed, nodes) in [(0, 3), (1, 3), (2, 3), (0, 6), (1, 6), (2, 6)] {
+    for (seed, nodes) in [(0, 3), (1, 3), (2, 3), (0, 6), (1, 6), (2, 6)].into_iter().take(runs(3, 6)) {
         let found = measure(seed, Scale { nodes, has_zones: true });
         assert_ne!(found.leader_zone, 0, "leadership leaves the most remote zone: {found}");
         assert!(found.detection < Duration::from_secs(4), "{found}");
@@ -63,7 +56,6 @@ fn distant_zones_keep_their_leader_and_survive_the_loss_of_any_zone() {
 
 #[test]
 fn a_large_cluster_suspects_only_the_node_that_failed() {
-    crate::yield_to_others();
     let found = measure(0, Scale { nodes: 16, has_zones: false });
     assert!(found.detection < Duration::from_secs(1), "{found}");
     assert!(found.idle_learner.messages < 40.0, "probes slow down in an idle cluster: {found}");

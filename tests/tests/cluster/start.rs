@@ -81,31 +81,6 @@ async fn a_limit_below_the_cluster_version_is_reported() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_for_development_prints_a_link_for_the_host_and_one_for_guests() -> Result<()> {
-    let folder = tempfile::tempdir()?;
-    let mut node = tokio::process::Command::new(plenary()?);
-    node.args(["dev", "--port", "0", "--data"]).arg(folder.path()).stdout(Stdio::piped()).kill_on_drop(true);
-    let mut node = node.spawn()?;
-    let mut lines = BufReader::new(node.stdout.take().context("stdout")?).lines();
-    let mut links = Vec::new();
-    while links.len() < 3 {
-        let line =
-            timeout(DEADLINE, lines.next_line()).await??.context("the node ended before it printed all links")?;
-        links.extend(line.split(' ').filter(|word| word.starts_with("http://")).map(str::to_owned));
-    }
-    let (link, token) = links[1].split_once("#token=").context("the second link is for the host")?;
-    assert_eq!((links[0].as_str(), links[2].as_str()), (link, link), "scripts read the first link or the last one");
-
-    let (origin, meeting) = link.split_once("/m/").context("a meeting")?;
-    let mut pause = tokio::process::Command::new(plenary()?);
-    pause.args(["api", "--url", origin, "--token", token, "post", &format!("meeting/{meeting}/pause")]);
-    let output = pause.stdin(Stdio::null()).kill_on_drop(true).output().await?;
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    node.kill().await?;
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_test_node_restarts_on_the_same_ports_and_none_is_ephemeral() -> Result<()> {
     let mut cluster = Cluster::start(1).await?;
     let ports = cluster.node(1).ports().clone();

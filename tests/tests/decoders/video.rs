@@ -1,10 +1,9 @@
 //! The test video: encoded by ffmpeg, with a hash of each decoded frame.
 
-use std::process::{Command, Stdio};
-
 use anyhow::{Context, Result, ensure};
 use plenary_codec::packet::Codec;
 use plenary_tests::Ivf;
+use plenary_tests::ffmpeg::{ffmpeg, run};
 use tempfile::TempDir;
 
 use crate::decoders::format::{Format, TEMPORAL_LAYERS};
@@ -86,17 +85,4 @@ pub(crate) fn decode(format: &Format, frames: Vec<Vec<u8>>) -> Result<Vec<Option
         *shown.get_mut(time.parse::<usize>()?).context("a frame that was not in the input")? = Some(hash.to_owned());
     }
     Ok(shown)
-}
-
-pub(crate) fn ffmpeg() -> Command {
-    let mut ffmpeg = Command::new("ffmpeg");
-    ffmpeg.args(["-hide_banner", "-loglevel", "error", "-nostdin", "-y"]).stdin(Stdio::null());
-    ffmpeg
-}
-
-/// The output of ffmpeg. Errors about frames are ignored, because the hashes show them.
-pub(crate) fn run(ffmpeg: &mut Command) -> Result<String> {
-    let output = ffmpeg.output().context("ffmpeg can't be run; scripts/test installs it")?;
-    ensure!(output.status.success(), "ffmpeg: {}", String::from_utf8_lossy(&output.stderr));
-    Ok(String::from_utf8(output.stdout)?)
 }

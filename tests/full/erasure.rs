@@ -1,46 +1,17 @@
 //! After a person was erased, no node has any of their data on disk, and the audit trail is still valid.
 
 use std::fs;
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use memchr::memmem;
 use plenary_api::auth::Keyring;
 use plenary_directory::model::SubjectId;
 use plenary_participant::{Options, Participant};
-use plenary_tests::{Cluster, Rest, say, until};
+use plenary_tests::{Cluster, Rest, files_with, say, until};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 /// A marker that only occurs in this person's name and messages.
 const MARKER: &str = "zyxomma-7f3a9c";
-
-/// The files in a folder that contain these bytes. Files may appear and disappear meanwhile.
-pub(crate) fn files_with(folder: &Path, bytes: &[u8]) -> Result<Vec<PathBuf>> {
-    let mut found = Vec::new();
-    let entries = match fs::read_dir(folder) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(found),
-        entries => entries?,
-    };
-    for entry in entries {
-        let path = entry?.path();
-        if path.is_dir() {
-            found.extend(files_with(&path, bytes)?);
-        }
-        // Skip the admin socket.
-        if !path.is_file() {
-            continue;
-        }
-        match fs::read(&path) {
-            Ok(content) if memmem::find(&content, bytes).is_some() => found.push(path),
-            Ok(_) => {}
-            Err(error) if error.kind() == ErrorKind::NotFound => {}
-            Err(error) => return Err(error).with_context(|| path.display().to_string()),
-        }
-    }
-    Ok(found)
-}
 
 /// Reads the keyring of a node when it is not being written.
 async fn keyring(cluster: &Cluster, number: usize) -> Result<Vec<u8>> {

@@ -8,12 +8,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use plenary_participant::{Options, Participant, SlotKind};
-use plenary_tests::{Cluster, DEADLINE, Meeting, Rest, Volume, clip, now, report_duration, say, until, until_within};
+use plenary_tests::{
+    Cluster, DEADLINE, Meeting, Player, Rest, Volume, clip, files_with, now, report_duration, say, until, until_within,
+};
 use reqwest::Method;
 use serde_json::{Value, json};
-
-use crate::erasure::files_with;
-use crate::recorders::player::Player;
 
 /// The deadline for the composite, long enough for a busy machine.
 const COMPOSED_WITHIN: Duration = Duration::from_mins(5);

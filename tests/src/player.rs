@@ -6,32 +6,32 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use tempfile::NamedTempFile;
 
-use crate::decoders::video::{ffmpeg, run};
+use crate::ffmpeg::{ffmpeg, run};
 
-pub(crate) struct Player {
+pub struct Player {
     file: NamedTempFile,
 }
 
 impl Player {
-    pub(crate) fn new(bytes: &[u8]) -> Result<Self> {
+    pub fn new(bytes: &[u8]) -> Result<Self> {
         let file = NamedTempFile::new()?;
         std::fs::write(&file, bytes)?;
         Ok(Self { file })
     }
 
     /// The duration in the header.
-    pub(crate) fn duration_ms(&self) -> Result<u64> {
+    pub fn duration_ms(&self) -> Result<u64> {
         let duration = self.probe("format=duration")?;
         milliseconds(duration.trim())
     }
 
     /// The times of all frames.
-    pub(crate) fn times_ms(&self) -> Result<Vec<u64>> {
+    pub fn times_ms(&self) -> Result<Vec<u64>> {
         self.probe("packet=pts_time")?.lines().filter(|line| !line.is_empty()).map(milliseconds).collect()
     }
 
     /// Decodes some seconds, and returns the time and the hash of each video or audio frame.
-    pub(crate) fn decode(&self, from: u32, seconds: u32) -> Result<Vec<(u64, String)>> {
+    pub fn decode(&self, from: u32, seconds: u32) -> Result<Vec<(u64, String)>> {
         let (from, seconds) = (from.to_string(), seconds.to_string());
         let mut ffmpeg = ffmpeg();
         ffmpeg.args(["-threads", "1", "-copyts", "-ss", &from, "-t", &seconds, "-i"]).arg(self.file.path());

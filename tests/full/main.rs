@@ -1,0 +1,15 @@
+//! Tests with real nodes that take long, or need root or other servers. Only `scripts/test --full` runs them.
+
+mod cluster;
+mod erasure;
+mod faults;
+mod files;
+mod invalid_input;
+mod joins_and_leaves;
+mod limits;
+mod load;
+mod network;
+mod recordings;
+mod turn;
+mod webhooks;
+mod whiteboards;
