@@ -8,7 +8,7 @@ import time
 INTERVAL_SECONDS = 10
 COLOUR = re.compile(r"\x1b\[[0-9;]*[A-Za-z]")
 BAR = re.compile(r"\s*Building \[.*\] (\d+)/(\d+)(?:: (.*))?")
-ROUTINE = re.compile(r"\s*(Compiling|Finished) |\s*$")
+ROUTINE = re.compile(r"\s*(Compiling|Executable|Finished) |\s*$")
 
 
 def main(prefix: str) -> None:

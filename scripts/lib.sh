@@ -10,6 +10,8 @@ RUST_FLOOR=1.95.0
 # Exactly this one: later versions take `--config` in another position.
 DENY_VERSION=0.19.0
 STAMPS=$ROOT/.run/stamps
+# Debian leaves these folders out of an ordinary user's PATH.
+PATH=$PATH:/usr/sbin:/sbin
 
 say() { printf '%s: %s\n' "${SCRIPT:-plenary}" "$*" >&2; }
 die() {
@@ -31,7 +33,7 @@ packages() {
   done
   [ ${#missing[@]} -eq 0 ] && return
   have apt-get || die "missing: ${names[*]}; install them with the package manager of this system and try again"
-  [ "$(id -u)" = 0 ] || die "missing: ${names[*]}; installing needs root: run 'sudo apt-get install ${missing[*]}' and try again"
+  [ "$(id -u)" = 0 ] || die "missing: ${names[*]}; installing needs root: run 'sudo apt-get install --no-install-recommends ${missing[*]}' and try again"
   say "installing ${missing[*]} (for ${names[*]})"
   local log=$ROOT/.run/apt.log
   mkdir -p "$ROOT/.run"
@@ -96,6 +98,21 @@ python_packages() {
   python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --target "$to" \
     -r "$ROOT/tests/$1" </dev/null >&2 || die "could not install tests/$1 (is PyPI reachable?)"
   stamp "${name//\//-}" "$hash"
+}
+
+# test_packages NAME: installs the Python and npm packages that tests/NAME lists, to .run/NAME.
+test_packages() {
+  local from=$ROOT/tests/$1 to=$ROOT/.run/$1 hash
+  hash=$(python3 --version)-$(node --version)-$(digest "$from")
+  up_to_date "$1" "$hash" "$to/node_modules" && return
+  python3 -m pip --version >/dev/null 2>&1 || packages pip3:python3-pip
+  say "installing the packages of tests/$1"
+  rm -rf "$to" && mkdir -p "$to"
+  python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --target "$to/python" \
+    -r "$from/requirements.txt" </dev/null >&2 || die "could not install tests/$1/requirements.txt (is PyPI reachable?)"
+  cp "$from/package.json" "$from/package-lock.json" "$to"
+  (cd "$to" && npm ci --no-audit --no-fund --loglevel=error </dev/null >&2) || die "npm ci for tests/$1 failed (is the package registry reachable?)"
+  stamp "$1" "$hash"
 }
 
 # speech_models MODEL…: downloads models for speech recognition to .run/models, with the client of Hugging Face.
@@ -170,31 +187,26 @@ profile_dir() {
   local target=${CARGO_TARGET_DIR:-$ROOT/target}
   case $1 in
     dev) printf '%s/debug\n' "$target" ;;
-    quick | release | measure) printf '%s/%s\n' "$target" "$1" ;;
-    *) die "--profile $1: expected 'quick', 'dev' or 'release'" ;;
+    release | measure) printf '%s/%s\n' "$target" "$1" ;;
+    *) die "--profile $1: expected 'dev' or 'release'" ;;
   esac
 }
 
-# cargo_build WHAT ARGUMENT…: runs `cargo build`, and reports its progress every few seconds, also into a log.
-cargo_build() {
+# with_progress WHAT COMMAND…: runs a cargo command that compiles, and reports its progress every few seconds, also into a log.
+with_progress() {
   local -
   set -o pipefail
-  CARGO_TERM_PROGRESS_WHEN=always CARGO_TERM_PROGRESS_WIDTH=120 cargo build --locked --offline "${@:2}" </dev/null 2>&1 |
+  CARGO_TERM_PROGRESS_WHEN=always CARGO_TERM_PROGRESS_WIDTH=120 "${@:2}" </dev/null 2>&1 |
     python3 "$ROOT/scripts/build_progress.py" "${SCRIPT:-plenary}: building $1" >&2 || die "could not build $1"
 }
-
-# default_profile: `quick` builds fastest, unless the tests or a local cluster have already built `dev`.
-default_profile() { if [ -e "$(profile_dir dev)/plenary" ]; then echo dev; else echo quick; fi; }
+# cargo_build WHAT ARGUMENT…
+cargo_build() { with_progress "$1" cargo build --locked --offline "${@:2}"; }
 
 # binary PROFILE [ARGUMENT…]: builds `plenary` and sets PLENARY_BIN to its path. The arguments go to cargo and can name
 # more to build. `dev` takes the features of the whole workspace, as the tests do, so that they compile nothing twice.
-# `quick` leaves out speech recognition, which `plenary dev` doesn't use.
 binary() {
   local packages=(-p plenary)
-  case $1 in
-    dev) packages=(--workspace) ;;
-    quick) packages+=(--no-default-features) ;;
-  esac
+  [ "$1" != dev ] || packages=(--workspace)
   PLENARY_BIN=$(profile_dir "$1")/plenary
   export PLENARY_BIN
   cargo_build "plenary ($1)" --manifest-path "$ROOT/Cargo.toml" --profile "$1" "${packages[@]}" --bin plenary "${@:2}"
