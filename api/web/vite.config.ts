@@ -21,8 +21,25 @@ const htmlMessages: Plugin = {
     html.replace(/\{\{(\w+)\}\}/gu, (_, key: string) => messages[key as keyof typeof messages]),
 };
 
+const COMPONENT_TESTS = 'src/**/*.dom.test.ts';
+
+/** Tests use no styles, and compiling components takes much of their time. */
+const forTests = {
+  configFile: false,
+  preprocess: { style: () => ({ code: '' }) },
+  compilerOptions: { dev: false },
+} as const;
+
 export default defineConfig({
-  plugins: [svelte(), htmlMessages, early, languages, excalidraw(), litert(), precompress],
+  plugins: [
+    svelte(process.env['VITEST'] ? forTests : {}),
+    htmlMessages,
+    early,
+    languages,
+    excalidraw(),
+    litert(),
+    precompress,
+  ],
   resolve: { alias: { '@plenary/client': fileURLToPath(new URL('../client/src/index.ts', import.meta.url)) } },
   worker: { format: 'es', plugins: () => [litert()] },
   optimizeDeps: { exclude: ['@litertjs/core'] },
@@ -45,8 +62,24 @@ export default defineConfig({
     rollupOptions: { input: ['index.html', 'docs.html'], output: { codeSplitting: { groups: [firstLoad] } } },
   },
   test: {
-    include: ['src/**/*.test.ts', '../client/src/**/*.test.ts'],
-    environment: 'node',
+    projects: [
+      {
+        extends: true,
+        test: { name: 'unit', include: ['src/**/*.test.ts', '../client/src/**/*.test.ts'], exclude: [COMPONENT_TESTS] },
+      },
+      {
+        extends: true,
+        // Svelte's build for servers can't mount components.
+        resolve: { conditions: ['browser'] },
+        test: {
+          name: 'components',
+          include: [COMPONENT_TESTS],
+          environment: 'happy-dom',
+          setupFiles: ['src/testing/setup.ts'],
+          server: { deps: { inline: [/@testing-library\/svelte/u] } },
+        },
+      },
+    ],
     // Style sheets are empty in tests, but the test of the brand colours reads this one.
     css: { include: [/tokens\.css/u] },
     // Isolation is off because it took two thirds of the test time. Tests must undo their global changes.

@@ -1,0 +1,140 @@
+import { screen, within } from '@testing-library/svelte/pure';
+import { expect, it, vi } from 'vitest';
+
+import { joinAs, MEETING, push, setMember, setSettings } from '../../testing/call';
+import { click, clickRole, fill, hasFocus, isGone, press, shows, textsOf, user } from '../../testing/page';
+import { server } from '../../testing/server';
+import * as knock from './knock';
+
+const pushWaiting = (...names: string[]) =>
+  push({ type: 'waiting_room', people: names.map((name) => ({ id: name.toLowerCase(), name })) });
+const menuOf = (name: string) =>
+  within(screen.getByTestId('people-list')).getByRole('button', { name: new RegExp(name, 'u') });
+
+it('tells a host who waits, and lets them admit, deny and write', async () => {
+  const playKnock = vi.spyOn(knock, 'playKnock').mockReturnValue();
+  await joinAs('host');
+  await pushWaiting('Bob');
+  await shows('knocking', 'Bob');
+  expect(document.title).toBe('(1) Weekly – Plenary');
+  expect(playKnock).toHaveBeenCalledOnce();
+  await click('admit', 'deny');
+  for (const decision of ['admit', 'deny'])
+    expect(await server.received(`POST ${MEETING}/waiting-room/${decision}`)).toEqual({ participant_ids: ['bob'] });
+
+  await clickRole('button', 'People (1 new)');
+  await press('write-to-waiting', 'Soon{Enter}');
+  expect(await server.received(`PUT ${MEETING}/waiting-room/message`)).toEqual({ message: 'Soon' });
+  await click('close-panel');
+  await pushWaiting();
+  await isGone('knocking');
+});
+
+it('sends the changes that a host makes in the host controls', async () => {
+  await joinAs('host');
+  await user.keyboard('k');
+  for (const [control, change] of Object.entries({
+    'permit-chat': { attendee_permissions: { chat: false } },
+    'permit-unmute': { attendee_permissions: { unmute: false } },
+    'use-waiting-room': { waiting_room_enabled: true },
+    lock: { locked: true },
+  })) {
+    await click(control);
+    expect(await server.received(`PATCH ${MEETING}`)).toEqual(change);
+  }
+  await click('mute-all');
+  expect(await server.received(`POST ${MEETING}/participants/mute`)).toEqual({ source: 'microphone' });
+});
+
+it('tells a muted attendee why they cannot unmute', async () => {
+  await joinAs('attendee');
+  await push({ type: 'mute', source: 'microphone', muted: true });
+  await shows('asked', 'The host muted you');
+  await setSettings({ denied: ['unmute'] });
+  await shows('asked', "The host doesn't let attendees unmute");
+  await click('dismiss');
+  await isGone('asked');
+  expect(screen.getByTestId('mic').getAttribute('aria-disabled')).toBe('true');
+  await user.keyboard('m');
+  await shows('notices', 'Raise your hand to ask');
+});
+
+it('finds a person regardless of accents and case, and asks before it removes them', async () => {
+  await joinAs('host');
+  await setMember('Cyd');
+  await click('open-people');
+  await fill({ 'search-people': 'CÝD' });
+  expect(textsOf('people-list', '[data-testid=person-name]')).toEqual(['Cyd']);
+  menuOf('Cyd').focus();
+  await user.keyboard('{Enter}');
+  expect(document.activeElement?.getAttribute('role')).toBe('menuitem');
+  await user.keyboard('{Escape}');
+  await hasFocus('menu');
+  await user.keyboard('{Enter}');
+  await click('action-remove');
+  server.checkNothingElse();
+  await click('confirm');
+  expect(await server.received(`DELETE ${MEETING}/participants`)).toMatchObject({
+    participant_ids: ['cyd'],
+    block: false,
+  });
+});
+
+it("sends what a host chooses in a person's menu", async () => {
+  await joinAs('host');
+  await click('open-people');
+  for (const [action, keys, route, body] of [
+    [
+      'ask-microphone',
+      '',
+      `POST ${MEETING}/participants/ask-to-unmute`,
+      { participant_ids: ['ada'], source: 'microphone' },
+    ],
+    ['spotlight', '', `PUT ${MEETING}/participants/ada/spotlight`, {}],
+    ['make-co_host', '', `PATCH ${MEETING}/participants/ada/role`, { new_role: 'co_host' }],
+    ['rename', 'Eve{Enter}', `PATCH ${MEETING}/participants/ada`, { name: 'Eve' }],
+    ['block', '{Enter}', `DELETE ${MEETING}/participants`, { participant_ids: ['ada'], block: true, reason: '' }],
+  ] as const) {
+    await user.click(menuOf('Ada'));
+    await press(`action-${action}`, `{Enter}${keys}`);
+    expect(await server.received(route)).toEqual(body);
+  }
+});
+
+it('announces the acting host, and the return of the host', async () => {
+  await joinAs('attendee');
+  await setMember('Ada', { role: 'co_host', acting_host: true });
+  await shows('notices', 'Ada is the acting host');
+  expect(textsOf('role')).toEqual(['Co-host']);
+  await setMember('Bob', { role: 'host' });
+  await setMember('Ada');
+  await shows('notices', 'The host is back');
+  expect(textsOf('role')).toEqual(['Host']);
+});
+
+it('does not offer an acting host what only regular hosts may do', async () => {
+  await joinAs('attendee');
+  await setSettings({ waiting_room: true });
+  await setMember('Me', { role: 'co_host', acting_host: true });
+  await shows('notices', "You're the acting host");
+  await push({
+    type: 'polls',
+    polls: [
+      {
+        id: 'poll_1',
+        question: 'Lunch?',
+        options: [],
+        kind: 'single',
+        anonymous: false,
+        results_for: 'hosts',
+        status: 'open',
+      },
+    ],
+  });
+  await user.keyboard('a');
+  await screen.findByTestId('close-poll');
+  expect(textsOf('panel-menu'), 'the menu with the downloads').toEqual([]);
+  await user.keyboard('k');
+  screen.getByRole('switch', { name: 'Waiting room', checked: true });
+  expect(screen.getByTestId('use-waiting-room').matches(':disabled, [aria-disabled=true]')).toBe(true);
+});

@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+
+import { joinAs, MEETING, push, STARTED_AT } from '../../testing/call';
+import { click, fill, shows, textsOf } from '../../testing/page';
+import { server } from '../../testing/server';
+
+const QUESTION = {
+  id: 'question_1',
+  text: 'Will there be slides?',
+  asked_at: STARTED_AT,
+  status: 'open',
+  votes: 0,
+} as const;
+
+it('lets an attendee ask anonymously and upvote', async () => {
+  await joinAs('attendee');
+  await click('open-activities', 'tab-questions', 'question-anonymous');
+  await fill({ 'question-text': QUESTION.text });
+  await click('ask');
+  expect(await server.received(`POST ${MEETING}/questions`)).toEqual({ text: QUESTION.text, anonymous: true });
+  await push({ type: 'questions', questions: [QUESTION] });
+  await click('upvote');
+  await server.received(`PUT ${MEETING}/questions/question_1/vote`);
+  await push({ type: 'questions', votes: { question_1: 1 } });
+  expect([textsOf('upvote'), textsOf('write-answer')]).toEqual([['1'], []]);
+});
+
+it("keeps a host's answer while the polls are open, and sends it", async () => {
+  const change = { status: 'answered', answer: 'Yes, tomorrow.' } as const;
+  await joinAs('host');
+  await push({ type: 'questions', questions: [QUESTION] });
+  await click('open-activities', 'write-answer');
+  await fill({ 'answer-text': change.answer });
+  await click('tab-polls', 'tab-questions', 'send-answer');
+  expect(await server.received(`PATCH ${MEETING}/questions/question_1`)).toEqual(change);
+  await push({ type: 'questions', questions: [{ ...QUESTION, ...change }] });
+  await shows('answer', change.answer);
+});
