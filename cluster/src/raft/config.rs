@@ -38,7 +38,7 @@ pub(crate) const ENTRIES_KEPT: u64 = 1000;
 
 const MIB: u64 = 1024 * 1024;
 
-// The size of an entry is limited, so the kept entries are too: a snapshot by bytes frees at least half of the log.
+// When the log reaches `SNAPSHOT_BYTES`, the snapshot must free at least half of it, even if all kept entries are full.
 const _: () = assert!(cfg!(test) || 2 * ENTRIES_KEPT * VALUE_MAX as u64 <= SNAPSHOT_BYTES);
 
 /// Maximum number of entries in one append request.

@@ -137,7 +137,7 @@ pub struct KeySet {
     ca_certificate: CaCertificate,
     ca_key: String,
     secret: ClusterSecret,
-    /// The keys that this set replaces, beginning with the cluster's first.
+    /// The cluster's earlier key sets, oldest first.
     replaced: Vec<ReplacedKeys>,
 }
 
