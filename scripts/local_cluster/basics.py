@@ -43,7 +43,7 @@ def until(what: str, condition: Callable[[], T], seconds: float = START_SECONDS)
         except NOT_YET as error:
             last = error
         time.sleep(POLL_SECONDS)
-    raise Failure(f"not within {seconds:g} s: {what} ({last})")
+    raise Failure(f"not within {seconds:g} s: {what}" + (f" ({last})" if last else ""))
 
 
 def duration(text: str | float) -> float:

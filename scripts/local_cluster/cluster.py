@@ -12,7 +12,6 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 import urllib.error
 import urllib.request
 from typing import Any
@@ -20,14 +19,13 @@ from typing import Any
 from . import extras, network
 from .basics import NOT_YET, ROOT, START_SECONDS, Failure, say, setting, until
 from .network import Network
+from .node import DIRECT, Node, plenary, variables
 
 STOP_SECONDS = 15.0
 # Longer than a node takes to move people to others when it is told to stop (`drain_seconds`).
 DRAIN_SECONDS = 40.0
 # A node that is suspended never answers.
 ADMIN_SECONDS = 2.0
-# Nodes are on this machine or in its own networks, whatever proxy the environment names.
-DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Cluster:
@@ -37,7 +35,7 @@ class Cluster:
         self.folder = folder
         self.file = folder / "state.json"
         self.state: dict[str, Any] | None = json.loads(self.file.read_text()) if self.file.exists() else None
-        self.children: dict[int, subprocess.Popen[bytes]] = {}
+        self.children: dict[int, Node] = {}
         # How long a node may take to start.
         self.patience = START_SECONDS
 
@@ -107,10 +105,7 @@ class Cluster:
         return running[0]
 
     def plenary(self, *arguments: str) -> str:
-        answer = subprocess.run([self.known["bin"], *arguments], capture_output=True, text=True, stdin=subprocess.DEVNULL)
-        if answer.returncode != 0:
-            raise RuntimeError(answer.stderr.strip() or f"plenary {arguments[0]} failed")
-        return answer.stdout.strip()
+        return plenary(self.known["bin"], *arguments)
 
     def command(self, number: int, *arguments: str) -> str:
         """Runs a command of Plenary for a node, and returns what it prints."""
@@ -142,51 +137,36 @@ class Cluster:
 
     def environment(self, number: int) -> dict[str, str]:
         """The environment of a node, with the settings that are not in its file."""
-        environment = os.environ | {
-            f"PLENARY__{key.upper().replace('.', '__')}": value for key, value in self.node(number).get("set", {}).items()
-        }
+        environment = os.environ | variables(self.node(number).get("set", {}))
         if "tls" in self.extras:
             environment["SSL_CERT_FILE"] = str(extras.authority(self.folder))
         return environment
 
-    def spawn(self, number: int, *how: str) -> int:
-        """Starts a node's process. Returns where its output begins."""
-        binary = self.node(number).get("bin", self.known["bin"])
-        command = [binary, "node", "--config", str(self.config(number)), *how]
-        environment = self.environment(number)
+    def launcher(self, number: int) -> Node:
+        return Node(self.node(number).get("bin", self.known["bin"]), self.home(number))
+
+    def spawn(self, number: int, *how: str) -> None:
+        """Starts a node's process."""
+        child = self.children[number] = self.launcher(number)
+        child.environment, child.is_detached = self.environment(number), True
         if self.network is not None:
             self.network.ensure(self.numbers)
             if "url" in self.node(number) and not network.processes("front_door.py", str(self.file)):
                 self.open_front_door(self.numbers)
-            command = self.network.enter(number, command)
+            child.wrapper = self.network.enter(number, [])
         if "clocks" in self.known:
-            environment |= {"LD_PRELOAD": self.known["clocks"], "DISTURB_PAGE": str(self.home(number) / "disturb.page")}
-        with open(self.home(number) / "out", "ab") as out, open(self.home(number) / "log", "ab") as log:
-            begin = out.tell()
-            child = subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=out, stderr=log, start_new_session=True, env=environment
-            )
-        self.children[number] = child
-        self.node(number)["pid"] = child.pid
+            child.environment |= {"LD_PRELOAD": self.known["clocks"], "DISTURB_PAGE": str(self.home(number) / "disturb.page")}
+        self.node(number)["pid"] = child.start(*how)
         self.save()
-        return begin
 
-    def until_started(self, number: int, begin: int) -> dict[str, Any]:
+    def until_started(self, number: int) -> dict[str, Any]:
         """Waits for the `ready` line of a process that was just started."""
-        node, out = self.node(number), self.home(number) / "out"
-        deadline = time.monotonic() + self.patience
-        while time.monotonic() < deadline:
-            ready = re.search(r"^ready (.+)$", out.read_bytes()[begin:].decode(errors="replace"), re.M)
-            if ready:
-                node |= dict(pair.split("=", 1) for pair in ready.group(1).split())
-                if self.network is None:
-                    self.pin(number)
-                self.save()
-                return node
-            if self.children[number].poll() is not None:
-                raise Failure(f"node {number} ended with {self.children[number].returncode}:\n{self.tail(number)}")
-            time.sleep(0.02)
-        raise Failure(f"node {number} is not ready after {self.patience:g} s:\n{self.tail(number)}")
+        node = self.node(number)
+        node |= self.children[number].until_started(self.patience)
+        if self.network is None:
+            self.pin(number)
+        self.save()
+        return node
 
     def change(self, number: int, binary: str | None, settings: list[str]) -> None:
         """From its next start on, a node uses another binary and other settings."""
@@ -196,7 +176,8 @@ class Cluster:
         node["set"] = node.get("set", {}) | dict(map(setting, settings))
 
     def launch(self, number: int, *how: str) -> dict[str, Any]:
-        return self.until_started(number, self.spawn(number, *how))
+        self.spawn(number, *how)
+        return self.until_started(number)
 
     def join(self, number: int, via: int) -> None:
         """Lets a new node join through a member."""
@@ -204,10 +185,7 @@ class Cluster:
         self.launch(number, "--join", self.node(via)["control"], "--token", token)
 
     def tail(self, number: int) -> str:
-        """The end of a node's log, without the details of Raft."""
-        files = [self.home(number) / name for name in ("log", "out")]
-        lines = "".join(file.read_text(errors="replace") for file in files if file.exists()).splitlines()
-        return "\n".join([line for line in lines if " openraft::" not in line and " chunked_wal::" not in line][-12:])
+        return self.launcher(number).tail()
 
     def stop(self, numbers: list[int], seconds: float = STOP_SECONDS) -> None:
         """Ends processes with SIGTERM, and kills those that take longer."""
@@ -215,13 +193,12 @@ class Cluster:
         for number in running:
             network.send(self.node(number)["pid"], signal.SIGTERM)
             network.send(self.node(number)["pid"], signal.SIGCONT)
-        deadline = time.monotonic() + seconds
-        while running and time.monotonic() < deadline:
-            running = [number for number in running if not network.is_gone(self.node(number)["pid"])]
-            time.sleep(0.02)
+        with contextlib.suppress(Failure):
+            until("the processes have ended", lambda: all(network.is_gone(self.node(number)["pid"]) for number in running), seconds)
         for number in running:
-            say(f"node {number} did not stop within {seconds:g} s; killing it")
-            self.kill([number])
+            if not network.is_gone(self.node(number)["pid"]):
+                say(f"node {number} did not stop within {seconds:g} s; killing it")
+                self.kill([number])
 
     def kill(self, numbers: list[int]) -> None:
         for number in numbers:
@@ -340,16 +317,7 @@ class Cluster:
             return content
 
     def status(self, number: int) -> dict[str, Any]:
-        """What `plenary cluster status --json` prints, without a process for each look."""
-        with socket.socket(socket.AF_UNIX) as admin:
-            admin.settimeout(ADMIN_SECONDS)
-            admin.connect(f"{self.data(number)}/admin.sock")
-            admin.sendall(b'"status"\n')
-            with admin.makefile("rb") as answer:
-                status: dict[str, Any] = json.loads(answer.read())
-        if "error" in status:
-            raise RuntimeError(status["error"])
-        return status
+        return self.launcher(number).status(ADMIN_SECONDS)
 
     def leader(self) -> int:
         """The number of the node that leads."""

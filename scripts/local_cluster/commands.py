@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import argparse
 import json
+import math
 import os
 import pathlib
 import re
+import shlex
 import signal
 import struct
 import subprocess
@@ -74,7 +76,7 @@ def up(cluster: Cluster, arguments: Arguments) -> None:
                 if "pid" in cluster.node(number):
                     say(f"node {number}, the end of its log:\n{cluster.tail(number)}")
         finally:
-            cluster.remove(keep=False)
+            cluster.remove(keep=arguments.keep)
         raise
 
 
@@ -104,6 +106,9 @@ def start_all(cluster: Cluster, browsers: bool) -> None:
     cluster.until_spread()
     cluster.known["meeting"] = cluster.meeting("Ready")
     cluster.save()
+    if browsers:
+        init = shlex.join([cluster.known["bin"], "init", "--data-dir", cluster.data(1)])
+        say(f"for a link that creates the first administrator, run: {'sudo ' if 'SUDO_USER' in os.environ else ''}{init}")
     show(cluster, numbers)
 
 
@@ -191,9 +196,10 @@ def start(cluster: Cluster, arguments: Arguments) -> None:
             own.renumber(number)
             cluster.write_config(number)
     # Together, since one alone may have no majority.
-    begins = {number: cluster.spawn(number) for number in numbers}
-    for number, begin in begins.items():
-        node = cluster.until_started(number, begin)
+    for number in numbers:
+        cluster.spawn(number)
+    for number in numbers:
+        node = cluster.until_started(number)
         print(f"node {number} pid={node['pid']} http={node['http']}", flush=True)
 
 
@@ -435,6 +441,14 @@ def positive(text: str) -> int:
     return number
 
 
+def factor(text: str) -> float:
+    """A multiplier for time limits. No duration would exceed a limit of `inf` or `nan`."""
+    number = float(text)
+    if not 0 < number < math.inf:
+        raise ValueError
+    return number
+
+
 class Parser(argparse.ArgumentParser):
     """Reports errors as `Failure` if `raises`, for commands that are not typed at a terminal."""
 
@@ -468,7 +482,7 @@ def parser(description: str | None) -> tuple[Parser, Callable[..., Parser]]:
     one.add_argument("--bin", help="use this binary instead of building one")
     one.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of all nodes")
     one.add_argument("--with", dest="extras", default="", metavar="tls,bucket,disks", help="more that can fail; implies --faults")
-    one.set_defaults(browsers=True)
+    one.set_defaults(browsers=True, keep=False)
     one = command("status", status)
     one.add_argument("--links", action="store_true")
     one.add_argument("--json", action="store_true")

@@ -34,11 +34,18 @@ DOMAIN = "meet.test"  # the name that all nodes share
 BRIDGE_DEVICE = "br0"
 
 
-def run(*command: str, text: str | None = None) -> str:
+def run(*command: str | pathlib.Path, text: str | None = None) -> str:
     done = subprocess.run(command, input=text or "", capture_output=True, text=True, check=False)
     if done.returncode != 0:
-        raise Failure(f"{' '.join(command)}: {done.stderr.strip()}")
+        raise Failure(f"{' '.join(map(str, command))}: {done.stderr.strip()}")
     return done.stdout
+
+
+def isolated(command: list[str]) -> list[str]:
+    """The command with a network, mounts and processes of its own, which end with it, and it with this process."""
+    prepare = 'mkdir -p /run/netns && mount -t tmpfs none /run/netns && ip link set lo up && exec "$@"'
+    apart = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+    return ["setpriv", "--pdeathsig", "KILL", *apart, "sh", "-c", prepare, "sh", *command]
 
 
 class Network:
@@ -57,7 +64,20 @@ class Network:
         missing = [tool for tool in ("ip", "iptables-restore") if shutil.which(tool) is None]
         if missing:
             raise Failure(f"missing: {', '.join(missing)}; 'scripts/test --install' installs them")
-        return Network(folder, {"subnet": free_subnet(folder), "hosts": {}, "next": 1, "parts": [], "cut": [], "delays": []})
+        return Network.empty(folder, free_subnet(folder))
+
+    @staticmethod
+    def empty(folder: pathlib.Path, subnet: str) -> "Network":
+        return Network(folder, {"subnet": subnet, "hosts": {}, "next": 1, "parts": [], "cut": [], "delays": []})
+
+    @staticmethod
+    def with_gateway(folder: pathlib.Path, subnet: str, hosts: int) -> "Network":
+        """Creates the hosts SUBNET.1, SUBNET.2 … with a default route to this machine, for a test that runs `isolated`."""
+        network, numbers = Network.empty(folder, subnet), list(range(1, hosts + 1))
+        network.build(numbers)
+        for number in numbers:
+            run("ip", "-n", network.namespace(number), "route", "add", "default", "via", network.machine)
+        return network
 
     def namespace(self, number: int) -> str:
         return f"{self.label}-{number}"
@@ -83,10 +103,13 @@ class Network:
 
     def ensure(self, numbers: list[int]) -> None:
         """Creates what does not exist: all of it at first and after `remove`, one host when a node is added."""
+        if not {f"{self.label}-bridge", *map(self.namespace, numbers)} <= namespaces():
+            self.build(numbers)
+            self.apply()
+
+    def build(self, numbers: list[int]) -> None:
         existing = namespaces()
         bridge = f"{self.label}-bridge"
-        if {bridge, *map(self.namespace, numbers)} <= existing:
-            return
         if bridge not in existing:
             run("ip", "netns", "add", bridge)
             run("ip", "-n", bridge, "link", "add", BRIDGE_DEVICE, "type", "bridge")
@@ -102,7 +125,6 @@ class Network:
                 run("ip", "-n", namespace, "link", "set", "lo", "up")
                 place = ["name", "lan0", "netns", namespace]
                 self.connect(f"port{number}", ["ip", "-n", namespace], "lan0", place, self.address(number))
-        self.apply()
 
     def connect(self, port: str, inside: list[str], device: str, place: list[str], address: str) -> None:
         """Connects a new device to the bridge."""

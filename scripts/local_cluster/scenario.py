@@ -25,6 +25,8 @@ from . import call, commands, expectations
 from .basics import NOT_YET, ROOT, START_SECONDS, Failure, duration, setting
 from .cluster import Cluster
 from .expectations import CHECKS, Look, World
+from .network import isolated
+from .results import keep_logs
 
 POLL_SECONDS = 0.1
 WITHIN = "30 s"
@@ -181,7 +183,7 @@ class Run:
         words += [word for one in self.scenario.settings for word in ("--set", one)]
         words += ["--zones", self.scenario.zones] if self.scenario.zones else []
         arguments = commands.parse(commands.parser(None)[0], words)
-        arguments.bin, arguments.browsers = binary, False
+        arguments.bin, arguments.browsers, arguments.keep = binary, False, True
         self.cluster.patience = START_SECONDS * max(self.patience, 1)
         self.carry_out(arguments)
         self.note("up", " ".join(words[1:]))
@@ -249,13 +251,6 @@ class Run:
 # Running files
 
 
-def isolated(command: list[str]) -> list[str]:
-    """The command with a network, mounts and processes of its own, which end with it, and it with this process."""
-    prepare = 'mkdir -p /run/netns && mount -t tmpfs none /run/netns && ip link set lo up && exec "$@"'
-    apart = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    return ["setpriv", "--pdeathsig", "KILL", *apart, "sh", "-c", prepare, "sh", *command]
-
-
 def run_alone(file: pathlib.Path, arguments: argparse.Namespace, live: bool, children: list[Child]) -> dict[str, Any]:
     """Runs one file in a process of its own, which is added to `children`."""
     folder = pathlib.Path(tempfile.mkdtemp(prefix="plenary-scenario-"))
@@ -264,6 +259,7 @@ def run_alone(file: pathlib.Path, arguments: argparse.Namespace, live: bool, chi
     command += ["--rounds", str(arguments.rounds)]
     command += ["--nodes", str(arguments.nodes)] if arguments.nodes else []
     command += ["--other-bin", arguments.other_bin] if arguments.other_bin else []
+    began = time.monotonic()
     try:
         errors = None if live else subprocess.PIPE
         child = subprocess.Popen(
@@ -276,8 +272,12 @@ def run_alone(file: pathlib.Path, arguments: argparse.Namespace, live: bool, chi
             sys.stderr.write(progress)
             sys.stderr.flush()
         result: dict[str, Any] = json.loads(output or "null") or {
-            "file": str(file), "passed": False, "failure": f"ended with {child.returncode}", "seconds": 0, "steps": []
+            "file": str(file), "passed": False, "failure": f"ended with {child.returncode}", "steps": [],
+            "seconds": round(time.monotonic() - began, 1),
         }
+        if not result["passed"]:
+            (folder / "scenario.log").write_text(json.dumps(result, indent=1))
+            result["logs"] = str(keep_logs(f"scenarios/{file.stem}", folder))
     finally:
         if not arguments.keep:
             shutil.rmtree(folder, ignore_errors=True)
@@ -313,8 +313,9 @@ def run_files(cluster: Cluster, arguments: argparse.Namespace) -> None:
     if arguments.json:
         print(json.dumps(results, indent=1))
     else:
-        for result in results:
+        for result in sorted(results, key=lambda result: not result["passed"]):
             state = "passed" if result["passed"] else "FAILED"
-            print(f"{state}  {pathlib.Path(result['file']).stem} ({result['seconds']:g} s)")
+            logs = "" if result["passed"] else f" (logs: {result['logs']})"
+            print(f"{state}  {pathlib.Path(result['file']).stem} ({result['seconds']:g} s){logs}")
     if not all(result["passed"] for result in results):
         sys.exit(1)

@@ -5,7 +5,6 @@ import math
 import re
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.parse
 from collections.abc import Iterator
@@ -16,8 +15,10 @@ from definitions import MONITORING, ROOT, RULES, alerts, metrics, names_in, quer
 
 sys.path.insert(0, str(ROOT / "scripts"))
 from local_cluster.basics import Failure, until
-from local_cluster.cluster import DIRECT, Cluster
-from local_cluster.scenario import isolated
+from local_cluster.cluster import Cluster
+from local_cluster.network import isolated
+from local_cluster.node import DIRECT
+from local_cluster.results import scratch_folder
 
 PROMETHEUS = "127.0.0.1:9090"
 METRICS_PORT = 4502
@@ -128,8 +129,10 @@ def main() -> None:
     binary, *inside = sys.argv[1:]
     if not inside:
         # All processes and networks end with these namespaces, so `run` stops nothing itself.
-        with tempfile.TemporaryDirectory(prefix="plenary-monitoring-") as folder:
-            sys.exit(subprocess.run(isolated([sys.executable, __file__, binary, folder]), check=False).returncode)
+        with scratch_folder("monitoring") as folder:
+            if code := subprocess.run(isolated([sys.executable, __file__, binary, str(folder)])).returncode:
+                raise Failure(f"the test ended with {code}")
+        return
     try:
         run(binary, Path(inside[0]))
     except (Failure, subprocess.CalledProcessError) as failure:
