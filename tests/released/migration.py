@@ -12,14 +12,15 @@ import json
 import signal
 import subprocess
 import sys
-import tarfile
-import tempfile
-import urllib.request
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from rolling import status, until
-from visit import Node, api_responses, missing
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from local_cluster import basics
+from local_cluster.node import NO_LOAD_LIMITS
+from local_cluster.results import scratch_folder
+from visit import Node, api_responses, cluster, missing, unpack
 
 RELEASE = Path(__file__).parent / "0.2.0"
 CASE = "three-stopped"
@@ -27,20 +28,12 @@ CASE = "three-stopped"
 # The number of ended meetings besides the two in the stored data. Archiving takes long enough to be interrupted.
 MEETINGS = 80
 
-
-def archived(node: Node, admin: str) -> int:
-    """The number of meetings whose content has left the memory of a node. This needs no quorum."""
-    headers = {"authorization": f"Bearer {admin}"}
-    request = urllib.request.Request(node.url + "/api/usage/meetings?limit=100", headers=headers)
-    with urllib.request.urlopen(request, timeout=20) as response:
-        return sum(one["memory_bytes"] < one["bytes"] for one in json.load(response)["data"])
+until = partial(basics.until, seconds=60)
 
 
-def restart(node: Node, binary: Path, settings: str = "", section: str = "") -> None:
-    node.end(signal.SIGTERM)
-    node.binary = binary
-    config = Node(binary, node.folder, node.number).folder / "plenary.toml"
-    config.write_text(settings + config.read_text() + section)
+def restart(node: Node, binary: Path, settings: dict[str, Any]) -> None:
+    node.stop()
+    node.binary, node.settings = binary, settings | NO_LOAD_LIMITS
     node.start()
 
 
@@ -58,8 +51,7 @@ def hold_meetings(node: Node, token: str) -> list[str]:
 
 
 def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
-    teacher = nodes[0].command("token", "user", "--user", "teacher")
-    admin = nodes[0].command("token", "user", "--user", "root", "--type", "admin")
+    teacher = nodes[0].token("teacher")
     added = hold_meetings(nodes[0], teacher)
     # The call is in a tenant of its own, so that it changes none of the responses.
     caller = nodes[0].command("token", "user", "--user", "caller", "--tenant", "elsewhere")
@@ -67,7 +59,7 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
     def responses(node: Node) -> dict[str, Any]:
         chats = {one: node.call("GET", f"/api/meeting/{one}/chat", teacher) for one in added[::10]}
         exported = node.call("GET", "/api/me/export", teacher)
-        return {"chats": chats, "export": exported, **api_responses(node, stored["meetings"], stored["content"])}
+        return {"chats": chats, "export": exported, **api_responses(node, stored)}
 
     def compare(step: str, asked: list[Node]) -> None:
         for node in asked:
@@ -83,21 +75,21 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
     try:
         until("the call has begun", lambda: in_call(nodes[0], caller) == 3)
         for node in nodes:
-            restart(node, new, section="[storage]\narchive_seconds = 0\n")
+            restart(node, new, {"storage.archive_seconds": 0})
             node.until_ready()
             if node is not nodes[-1]:
                 compare(f"node {node.number} upgraded", [node])
-        leader = next(node for node in nodes if (own := status(node)["raft"])["leader"] == own["node"])
+        leader = next(node for node in nodes if (own := node.status()["raft"])["leader"] == own["node"])
         others = [node for node in nodes if node is not leader]
-        until("the migration has begun", lambda: archived(leader, admin) > 0)
-        leader.end(signal.SIGKILL)
-        print(f"killed the leader after {archived(others[0], admin)} of {MEETINGS + 2} meetings")
+        until("the migration has begun", lambda: leader.archived() > 0)
+        leader.kill()
+        print(f"killed the leader after {others[0].archived()} of {MEETINGS + 2} meetings")
         for node in others:
-            until("a new leader is elected", lambda node=node: status(node)["raft"]["quorum"])
+            until("a new leader is elected", lambda node=node: node.status()["raft"]["quorum"])
         compare("during the migration, one node killed", others)
         leader.start()
         leader.until_ready()
-        until("all ended meetings are archived", lambda: all(archived(node, admin) == MEETINGS + 2 for node in nodes))
+        until("all ended meetings are archived", lambda: all(node.archived() == MEETINGS + 2 for node in nodes))
         compare("after the migration", nodes)
         until("everyone is still in the call", lambda: in_call(leader, caller) == 3)
         print("all 3 participants are still in the call")
@@ -116,19 +108,13 @@ def main() -> int:
     if len(sys.argv) not in (2, 3):
         raise SystemExit(__doc__)
     new, old = Path(sys.argv[1]).resolve(), Path(sys.argv[-1]).resolve()
-    with tempfile.TemporaryDirectory() as scratch:
-        with tarfile.open(RELEASE / f"{CASE}.tar.xz") as archive:
-            archive.extractall(scratch, filter="data")
-        nodes = [Node(old, Path(scratch) / f"node-{number}", number) for number in (1, 2, 3)]
-        try:
-            for node in nodes:
-                restart(node, old, settings="max_cluster_version = 2\n")
-            for node in nodes:
-                node.until_ready()
-            migrate(nodes, new, json.loads((RELEASE / "answers.json").read_text())[CASE])
-        finally:
-            for node in nodes:
-                node.end(signal.SIGKILL)
+    with scratch_folder("released/migration") as scratch, cluster(old, scratch, 3) as nodes:
+        unpack(RELEASE, CASE, scratch)
+        for node in nodes:
+            restart(node, old, {"max_cluster_version": 2})
+        for node in nodes:
+            node.until_ready()
+        migrate(nodes, new, json.loads((RELEASE / "answers.json").read_text())[CASE])
     return 0
 
 

@@ -1,31 +1,36 @@
 #!/usr/bin/env python3
 """Upgrades a cluster of three nodes one by one, and back, while clients write.
 
-  rolling.py OLD NEW     two `plenary` binaries; NEW supports a newer cluster version than OLD
+  rolling.py OLD NEW     two `plenary` binaries: the latest release, and its successor
 
 1. Three nodes with OLD are restarted with NEW one by one, with `max_cluster_version` set to the version of OLD.
 2. They return to OLD in the same way, and then to NEW again.
 3. Without the limit, the cluster version increases automatically. From then on, OLD rejects the data and says why.
 
+If both support the same cluster version, the cluster begins one version lower, so that it still increases. OLD must then
+accept the data in step 3, and reject it once it is marked with the next layout.
+
 After each step, every node must have all acknowledged writes.
 """
 from __future__ import annotations
 
+import http.client
 import json
-import signal
-import subprocess
+import re
 import sys
-import tempfile
 import threading
-import time
-import urllib.error
 import urllib.request
 from pathlib import Path
-from typing import Any
 
-from visit import Node, create_cluster
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from local_cluster.basics import until
+from local_cluster.node import DIRECT
+from local_cluster.results import scratch_folder
+from visit import Node, bootstrap, cluster
 
 WITHIN = 60.0
+# Seconds between writes. Every step reads each write from every node, which dominates the time of the test.
+PAUSE = 0.02
 
 
 class Writer(threading.Thread):
@@ -41,45 +46,43 @@ class Writer(threading.Thread):
 
     def run(self) -> None:
         turn = 0
-        while not self.ended.is_set():
+        while not self.ended.wait(PAUSE):
             turn += 1
             body = json.dumps({"meeting_name": f"Meeting {turn}", "meeting_type": "instant"}).encode()
             headers = {"authorization": f"Bearer {self.token}", "content-type": "application/json"}
             request = urllib.request.Request(self.nodes[turn % len(self.nodes)].url + "/api/meeting", data=body, headers=headers)
             try:
-                with urllib.request.urlopen(request, timeout=5) as answer:
+                with DIRECT.open(request, timeout=5) as answer:
                     self.acknowledged.append(json.loads(answer.read())["data"]["id"])
-            except (OSError, urllib.error.URLError) as error:
+            except (OSError, http.client.HTTPException) as error:
                 self.failed += 1
                 self.last_failure = repr(error)
-                self.ended.wait(0.05)
 
 
-def status(node: Node) -> dict[str, Any]:
-    ran = subprocess.run([node.binary, "cluster", "status", "--json", "--data-dir", node.folder / "data"], capture_output=True, text=True, check=True)
-    return json.loads(ran.stdout)
+def supported_version(binary: Path, folder: Path) -> int:
+    """The newest cluster version of a binary, which a node appends to its release. Plenary 0.1 appends none."""
+    with Node(binary, folder, 1, {}) as node:
+        bootstrap([node], {})
+        found = re.search(r"\+\D*(\d+)$", node.status()["nodes"][0]["version"])
+        return int(found[1]) if found else 1
 
 
-def until(what: str, holds: Any) -> None:
-    deadline = time.monotonic() + WITHIN
-    while not holds():
-        if time.monotonic() > deadline:
-            raise SystemExit(f"timeout: {what}")
-        time.sleep(0.1)
-
-
-def replace(nodes: list[Node], binary: Path, held: int | None) -> None:
-    """Restarts the nodes one by one with another binary."""
+def replace(nodes: list[Node], binary: Path, settings: dict[str, int], writer: Writer, version: int) -> None:
+    """Restarts the nodes one by one with another binary. Until the last one stops, the cluster must stay at `version`."""
     for node in nodes:
-        node.end(signal.SIGTERM)
-        node.binary = binary
-        lines = (node.folder / "plenary.toml").read_text().splitlines()
-        lines = [line for line in lines if not line.startswith("max_cluster_version")]
-        # Plenary 0.1 does not know this key, and only supports version 1.
-        (node.folder / "plenary.toml").write_text("\n".join([f"max_cluster_version = {held}"] * (held is not None) + lines) + "\n")
+        if (found := versions(nodes)) != {version}:
+            raise SystemExit(f"the cluster version is {found} instead of {version}")
+        node.stop()
+        node.binary, node.settings = binary, settings
         node.start()
         node.until_ready()
-        until("every node is up", lambda: all(one["status"] == "up" for one in status(nodes[0])["nodes"]))
+        until("every node is up", lambda: all(one["status"] == "up" for one in nodes[0].status()["nodes"]), WITHIN)
+        before = len(writer.acknowledged)
+        until("writes are acknowledged again", lambda: len(writer.acknowledged) >= before + 10, WITHIN)
+
+
+def versions(nodes: list[Node]) -> set[int]:
+    return {node.status().get("cluster_version", 1) for node in nodes}
 
 
 def verify(step: str, nodes: list[Node], writer: Writer) -> None:
@@ -91,36 +94,51 @@ def verify(step: str, nodes: list[Node], writer: Writer) -> None:
     print(f"{step}: {len(known)} acknowledged writes are on all nodes, {writer.failed} requests failed {writer.last_failure}")
 
 
+def expect_rejection(node: Node) -> None:
+    node.start()
+    until("the old version rejects newer data", lambda: node.process.poll() is not None, WITHIN)
+    said = [line for line in node.tail().splitlines() if "layout" in line or "newer" in line]
+    if node.process.returncode == 0 or not said:
+        raise SystemExit(f"the old version does not explain that the data is newer:\n{node.tail()}")
+    print("the old version rejects newer data:", said[-1].strip())
+
+
 def main() -> int:
     if len(sys.argv) != 3:
         raise SystemExit(__doc__)
     old, new = (Path(path).resolve() for path in sys.argv[1:])
-    with tempfile.TemporaryDirectory() as scratch:
-        nodes = create_cluster(old, Path(scratch), 3)
-        writer = Writer(nodes, nodes[0].command("token", "user", "--user", "ada"))
-        try:
-            supported = status(nodes[0]).get("cluster_version", 1)
-            writer.start()
-            until("more than 100 writes are acknowledged", lambda: len(writer.acknowledged) > 100)
-            replace(nodes, new, supported)
-            verify("upgraded", nodes, writer)
-            replace(nodes, old, None)
-            verify("rolled back", nodes, writer)
-            replace(nodes, new, None)
-            until("the cluster version increases", lambda: all(status(node)["cluster_version"] > supported for node in nodes))
-            verify(f"upgraded, cluster version {status(nodes[0])['cluster_version']}", nodes, writer)
-            writer.ended.set()
-            writer.join()
-            nodes[2].end(signal.SIGTERM)
-            ran = subprocess.run([old, "node", "--config", nodes[2].folder / "plenary.toml"], capture_output=True, text=True, timeout=60, check=False)
-            said = [line for line in ran.stderr.splitlines() if "layout" in line or "newer" in line]
-            if ran.returncode == 0 or not said:
-                raise SystemExit(f"the old version accepts newer data:\n{ran.stderr}")
-            print("the old version rejects newer data:", said[-1].strip())
-        finally:
-            writer.ended.set()
-            for node in nodes:
-                node.end(signal.SIGKILL)
+    with scratch_folder("released/rolling") as scratch, cluster(old, scratch, 3) as nodes:
+        of_old, of_new = supported_version(old, scratch / "old"), supported_version(new, scratch / "new")
+        first = min(of_old, of_new - 1)
+        pinned = {"max_cluster_version": first}
+        old_settings = pinned if first < of_old else {}
+        bootstrap(nodes, old_settings)
+        writer = Writer(nodes, nodes[0].token("ada"))
+        writer.start()
+        until("more than 100 writes are acknowledged", lambda: len(writer.acknowledged) > 100, WITHIN)
+        replace(nodes, new, pinned, writer, first)
+        verify(f"upgraded, cluster version {first}", nodes, writer)
+        replace(nodes, old, old_settings, writer, first)
+        verify("rolled back", nodes, writer)
+        replace(nodes, new, {}, writer, first)
+        until("the cluster version increases", lambda: versions(nodes) == {of_new}, WITHIN)
+        before = len(writer.acknowledged)
+        until("writes are acknowledged at the new version", lambda: len(writer.acknowledged) >= before + 10, WITHIN)
+        writer.ended.set()
+        writer.join()
+        verify(f"upgraded, cluster version {of_new}", nodes, writer)
+
+        last = nodes[-1]
+        last.stop()
+        last.binary = old
+        if of_old == of_new:
+            last.start()
+            last.until_ready()
+            verify("one node rolled back at the same cluster version", nodes, writer)
+            last.stop()
+            schema = last.data / "raft/schema"
+            schema.write_text(str(int(schema.read_text()) + 1))
+        expect_rejection(last)
     return 0
 
 

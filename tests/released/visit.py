@@ -5,12 +5,14 @@
                                   and FOLDER/answers.json
   visit.py check BINARY FOLDER    start BINARY with copies of the data: every field of the old responses must be unchanged
 
-The cases are clusters of one and of three nodes, stopped cleanly or killed. Nodes listen on 127.77.0.1 to 127.77.0.3, because
-the members use the addresses that are stored in the data.
+The cases are clusters of one and of three nodes, stopped cleanly or killed. From 0.3.0 on, each has a backup, which must
+give the same responses. Nodes listen on 127.77.0.1 to 127.77.0.3, because the members use the addresses that are stored in
+the data.
 """
 from __future__ import annotations
 
 import base64
+import contextlib
 import hashlib
 import json
 import os
@@ -18,25 +20,32 @@ import re
 import signal
 import socket
 import struct
-import subprocess
 import sys
 import tarfile
-import tempfile
 import time
 import urllib.error
 import urllib.request
 import uuid
+from collections.abc import Iterator
 from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from workshop import store_workshop
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from local_cluster import node as launcher
+from local_cluster.basics import until
+from local_cluster.results import scratch_folder
+from school import store_school
+from workshop import send, store_workshop
 
 CASES = {"one-stopped": (1, signal.SIGTERM), "one-killed": (1, signal.SIGKILL), "three-stopped": (3, signal.SIGTERM), "three-killed": (3, signal.SIGKILL)}
+# The cases of a new release, with the passphrases of their backups.
+NEW_CASES = {"one-stopped": "fünf Wörter schützen hier nichts", "three-killed": ""}
+# Over, Workshop, Lessons, and the meeting in a personal room.
+ARCHIVED = 4
 READY_WITHIN = 60.0
 
-CONFIG = """data_dir = "{folder}/data"
-[http]
+CONFIG = """[http]
 listen = "127.77.0.{number}:47100"
 [control]
 listen = "127.77.0.{number}:47110"
@@ -52,57 +61,45 @@ people = 0
 messages = 0
 """
 
-# Fields that depend on the time or the process, or are new in each response, like the texts of mails.
+# Fields that depend on the time or the process, or are new in each response. So is the `text` beside the `html` of a mail.
 VOLATILE = {
     "attempts", "average_participants", "bandwidth_usage", "current_load", "duration_minutes", "expires_at", "html", "ice_servers", "latency_ms",
     "live_stats", "load_distribution", "next_attempt_at", "quality_metrics", "request_id", "revision", "system_uptime",
-    "system_uptime_seconds", "text", "timestamp", "turn_servers", "updated_at", "uptime", "webrtc_config", "worker_stats",
+    "system_uptime_seconds", "timestamp", "turn_servers", "updated_at", "uptime", "webrtc_config", "worker_stats",
 }
+# Fields that `fill` does not record: new credentials, and assessments that a later version may compute differently.
+NOT_RECORDED = {"access_token", "token", "advice", "cause", "conclusion", "engagement", "findings", "participant_engagement", "rating"}
 # The node that was asked, and the key of a link to a recording.
 VOLATILE_IN_LINKS = re.compile(r"^http://127\.77\.0\.\d:47100|\?key=.*")
 
 
-class Node:
-    """A node with its data folder."""
+class Node(launcher.Node):
+    """A node at its fixed address, and a client for it. The nodes of a cluster share `tokens`."""
 
-    def __init__(self, binary: Path, folder: Path, number: int) -> None:
-        self.binary, self.folder, self.number = binary, folder, number
+    def __init__(self, binary: Path, folder: Path, number: int, tokens: dict[str, str]) -> None:
+        super().__init__(binary, folder)
+        self.number, self.tokens = number, tokens
         self.url = f"http://127.77.0.{number}:47100"
-        self.process: subprocess.Popen[bytes] | None = None
         folder.mkdir(parents=True, exist_ok=True)
-        (folder / "plenary.toml").write_text(CONFIG.format(folder=folder, number=number))
+        self.config.write_text(CONFIG.format(number=number))
 
-    def start(self, *arguments: str) -> None:
-        with (self.folder / "log").open("ab") as log:
-            command = [self.binary, "node", "--config", self.folder / "plenary.toml", *arguments]
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+    def token(self, user: str) -> str:
+        """A user token. The user `root` is an administrator."""
+        if user not in self.tokens:
+            self.tokens[user] = self.command("token", "user", "--user", user, *(["--type", "admin"] if user == "root" else []))
+        return self.tokens[user]
 
-    def until_ready(self) -> None:
-        assert self.process
-        deadline = time.monotonic() + READY_WITHIN
-        while time.monotonic() < deadline and self.process.poll() is None:
-            try:
-                with urllib.request.urlopen(self.url + "/readyz", timeout=2):
-                    return
-            except (OSError, urllib.error.URLError):
-                time.sleep(0.1)
-        log = (self.folder / "log").read_text(errors="replace")
-        raise SystemExit(f"node {self.number} is not ready (exit status {self.process.poll()}):\n{log[-2000:]}")
-
-    def end(self, how: signal.Signals) -> None:
-        if self.process:
-            self.process.send_signal(how)
-            self.process.wait(30)
-            self.process = None
-
-    def command(self, *arguments: str) -> str:
-        ran = subprocess.run([self.binary, *arguments, "--data-dir", self.folder / "data"], capture_output=True, text=True, check=False)
-        if ran.returncode:
-            raise SystemExit(f"plenary {' '.join(arguments)}: {ran.stderr}")
-        return ran.stdout.split()[-1]
+    def archived(self) -> int:
+        """The number of meetings whose content has left the node's memory. This needs no quorum."""
+        headers = {"authorization": f"Bearer {self.token('root')}"}
+        request = urllib.request.Request(self.url + "/api/usage/meetings?limit=100", headers=headers)
+        with launcher.DIRECT.open(request, timeout=20) as response:
+            return sum(one["memory_bytes"] < one["bytes"] for one in json.load(response)["data"])
 
     def call(self, method: str, path: str, token: str, body: dict[str, Any] | bytes | None = None, *, refused: bool = False) -> Any:
-        headers = {"authorization": f"Bearer {token}", "content-type": "application/json", "plenary-consistency": "linearizable"}
+        headers = {"content-type": "application/json", "plenary-consistency": "linearizable"}
+        if token:
+            headers["authorization"] = f"Bearer {token}"
         if method == "POST":
             headers["idempotency-key"] = str(uuid.uuid4())
         data = json.dumps(body).encode() if isinstance(body, dict) else body
@@ -110,8 +107,10 @@ class Node:
             headers["content-type"] = "text/plain"
         request = urllib.request.Request(self.url + path, method=method, data=data, headers=headers)
         try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
+            with launcher.DIRECT.open(request, timeout=20) as answer:
                 content = answer.read() or b"null"
+                if answer.headers.get_content_subtype() == "calendar":
+                    return sorted(re.findall(r"^(?:UID|SUMMARY|DTSTART|DTEND|RRULE)[^\r]*", content.decode().partition("BEGIN:VEVENT")[2], re.M))
                 is_json = answer.headers.get_content_subtype().endswith("json") or content == b"null"
                 return json.loads(content) if is_json else {"sha256": hashlib.sha256(content).hexdigest()}
         except urllib.error.HTTPError as error:
@@ -140,27 +139,47 @@ class Node:
         return ws
 
 
-def create_cluster(binary: Path, folder: Path, count: int) -> list[Node]:
+@contextlib.contextmanager
+def cluster(binary: Path, folder: Path, count: int) -> Iterator[list[Node]]:
+    """Nodes that are not started yet. They are killed at the end."""
+    tokens: dict[str, str] = {}
+    with contextlib.ExitStack() as stack:
+        yield [stack.enter_context(Node(binary, folder / f"node-{number}", number, tokens)) for number in range(1, count + 1)]
+
+
+def bootstrap(nodes: list[Node], settings: dict[str, Any]) -> None:
     """Starts a new cluster."""
-    nodes = [Node(binary, folder / f"node-{number}", number) for number in range(1, count + 1)]
-    try:
-        nodes[0].start("--init")
-        nodes[0].until_ready()
-        for node in nodes[1:]:
-            node.start("--join", "127.77.0.1:47110", "--token", nodes[0].command("token"))
-            node.until_ready()
-    except BaseException:
-        for node in nodes:
-            node.end(signal.SIGKILL)
-        raise
-    return nodes
+    for node in nodes:
+        node.settings = settings
+        node.start(*(["--init"] if node is nodes[0] else ["--join", "127.77.0.1:47110", "--token", nodes[0].command("token")]))
+        node.until_ready()
+    until("all nodes vote", lambda: all(len(node.status()["raft"]["voters"]) == len(nodes) for node in nodes), READY_WITHIN)
+
+
+def is_data(file: tarfile.TarInfo) -> bool:
+    """Leaves out the socket, and the 32 MiB of reserved disk space, which a node allocates again."""
+    return not file.name.endswith((".sock", "/raft/reserve"))
+
+
+def unpack(release: Path, case: str, folder: Path) -> None:
+    with tarfile.open(release / f"{case}.tar.xz") as archive:
+        # Debian 12 has Python 3.11.2, which lacks extraction filters.
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(folder, filter(is_data, archive))
+
+
+def backup_arguments(folder: Path, passphrase: str) -> list[str | Path]:
+    if not passphrase:
+        return [folder / "backup"]
+    (folder / "passphrase").write_text(passphrase + "\n", encoding="utf-8")
+    return [folder / "backup", "--passphrase-file", folder / "passphrase"]
 
 
 def store(nodes: list[Node]) -> list[str]:
     """Stores objects of every kind; returns the ids of the meetings."""
     first, last = nodes[0], nodes[-1]
-    admin = first.command("token", "user", "--user", "root", "--type", "admin")
-    ada, bob = (first.command("token", "user", "--user", user) for user in ("ada", "bob"))
+    admin = first.token("root")
+    ada, bob = (first.token(user) for user in ("ada", "bob"))
 
     def meeting(**fields: Any) -> str:
         return last.call("POST", "/api/meeting", ada, fields)["data"]["id"]
@@ -191,6 +210,11 @@ def store(nodes: list[Node]) -> list[str]:
         first.call("PATCH", f"/api/meeting/{one}/participants/{added['data']['added_participants'][0]['id']}/role", ada, {"new_role": "co_host"})
         first.call("POST", f"/api/meeting/{one}/chat", ada, {"message": "Hello everyone! 👋"})
         last.call("POST", f"/api/meeting/{one}/chat", bob, {"message": "Grüß Gott"})
+        if one == live:
+            # In a live meeting, a restart or a restore would change the recorded cause of a recently lost connection.
+            for ws in there:
+                send(ws, 2, {"type": "leave"})
+            until("both have left", lambda: first.call("GET", f"/api/meeting/{live}/participants", ada)["data"]["connected_count"] == 0)
         for ws in there:
             ws.close()
     first.call("POST", f"/api/meeting/{over}/end", ada)
@@ -201,22 +225,28 @@ def store(nodes: list[Node]) -> list[str]:
     return [planned, series, live, over]
 
 
-def api_responses(node: Node, meetings: list[str], content: list[str]) -> dict[str, Any]:
-    """All data that the API of a node returns. `content` has further paths below the last meeting."""
-    admin = node.command("token", "user", "--user", "root", "--type", "admin")
-    ada = node.command("token", "user", "--user", "ada")
+def api_responses(node: Node, kept: dict[str, Any]) -> dict[str, Any]:
+    """All data that the API of a node returns for a case. Its `content` has further paths below the last meeting."""
+    meetings, content = kept["meetings"], kept.get("content", [])
+    admin = node.token("root")
+    ada = node.token("ada")
     said = {f"ada {path}": node.call("GET", path, ada) for path in ("/api/meeting?limit=100", "/api/me", "/api/me/export")}
     for path in ("/api/meeting?scope=all&limit=100", "/api/accounts", "/api/auth/invitations", "/api/keys", "/api/outbox", "/api/audit?limit=500", "/api/webhooks"):
         said[f"root {path}"] = node.call("GET", path, admin)
     for meeting in meetings:
         for part in ("", "/participants", "/chat", "/occurrences", "/analytics", "/recordings"):
             path = f"/api/meeting/{meeting}{part}"
-            said[f"ada {path}"] = node.call("GET", path, ada, refused=True)
+            # By default, the list of occurrences begins today.
+            query = "?from=2037-01-01T00:00:00Z" if part == "/occurrences" else ""
+            said[f"ada {path}"] = node.call("GET", path + query, ada, refused=True)
     for part in content:
         path = f"/api/meeting/{meetings[-1]}{part}"
         said[f"ada {path}"] = answer = node.call("GET", path, ada)
         for track in answer["data"]["tracks"] if part.startswith("/recordings/") else []:
             track["content"] = node.call("GET", track["url"].removeprefix(node.url), ada)
+    for credential, method, path, body in kept.get("requests", []):
+        token = node.token(credential) if credential in ("ada", "pia", "root") else credential
+        said[f"{method} {path}"] = node.call(method, path, token, body)
     return said
 
 
@@ -226,79 +256,95 @@ def has_expired(entry: Any) -> bool:
     return end is not None and datetime.fromisoformat(end).timestamp() < time.time() + READY_WITHIN
 
 
+def identity(entry: Any, index: int) -> Any:
+    """What identifies an entry of a list. Those of the audit trail have a sequence number instead of an id."""
+    return entry.get("id", entry.get("sequence", index)) if isinstance(entry, dict) else index
+
+
 def missing(old: Any, new: Any, at: str) -> list[str]:
     """Describes what differs from the old response; additional fields are allowed."""
     if isinstance(old, dict) and isinstance(new, dict):
         lines = []
         for key, value in old.items():
-            if key not in VOLATILE:
+            if key not in VOLATILE and not (key == "text" and "html" in old):
                 lines += missing(value, new[key], f"{at}.{key}") if key in new else [f"{at}.{key} is missing"]
         return lines
     if isinstance(old, list) and isinstance(new, list):
         old = [one for one in old if not has_expired(one)]
         if len(new) < len(old):
             return [f"{at}: {len(old)} before, {len(new)} now"]
-        by_id = {one["id"]: one for one in new if isinstance(one, dict) and "id" in one}
-        pairs = ((one, by_id.get(one["id"]) if isinstance(one, dict) and "id" in one else new[index]) for index, one in enumerate(old))
+        by_id = {identity(one, index): one for index, one in enumerate(new)}
+        pairs = ((one, by_id.get(identity(one, index))) for index, one in enumerate(old))
         return [line for index, (one, now) in enumerate(pairs) for line in missing(one, now, f"{at}[{index}]")]
     if isinstance(old, str) and isinstance(new, str):
         old, new = (VOLATILE_IN_LINKS.sub("", text) for text in (old, new))
     return [] if old == new else [f"{at}: was {old!r:.80}, is {new!r:.80}"]
 
 
+def fill_case(nodes: list[Node]) -> dict[str, Any]:
+    bootstrap(nodes, {"storage.archive_seconds": 1, **launcher.NO_LOAD_LIMITS})
+    first, meetings = nodes[0], store(nodes)
+    workshop, content = store_workshop(nodes[-1])
+    kept = {"meetings": [*meetings, workshop], "content": content, "requests": store_school(nodes[-1], workshop)}
+    until("the past meetings are archived", lambda: all(node.archived() == ARCHIVED for node in nodes), READY_WITHIN)
+    answers = json.dumps(api_responses(first, kept))
+    return kept | {"answers": json.loads(answers, object_hook=lambda one: {key: one[key] for key in one if key not in NOT_RECORDED})}
+
+
 def fill(binary: Path, folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     kept = {}
-    for case, (count, how) in CASES.items():
-        with tempfile.TemporaryDirectory() as scratch:
-            nodes = create_cluster(binary, Path(scratch), count)
-            try:
-                meetings = store(nodes)
-                workshop, content = store_workshop(nodes[-1])
-                meetings.append(workshop)
-                kept[case] = {"meetings": meetings, "content": content, "answers": api_responses(nodes[0], meetings, content)}
-            finally:
-                for node in nodes:
-                    node.end(how)
+    for case, passphrase in NEW_CASES.items():
+        count, how = CASES[case]
+        with scratch_folder(f"released/{folder.name}/{case}") as scratch, cluster(binary, scratch, count) as nodes:
+            kept[case] = {"backup_passphrase": passphrase, **fill_case(nodes)}
+            nodes[0].command("backup", *backup_arguments(scratch, passphrase))
+            for node in nodes:
+                node.stop(how)
             with tarfile.open(folder / f"{case}.tar.xz", "w:xz") as archive:
-                for node in nodes:
-                    archive.add(node.folder / "data", f"node-{node.number}/data", filter=lambda file: None if file.name.endswith(".sock") else file)
+                for part in (*(node.data for node in nodes), scratch / "backup"):
+                    archive.add(part, part.relative_to(scratch), filter=lambda file: file if is_data(file) else None)
         print(f"{case}: written")
     (folder / "answers.json").write_text(json.dumps(kept, indent=1, ensure_ascii=False) + "\n")
 
 
-def check(binary: Path, folder: Path) -> int:
-    wrong = 0
+def compare(title: str, nodes: list[Node], kept: dict[str, Any]) -> None:
+    """Starts the nodes, and fails unless each gives the recorded responses."""
+    began, lines = time.monotonic(), []
+    for node in nodes:
+        node.start()
+    for node in nodes:
+        node.until_ready()
+    for node in nodes:
+        now = api_responses(node, kept)
+        for path, old in kept["answers"].items():
+            lines += [f"node {node.number}: {line}" for line in missing(old, now[path], path)]
+    print(f"{title}: {len(kept['answers'])} responses of {len(nodes)} nodes, {len(lines)} differences ({time.monotonic() - began:.1f} s)")
+    if lines:
+        raise SystemExit("\n".join(lines[:20]))
+
+
+def check(binary: Path, folder: Path) -> None:
     for case, kept in json.loads((folder / "answers.json").read_text()).items():
-        count, _ = CASES[case]
-        with tempfile.TemporaryDirectory() as scratch:
-            with tarfile.open(folder / f"{case}.tar.xz") as archive:
-                archive.extractall(scratch, filter="data")
-            nodes = [Node(binary, Path(scratch) / f"node-{number}", number) for number in range(1, count + 1)]
-            try:
-                for node in nodes:
-                    node.start()
-                lines = []
-                for node in nodes:
-                    node.until_ready()
-                    now = api_responses(node, kept["meetings"], kept.get("content", []))
-                    for path, old in kept["answers"].items():
-                        lines += [f"node {node.number}: {line}" for line in missing(old, now[path], path)]
-            finally:
-                for node in nodes:
-                    node.end(signal.SIGKILL)
-        print(*lines[:20], f"{case}: {len(kept['answers'])} responses of {count} nodes, {len(lines)} differences", sep="\n")
-        wrong += len(lines)
-    return 1 if wrong else 0
+        with scratch_folder(f"released/{folder.name}/{case}") as scratch:
+            unpack(folder, case, scratch)
+            with cluster(binary, scratch, CASES[case][0]) as nodes:
+                compare(f"{folder.name} {case}", nodes, kept)
+            if "backup_passphrase" in kept:
+                backup = backup_arguments(scratch, kept["backup_passphrase"])
+                launcher.plenary(binary, "backup", "verify", *backup)
+                with Node(binary, scratch / "restored", 1, {}) as node:
+                    node.command("restore", *backup, "--config", node.config)
+                    compare(f"{folder.name} {case}, restored", [node], kept)
 
 
 def main() -> int:
     if len(sys.argv) != 4 or sys.argv[1] not in ("fill", "check"):
         raise SystemExit(__doc__)
     binary, folder = Path(sys.argv[2]).resolve(), Path(sys.argv[3]).resolve()
-    if sys.argv[1] == "check":
-        return check(binary, folder)
-    fill(binary, folder)
+    if sys.argv[1] == "fill":
+        fill(binary, folder)
+    check(binary, folder)
     return 0
 
 

@@ -10,21 +10,15 @@ import struct
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
+
+from local_cluster.basics import until
 
 if TYPE_CHECKING:
     from visit import Node
 
-WITHIN = 120.0
-
-
-def wait_until(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + WITHIN
-    while not condition():
-        if time.monotonic() > deadline:
-            raise SystemExit(f"timeout: {what}")
-        time.sleep(0.1)
+COMPOSITE_SECONDS = 120.0
 
 
 def send(ws: socket.socket, number: int, message: dict[str, Any]) -> None:
@@ -66,8 +60,8 @@ def publisher(node: Node, meeting: str) -> Iterator[list[str]]:
 
 def store_workshop(node: Node) -> tuple[str, list[str]]:
     """Returns the id of the meeting, and the paths below it that show its content to Ada."""
-    admin = node.command("token", "user", "--user", "root", "--type", "admin")
-    users = {user: node.command("token", "user", "--user", user) for user in ("ada", "cyd", "dora")}
+    admin = node.token("root")
+    users = {user: node.token(user) for user in ("ada", "cyd", "dora")}
     fields = {
         "meeting_name": "Workshop",
         "meeting_type": "instant",
@@ -86,7 +80,7 @@ def store_workshop(node: Node) -> tuple[str, list[str]]:
     sockets = {user: node.connect(one["access_token"], meeting) for user, one in joined.items()}
 
     with publisher(node, meeting) as tokens:
-        wait_until(
+        until(
             "a publisher",
             lambda: any(one["media_status"]["video"] for one in call("ada", "GET", "/participants")["participants"]),
         )
@@ -106,7 +100,11 @@ def store_workshop(node: Node) -> tuple[str, list[str]]:
         # This is the length of the recording.
         time.sleep(3)
         call("ada", "POST", "/recordings/stop")
-    wait_until("the combined video", lambda: call("ada", "GET", recording)["composition"]["status"] == "ready")
+    until(
+        "the combined video",
+        lambda: call("ada", "GET", recording)["composition"]["status"] == "ready",
+        COMPOSITE_SECONDS,
+    )
     call(admin, "PATCH", recording, hold=True)
 
     upload = node.call("POST", f"/api/meeting/{meeting}/files?name=Plan.txt", users["cyd"], "Grüße\n".encode())
@@ -135,7 +133,7 @@ def store_workshop(node: Node) -> tuple[str, list[str]]:
     }
     send(sockets["cyd"], 2, {"type": "open_whiteboard", "whiteboard": board})
     send(sockets["cyd"], 3, {"type": "draw", "whiteboard": board, "elements": [box]})
-    wait_until(
+    until(
         "the drawing",
         lambda: node.call("GET", f"/api/meeting/{meeting}/whiteboards/{board}/export", users["ada"])["elements"],
     )
