@@ -23,8 +23,7 @@ const limit = (kbps) => ({ kbps, queue: Math.round((kbps * 300) / 8) });
 let node;
 let browser;
 before(async () => {
-  node = await startNode('[media]\nlisten = "127.0.0.1:0"\nworkers = 1');
-  browser = await launch();
+  [node, browser] = await Promise.all([startNode('[media]\nlisten = "127.0.0.1:0"\nworkers = 1'), launch()]);
 });
 after(async () => {
   await browser?.close();

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
 
 import { cuttable, eventually, join, launch, moves, receivesMedia, until, videoStreams, visit } from './lib/browser.mjs';
-import { addInterface, removeInterface } from './lib/card.mjs';
 import { camera } from './lib/devices.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
+import { addInterface } from './lib/network.mjs';
 import { startDev } from './lib/process.mjs';
 import { ask, post } from './lib/rest.mjs';
 
@@ -22,7 +22,7 @@ let chromium;
 let firefox;
 const pages = [];
 before(async () => {
-  await addInterface();
+  addInterface();
   // The composite would be created beside the next test.
   process.env.PLENARY__RECORDING__COMPOSE = 'false';
   node = await startDev();
@@ -36,7 +36,6 @@ afterEach(async () => {
 after(async () => {
   await Promise.all([chromium?.close(), firefox?.close()]);
   await node?.stop();
-  await removeInterface();
 });
 
 async function enter(browser, url, name, options) {

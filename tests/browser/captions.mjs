@@ -12,9 +12,9 @@ import { eventually, hasShown, join, launch, signedIn, until, visit } from './li
 import { openPanel, pressShortcut } from './lib/panels.mjs';
 import { startCluster } from './lib/process.mjs';
 import { ask, post } from './lib/rest.mjs';
-import { assertIfIdle, reportDuration } from './lib/times.mjs';
+import { reportDuration } from './lib/times.mjs';
 
-/** `scripts/test --install` downloads it. */
+/** `scripts/test --full` downloads it. */
 const MODEL = fileURLToPath(new URL('../../.run/models/openai/whisper-tiny', import.meta.url));
 /** A synthetic voice: "The search is much faster now, … Who is going to write the announcement?" */
 const SPEECH = fileURLToPath(new URL('../../node/speech/tests/speech.opus', import.meta.url));
@@ -29,8 +29,7 @@ before(async () => {
   const microphone = joinPath(folder, 'speech.wav');
   // Chromium reads it again and again, with a pause in between.
   await promisify(execFile)('ffmpeg', ['-v', 'error', '-i', SPEECH, '-af', 'apad=pad_dur=2', '-ar', '48000', '-ac', '1', microphone]);
-  cluster = await startCluster(2, ['--set', `speech.model=${MODEL}`]);
-  browser = await launch([`--use-file-for-fake-audio-capture=${microphone}`]);
+  [cluster, browser] = await Promise.all([startCluster(2, ['--set', `speech.model=${MODEL}`]), launch([`--use-file-for-fake-audio-capture=${microphone}`])]);
 });
 after(async () => {
   await browser?.close();
@@ -89,10 +88,10 @@ test('people read what is said on another node while it is said, and find it in 
   await until('the whole text is stored', () => ['faster', 'announcement'].every((word) => stored().some(has(word))));
   // A busy node shows sentences only when they are complete.
   const isDraftOf = (complete) => (one) => one.interim && one.at < complete.at && one.start >= complete.start && one.end <= complete.end;
-  const drafts = stored().flatMap((complete) => received.filter(isDraftOf(complete)));
-  assertIfIdle(drafts.length > 0, 'no sentence is shown before it is complete');
-  const delays = drafts.map(({ at, end }) => at - Date.parse(end)).sort((one, other) => one - other);
-  if (delays.length > 0) reportDuration(t, 'from a word until others read it', delays[Math.floor(delays.length / 2)], SHOWN_WITHIN_MS);
+  const drafts = () => stored().flatMap((complete) => received.filter(isDraftOf(complete)));
+  await until('a sentence is shown before it is complete', () => drafts().length > 0);
+  const delays = drafts().map(({ at, end }) => at - Date.parse(end)).sort((one, other) => one - other);
+  reportDuration(t, 'from a word until others read it', delays[Math.floor(delays.length / 2)], SHOWN_WITHIN_MS);
 
   // A host turns speech recognition off, and lets Bob write instead. Ada goes on speaking.
   await request('PUT', 'captions/live', { enabled: false });

@@ -1,16 +1,16 @@
 // A school's first class, through the interface alone, on three nodes behind a load balancer: from the import of its users
-// to a shared recording. It runs in Chromium, where each page is also inspected, empty and full, or with FIREFOX=yes in Firefox.
+// to a shared recording. It runs in Chromium, where each page is also inspected, empty and full, and in Firefox.
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join as joinPath } from 'node:path';
 import { test } from 'node:test';
 
 import { endMeeting, eventually, join, launch, newPage, receivesMedia, until } from './lib/browser.mjs';
-import { addInterface, removeInterface } from './lib/card.mjs';
 import { smallCamera } from './lib/devices.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { inspect } from './lib/inspect.mjs';
 import { startMailServer } from './lib/mailbox.mjs';
+import { addInterface } from './lib/network.mjs';
 import { isInCall, pressShortcut } from './lib/panels.mjs';
 import { runCommand, startCluster } from './lib/process.mjs';
 import { startProvider } from './lib/provider.mjs';
@@ -27,8 +27,9 @@ const STUDENTS = ['Zoë Müller', 'Ben Okafor', 'Chloé Dubois', 'Dan Weiß', 'E
 const [PRESENT, ABSENT] = STUDENTS;
 const ADMINISTRATION = ['users', 'invitations', 'meetings', 'analytics', 'usage', 'audit', 'retention', 'outbox', 'keys', 'webhooks', 'branding', 'cluster'];
 
+addInterface();
+
 async function startSchool(t, launchBrowser) {
-  await addInterface();
   const mail = await startMailServer();
   // Another host than the site's, so that the browser treats the provider as another site.
   const provider = await startProvider({ host: '127.0.0.2', users: { tess: { name: 'Tess Varga', email: 'tess@school.example', user_type: 'teacher' } } });
@@ -39,7 +40,7 @@ async function startSchool(t, launchBrowser) {
   t.after(async () => {
     await browser.close();
     proxy.stop();
-    await Promise.all([provider.close(), mail.close(), removeInterface()]);
+    await Promise.all([provider.close(), mail.close()]);
     await cluster.stop();
   });
   /** Opens a URL in a browser of somebody else. */
@@ -230,10 +231,7 @@ async function playRecording({ mail, open }, look) {
   return absent;
 }
 
-// Firefox takes twice as long as Chromium, and would make this a sixth of all browser tests.
-const BROWSERS = process.env.FIREFOX ? { Firefox: launchFirefox } : { Chromium: launch };
-
-for (const [name, launchBrowser] of Object.entries(BROWSERS)) {
+for (const [name, launchBrowser] of Object.entries({ Chromium: launch, Firefox: launchFirefox })) {
   test(`a class is scheduled, held, recorded and shared in ${name}`, { timeout: 900_000 }, async (t) => {
     const school = await startSchool(t, launchBrowser);
     const inspects = name === 'Chromium';

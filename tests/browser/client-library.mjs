@@ -28,8 +28,7 @@ before(async () => {
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  node = await startNode('', { PLENARY__HTTP__ORIGINS: origin() });
-  browser = await launch();
+  [node, browser] = await Promise.all([startNode('', { PLENARY__HTTP__ORIGINS: origin() }), launch()]);
 });
 after(async () => {
   await browser?.close();

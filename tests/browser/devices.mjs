@@ -11,8 +11,7 @@ import { draw, shows } from './lib/whiteboards.mjs';
 let node;
 let browser;
 before(async () => {
-  node = await startDev();
-  browser = await launch(['--use-fake-device-for-media-stream=device-count=2']);
+  [node, browser] = await Promise.all([startDev(), launch(['--use-fake-device-for-media-stream=device-count=2'])]);
 });
 afterEach(async () => {
   const faults = browser.contexts().flatMap((context) => context.pages()).flatMap((page) => page.faults);

@@ -13,8 +13,7 @@ let browser;
 /** Everything that the pages have sent to the node. */
 const sent = [];
 before(async () => {
-  node = await startNode('');
-  browser = await launch();
+  [node, browser] = await Promise.all([startNode(''), launch()]);
 });
 after(async () => {
   await browser?.close();

@@ -5,9 +5,9 @@ import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 
 import { eventually, until } from './lib/browser.mjs';
-import { addInterface, removeInterface } from './lib/card.mjs';
 import { captureFrames, decodesTo, decrypt, isSeen, joinWithLibrary, workerOf } from './lib/encrypted-call.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
+import { addInterface } from './lib/network.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { reportDuration } from './lib/times.mjs';
@@ -15,8 +15,7 @@ import { reportDuration } from './lib/times.mjs';
 /** The time after which a removed participant decodes nothing. */
 const REMOVAL_MS = 2_000;
 
-before(() => addInterface());
-after(removeInterface);
+addInterface();
 const shared = useCluster(3);
 let firefox;
 before(async () => (firefox = await launchFirefox()));

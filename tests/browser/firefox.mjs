@@ -3,17 +3,16 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
 import { cuttable, eventually, inbound, join, leave, moves, receivesMedia, visit } from './lib/browser.mjs';
-import { addInterface, removeInterface } from './lib/card.mjs';
 import { COLOURS, crowd } from './lib/crowd.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
+import { addInterface } from './lib/network.mjs';
 import { useCluster } from './lib/stage.mjs';
 
 /** The minimum duration of the call: longer than the 30 s after which a browser that gets no answers gives up (RFC 7675). */
 const CALL_MS = 40_000;
 const [SPEAKERS, OTHERS] = [Object.keys(COLOURS).slice(0, 3), Object.keys(COLOURS).slice(3, 6)];
 
-before(() => addInterface());
-after(removeInterface);
+addInterface();
 const shared = useCluster(2);
 let firefox;
 before(async () => (firefox = await launchFirefox()));

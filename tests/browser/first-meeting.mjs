@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
 import { eventually, join, launch, receivesMedia, until, visit } from './lib/browser.mjs';
-import { addInterface, removeInterface } from './lib/card.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
+import { addInterface } from './lib/network.mjs';
 import { cardAction, isInCall, openPanel, pressShortcut, startPoll } from './lib/panels.mjs';
 import { startDev } from './lib/process.mjs';
 import { ask } from './lib/rest.mjs';
@@ -13,13 +13,12 @@ let node;
 let chromium;
 let firefox;
 before(async () => {
-  await addInterface();
+  addInterface();
   [node, chromium, firefox] = await Promise.all([startDev(), launch(), launchFirefox()]);
 });
 after(async () => {
   await Promise.all([chromium?.close(), firefox?.close()]);
   await node?.stop();
-  await removeInterface();
 });
 
 const participantOf = (page) => page.evaluate(() => window.plenary.debug().participant);

@@ -1,23 +1,21 @@
-// GStreamer publishes by WHIP on one node, and a page on the other node receives it as long as it sends.
+// GStreamer publishes by WHIP on one node, and a page on the other node receives it. That its session lasts without
+// connectivity checks is tested in node/media/tests/scenarios/encoders.rs.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 import { eventually, join, receivesMedia, visit } from './lib/browser.mjs';
-import { addInterface, removeInterface } from './lib/card.mjs';
+import { addInterface } from './lib/network.mjs';
 import { useCluster } from './lib/stage.mjs';
 
 const PUBLISHER = fileURLToPath(new URL('lib/gstreamer.py', import.meta.url));
-/** Long enough that a node misses the connectivity checks that libnice does not send. */
-const WATCHED_MS = 35_000;
 
-before(() => addInterface());
-after(removeInterface);
+addInterface();
 const shared = useCluster(2);
 
-test('media of GStreamer is received as long as it sends', { timeout: 240_000 }, async (t) => {
+test('media of GStreamer is received on another node', { timeout: 240_000 }, async (t) => {
   const [first, second] = shared.cluster.nodes;
   const guest = await join(await visit(shared.browser, second.url, { devices: false }), 'Guest');
   const endpoint = `${first.origin}/whip/${first.url.split('/').at(-1)}?name=GStreamer`;
@@ -33,7 +31,7 @@ test('media of GStreamer is received as long as it sends', { timeout: 240_000 },
       if (state === 'connected') break;
     }
     assert.equal(states.at(-1), 'connected', `the publisher does not connect: ${states}`);
-    for (const until = performance.now() + WATCHED_MS; performance.now() < until; ) await receivesMedia(guest, 'the guest');
+    await receivesMedia(guest, 'the guest');
   } finally {
     publisher.stdin.end();
   }

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { decoded, eventually, inbound, join, launch, receivesMedia, until, visit } from './lib/browser.mjs';
 import { startNode } from './lib/process.mjs';
 import { limitBandwidth, removeLimit } from './lib/shape.mjs';
-import { assertIfIdle, reportDuration } from './lib/times.mjs';
+import { reportDuration } from './lib/times.mjs';
 
 const run = promisify(execFile);
 /** Every nth packet is lost. Random loss could hit several packets in a row, and its rate would vary. */
@@ -43,13 +43,12 @@ async function audioStats(page) {
   return { all: sum('totalSamplesReceived'), concealed: sum('concealedSamples'), lost: sum('packetsLost'), packets: sum('packetsReceived'), twice: sum('packetsDiscarded') };
 }
 
-/** For each page during some time: packets per second, the fraction of concealed samples, and of lost packets. */
+/** For each page during some time: the fraction of concealed samples, and of lost packets. */
 async function listen(pages) {
   const before = await Promise.all(pages.map(audioStats));
   await new Promise((resolve) => setTimeout(resolve, SECONDS * 1000));
   const later = await Promise.all(pages.map(audioStats));
   return later.map(({ all, concealed, lost, packets }, index) => ({
-    rate: (packets - before[index].packets) / SECONDS,
     share: (concealed - before[index].concealed) / (all - before[index].all),
     missing: (lost - before[index].lost) / (lost - before[index].lost + packets - before[index].packets),
   }));
@@ -66,16 +65,15 @@ test('with packet loss, audio is sent twice and little is concealed', { timeout:
   for (const stats of await listen(pages)) {
     t.diagnostic(summary(stats));
     assert.ok(stats.missing > 0.5 / LOSS_INTERVAL, 'no packets were lost');
-    assertIfIdle(stats.share < MAX_CONCEALED, 'too much audio is concealed');
+    assert.ok(stats.share < MAX_CONCEALED, summary(stats));
   }
 
   // Now the bandwidth to Bob is limited too.
   const [, bob] = pages;
   await limitBandwidth(bob, NARROW);
   await eventually('the page explains why there is no video', bob, () => document.body.innerText.includes('Your connection is slow'));
-  // One audio track with its headers uses all of this bandwidth, so there is no second copy.
-  const [stats] = await listen([bob]);
-  t.diagnostic(`${NARROW.kbps} kbit/s, ${stats.rate.toFixed(0)} audio packets per second: ${summary(stats)}`);
+  const { packets } = await audioStats(bob);
+  await until('audio continues', async () => (await audioStats(bob)).packets >= packets + 100);
 
   const pictures = decoded(await inbound(bob));
   const from = performance.now();

@@ -47,8 +47,7 @@ let node;
 let browser;
 let participants;
 before(async () => {
-  node = await startDev();
-  browser = await launch();
+  [node, browser] = await Promise.all([startDev(), launch()]);
   participants = await crowd(node.url.split('/').at(-1), Object.fromEntries(NAMES.map((name) => [name, node.origin])));
 });
 after(async () => {

@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { eventually, join, launch, receivesMedia, visit } from './lib/browser.mjs';
+import { addInterface } from './lib/network.mjs';
 import { startNode } from './lib/process.mjs';
 
 const run = promisify(execFile);
@@ -18,12 +19,9 @@ const run = promisify(execFile);
 const NODE = '127.0.0.1';
 const RELAY = '127.0.0.2';
 /** With IPv6 the addresses must belong to a network interface. */
-const INTERFACE = 'card';
 const ADDRESS_V6 = 'fd99::1';
 const RELAY_PORT = 3478;
 const TCP_PORT = 4520;
-/** The firewall distinguishes packets of the relay and of the browser by their user. */
-const RELAY_USER = 'nobody';
 const SECRET = 'north-by-northwest';
 /** A library that changes the clock of the program into which it is preloaded. */
 const CLOCK_LIBRARY = fileURLToPath(new URL('../src/disturb/disturb.c', import.meta.url));
@@ -37,9 +35,7 @@ let browser;
 let folder;
 const running = [];
 before(async () => {
-  await run('ip', ['link', 'add', INTERFACE, 'type', 'veth', 'peer', 'name', `${INTERFACE}-peer`]);
-  for (const end of [INTERFACE, `${INTERFACE}-peer`]) await run('ip', ['link', 'set', end, 'up']);
-  await run('ip', ['address', 'add', `${ADDRESS_V6}/64`, 'dev', INTERFACE, 'nodad']);
+  addInterface(`${ADDRESS_V6}/64`);
   folder = await mkdtemp(path(tmpdir(), `plenary-${process.pid}-doors-`));
   browser = await launch();
 });
@@ -56,7 +52,8 @@ after(async () => {
 async function block(...rules) {
   for (const rule of rules) {
     const refuse = rule.startsWith('-p tcp') ? ['REJECT', '--reject-with', 'tcp-reset'] : ['DROP'];
-    for (const table of TABLES) await run(table, ['-A', 'OUTPUT', ...rule.split(' '), '-m', 'owner', '!', '--uid-owner', RELAY_USER, '-j', ...refuse]);
+    await run('iptables', ['-A', 'OUTPUT', ...rule.split(' '), '!', '-s', RELAY, '-j', ...refuse]);
+    await run('ip6tables', ['-A', 'OUTPUT', ...rule.split(' '), '-j', ...refuse]);
   }
 }
 
@@ -82,12 +79,11 @@ const directPaths = (media) => [`-p tcp --dport ${TCP_PORT}`, ...media.split(','
 async function relay() {
   const file = path(folder, 'turnserver.conf');
   const lines = ['use-auth-secret', `static-auth-secret=${SECRET}`, 'realm=test', `listening-ip=${RELAY}`, `relay-ip=${RELAY}`, `listening-port=${RELAY_PORT}`];
-  await writeFile(file, [...lines, 'no-tls', 'no-dtls', 'no-cli', 'allow-loopback-peers', 'log-file=/dev/null', 'pidfile=/dev/null', ''].join('\n'));
-  await run('chmod', ['-R', 'a+rX', folder]);
-  const child = spawn('setpriv', [`--reuid=${RELAY_USER}`, '--clear-groups', 'turnserver', '-c', file], { stdio: 'ignore' });
+  await writeFile(file, [...lines, 'no-tls', 'no-dtls', 'no-cli', 'allow-loopback-peers', 'log-file=/dev/null', `pidfile=${folder}/turnserver.pid`, `userdb=${folder}/turndb`, ''].join('\n'));
+  const child = spawn('turnserver', ['-c', file], { stdio: 'ignore' });
   running.push({
     async stop() {
-      child.kill('SIGTERM');
+      child.kill('SIGKILL');
       if (child.exitCode === null) await once(child, 'exit');
     },
   });

@@ -14,8 +14,7 @@ const ALLOCATE = 0x0003;
 let node;
 let browser;
 before(async () => {
-  node = await startDev();
-  browser = await launch();
+  [node, browser] = await Promise.all([startDev(), launch()]);
 });
 after(async () => {
   await browser?.close();

@@ -19,8 +19,7 @@ let recording;
 let url;
 
 before(async () => {
-  node = await startNode('');
-  browser = await launch();
+  [node, browser] = await Promise.all([startNode(''), launch()]);
   const path = `/api/meeting/${node.url.split('/').at(-1)}/recordings`;
   const read = (below = '') => ask('GET', node.origin, `${path}${below}`, { token: node.token });
   const lasts = (seconds) => until(`${seconds} s are recorded`, async () => (await read()).recordings[0]?.duration_seconds >= seconds);

@@ -10,8 +10,7 @@ import { ask, post } from './lib/rest.mjs';
 let node;
 let browser;
 before(async () => {
-  node = await startDev();
-  browser = await launch();
+  [node, browser] = await Promise.all([startDev(), launch()]);
 });
 after(async () => {
   await browser?.close();

@@ -19,8 +19,7 @@ before(async () => {
   folder = await mkdtemp(path(tmpdir(), `plenary-${process.pid}-`));
   const file = path(folder, 'silence.wav');
   await writeFile(file, silence());
-  node = await startNode('[media]\nlisten = "127.0.0.1:0"\nworkers = 1');
-  browser = await launch([`--use-file-for-fake-audio-capture=${file}`]);
+  [node, browser] = await Promise.all([startNode('[media]\nlisten = "127.0.0.1:0"\nworkers = 1'), launch([`--use-file-for-fake-audio-capture=${file}`])]);
 });
 after(async () => {
   await browser?.close();

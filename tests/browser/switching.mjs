@@ -162,6 +162,7 @@ test(`4 video and 3 audio slots switch every second for ${SECONDS} s`, { timeout
   const stalled = stalls.map(length).reduce((sum, ms) => sum + ms, 0) / NAMES.length;
   assertIfIdle(stalled <= SECONDS * 1000 * MAX_STALLED, `publishers were delayed by ${stalled} ms each: this machine is too busy for the test`);
   reportDuration(t, `longest freeze, without ${Math.round(still.delayedByMachine)} ms of delay by the machine`, still.ours, FREEZE_MS);
+  // This is a limit on a duration, too: Chromium counts a frame that is 150 ms late as a freeze.
   assertIfIdle(increase('video', 'freezeCount') === 0, 'the browser reported freezes');
   reportDuration(t, 'median offset between audio and video', Math.abs(median(offsets)), SKEW_MS);
   assert.equal(await viewer.evaluate(() => window.plenary.debug().offers), offers, 'switching must not renegotiate');

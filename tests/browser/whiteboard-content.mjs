@@ -10,8 +10,7 @@ import { areEqual, shows } from './lib/whiteboards.mjs';
 let node;
 let browser;
 before(async () => {
-  node = await startNode('');
-  browser = await launch();
+  [node, browser] = await Promise.all([startNode(''), launch()]);
 });
 after(async () => {
   await browser?.close();

@@ -6,6 +6,7 @@ import { chromium } from 'playwright-core';
 
 import { slowCamera, smallCamera } from './devices.mjs';
 import { STORES_PICTURES } from './pictures.mjs';
+import { watchBrowser } from './results.mjs';
 import { CHECK_LIMITS } from './times.mjs';
 
 /**
@@ -40,9 +41,11 @@ const WITHIN_MS = 60_000;
 export const CHROMIUM = process.env.CHROMIUM ?? '/usr/bin/chromium';
 
 /** Starts a browser; `args` are added to the arguments that all tests need, and `disabled` to the features that are off. */
-export function launch(args = [], disabled = [], executablePath = CHROMIUM) {
+export async function launch(args = [], disabled = [], executablePath = CHROMIUM) {
   const features = `--disable-features=${[...DISABLED_FEATURES, ...disabled]}`;
-  return chromium.launch({ executablePath, args: [...FLAGS, features, ...args], timeout: WITHIN_MS });
+  const browser = await chromium.launch({ executablePath, args: [...FLAGS, features, ...args], timeout: WITHIN_MS });
+  watchBrowser('chromium', () => browser.contexts().flatMap((context) => context.pages()));
+  return browser;
 }
 
 /** Opens an empty page in a context of its own, with these options of `newContext`. `faults` collects the errors of its scripts. */
@@ -202,10 +205,12 @@ export const energy = (entries) => entries.filter(({ kind }) => kind === 'audio'
 
 /** Waits until the page has decoded `frames` more video frames and received audio that is not silent. */
 export async function receivesMedia(page, who, frames = 30, within = WITHIN_MS) {
-  const before = await inbound(page);
+  let before = await inbound(page);
   const ends = performance.now() + within;
   for (;;) {
     const now = await inbound(page);
+    // A page whose node is slow to answer continues on another one, where the counters start at zero.
+    if (decoded(now) < decoded(before)) before = now;
     if (decoded(now) >= decoded(before) + frames && energy(now) >= energy(before) + 1e-4) return;
     assert.ok(performance.now() < ends, `not in ${within} ms: ${who} receives the media of others\n${JSON.stringify(now, undefined, 1)}`);
     // Statistics take much CPU time. Two small cameras send 30 frames per second.
@@ -214,14 +219,15 @@ export async function receivesMedia(page, who, frames = 30, within = WITHIN_MS) 
   }
 }
 
-/** Waits until the page has decoded as many videos on its present connection. Returns their statistics. */
+/** Waits until the page decodes new frames of this many videos. Returns their statistics. */
 export async function receivesVideos(page, who, count) {
   const ends = performance.now() + WITHIN_MS;
+  const before = new Map((await inbound(page)).map(({ ssrc, framesDecoded }) => [ssrc, framesDecoded]));
   for (;;) {
-    const videos = (await inbound(page)).filter(({ kind, framesDecoded }) => kind === 'video' && framesDecoded > 0);
+    await sleep(200);
+    const videos = (await inbound(page)).filter(({ ssrc, framesDecoded }) => framesDecoded > (before.get(ssrc) ?? 0));
     if (videos.length === count) return videos;
     assert.ok(performance.now() < ends, `not in ${WITHIN_MS} ms: ${who} receives ${count} videos\n${JSON.stringify(videos, undefined, 1)}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
 

@@ -2,6 +2,8 @@
 // its own build of Firefox.
 import puppeteer from 'puppeteer-core';
 
+import { watchBrowser } from './results.mjs';
+
 /** Fake devices, candidates on loopback, and no connections to other services. */
 const PREFERENCES = {
   'media.navigator.streams.fake': true,
@@ -17,6 +19,11 @@ const PREFERENCES = {
   // Pages in the background must continue to draw.
   'dom.min_background_timeout_value': 4,
   'dom.timeout.enable_budget_timer_throttling': false,
+  // Spare processes, animations and drawing without a GPU take CPU time from the call.
+  'dom.ipc.processPrelaunch.enabled': false,
+  'browser.newtab.preload': false,
+  'ui.prefersReducedMotion': 1,
+  'layout.frame_rate': 30,
 };
 
 export const FIREFOX = process.env.FIREFOX ?? '/usr/bin/firefox-esr';
@@ -33,6 +40,7 @@ export async function launchFirefox(preferences = {}, options = {}) {
     extraPrefsFirefox: { ...PREFERENCES, ...preferences },
     ...options,
   });
+  watchBrowser('firefox', async () => (browser.connected ? (await browser.pages()).filter((page) => page.url() !== 'about:blank') : []));
   return { newContext: async () => new Context(await browser.createBrowserContext()), close: () => browser.close() };
 }
 

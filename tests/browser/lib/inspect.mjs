@@ -1,11 +1,11 @@
 // Checks a page in Chromium for accessibility and for content that is cut off, on a desktop and on a phone.
+import { readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import axe from 'axe-core';
-
 import { eventually } from './browser.mjs';
 
+const AXE = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 const FOLDER = process.env.SCREENSHOTS;
 const SIZES = { phone: { width: 390, height: 844 }, desktop: { width: 1440, height: 900 } };
 /** Contrast depends only on the theme, and layout only on the size, so two views cover both. Screenshots show all four. */
@@ -14,7 +14,7 @@ const VIEWS = [['phone', 'dark'], ...(FOLDER ? [['phone', 'light'], ['desktop', 
 /** Returns the problems of a page once it has loaded. With `SCREENSHOTS`, it also stores pictures under this name. */
 export async function inspect(page, name) {
   await eventually(`${name} has loaded`, page, () => document.querySelector('h1') && !document.querySelector('[data-testid=loading]'));
-  await page.evaluate(axe.source);
+  if (await page.evaluate(() => window.axe === undefined)) await page.evaluate(AXE);
   const problems = [];
   for (const [size, colorScheme] of VIEWS) {
     await Promise.all([page.setViewportSize(SIZES[size]), page.emulateMedia({ colorScheme })]);

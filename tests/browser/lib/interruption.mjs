@@ -95,15 +95,15 @@ async function all(pages, what, condition) {
 
 const allReceiveMedia = (pages) => Promise.all(pages.map((page, index) => receivesMedia(page, NAMES[index])));
 
-/** Three people join through this URL. The pages of the first `warm` ones prepare for a failure. */
+/** Three people join through this URL, or each through one of a list. The pages of the first `warm` ones prepare for a failure. `devices` sets up each page and its camera. */
 export async function startCall(browser, url, warm = 0, devices = undefined) {
   const pages = [];
   for (const [index, name] of NAMES.entries()) {
     const both = async (page) => {
-      await devices?.(page);
+      await devices?.(page, name);
       await prepare(index < warm)(page);
     };
-    pages.push(await join(await visit(browser, url, { prepare: both }), name));
+    pages.push(await join(await visit(browser, Array.isArray(url) ? url[index] : url, { prepare: both, scale: devices && 0.5 }), name));
   }
   await all(pages, 'sees the others', showsAll);
   await allReceiveMedia(pages);

@@ -16,8 +16,8 @@ import { build } from 'esbuild';
 import { AccessToken } from 'livekit-server-sdk';
 
 import { launch, newPage, until } from './browser.mjs';
-import { addInterface, removeInterface } from './card.mjs';
 import { COLOURS } from './crowd.mjs';
+import { addInterface } from './network.mjs';
 import { runCommand, startCluster } from './process.mjs';
 import { post } from './rest.mjs';
 
@@ -29,22 +29,21 @@ export const socketUrl = (origin) => origin.replace('http', 'ws');
 export function useLiveKit(nodes) {
   const shared = {};
   before(async () => {
-    await addInterface();
-    shared.cluster = await startCluster(nodes);
+    addInterface();
+    [shared.cluster, shared.browser, shared.site] = await Promise.all([startCluster(nodes), launch(), servePage('page.mjs')]);
     shared.origins = shared.cluster.nodes.map(({ origin }) => origin);
-    [shared.browser, shared.key, shared.site] = await Promise.all([launch(), createKey(shared.cluster), servePage('page.mjs')]);
+    shared.key = await createKey(shared.cluster);
   });
   after(async () => {
     shared.site?.stop();
     await shared.browser?.close();
     await shared.cluster?.stop();
-    await removeInterface();
   });
   return shared;
 }
 
 /** Creates a key in a cluster. `token(name, room)` signs an access token with it, and `admin` is an administrator's user token. */
-async function createKey(cluster) {
+export async function createKey(cluster) {
   const admin = (await runCommand('token', 'user', '--user', 'root', '--type', 'admin', '--data-dir', cluster.data(1))).trim();
   const { id, secret } = await post(cluster.nodes[0].origin, '/api/livekit/keys', { name: 'Tests' }, admin);
   const token = (name, room, grants = {}) => {

@@ -1,6 +1,6 @@
 // An office network with a firewall, a DNS server and a certificate authority that its browsers trust. The office is the
 // network namespace of the tests. The servers are in another one, on the other side of the firewall.
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 
 import { CHROMIUM, launch } from './browser.mjs';
 import { FIREFOX, launchFirefox } from './firefox.mjs';
+import { addHost, addInterface } from './network.mjs';
 
 const run = promisify(execFile);
 
@@ -17,7 +18,6 @@ export const DOMAIN = 'meet.test';
 export const SERVERS = ['192.0.2.11', '192.0.2.12', '192.0.2.13'];
 const OFFICE = '192.0.2.1';
 const RESOLVER = '127.0.0.53';
-const CARD = 'office';
 
 /** What the firewall passes on TCP port 443. It drops all other ports, and UDP. */
 const PASSES = {
@@ -32,7 +32,8 @@ const PASSES = {
 /** Creates the network. `names` maps DNS names to their addresses, which are always returned in this order. */
 export async function startOffice(names) {
   const folder = await mkdtemp(join(tmpdir(), `plenary-${process.pid}-office-`));
-  const outside = await startOutside();
+  addInterface(`${OFFICE}/24`);
+  const outside = await addHost(SERVERS.map((address) => `${address}/24`));
   const resolver = await startResolver(names);
   const certificates = await createCertificates(folder);
   await writeFile(join(folder, 'resolv.conf'), `nameserver ${RESOLVER}\n`);
@@ -40,7 +41,7 @@ export async function startOffice(names) {
     folder,
     ...certificates,
     /** The start of a command that runs on the servers' side of the firewall. */
-    outside: outside.command,
+    outside,
     /** Makes the firewall pass only `tls`, or `anything`, on port 443. It refuses connections to the `refused` addresses. */
     async pass(what, refused = []) {
       const refusals = refused.map((address) => `ip daddr ${address} meta l4proto tcp reject with tcp reset\n`).join('');
@@ -59,28 +60,9 @@ export async function startOffice(names) {
     },
     async stop() {
       resolver.close();
-      outside.stop();
       await rm(folder, { recursive: true, force: true });
     },
   };
-}
-
-/** Creates the namespace of the servers. It ends with its last process, and those end with the tests. */
-async function startOutside() {
-  const withTests = ['setpriv', '--pdeathsig', 'KILL'];
-  const holder = spawn('unshare', ['--net', ...withTests, 'sh', '-c', 'echo && exec sleep infinity']);
-  await once(holder.stdout, 'data');
-  const enter = ['--target', String(holder.pid), '--net'];
-  const ip = (words) => run('ip', words.split(' '));
-  const ipOutside = (words) => run('nsenter', [...enter, 'ip', ...words.split(' ')]);
-  await ip(`link add ${CARD} type veth peer name servers netns ${holder.pid}`);
-  await ip(`address add ${OFFICE}/24 dev ${CARD}`);
-  await ip(`link set ${CARD} up`);
-  for (const address of SERVERS) await ipOutside(`address add ${address}/24 dev servers`);
-  for (const card of ['lo', 'servers']) await ipOutside(`link set ${card} up`);
-  // Without a default route, Firefox offers no candidates.
-  await ip(`route add default dev ${CARD}`);
-  return { command: ['nsenter', ...enter, ...withTests], stop: () => holder.kill() };
 }
 
 /** Answers DNS queries for IPv4 addresses (RFC 1035 §4.1). */

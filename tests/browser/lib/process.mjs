@@ -1,22 +1,33 @@
 // Starts Plenary: one node, or a cluster with scripts/cluster.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { execFile, spawn, spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { post } from './rest.mjs';
+import { saveLog } from './results.mjs';
 
 const run = promisify(execFile);
 const CLUSTER = fileURLToPath(new URL('../../../scripts/cluster', import.meta.url));
 const BINARY = process.env.PLENARY_BIN;
 const START_MS = 30_000;
 
-const folder = (name) => mkdtemp(join(tmpdir(), `plenary-${process.pid}-${name}-`));
+/** These run last to first when the process exits, so that a failed test leaves nothing behind but the logs. */
+const cleanups = [];
+process.on('exit', () => cleanups.reverse().forEach((cleanup) => cleanup()));
+
+/** Creates a temporary folder for a node or a cluster. */
+export async function folder(name) {
+  const home = await mkdtemp(join(tmpdir(), `${name}-`));
+  cleanups.push(() => rmSync(home, { recursive: true, force: true, maxRetries: 3 }));
+  return home;
+}
 
 /** The errors in a log: lines at ERROR, and panics. */
 export function errorLines(log) {
@@ -26,7 +37,7 @@ export function errorLines(log) {
 /** Starts `plenary dev` on a free port. `url` is that of its meeting, and `hostUrl` the link for its host. */
 export async function startDev() {
   const home = await folder('dev');
-  const node = await start(['dev', '--port', '0', '--data', home], home, /(http:\/\/\S+\/m\/meeting_\w+)#token=\S+/u);
+  const node = await startProcess(['dev', '--port', '0', '--data', home], home, /(http:\/\/\S+\/m\/meeting_\w+)#token=\S+/u);
   const [hostUrl, url] = node.found;
   return { ...node, url, hostUrl, origin: new URL(url).origin };
 }
@@ -38,7 +49,7 @@ export async function startNode(configuration, environment = {}) {
   const local = '127.0.0.1:0';
   const rest = Object.entries({ http: local, control: local, media_link: local }).map(([part, listen]) => `[${part}]\nlisten = "${listen}"`);
   await writeFile(file, [`data_dir = "${home}/data"`, configuration, ...rest, '[auth]', 'guest_users = true', '[limits]', 'requests = 0', 'meetings = 0', 'joins = 0', ''].join('\n'));
-  const node = await start(['node', '--init', '--config', file], home, /^ready http=(\S+) .*media=(\S+)/u, environment);
+  const node = await startProcess(['node', '--init', '--config', file], home, /^ready http=(\S+) .*media=(\S+)/u, { environment });
   const [, http, media] = node.found;
   const origin = `http://${http}`;
   const { token } = await post(origin, '/api/auth/guest', { name: 'host' });
@@ -55,12 +66,17 @@ export async function runCommand(...args) {
 /** On a busy machine, nodes would refuse people. */
 const NO_LOAD_LIMITS = { PLENARY__MEDIA__SOFT_LIMIT: '0', PLENARY__MEDIA__HARD_LIMIT: '0' };
 
-/** Starts Plenary and waits for a line that matches `expected`; `found` is the match. */
-async function start(args, home, expected, environment = {}) {
-  const child = spawn(BINARY, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...NO_LOAD_LIMITS, ...environment } });
+/** Starts Plenary, after `prefix` if there is one, and waits for a line that matches `expected`; `found` is the match. */
+export async function startProcess(args, home, expected, { environment = {}, prefix = [] } = {}) {
+  const [command, ...words] = [...prefix, BINARY, ...args];
+  const child = spawn(command, words, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...NO_LOAD_LIMITS, ...environment } });
   let log = '';
   child.stderr.on('data', (data) => (log += data));
-  const ended = new Promise((resolve) => child.once('exit', (code, signal) => resolve(code ?? signal)));
+  cleanups.push(() => {
+    child.kill('SIGKILL');
+    saveLog(`${basename(home)}-${child.pid}`, log);
+  });
+  const ended = new Promise((resolve) => child.once('close', (code, signal) => resolve(code ?? signal)));
   const found = await new Promise((resolve, reject) => {
     const late = setTimeout(() => reject(new Error(`not ready in ${START_MS} ms:\n${log}`)), START_MS);
     const lines = createInterface({ input: child.stdout });
@@ -77,13 +93,17 @@ async function start(args, home, expected, environment = {}) {
     found,
     pid: child.pid,
     log: () => log,
+    /** Sends a signal, and waits until the process has ended. */
+    async kill(signal) {
+      child.kill(signal);
+      await ended;
+    },
     /** Ends it with SIGINT; it must exit successfully and its log must not have errors. */
     async stop() {
       child.kill('SIGINT');
       const late = setTimeout(() => child.kill('SIGKILL'), 10_000);
       const code = await ended;
       clearTimeout(late);
-      await rm(home, { recursive: true, force: true });
       assert.deepEqual(errorLines(log), []);
       assert.equal(code, 0, `plenary ${args[0]} ended with ${code}:\n${log}`);
     },
@@ -94,6 +114,17 @@ async function start(args, home, expected, environment = {}) {
 export async function startCluster(count, options = []) {
   const home = await folder('cluster');
   const cluster = (...args) => run(CLUSTER, [...args, '--dir', home], { maxBuffer: 1 << 24 });
+  let isUp = true;
+  const takeDown = () => {
+    if (!isUp) return;
+    isUp = false;
+    for (let number = 1; number <= count; number++) {
+      const file = join(home, `node-${number}`, 'log');
+      if (existsSync(file)) saveLog(`${basename(home)}-node-${number}`, readFileSync(file));
+    }
+    spawnSync(CLUSTER, ['down', '--dir', home], { stdio: 'inherit' });
+  };
+  cleanups.push(takeDown);
   const { stdout } = await cluster('up', '-n', String(count), '--bin', BINARY, ...options);
   const nodes = [...stdout.matchAll(/^node (\d+) .*?(http:\/\/\S+)$/gmu)].map(([, number, url]) => ({
     number: Number(number),
@@ -101,6 +132,7 @@ export async function startCluster(count, options = []) {
     origin: new URL(url).origin,
   }));
   assert.equal(nodes.length, count, stdout);
+  const running = new Set(nodes.map(({ number }) => number));
   const log = (number) => readFile(join(home, `node-${number}`, 'log'), 'utf8');
   const originOf = (number) => nodes.find((node) => node.number === number).origin;
   /** Waits until a node answers this request. */
@@ -121,10 +153,16 @@ export async function startCluster(count, options = []) {
     /** Sends a signal to a node. */
     async kill(number, signal = 'KILL') {
       await cluster('kill', String(number), signal);
+      if (!['STOP', 'CONT'].includes(signal)) running.delete(number);
     },
     /** Starts a node that has ended. */
     async start(number) {
       await cluster('start', String(number));
+      running.add(number);
+    },
+    /** Makes a node the leader. */
+    async lead(number) {
+      await cluster('lead', String(number));
     },
     /** Nodes of different parts, such as `1,2/3`, can't reach each other. Needs the option `--faults`. */
     async partition(parts) {
@@ -146,13 +184,11 @@ export async function startCluster(count, options = []) {
       const { token } = await post(originOf(number), '/api/auth/guest', { name: 'voter' });
       await untilAnswered(number, '/api/meeting', { authorization: `Bearer ${token}`, 'plenary-consistency': 'linearizable' });
     },
-    async links() {
-      return JSON.parse((await cluster('status', '--links')).stdout);
-    },
     async stop() {
       const logs = await Promise.all(nodes.map(({ number }) => log(number)));
-      await cluster('down');
-      await rm(home, { recursive: true, force: true });
+      // `down` alone would wait while the nodes try to hand their participants to each other.
+      if (running.size > 0) await cluster('kill', [...running].join(','));
+      takeDown();
       assert.deepEqual(logs.flatMap(errorLines), []);
     },
   };

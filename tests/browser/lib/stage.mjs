@@ -8,8 +8,7 @@ import { startCluster } from './process.mjs';
 export function useCluster(nodes, options = []) {
   const shared = {};
   before(async () => {
-    shared.cluster = await startCluster(nodes, options);
-    shared.browser = await launch();
+    [shared.cluster, shared.browser] = await Promise.all([startCluster(nodes, options), launch()]);
   });
   after(async () => {
     await shared.browser?.close();

@@ -10,7 +10,7 @@ export function reportDuration(t, what, ms, limit) {
   assertIfIdle(ms <= limit, `${what}: ${ms} ms, limit ${limit} ms`);
 }
 
-/** Asserts something that only holds on an idle machine, if that is enabled. */
+/** Asserts a limit on a duration, if that is enabled. */
 export function assertIfIdle(condition, message) {
   if (CHECK_LIMITS) assert.ok(condition, message);
 }

@@ -1,15 +1,14 @@
 // Three nodes that serve TLS on port 443, outside the firewall of an office.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 
 import { until } from './browser.mjs';
 import { DOMAIN, SERVERS } from './office.mjs';
-import { errorLines, runCommand } from './process.mjs';
+import { errorLines, folder, runCommand, startProcess } from './process.mjs';
 
 /** The names of the nodes, in the order of `SERVERS`. */
 export const NODE_DOMAINS = SERVERS.map((_, index) => `node${index + 1}.${DOMAIN}`);
@@ -34,7 +33,7 @@ export async function startTlsCluster(office, names = []) {
 }
 
 async function createNode(office, address, name = '') {
-  const home = await mkdtemp(join(office.folder, 'node-'));
+  const home = await folder(address);
   const file = join(home, 'plenary.toml');
   await writeFile(file, `data_dir = "${home}/data"
     drain_seconds = 120 # On a busy machine, pages need longer to move than a node waits by default.
@@ -42,31 +41,23 @@ async function createNode(office, address, name = '') {
     tls = { domain = "${DOMAIN}", node_domain = "${name}", listen = "${address}:443", redirect_listen = "${address}:80", certificate = "${office.certificate}", key = "${office.key}" }
     control.listen = "${address}:4510"
     media_link.listen = "${address}:4511"
-    media = { listen = "${address}:4520", workers = 1, soft_limit = 0, hard_limit = 0 }
+    media = { listen = "${address}:4520", workers = 1 }
     auth.guest_users = true`);
-  let child;
-  const isRunning = () => child?.exitCode === null && child.signalCode === null;
+  const processes = [];
   const node = {
     address,
     name,
-    log: '',
+    get log() {
+      return processes.map(({ log }) => log()).join('');
+    },
     /** Starts the node with these options, and waits until it is ready. */
     async start(...options) {
-      const [command, ...args] = office.outside;
-      child = spawn(command, [...args, process.env.PLENARY_BIN, 'node', '--config', file, ...options], { stdio: ['ignore', 'pipe', 'pipe'] });
-      const from = node.log.length;
-      for (const output of [child.stdout, child.stderr]) output.on('data', (data) => (node.log += data));
-      node.id = Number(await until(`the node at ${address} is ready`, () => {
-        assert.ok(isRunning(), node.log);
-        return /^ready .* node=(\d+)\s/mu.exec(node.log.slice(from))?.[1];
-      }));
+      const started = await startProcess(['node', '--config', file, ...options], home, /^ready .* node=(\d+)/u, { prefix: office.outside });
+      processes.push(started);
+      node.id = Number(started.found[1]);
     },
     /** Sends a signal, and waits until the process has ended. */
-    async kill(signal) {
-      if (!isRunning()) return;
-      child.kill(signal);
-      await once(child, 'close');
-    },
+    kill: (signal) => processes.at(-1)?.kill(signal),
     /** Runs a command that talks to this node, and returns its output. */
     run: (...words) => runCommand(...words, '--data-dir', join(home, 'data')),
   };

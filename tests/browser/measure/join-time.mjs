@@ -2,7 +2,7 @@
 // `scripts/bench click`. The publisher is next to the node.
 //
 // JOINS is the number of joins for each figure; default: 9.
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join as path } from 'node:path';
@@ -10,10 +10,10 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 
 import { CHROMIUM, clickToFrame, join, launch, leave, unprepared, visit } from '../lib/browser.mjs';
 import { camera } from '../lib/devices.mjs';
+import { ip } from '../lib/network.mjs';
 import { startNode } from '../lib/process.mjs';
 
 const JOINS = Number(process.env.JOINS ?? 9);
@@ -23,7 +23,6 @@ const PREVIEW_MS = 2000;
 const NODE = '10.77.0.1';
 const SWITCH = fileURLToPath(new URL('../../tun_switch.py', import.meta.url));
 
-const ip = (words) => promisify(execFile)('ip', words.split(' '));
 const median = (values) => Math.round([...values].sort((a, b) => a - b)[Math.floor(values.length / 2)]);
 const smallCamera = camera({ width: 320, height: 180, frameRate: 30 });
 
@@ -33,7 +32,7 @@ async function startNetwork(t) {
   const child = spawn(SWITCH, ['--name', name, '--hosts', 'near,far'], { stdio: ['pipe', 'pipe', 'inherit'] });
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   await lines.next();
-  for (const words of [`-n ${name}-near link set tun0 netns ${process.pid}`, `address add ${NODE}/24 dev tun0`, 'link set tun0 up']) await ip(words);
+  for (const words of [`-n ${name}-near link set tun0 netns ${process.pid}`, `address add ${NODE}/24 dev tun0`, 'link set tun0 up']) ip(words);
   const folder = await mkdtemp(path(tmpdir(), `${name}-join-`));
   const chromium = path(folder, 'chromium');
   await writeFile(chromium, `#!/bin/sh\nexec ip netns exec ${name}-far '${CHROMIUM}' "$@"\n`, { mode: 0o755 });

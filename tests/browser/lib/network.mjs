@@ -1,0 +1,35 @@
+// Builds networks in the namespace of a test file, which takes them with it when it ends.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+
+/** Whether `run` has given this file a network namespace. */
+export const HAS_OWN_NETWORK = process.env.OWN_NETWORK === 'yes';
+const INTERFACE = 'card0';
+const PEER = 'card0-peer';
+
+/** Runs `ip`, after `prefix` if there is one. It blocks, so that no node or browser starts while the network changes. */
+export function ip(words, prefix = []) {
+  assert.ok(HAS_OWN_NETWORK, 'this test changes the network: start it with tests/browser/run');
+  const [command, ...args] = [...prefix, 'ip', ...words.split(' ')];
+  execFileSync(command, args);
+}
+
+/** Adds an interface beside loopback. With IPv4 it gets the default route, without which Firefox and libnice offer no candidates. */
+export function addInterface(address = '10.98.0.1/24') {
+  ip(`link add ${INTERFACE} type veth peer name ${PEER}`);
+  for (const end of [INTERFACE, PEER]) ip(`link set ${end} up`);
+  ip(`address add ${address} dev ${INTERFACE}`);
+  if (!address.includes(':')) ip(`route add default dev ${INTERFACE}`);
+}
+
+/** Puts a host with these addresses at the other end of the interface. Returns the prefix of commands that run there. */
+export async function addHost(addresses) {
+  const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo && exec sleep infinity']);
+  await once(holder.stdout, 'data');
+  const there = ['nsenter', '--target', String(holder.pid), '--net'];
+  ip(`link set ${PEER} netns ${holder.pid}`);
+  for (const address of addresses) ip(`address add ${address} dev ${PEER}`, there);
+  for (const name of ['lo', PEER]) ip(`link set ${name} up`, there);
+  return there;
+}
