@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use plenary_model::Source;
 
-use crate::common::{Mesh, PAYLOAD, People, link, ms, secs};
+use crate::common::{Mesh, PAYLOAD, People, link, ms, secs, test_size};
 
 /// Eight nodes in three zones.
 const ZONES: [&str; 8] = ["a", "a", "a", "b", "b", "b", "c", "c"];
@@ -171,7 +171,7 @@ fn nodes_below_one_that_leaves_the_room_miss_nothing() {
 fn partitions_and_late_views_cause_neither_loops_nor_silence() {
     let mut mesh = Mesh::new(65, Source::Microphone, &ZONES);
     let mut joined = 0;
-    for round in 1..=500 {
+    for round in 1..=test_size(50, 500) {
         for _ in 0..=mesh.random(2) {
             let mut people = mesh.people().clone();
             if people.len() >= 10 || people.len() > 3 && mesh.random(2) == 0 {

@@ -6,9 +6,8 @@ use std::time::Duration;
 use plenary_media::io::SessionEvent;
 use plenary_model::NodeId;
 
-use crate::common::{Tag, World, ms, secs};
+use crate::common::{Tag, World, ms, secs, test_size};
 
-const PACKETS: usize = 100_000;
 /// The packets sent per millisecond.
 const AT_ONCE: usize = 20;
 /// One in this many malformed packets is sent as a relay frame on a link between nodes.
@@ -65,7 +64,7 @@ impl Random {
 /// Sends malformed packets: from unknown addresses, from the participants' addresses, and over a link.
 fn disturb(world: &mut World, random: &mut Random) {
     let participants: Vec<SocketAddr> = world.clients.iter().map(|client| client.address).collect();
-    for _ in 0..PACKETS / AT_ONCE {
+    for _ in 0..test_size(20_000, 100_000) / AT_ONCE {
         for _ in 0..AT_ONCE {
             let worker = random.below(2);
             if random.below(FRAMES) == 0 {

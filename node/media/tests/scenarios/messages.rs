@@ -1,5 +1,7 @@
 //! Data channel messages between participants.
 
+use std::time::Duration;
+
 use plenary_media::message::Lane;
 
 use crate::common::{Quality, ReceivedMessage, Tag, World, ms, secs};
@@ -10,6 +12,9 @@ const BOB: Tag = 2;
 const CID: Tag = 3;
 const DAN: Tag = 4;
 const EVE: Tag = 5;
+
+/// SCTP waits at least a second before it retransmits, and twice as long after each further loss (RFC 9260 §6.3.3).
+const DEADLINE: Duration = secs(60);
 
 /// Creates a room with the first four participants, each with both data channels open.
 fn meeting(seed: u64) -> World {
@@ -33,6 +38,36 @@ fn contents(messages: &[ReceivedMessage]) -> Vec<Vec<u8>> {
     messages.iter().map(|message| message.contents.clone()).collect()
 }
 
+/// Runs until one participant has at least `count` messages from another, and returns them.
+#[track_caller]
+fn receive(world: &mut World, listener: Tag, speaker: Tag, lane: Lane, count: usize) -> Vec<ReceivedMessage> {
+    let deadline = world.now + DEADLINE;
+    loop {
+        world.run(ms(100));
+        let received = messages(world, listener, speaker, lane);
+        if received.len() >= count {
+            return received;
+        }
+        assert!(world.now < deadline, "{listener} has {} of {count} messages from {speaker}", received.len());
+    }
+}
+
+#[test]
+fn a_seed_replays_when_messages_arrive_over_a_lossy_network() {
+    let [first, again, other] = [50, 50, 60].map(|seed| {
+        let mut world = meeting(seed);
+        let start = world.now;
+        world.access = Quality { delay: ms(20), jitter: ms(10), loss: 5 };
+        for number in 0..10 {
+            assert!(world.send_message(ADA, Lane::Reliable, &[number; 2_000]));
+        }
+        let received = receive(&mut world, DAN, ADA, Lane::Reliable, 10);
+        received.iter().map(|message| message.at - start).collect::<Vec<_>>()
+    });
+    assert_eq!(first, again);
+    assert_ne!(first, other);
+}
+
 #[test]
 fn reliable_messages_reach_all_others_once_and_in_order() {
     let mut world = meeting(51);
@@ -44,14 +79,18 @@ fn reliable_messages_reach_all_others_once_and_in_order() {
         assert!(world.send_message(CID, Lane::Reliable, &message(number)));
         world.run(ms(100));
     }
-    world.run(secs(5));
-    let sent: Vec<Vec<u8>> = (0..50).map(message).collect();
-    for speaker in [ADA, CID] {
-        for listener in [ADA, BOB, CID, DAN] {
-            let messages = messages(&mut world, listener, speaker, Lane::Reliable);
-            let expected = if listener == speaker { &[] } else { &*sent };
-            assert_eq!(contents(&messages), expected, "{listener} of {speaker}");
-            assert!(messages.iter().map(|message| message.number).eq(0..u32::try_from(expected.len()).unwrap()));
+    let pairs = [ADA, BOB, CID, DAN].into_iter().flat_map(|listener| [(listener, ADA), (listener, CID)]);
+    for (listener, speaker) in pairs.clone().filter(|(listener, speaker)| listener != speaker) {
+        receive(&mut world, listener, speaker, Lane::Reliable, 50);
+    }
+    // A duplicate would come with a retransmission.
+    world.run(secs(2));
+    for (listener, speaker) in pairs {
+        let messages = messages(&mut world, listener, speaker, Lane::Reliable);
+        assert_eq!(messages.len(), if listener == speaker { 0 } else { 50 }, "{speaker} to {listener}");
+        for (number, received) in (0_u8..).zip(messages) {
+            assert_eq!(received.number, u32::from(number), "{speaker} to {listener}");
+            assert!(received.contents == message(number), "{speaker} to {listener}: message {number} differs");
         }
     }
 }
@@ -65,6 +104,10 @@ fn lossy_messages_arrive_at_most_once_with_their_sequence_number() {
         assert!(world.send_message(ADA, Lane::Lossy, &number.to_be_bytes()));
         world.run(ms(20));
     }
+    for listener in [BOB, CID, DAN] {
+        receive(&mut world, listener, ADA, Lane::Lossy, 120);
+    }
+    // No event says that the others are lost, so leave time for retransmissions, which must not come.
     world.run(secs(5));
     for listener in [BOB, CID, DAN] {
         let messages = messages(&mut world, listener, ADA, Lane::Lossy);
@@ -75,8 +118,7 @@ fn lossy_messages_arrive_at_most_once_with_their_sequence_number() {
         // Each hop loses 10% of the messages, and there are two or three hops.
         assert!((120..190).contains(&messages.len()), "{listener} received {} messages", messages.len());
         let sent = |message: &ReceivedMessage| message.contents.as_slice().try_into().map(u32::from_be_bytes).unwrap();
-        let behind: Vec<u32> = messages.iter().map(|message| sent(message) - message.number).collect();
-        assert!(messages.iter().all(|message| sent(message) >= message.number), "{behind:?}");
+        assert_eq!(messages.iter().find(|message| sent(message) < message.number), None);
     }
     assert!(messages(&mut world, ADA, ADA, Lane::Lossy).is_empty());
 }
@@ -191,13 +233,13 @@ fn a_message_flood_is_limited_and_delays_no_audio() {
 fn a_slow_receiver_is_informed_and_does_not_slow_others() {
     let mut world = meeting(57);
     world.drop_packets_to(BOB, secs(4));
-    let sent = 30;
+    let sent = 30_u8;
     for number in 0..sent {
         assert!(world.send_message(ADA, Lane::Lossy, &[number; 1_000]));
         assert!(world.send_message(ADA, Lane::Reliable, &vec![number; 14_000]));
         world.run(ms(150));
     }
-    world.run(secs(10));
+    world.run_until(DEADLINE, |world| world.client(BOB).closed_channels > 0);
     let stats = world.sfu(1).stats();
     assert_eq!((stats.channels_closed, world.client(BOB).closed_channels), (1, 1));
     assert!(stats.messages_left_out > 10, "lossy messages are dropped first: {stats:?}");
@@ -206,13 +248,12 @@ fn a_slow_receiver_is_informed_and_does_not_slow_others() {
         kept.iter().map(|message| message.number).eq(0..u32::try_from(kept.len()).unwrap()),
         "no gap before the channel was closed"
     );
-    assert_eq!(messages(&mut world, CID, ADA, Lane::Reliable).len(), usize::from(sent));
+    assert_eq!(receive(&mut world, CID, ADA, Lane::Reliable, sent.into()).len(), usize::from(sent));
     world.client(BOB).open_channel(Lane::Reliable);
     world.run(secs(1));
     for lane in Lane::ALL {
         assert!(world.send_message(CID, lane, b"back?"));
-        world.run(secs(1));
-        assert_eq!(contents(&messages(&mut world, BOB, CID, lane)), [b"back?"]);
+        assert_eq!(contents(&receive(&mut world, BOB, CID, lane, 1)), [b"back?"]);
     }
 }
 

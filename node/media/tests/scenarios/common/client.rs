@@ -49,6 +49,7 @@ struct Publisher {
     next_audio: Instant,
     next_video: Instant,
     audio: u64,
+    audio_sequence: u64,
     frame: u64,
     video_sequence: u64,
     number: u32,
@@ -186,6 +187,7 @@ impl Client {
             next_audio: now,
             next_video: now,
             audio: 0,
+            audio_sequence: 0,
             frame: 0,
             video_sequence: 0,
             number: 0,
@@ -198,6 +200,13 @@ impl Client {
         let publisher = self.publisher.as_mut().unwrap();
         publisher.next_video += FRAME * frames;
         publisher.frame += u64::from(frames);
+    }
+
+    /// Makes the microphone omit its next packets, as Opus does during silence.
+    pub(crate) fn skip_audio(&mut self, packets: u32) {
+        let publisher = self.publisher.as_mut().unwrap();
+        publisher.next_audio += AUDIO * packets;
+        publisher.audio += u64::from(packets);
     }
 
     pub(crate) fn set_level(&mut self, level: i8) {
@@ -316,9 +325,10 @@ impl Client {
             voice_activity: Some(publisher.level > -60),
             ..ExtensionValues::default()
         };
-        let write =
-            RtpWrite::new(self.pt(self.microphone), publisher.audio.into(), time, now, payload).ext_vals(extensions);
+        let write = RtpWrite::new(self.pt(self.microphone), publisher.audio_sequence.into(), time, now, payload)
+            .ext_vals(extensions);
         publisher.audio += 1;
+        publisher.audio_sequence += 1;
         self.write(self.microphone, write, 80 + 12 + 12);
     }
 

@@ -1,6 +1,7 @@
 //! A simulated network with delay, jitter (and therefore reordering) and loss, driven by a seed.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 /// The quality of a link.
@@ -17,40 +18,94 @@ impl Quality {
     pub(crate) const GOOD: Self = Self { delay: Duration::from_millis(5), jitter: Duration::from_millis(1), loss: 0 };
 }
 
+/// The datagrams of one RTP stream, or of one other protocol, between two addresses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Flow(u64);
+
+impl Flow {
+    pub(crate) fn of(source: SocketAddr, destination: SocketAddr, datagram: &[u8]) -> Self {
+        // RFC 7983 §7 and RFC 5761 §4: RTCP, the SSRC of RTP, or the type of a STUN message or DTLS record.
+        let stream: &[u8] = match datagram {
+            [128..=191, 192..=223, ..] => &[128],
+            [128..=191, ..] => &datagram[8..12],
+            _ => &datagram[..1],
+        };
+        let [source, destination] = [source, destination].map(|address| match address {
+            SocketAddr::V4(address) => address.ip().octets(),
+            SocketAddr::V6(_) => unreachable!("the scenarios use IPv4"),
+        });
+        // The algorithm of the standard library's hasher may change, which would change every scenario.
+        let bytes = source.iter().chain(&destination).chain(stream);
+        Self(bytes.fold(0, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(MULTIPLIER)))
+    }
+}
+
+const MULTIPLIER: u64 = 6_364_136_223_846_793_005;
+
+/// Knuth's MMIX generator.
+#[derive(Debug)]
+struct Random(u64);
+
+impl Random {
+    fn next(&mut self) -> u64 {
+        self.0 = self.0.wrapping_mul(MULTIPLIER).wrapping_add(1_442_695_040_888_963_407);
+        self.0 >> 33
+    }
+
+    fn is_lost(&mut self, quality: Quality) -> bool {
+        self.next() % 100 < quality.loss
+    }
+
+    fn delay(&mut self, quality: Quality) -> Duration {
+        let jitter = u64::try_from(quality.jitter.as_micros()).unwrap();
+        quality.delay + Duration::from_micros(self.next() % (jitter + 1))
+    }
+}
+
 /// The items in transit.
 #[derive(Debug)]
 pub(crate) struct Network<T> {
     queue: BTreeMap<(Instant, u64), T>,
     number: u64,
-    random: u64,
-    pub(crate) lost: u64,
+    seed: u64,
+    random: Random,
+    flows: BTreeMap<Flow, Random>,
 }
 
 impl<T> Network<T> {
     pub(crate) fn seeded(seed: u64) -> Self {
-        Self { queue: BTreeMap::new(), number: 0, random: seed, lost: 0 }
+        Self { queue: BTreeMap::new(), number: 0, seed, random: Random(seed), flows: BTreeMap::new() }
     }
 
     pub(crate) fn random(&mut self) -> u64 {
-        self.random = self.random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        self.random >> 33
+        self.random.next()
     }
 
     /// Sends an item that may be lost.
     pub(crate) fn send(&mut self, now: Instant, quality: Quality, what: T) {
-        if self.random() % 100 < quality.loss {
-            self.lost += 1;
-            return;
+        if !self.random.is_lost(quality) {
+            self.send_surely(now, quality, what);
         }
-        self.send_surely(now, quality, what);
+    }
+
+    /// Sends an item whose loss and delay depend only on the seed and on its position in its flow.
+    pub(crate) fn send_in_flow(&mut self, now: Instant, quality: Quality, flow: Flow, what: T) {
+        let random = self.flows.entry(flow).or_insert(Random(self.seed ^ flow.0));
+        if !random.is_lost(quality) {
+            let delay = random.delay(quality);
+            self.enqueue(now + delay, what);
+        }
     }
 
     /// Sends an item that can't be lost.
     pub(crate) fn send_surely(&mut self, now: Instant, quality: Quality, what: T) {
-        let jitter = u64::try_from(quality.jitter.as_micros()).unwrap();
-        let extra = Duration::from_micros(self.random() % (jitter + 1));
+        let delay = self.random.delay(quality);
+        self.enqueue(now + delay, what);
+    }
+
+    fn enqueue(&mut self, arrival: Instant, what: T) {
         self.number += 1;
-        self.queue.insert((now + quality.delay + extra, self.number), what);
+        self.queue.insert((arrival, self.number), what);
     }
 
     pub(crate) fn next_at(&self) -> Option<Instant> {

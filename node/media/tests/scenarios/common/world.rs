@@ -17,7 +17,7 @@ use tracing::dispatcher::with_default;
 use uuid::Uuid;
 
 use super::client::{Client, Tag};
-use super::network::{Network, Quality};
+use super::network::{Flow, Network, Quality};
 use super::{ms, secs};
 
 /// How long an unused relay is kept in these scenarios.
@@ -108,6 +108,8 @@ impl World {
     #[expect(clippy::disallowed_methods, reason = "an Instant can't be made otherwise; the scenario counts from here")]
     pub(crate) fn new(seed: u64, nodes: &[u16]) -> Self {
         let now = Instant::now() + secs(3_600);
+        // str0m takes its identifiers from this thread's generator.
+        fastrand::seed(seed);
         let mut workers = Vec::new();
         let certificate = generate_certificate();
         for (number, count) in (1_u8..).zip(nodes) {
@@ -399,6 +401,7 @@ impl World {
     }
 
     /// Runs the simulation until a condition holds.
+    #[track_caller]
     pub(crate) fn run_until(&mut self, deadline: Duration, mut done: impl FnMut(&mut Self) -> bool) {
         let end = self.now + deadline;
         while !done(self) {
@@ -475,8 +478,9 @@ impl World {
         for transmit in self.clients[at].run(self.now) {
             let worker = self.workers.iter().position(|worker| worker.address == transmit.destination);
             let Some(worker) = worker else { continue };
-            let contents = transmit.contents.into();
-            self.network.send(self.now, quality, InFlight::ToWorker { worker, source: transmit.source, contents });
+            let flow = Flow::of(transmit.source, transmit.destination, &transmit.contents);
+            let parcel = InFlight::ToWorker { worker, source: transmit.source, contents: transmit.contents.into() };
+            self.network.send_in_flow(self.now, quality, flow, parcel);
         }
     }
 
@@ -497,11 +501,14 @@ impl World {
                     let Some(client) = client.filter(|client| !lost(self.clients[*client].tag)) else {
                         continue;
                     };
+                    let source = path.host_candidate.address();
                     for contents in train.datagrams().map(<[u8]>::to_vec) {
-                        self.network.send(
+                        let flow = Flow::of(source, path.client, &contents);
+                        self.network.send_in_flow(
                             self.now,
                             self.access,
-                            InFlight::ToClient { client, source: path.host_candidate.address(), contents },
+                            flow,
+                            InFlight::ToClient { client, source, contents },
                         );
                     }
                 }
