@@ -6,11 +6,11 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use plenary_api::auth::{Tokens, User};
 use plenary_directory::clock::Clock;
 use plenary_participant::Options;
-use rustix::process::Signal;
+use rustix::process::{Resource, Rlimit, Signal, getrlimit, setrlimit};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -50,8 +50,21 @@ impl Cluster {
     /// # Errors
     /// As [`Cluster::start`].
     pub async fn start_with(count: usize, workers: u16, settings: &'static str) -> Result<Self> {
-        let folder = Self::folder()?;
-        let new = |number| Node::new(Self::node_folder(&folder, number), workers, settings, HostOptions::default());
+        Self::start_in(Self::folder()?, count, workers, settings, &HostOptions::default()).await
+    }
+
+    /// Like [`Cluster::start_with`], in a given folder and with the same options for each of the `count` nodes.
+    ///
+    /// # Errors
+    /// As [`Cluster::start`].
+    pub async fn start_in(
+        folder: TempDir,
+        count: usize,
+        workers: u16,
+        settings: &'static str,
+        host: &HostOptions,
+    ) -> Result<Self> {
+        let new = |number| Node::new(Self::node_folder(&folder, number), workers, settings, host.clone());
         let nodes = (1..=count).map(new).collect::<Result<_>>()?;
         let mut cluster = Self::create(folder, nodes).await?;
         (cluster.settings, cluster.workers) = (settings, workers);
@@ -86,7 +99,7 @@ impl Cluster {
         let folder = Self::folder()?;
         let new = |number| {
             let (namespace, address) = (Some(lan.namespace(number)), lan.address(number).into());
-            let host = HostOptions { namespace, address, environment: environment(number) };
+            let host = HostOptions { namespace, address, environment: environment(number), program: None };
             Node::new(Self::node_folder(&folder, number), 1, "", host)
         };
         let nodes = (1..=count).map(new).collect::<Result<_>>()?;
@@ -156,6 +169,9 @@ impl Cluster {
 
     /// Starts these nodes: the first creates the cluster, the others join it.
     pub(crate) async fn create(folder: TempDir, nodes: Vec<Node>) -> Result<Self> {
+        // Tests that are threads of one process share its limit of open files, which is often only 1,024.
+        let files = getrlimit(Resource::Nofile);
+        setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files }).context("the limit of open files")?;
         let mut cluster = Self { nodes, host: String::new(), settings: "", workers: 1, errors_fail: true, folder };
         cluster.nodes[0].start(&["--init"]).await.context("node 1")?;
         let control = cluster.node(1).ports().control.to_string();
@@ -167,6 +183,10 @@ impl Cluster {
         cluster.host = cluster.user_token("host").await.context("user token")?;
         for number in 1..=cluster.nodes.len() {
             cluster.until_ready(number).await?;
+        }
+        // Nodes join as learners, and tests rely on three nodes surviving the loss of any one.
+        if cluster.nodes.len() == 3 {
+            cluster.until_all_are_voters().await?;
         }
         Ok(cluster)
     }
@@ -240,6 +260,21 @@ impl Cluster {
         .await
     }
 
+    /// Waits until all nodes are voters, according to each of them. Until then the cluster depends on its first node.
+    ///
+    /// # Errors
+    /// When it takes too long.
+    pub async fn until_all_are_voters(&self) -> Result<()> {
+        until("all nodes are voters", async || {
+            for node in &self.nodes {
+                let raft = node.status().await?["raft"].take();
+                ensure!(raft["voters"].as_array().map(Vec::len) == Some(self.nodes.len()), "{raft}");
+            }
+            Ok(Some(()))
+        })
+        .await
+    }
+
     /// Node `number`, counted from 1.
     ///
     /// # Panics
@@ -292,8 +327,7 @@ impl Cluster {
     /// # Errors
     /// When the node does not respond.
     pub async fn relayed_bytes(&self, from: usize, to: usize) -> Result<u64> {
-        // Query the admin socket directly: starting a CLI process takes a while, during which more bytes are sent.
-        let status = self.node(from).admin_request(&json!("status")).await?;
+        let status = self.node(from).status().await?;
         let peer = self.node(to).ports().node;
         let links = status["links"].as_array().context("links")?;
         let bytes = |link: &Value| Some(link["datagram_bytes_sent"].as_u64()? + link["reliable_bytes_sent"].as_u64()?);
@@ -414,7 +448,7 @@ impl Cluster {
         Ok(Meeting { id })
     }
 
-    /// Creates and starts a meeting, and waits until every running node knows it.
+    /// Creates and starts a meeting, and waits until every running node knows that it is live.
     ///
     /// # Errors
     /// When a node rejects a request or does not learn of the meeting in time.
@@ -422,7 +456,11 @@ impl Cluster {
         let meeting = self.live_meeting_on(1).await?;
         for number in 1..=self.nodes.len() {
             if self.node(number).pid().is_ok() {
-                self.until_known(number, &meeting).await?;
+                let (host, path) = (self.host(number)?, format!("/api/meeting/{}", meeting.id));
+                until(&format!("{} is live on node {number}", meeting.id), async || {
+                    Ok((host.get(&path).await?.success()?["data"]["status"] == "live").then_some(()))
+                })
+                .await?;
             }
         }
         Ok(meeting)

@@ -10,19 +10,18 @@
 //! delay and reorder packets but needs a process for that, this one leaves forwarding to the kernel, which only drops
 //! the packets that a [`Cut`] selects.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::Write;
 use std::net::{Ipv4Addr, Ipv6Addr};
-use std::os::fd::AsFd;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU8, Ordering};
 
 use anyhow::{Context, Result, ensure};
-use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use crate::disturb::run;
 use crate::faults::Cut;
+use crate::namespace;
 
 /// The hosts 1 to n, the host of the clients, and the bridge. Dropping it removes them all.
 #[derive(Debug)]
@@ -33,41 +32,72 @@ pub struct Lan {
     subnet: AtomicU8,
 }
 
-/// The host of the clients.
-const CLIENTS: usize = 0;
-
 /// The folder with the files that replace those in `/etc`, by namespace.
 const HOST_FILES: &str = "/etc/netns";
 
 impl Lan {
+    /// The host of the clients.
+    pub const CLIENTS: usize = 0;
+
     /// Makes the namespaces of hosts 1 to `hosts`. Needs root.
     ///
     /// # Errors
     /// When a namespace or a link can't be created.
     pub fn new(label: &str, hosts: usize) -> Result<Self> {
-        let lan = Self { label: format!("plenary-{}-{label}", std::process::id()), hosts, subnet: AtomicU8::new(0) };
+        let lan = Self::unconnected(label, hosts)?;
         let bridge = lan.bridge();
-        ip(&["netns", "add", &bridge]).context("can't create a network namespace (this requires root)")?;
+        ip(&["netns", "add", &bridge])?;
         ip(&["-n", &bridge, "link", "add", "br0", "type", "bridge"])?;
         ip(&["-n", &bridge, "link", "set", "br0", "up"])?;
-        for host in CLIENTS..=hosts {
+        for host in Self::CLIENTS..=hosts {
             lan.connect(host).with_context(|| format!("host {host}"))?;
         }
         Ok(lan)
     }
 
+    /// Connects host 1 directly to the clients, for benchmarks: a bridge would add to the sender's CPU time. Needs root.
+    ///
+    /// # Errors
+    /// As [`Lan::new`].
+    pub fn pair(label: &str) -> Result<Self> {
+        let lan = Self::unconnected(label, 1)?;
+        lan.add_link(1, &lan.namespace(Self::CLIENTS), "lan0")?;
+        lan.configure(Self::CLIENTS)?;
+        lan.configure(1)?;
+        Ok(lan)
+    }
+
+    fn unconnected(label: &str, hosts: usize) -> Result<Self> {
+        let lan = Self { label: namespace::unique_prefix(label), hosts, subnet: AtomicU8::new(0) };
+        for host in Self::CLIENTS..=hosts {
+            ip(&["netns", "add", &lan.namespace(host)])
+                .context("can't create a network namespace (this requires root)")?;
+        }
+        Ok(lan)
+    }
+
     fn connect(&self, host: usize) -> Result<()> {
-        let (bridge, namespace, port) = (self.bridge(), self.namespace(host), port(host));
-        ip(&["netns", "add", &namespace])?;
-        ip(&["link", "add", "lan0", "netns", &namespace, "type", "veth", "peer", "name", &port, "netns", &bridge])?;
+        let (bridge, port) = (self.bridge(), port(host));
+        self.add_link(host, &bridge, &port)?;
+        self.configure(host)?;
+        ip(&["-n", &bridge, "link", "set", &port, "master", "br0"])?;
+        self.reconnect(host)
+    }
+
+    /// Creates a host's device `lan0`, whose other end is `device` in the namespace `peer`.
+    fn add_link(&self, host: usize, peer: &str, device: &str) -> Result<()> {
+        let namespace = self.namespace(host);
+        ip(&["link", "add", "lan0", "netns", &namespace, "type", "veth", "peer", "name", device, "netns", peer])
+    }
+
+    fn configure(&self, host: usize) -> Result<()> {
+        let namespace = self.namespace(host);
         ip(&["-n", &namespace, "link", "set", "lo", "up"])?;
         ip(&["-n", &namespace, "addr", "add", &format!("{}/24", self.address(host)), "dev", "lan0"])?;
         // Without duplicate address detection, the address is usable immediately.
         let v6 = format!("{}/64", self.address_v6(host));
         ip(&["-n", &namespace, "addr", "add", &v6, "dev", "lan0", "nodad"])?;
-        ip(&["-n", &namespace, "link", "set", "lan0", "up"])?;
-        ip(&["-n", &bridge, "link", "set", &port, "master", "br0"])?;
-        ip(&["-n", &bridge, "link", "set", &port, "up"])
+        ip(&["-n", &namespace, "link", "set", "lan0", "up"])
     }
 
     fn bridge(&self) -> String {
@@ -83,7 +113,7 @@ impl Lan {
     /// The address of a host. Every network has its own bridge, so all can use the same addresses.
     #[must_use]
     pub fn address(&self, host: usize) -> Ipv4Addr {
-        let last = if host == CLIENTS { 100 } else { u8::try_from(host).expect("few hosts") };
+        let last = if host == Self::CLIENTS { 100 } else { u8::try_from(host).expect("few hosts") };
         Ipv4Addr::new(10, 77, self.subnet.load(Ordering::Relaxed), last)
     }
 
@@ -100,7 +130,7 @@ impl Lan {
     /// When an address can't be set.
     pub fn renumber(&self) -> Result<()> {
         self.subnet.fetch_add(1, Ordering::Relaxed);
-        for host in CLIENTS..=self.hosts {
+        for host in Self::CLIENTS..=self.hosts {
             let namespace = self.namespace(host);
             ip(&["-n", &namespace, "-4", "addr", "flush", "dev", "lan0"])?;
             ip(&["-n", &namespace, "addr", "add", &format!("{}/24", self.address(host)), "dev", "lan0"])?;
@@ -150,8 +180,8 @@ impl Lan {
             rules += &format!("-A INPUT -s {} {match_share}-j DROP\n", self.address(cut.from));
         }
         rules += "COMMIT\n";
-        let mut command = Command::new("ip");
-        command.args(["netns", "exec", &self.namespace(host), "iptables-restore", "-w"]);
+        let mut command = namespace::command(&self.namespace(host), "iptables-restore");
+        command.arg("-w");
         let mut child = command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().context("iptables-restore")?;
         child.stdin.take().context("stdin is piped")?.write_all(rules.as_bytes())?;
         let output = child.wait_with_output()?;
@@ -183,22 +213,13 @@ impl Lan {
     /// # Panics
     /// When `work` panics.
     pub fn on_client_host<T: Send>(&self, work: impl FnOnce() -> Result<T> + Send) -> Result<T> {
-        let path = Path::new("/run/netns").join(self.namespace(CLIENTS));
-        let namespace = File::open(&path).with_context(|| path.display().to_string())?;
-        let thread = || {
-            move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network))?;
-            work()
-        };
-        std::thread::scope(|scope| match scope.spawn(thread).join() {
-            Ok(result) => result,
-            Err(panic) => std::panic::resume_unwind(panic),
-        })
+        namespace::inside(&self.namespace(Self::CLIENTS), work)?
     }
 }
 
 impl Drop for Lan {
     fn drop(&mut self) {
-        for host in CLIENTS..=self.hosts {
+        for host in Self::CLIENTS..=self.hosts {
             let _ = ip(&["netns", "del", &self.namespace(host)]);
             let _ = fs::remove_dir_all(Path::new(HOST_FILES).join(self.namespace(host)));
         }

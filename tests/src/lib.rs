@@ -8,9 +8,10 @@
 //! ```
 //!
 //! A test waits for conditions with a deadline ([`until`]), never for a fixed time. A line at ERROR in the log of a
-//! node fails the test. All processes that a test starts end with it.
+//! node fails the test. All processes that a test starts end with it. The logs remain in `$TEST_RESULTS/rust/TEST/`.
 
 mod binary;
+pub mod bot;
 pub mod chaos;
 mod clip;
 mod clock;
@@ -22,6 +23,7 @@ pub mod history;
 mod ivf;
 mod lan;
 mod log;
+pub mod namespace;
 mod network;
 mod node;
 mod player;
@@ -29,6 +31,7 @@ mod ports;
 mod quic_client;
 mod report;
 mod rest;
+mod results;
 mod search;
 mod signalling;
 mod turn;

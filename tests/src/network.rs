@@ -1,17 +1,16 @@
 //! A network between real processes, emulated by `tests/tun_switch.py`.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{Ipv4Addr, Ipv6Addr};
-use std::os::fd::AsFd;
 use std::path::Path;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
-use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+
+use crate::namespace;
 
 /// How a link treats its packets in one direction. Absent fields don't change.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
@@ -78,7 +77,7 @@ impl Network {
     pub fn new(label: &str, hosts: &[&str], seed: u64) -> Result<Self> {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tun_switch.py");
         let mut command = Command::new("python3");
-        command.arg(script).arg("--name").arg(format!("plenary-{}-{label}", std::process::id()));
+        command.arg(script).arg("--name").arg(namespace::unique_prefix(label));
         command.arg("--hosts").arg(hosts.join(",")).arg("--seed").arg(seed.to_string());
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().context("python3")?;
         let commands = child.stdin.take();
@@ -150,16 +149,7 @@ impl Network {
     /// # Panics
     /// When `work` panics.
     pub fn inside<T: Send>(&self, host: &str, work: impl FnOnce() -> T + Send) -> Result<T> {
-        let path = Path::new("/run/netns").join(&self.host(host).namespace);
-        let namespace = File::open(&path).with_context(|| path.display().to_string())?;
-        let thread = || -> Result<T> {
-            move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network))?;
-            Ok(work())
-        };
-        std::thread::scope(|scope| match scope.spawn(thread).join() {
-            Ok(result) => result,
-            Err(panic) => std::panic::resume_unwind(panic),
-        })
+        namespace::inside(&self.host(host).namespace, work)
     }
 }
 

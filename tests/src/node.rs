@@ -12,7 +12,8 @@ use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::ports::ReservedPorts;
-use crate::{Rest, binary, until};
+use crate::results::KeptLog;
+use crate::{Rest, binary, namespace, until};
 
 /// How many of the last lines of a log a failure shows.
 const TAIL: usize = 30;
@@ -70,12 +71,14 @@ pub struct HostOptions {
     pub address: IpAddr,
     /// Additional environment variables.
     pub environment: Vec<(String, String)>,
+    /// The program whose subcommand `node` is started; default: [`crate::plenary`].
+    pub program: Option<PathBuf>,
 }
 
 impl Default for HostOptions {
     /// On loopback, in the namespace of the test.
     fn default() -> Self {
-        Self { namespace: None, address: Ipv4Addr::LOCALHOST.into(), environment: Vec::new() }
+        Self { namespace: None, address: Ipv4Addr::LOCALHOST.into(), environment: Vec::new(), program: None }
     }
 }
 
@@ -89,6 +92,7 @@ pub struct Node {
     workers: u16,
     settings: &'static str,
     host: HostOptions,
+    _kept_log: Option<KeptLog>,
 }
 
 impl Node {
@@ -98,7 +102,18 @@ impl Node {
     /// When the folder or the configuration can't be written, or no ports are free.
     pub(crate) fn new(folder: PathBuf, workers: u16, settings: &'static str, host: HostOptions) -> Result<Self> {
         fs::create_dir_all(&folder)?;
-        let node = Self { folder, child: None, reserved: ReservedPorts::new()?, ports: None, workers, settings, host };
+        let name = folder.file_name().unwrap_or_default().to_string_lossy();
+        let kept_log = KeptLog::of_this_test(&name, folder.join("log"));
+        let node = Self {
+            folder,
+            child: None,
+            reserved: ReservedPorts::new()?,
+            ports: None,
+            workers,
+            settings,
+            host,
+            _kept_log: kept_log,
+        };
         node.write_config()?;
         Ok(node)
     }
@@ -168,14 +183,10 @@ impl Node {
         ensure!(self.child.is_none(), "the node is already running");
         let out = File::create(self.folder.join("out"))?;
         let log = File::options().create(true).append(true).open(self.log_file())?;
-        let plenary = binary::plenary()?;
+        let program = self.host.program.clone().map_or_else(binary::plenary, Ok)?;
         let mut command = match &self.host.namespace {
-            Some(namespace) => {
-                let mut command = Command::new("ip");
-                command.args(["netns", "exec", namespace]).arg(plenary);
-                command
-            }
-            None => Command::new(plenary),
+            Some(name) => namespace::command(name, program),
+            None => Command::new(program),
         };
         command.arg("node").arg("--config").arg(self.folder.join("node.toml")).args(arguments);
         command.envs(self.host.environment.iter().cloned());
@@ -232,6 +243,24 @@ impl Node {
     /// When it is not running.
     pub fn pid(&self) -> Result<u32> {
         self.child.as_ref().map(Child::id).context("the node is not running")
+    }
+
+    /// A number in `/proc/PID/status` (`proc_pid_status(5)`), such as `Threads`. Memory is in KiB.
+    ///
+    /// # Errors
+    /// When the node is not running.
+    pub fn process_status(&self, name: &str) -> Result<u64> {
+        let text = fs::read_to_string(format!("/proc/{}/status", self.pid()?))?;
+        number_after(&text, &format!("{name}:")).with_context(|| format!("the process has no {name}"))
+    }
+
+    /// The value of an integer metric without labels.
+    ///
+    /// # Errors
+    /// When the node does not respond, or has no such metric.
+    pub async fn metric(&self, name: &str) -> Result<u64> {
+        let text = self.rest()?.text("/metrics").await?;
+        number_after(&text, &format!("{name} ")).with_context(|| format!("there is no metric {name}"))
     }
 
     /// Whether the process is running.
@@ -307,8 +336,10 @@ impl Node {
     /// # Errors
     /// When the node does not respond.
     pub async fn status(&self) -> Result<Value> {
-        let text = self.command(&["cluster", "status", "--links", "--json"]).await?;
-        serde_json::from_str(&text).with_context(|| format!("not JSON: {text}"))
+        // Tests poll this. Starting `plenary cluster status` each time would take CPU time from the nodes.
+        let status = self.admin_request(&"status".into()).await?;
+        ensure!(status["error"].is_null(), "{status}");
+        Ok(status)
     }
 
     /// Sends a request directly to the admin socket and returns the response.
@@ -355,6 +386,10 @@ impl Node {
         let lines: Vec<&str> = all.lines().collect();
         lines[lines.len().saturating_sub(TAIL)..].join("\n")
     }
+}
+
+fn number_after(text: &str, prefix: &str) -> Option<u64> {
+    text.lines().find_map(|line| line.strip_prefix(prefix)?.split_whitespace().next()?.parse().ok())
 }
 
 fn read(path: &Path) -> String {

@@ -78,7 +78,7 @@ impl Failover {
 
     async fn measure(&self, lan: &Lan, journal: &mut Journal) -> Result<Vec<Round>> {
         let mut testbed = Testbed::create(lan, self.nodes.into()).await?;
-        testbed.until_all_are_voters().await?;
+        testbed.cluster().until_all_are_voters().await?;
         let memory = standbys::memory(testbed.cluster())?;
         let mut people = people::gather(self, &testbed).await?;
         print_progress(format!("{} participants on {} nodes", people.len(), self.nodes));
@@ -89,7 +89,7 @@ impl Failover {
         for &fault in &self.faults {
             for number in 0..usize::from(self.rounds) {
                 testbed.until_all_ready().await?;
-                testbed.until_all_are_voters().await?;
+                testbed.cluster().until_all_are_voters().await?;
                 people = people::return_home(people).await?;
                 people::until_prepared(&people).await?;
                 let victim = if self.on_one_node { 1 } else { number % usize::from(self.nodes) + 1 };

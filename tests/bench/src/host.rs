@@ -166,21 +166,6 @@ pub(crate) fn memory(pid: u32) -> Result<(u64, u64)> {
     Ok((current * 1024, peak * 1024))
 }
 
-/// The data memory of a process in bytes, including swap and excluding its code.
-pub(crate) fn data_memory(pid: u32) -> Result<u64> {
-    Ok(status(pid, ["RssAnon:", "VmSwap:"])?.iter().sum::<u64>() * 1024)
-}
-
-/// The number of threads of a process.
-pub(crate) fn threads(pid: u32) -> Result<u64> {
-    status(pid, ["Threads:"]).map(|[threads]| threads)
-}
-
-/// The number of files and sockets that a process has open.
-pub(crate) fn open_files(pid: u32) -> Result<u64> {
-    Ok(fs::read_dir(format!("/proc/{pid}/fd"))?.count() as u64)
-}
-
 /// Numbers in `/proc/PID/status` (proc_pid_status(5)); memory is in KiB.
 fn status<const COUNT: usize>(pid: u32, names: [&str; COUNT]) -> Result<[u64; COUNT]> {
     let text = fs::read_to_string(format!("/proc/{pid}/status"))?;

@@ -2,17 +2,15 @@
 //!
 //! ```text
 //! media ─► plenary, plain, pion, janus ◄─ participants; floor ─► journal ─► report
-//! directory ─► plenary: three processes of this binary as `member` ─┐
+//! directory ─► plenary: three processes of this binary as `node` ───┐
 //!           └► etcd: three processes of etcd                        ├─► load (closed, open) ─► journal ─► summary
 //!                                  clients of an interface ─────────┘
 //! ```
 //!
 //! Each measurement records how much CPU time other processes used, and is void if that was too much.
 
-mod bot;
 mod cgroup;
 mod chat;
-mod churn;
 mod clock;
 mod directory;
 mod failover;
@@ -23,13 +21,10 @@ mod idle;
 mod journal;
 mod media;
 mod profile;
-mod quotas;
 mod recording;
 mod report;
 mod scale;
 mod turn;
-mod votes;
-mod whiteboards;
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
@@ -54,22 +49,12 @@ enum Command {
     Media(media::Media),
     /// Gaps in audio and video when a node fails.
     Failover(failover::Failover),
-    /// Service quality of a full cluster that is offered three times its capacity.
-    Overload(media::Overload),
-    /// Memory, tasks and open files after many joins and leaves.
-    Churn(churn::Churn),
     /// CPU time and wake-ups of nodes without clients.
     Idle(idle::Idle),
     /// Traffic and CPU time per node and per write in clusters of several sizes.
     Scale(scale::Scale),
     /// Message delivery in a large room, the data that latecomers load, and a flooding client.
     Chat(chat::Chat),
-    /// Whether votes, messages, questions and hands survive the loss of the host's node.
-    Votes(votes::Votes),
-    /// Whiteboard consistency after a network partition, and after a node is killed.
-    Whiteboards(whiteboards::Whiteboards),
-    /// Whether nodes with little memory survive an account that writes as much as it can.
-    Quotas(quotas::Quotas),
     /// Memory, start-up time and read time of a node with many ended meetings.
     History(history::History),
     /// Response times of the home page, search and analytics for a user with many meetings.
@@ -98,7 +83,7 @@ enum Command {
     #[command(hide = true)]
     Floor(media::Floor),
     /// Runs a node that generates load on itself on request.
-    #[command(hide = true)]
+    #[command(name = "node", hide = true)]
     Member(directory::member::Member),
     /// Holds the meetings for `history` and `agenda`.
     #[command(hide = true)]
@@ -113,14 +98,9 @@ fn main() -> ExitCode {
         Command::Directory(directory) => block_on(directory.run()),
         Command::Media(media) => media.run(),
         Command::Failover(failover) => failover.run(),
-        Command::Overload(overload) => overload.run(),
-        Command::Churn(churn) => block_on(churn.run()),
         Command::Idle(idle) => block_on(idle.run()),
         Command::Scale(scale) => scale.run(),
         Command::Chat(chat) => block_on(chat.run()),
-        Command::Votes(votes) => block_on(votes.run()),
-        Command::Whiteboards(whiteboards) => whiteboards.run(),
-        Command::Quotas(quotas) => block_on(quotas.run()),
         Command::History(history) => block_on(history.run()),
         Command::Agenda(agenda) => block_on(agenda.run()),
         Command::FillHistory(fill) => block_on(fill.run()),

@@ -10,8 +10,7 @@
 //! same time. A measurement is void if the participants had no spare CPU time, packets were lost, or other processes
 //! used the CPUs ([`cell`]).
 //!
-//! [`memory`] (W4), [`join`] (W5), [`relay`] (W6) and [`profile`] use the same [`setup`], servers and participants;
-//! [`overload`] has a cluster of its own.
+//! [`memory`] (W4), [`join`] (W5), [`relay`] (W6) and [`profile`] use the same [`setup`], servers and participants.
 
 mod adapter;
 mod cell;
@@ -21,7 +20,6 @@ mod janus;
 mod join;
 mod memory;
 mod network;
-mod overload;
 mod pion;
 mod plain;
 mod plot;
@@ -47,7 +45,6 @@ pub(crate) use floor::Floor;
 pub(crate) use forwarder::Forwarder;
 pub(crate) use join::Join;
 pub(crate) use memory::Memory;
-pub(crate) use overload::Overload;
 pub(crate) use plain::Plain;
 pub(crate) use profile::Profile;
 pub(crate) use relay::Relay;

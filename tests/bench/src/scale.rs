@@ -8,13 +8,13 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use futures_util::future::try_join_all;
+use plenary_tests::bot::{Bot, ignore_notifications, large_meeting};
 use plenary_tests::chaos::on_client_host;
 use plenary_tests::{Cluster, Lan, Meeting, Node, until};
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::{sleep, sleep_until};
 
-use crate::bot::{Bot, ignore_notifications, large_meeting};
 use crate::clock::{now, seconds};
 use crate::host::cpu_nanos;
 use crate::idle::SETTLE;

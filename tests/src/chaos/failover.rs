@@ -163,7 +163,7 @@ impl Failover {
     /// When one of them does not start or does not recover.
     pub async fn measure(lan: &Lan, rounds: usize) -> Result<Self> {
         let testbed = Testbed::create(lan, Self::HOSTS / 2).await?;
-        testbed.until_all_are_voters().await?;
+        testbed.cluster().until_all_are_voters().await?;
         let endpoints: Vec<Rest> =
             testbed.endpoints()?.into_iter().map(|endpoint| endpoint.with_timeout(REQUEST_TIMEOUT)).collect();
         let meeting = testbed.cluster.live_meeting_on(1).await?.id;

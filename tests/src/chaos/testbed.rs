@@ -68,6 +68,7 @@ impl<'l> Testbed<'l> {
                 namespace: Some(lan.namespace(number)),
                 address: lan.address(number).into(),
                 environment: fault_control.environment(),
+                program: None,
             };
             nodes.push(Node::new(folder_of_node, 1, "", host)?);
             fault_controls.push(fault_control);
@@ -117,22 +118,6 @@ impl<'l> Testbed<'l> {
         let known = join_all(self.running().into_iter().map(ask)).await.into_iter().flatten().max();
         let (_, leader) = known?;
         self.cluster.nodes().iter().position(|node| node.ports().node == leader).map(|index| index + 1)
-    }
-
-    /// Waits until all nodes are voters, according to each of them. Until then the cluster depends on its first node.
-    ///
-    /// # Errors
-    /// When it takes too long.
-    pub async fn until_all_are_voters(&self) -> Result<()> {
-        let votes = async |node: &Node| {
-            let raft = node.status().await.ok()?["raft"].take();
-            Some(raft["voters"].as_array()?.len() == self.count())
-        };
-        until_within(RECOVERY_TIMEOUT, "all nodes are voters", async || {
-            let voting = join_all(self.cluster.nodes().iter().map(votes)).await;
-            Ok(voting.into_iter().all(|votes| votes == Some(true)).then_some(()))
-        })
-        .await
     }
 
     /// The REST API of every node, as the user who owns all meetings.

@@ -8,13 +8,13 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
 use plenary_participant::Histogram;
+use plenary_tests::bot::{Bot, Listener, crowd, large_meeting};
 use plenary_tests::{Cluster, until};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::time::{sleep, sleep_until};
 
 use super::{percentiles, verdict};
-use crate::bot::{Bot, Listener, crowd, large_meeting};
 use crate::clock::now;
 use crate::host::{Load, Watch, cpu_nanos};
 use crate::report::print_progress;

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use anyhow::{Context, Result};
 use hyper::{HeaderMap, Method};
 use plenary_participant::{Histogram, Ticket};
+use plenary_tests::bot::{crowd, large_meeting};
 use plenary_tests::{Cluster, Signalling};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -16,7 +17,6 @@ use tokio::task::JoinSet;
 
 use super::delivery::{Recorder, talk};
 use super::{percentiles, verdict};
-use crate::bot::{crowd, large_meeting};
 use crate::http::Http;
 use crate::report::print_progress;
 

@@ -6,13 +6,13 @@ use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
 use hyper::{HeaderMap, Method};
+use plenary_tests::bot::{Bot, crowd, ignore_notifications, join_as_host, large_meeting};
 use plenary_tests::{Cluster, Meeting, Signalling};
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::try_join;
 
 use super::verdict;
-use crate::bot::{Bot, crowd, ignore_notifications, join_as_host, large_meeting};
 use crate::clock::now;
 use crate::failover::{Spread, millis};
 use crate::http::Http;

@@ -1,10 +1,8 @@
 //! A complete node like `plenary node` that can also generate load on its own directory.
 //!
-//! ```text
-//! stdin:  one JSON command per line        stdout: the `ready` line, then one JSON report per line
-//! ```
+//! The benchmark connects to the Unix socket [`SOCKET`] next to the configuration file. It sends one [`Instruction`] per
+//! line, and gets one [`Report`] per line, both in JSON.
 
-use std::io::Write;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,13 +13,18 @@ use plenary::config::Config;
 use plenary::link::JoinToken;
 use plenary::runtime::{Node, Origin};
 use plenary::telemetry;
-use plenary_directory::directory::{Directory, RaftStatus};
+use plenary_directory::directory::Directory;
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::UnixListener;
 
 use super::inside::Inside;
 use super::load::{self, Outcome, Shape};
 use super::work::Work;
+use crate::report::say;
+
+/// The file name of the socket for instructions.
+pub(crate) const SOCKET: &str = "load.sock";
 
 /// Runs a node that the benchmark controls.
 #[derive(Debug, Args)]
@@ -40,27 +43,16 @@ pub(crate) struct Member {
     token: Option<JoinToken>,
 }
 
-/// A command from the benchmark.
+/// A request to generate load with clients in this process.
 #[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Instruction {
-    /// Reports the node's view of the Raft group.
-    Status,
-    /// Generates load with clients in this process.
-    Load { work: Work, clients: usize, shape: Shape },
+pub(crate) struct Instruction {
+    pub(crate) work: Work,
+    pub(crate) clients: usize,
+    pub(crate) shape: Shape,
 }
 
-/// A response.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Report {
-    /// The reply to [`Instruction::Status`], with the number of meetings.
-    Status { raft: RaftStatus, meetings: usize },
-    /// The reply to [`Instruction::Load`].
-    Load(Outcome),
-    /// The command failed.
-    Failed(String),
-}
+/// The response to an [`Instruction`].
+pub(crate) type Report = Result<Outcome, String>;
 
 impl Member {
     pub(crate) fn run(self) -> Result<()> {
@@ -73,41 +65,30 @@ impl Member {
             (false, ..) => Origin::Resume,
         };
         tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(async {
+            let socket = self.config.with_file_name(SOCKET);
+            // A killed member leaves its socket behind.
+            let _ = std::fs::remove_file(&socket);
+            let listener = UnixListener::bind(socket)?;
             let node = Node::start(config, origin).await?;
             let directory = node.directory();
-            say(&node.ready_line())?;
+            say(node.ready_line());
             tokio::select! {
                 ended = node.run_until_signalled() => ended,
-                obeyed = run_instructions(directory) => obeyed,
+                obeyed = run_instructions(listener, directory) => obeyed,
             }
         })
     }
 }
 
-/// Executes commands until stdin closes, which means that the benchmark has ended.
-async fn run_instructions(directory: Arc<dyn Directory>) -> Result<()> {
-    let mut lines = BufReader::new(tokio::io::stdin()).lines();
+/// Executes instructions until the connection closes, which means that the benchmark has ended.
+async fn run_instructions(listener: UnixListener, directory: Arc<dyn Directory>) -> Result<()> {
+    let mut lines = BufReader::new(listener.accept().await?.0).lines();
     while let Some(line) = lines.next_line().await? {
-        let instruction = serde_json::from_str(&line).with_context(|| format!("invalid command: {line}"))?;
-        say(&serde_json::to_string(&execute(&directory, instruction).await)?)?;
+        let Instruction { work, clients, shape } =
+            serde_json::from_str(&line).with_context(|| format!("invalid instruction: {line}"))?;
+        let outcome = load::run(Inside::clients(&directory, work, clients), &shape).await;
+        let report: Report = outcome.map_err(|error| format!("{error:#}"));
+        lines.get_mut().write_all((serde_json::to_string(&report)? + "\n").as_bytes()).await?;
     }
     Ok(())
-}
-
-async fn execute(directory: &Arc<dyn Directory>, instruction: Instruction) -> Report {
-    match instruction {
-        Instruction::Status => {
-            Report::Status { raft: directory.status(), meetings: directory.read_local().meetings().count() }
-        }
-        Instruction::Load { work, clients, shape } => {
-            let outcome = load::run(Inside::clients(directory, work, clients), &shape).await;
-            outcome.map_or_else(|error| Report::Failed(format!("{error:#}")), Report::Load)
-        }
-    }
-}
-
-fn say(line: &str) -> Result<()> {
-    let mut out = std::io::stdout().lock();
-    writeln!(out, "{line}")?;
-    Ok(out.flush()?)
 }

@@ -2,32 +2,32 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail};
+use futures_util::future::try_join_all;
 use hyper::HeaderMap;
 use hyper::header::{AUTHORIZATION, HeaderValue};
+use plenary_tests::{Cluster, HostOptions, Node};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
-use tokio::process::{Child, ChildStdin, ChildStdout, Command};
+use tokio::net::UnixStream;
 
 use super::clients::{Records, RestClient};
 use super::load::{self, Outcome};
-use super::member::{Instruction, Report};
+use super::member::{Instruction, Report, SOCKET};
 use super::sample::USER;
-use super::system::{Job, System, kill, spawn, spread, until_serving};
+use super::system::{Job, System, spread, until_serving};
 use super::work::{Interface, Work};
 use crate::clock::now;
 use crate::http::Http;
 
-/// How long it may take until all nodes are voters.
-const VOTERS_TIME: Duration = Duration::from_secs(60);
-/// The polling interval.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Turns off the rate limits that the load would exceed.
+const SETTINGS: &str = "[limits]\nrequests = 0\nmeetings = 0\n";
 
 /// The cluster.
 pub(crate) struct Plenary {
-    members: Vec<Running>,
+    cluster: Cluster,
+    members: Vec<Connection>,
     token: String,
     records: Records,
 }
@@ -50,17 +50,15 @@ impl System for Plenary {
     const FILL: Interface = Interface::Inside;
 
     async fn start(folder: &Path, count: usize) -> Result<Self> {
-        let mut members = vec![Running::start(folder.join("node-1"), &["--init"]).await?];
-        for number in 2..=count {
-            let token = command(&["token"], &members[0].data()).await?;
-            let control = members[0].control.to_string();
-            let arguments = ["--join", &control, "--token", &token];
-            members.push(Running::start(folder.join(format!("node-{number}")), &arguments).await?);
-        }
-        let token = command(&["token", "user", "--user", USER, "--minutes", "600"], &members[0].data()).await?;
-        let mut cluster = Self { members, token, records: Records::default() };
+        let environment = vec![("PLENARY__LOG__FILTER".to_owned(), "warn".to_owned())];
+        let host = HostOptions { program: Some(std::env::current_exe()?), environment, ..HostOptions::default() };
+        let mut cluster = Cluster::start_in(tempfile::tempdir_in(folder)?, count, 1, SETTINGS, &host).await?;
+        // The results report failed requests, so an error in a log must not discard them.
+        cluster.expect_errors();
+        let members = try_join_all(cluster.nodes().iter().map(Connection::open)).await?;
+        let token = cluster.node(1).command(&["token", "user", "--user", USER, "--minutes", "600"]).await?;
         cluster.until_all_are_voters().await?;
-        Ok(cluster)
+        Ok(Self { cluster, members, token, records: Records::default() })
     }
 
     async fn seed(&mut self, count: usize) -> Result<()> {
@@ -86,23 +84,22 @@ impl System for Plenary {
     async fn cold_start(&mut self) -> Result<(usize, Duration)> {
         let leader = self.leader().await?;
         let index = (leader + 1) % self.members.len();
-        let folder = self.members[index].folder.clone();
-        kill(&mut self.members[index].child).await?;
+        self.cluster.kill(index + 1);
         let from = now();
-        let member = Running::start(folder, &[]).await?;
-        until_serving(member.http, "/readyz", "ready").await?;
+        self.cluster.launch(index + 1, &[])?;
+        until_serving(self.members[index].http, "/readyz", "ready").await?;
         let took = from.elapsed();
-        self.members[index] = member;
-        self.until_all_are_voters().await?;
+        self.members[index] = Connection::open(self.cluster.node(index + 1)).await?;
+        self.cluster.until_all_are_voters().await?;
         Ok((index, took))
     }
 
     fn pids(&self) -> Vec<u32> {
-        self.members.iter().filter_map(|member| member.child.id()).collect()
+        self.cluster.nodes().iter().filter_map(|node| node.pid().ok()).collect()
     }
 
     fn folders(&self) -> Vec<PathBuf> {
-        self.members.iter().map(Running::data).collect()
+        self.cluster.nodes().iter().map(Node::data_dir).collect()
     }
 
     fn is_snapshot(path: &Path) -> bool {
@@ -145,125 +142,42 @@ impl Plenary {
             let upto = |clients: u32, limit: u64| limit * u64::from(clients) / u64::from(all);
             shape.limit = shape.limit.map(|limit| upto(before + share, limit) - upto(before, limit));
             before += share;
-            let instruction = Instruction::Load { work: job.work, clients: usize::try_from(share)?, shape };
+            let instruction = Instruction { work: job.work, clients: usize::try_from(share)?, shape };
             member.send(&instruction).await?;
             busy.push(member);
         }
         let mut outcome = Outcome::default();
         for member in busy {
-            match member.report().await? {
-                Report::Load(part) => outcome.merge(part),
-                Report::Failed(reason) => bail!("a member: {reason}"),
-                report @ Report::Status { .. } => bail!("unexpected response to a load: {report:?}"),
-            }
+            outcome.merge(member.report().await?.map_err(|reason| anyhow!("a member: {reason}"))?);
         }
         Ok(outcome)
     }
 
-    async fn leader(&mut self) -> Result<usize> {
-        let ids: Vec<u64> = self.members.iter().map(|member| member.id).collect();
-        let deadline = now() + VOTERS_TIME;
-        while now() < deadline {
-            let (leader, _) = self.members[0].status().await?;
-            if let Some(index) = ids.iter().position(|id| Some(*id) == leader) {
-                return Ok(index);
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        bail!("there is no leader")
-    }
-
-    async fn until_all_are_voters(&mut self) -> Result<()> {
-        let count = self.members.len();
-        let deadline = now() + VOTERS_TIME;
-        loop {
-            let mut voters = Vec::new();
-            for member in &mut self.members {
-                voters.push(member.status().await?.1);
-            }
-            if voters.iter().all(|seen| *seen == count) {
-                return Ok(());
-            }
-            ensure!(now() < deadline, "not all {count} nodes are voters: {voters:?}");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
+    /// The index of the leader.
+    async fn leader(&self) -> Result<usize> {
+        Ok(self.cluster.leader_seen_by(1).await? - 1)
     }
 }
 
-/// The process of a member.
-struct Running {
-    folder: PathBuf,
-    child: Child,
-    instructions: ChildStdin,
-    reports: Lines<BufReader<ChildStdout>>,
+/// The connection to a member.
+struct Connection {
+    lines: Lines<BufReader<UnixStream>>,
     http: SocketAddr,
-    control: SocketAddr,
-    id: u64,
 }
 
-impl Running {
-    /// Starts a member in `folder`, with its existing data if there is any, and waits for its `ready` line.
-    async fn start(folder: PathBuf, arguments: &[&str]) -> Result<Self> {
-        let config = folder.join("node.toml");
-        if !config.exists() {
-            std::fs::create_dir_all(&folder)?;
-            let any = "listen = \"127.0.0.1:0\"\n";
-            let text = format!(
-                "data_dir = {:?}\n[http]\n{any}[control]\n{any}[media_link]\n{any}[media]\n{any}workers = 1\n\
-                 soft_limit = 0\nhard_limit = 0\n\
-                 [limits]\nrequests = 0\nmeetings = 0\n[log]\nfilter = \"warn\"\nformat = \"text\"\n",
-                folder.join("data")
-            );
-            std::fs::write(&config, text)?;
-        }
-        let mut command = Command::new(std::env::current_exe()?);
-        command.arg("member").arg("--config").arg(config).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = spawn(&mut command, &folder)?;
-        let instructions = child.stdin.take().context("stdin is piped")?;
-        let mut reports = BufReader::new(child.stdout.take().context("stdout is piped")?).lines();
-        let log = folder.join("log");
-        let ready = reports.next_line().await?.with_context(|| format!("a member ended; see {}", log.display()))?;
-        let field = |name: &str| {
-            let mut words = ready.split_whitespace();
-            words
-                .find_map(|word| word.strip_prefix(name)?.strip_prefix('='))
-                .with_context(|| format!("no {name} in: {ready}"))
-        };
-        let (http, control, id) = (field("http")?.parse()?, field("control")?.parse()?, field("node")?.parse()?);
-        Ok(Self { folder, child, instructions, reports, http, control, id })
-    }
-
-    fn data(&self) -> PathBuf {
-        self.folder.join("data")
+impl Connection {
+    async fn open(node: &Node) -> Result<Self> {
+        let socket = UnixStream::connect(node.folder().join(SOCKET)).await.context(SOCKET)?;
+        Ok(Self { lines: BufReader::new(socket).lines(), http: node.ports().http })
     }
 
     async fn send(&mut self, instruction: &Instruction) -> Result<()> {
         let line = serde_json::to_string(instruction)? + "\n";
-        self.instructions.write_all(line.as_bytes()).await.context("a member has ended")
+        self.lines.get_mut().write_all(line.as_bytes()).await.context("a member has ended")
     }
 
     async fn report(&mut self) -> Result<Report> {
-        let line = self.reports.next_line().await?.context("a member has ended")?;
+        let line = self.lines.next_line().await?.context("a member has ended")?;
         serde_json::from_str(&line).with_context(|| format!("invalid report: {line}"))
     }
-
-    /// The leader as this member knows it, and the number of voters.
-    async fn status(&mut self) -> Result<(Option<u64>, usize)> {
-        self.send(&Instruction::Status).await?;
-        match self.report().await? {
-            Report::Status { raft, .. } => Ok((raft.leader.map(|leader| leader.number()), raft.voters.len())),
-            report @ (Report::Load(_) | Report::Failed(_)) => {
-                bail!("unexpected response to a status request: {report:?}")
-            }
-        }
-    }
-}
-
-/// Runs this binary as `plenary` with these arguments, and returns its output.
-async fn command(arguments: &[&str], data: &Path) -> Result<String> {
-    let mut command = Command::new(std::env::current_exe()?);
-    command.arg("plenary").args(arguments).arg("--data-dir").arg(data).stdin(Stdio::null());
-    let output = command.output().await?;
-    ensure!(output.status.success(), "plenary {arguments:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
-    Ok(String::from_utf8(output.stdout)?.trim().to_owned())
 }

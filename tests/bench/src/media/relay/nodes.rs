@@ -18,19 +18,13 @@ use crate::host::cpu_nanos;
 /// Three nodes are needed: a two-node cluster has only one voter, so writes would not wait for replication.
 const NODES: usize = 3;
 
-/// The nodes and their temporary folder.
-struct Nodes {
-    nodes: Plenary,
-    _folder: tempfile::TempDir,
-}
-
-impl ServerProcesses for Nodes {
+impl ServerProcesses for Plenary {
     fn pids(&self) -> Vec<u32> {
-        self.nodes.pids()
+        System::pids(self)
     }
 
     fn cpu_nanos(&self) -> Result<u64> {
-        self.pids().into_iter().map(cpu_nanos).sum()
+        System::pids(self).into_iter().map(cpu_nanos).sum()
     }
 
     async fn stop(self) -> Result<()> {
@@ -41,8 +35,7 @@ impl ServerProcesses for Nodes {
 /// Measures rooms whose subscribers are on the publisher's node or on the other node, depending on `place`.
 pub(super) async fn measure(place: Placement, rooms: u16, seconds: u32, folder: &Path) -> Result<Cell> {
     std::fs::create_dir_all(folder)?;
-    let folder = tempfile::tempdir_in(folder)?;
-    let nodes = on_servers_cpu(Plenary::start(folder.path(), NODES)).await?;
+    let nodes = on_servers_cpu(Plenary::start(folder, NODES)).await?;
     let (mut urls, token) = (nodes.urls(), nodes.token().to_owned());
     // Rooms start on the nodes in turn; the second participant of a room uses the next node.
     urls.truncate(if place == Placement::Together { 1 } else { 2 });
@@ -68,7 +61,7 @@ pub(super) async fn measure(place: Placement, rooms: u16, seconds: u32, folder: 
         warm: false,
         deadline: TIMEOUT,
     };
-    let mut loaded_server = LoadedServer::begin(Nodes { nodes, _folder: folder }, &plan, SETTLE).await?;
+    let mut loaded_server = LoadedServer::begin(nodes, &plan, SETTLE).await?;
     let ((), window) = loaded_server.watch(tokio::time::sleep(Duration::from_secs(seconds.into()))).await?;
     let Summary { delay_ms, .. } = loaded_server.end().await?;
     let Window { packets, bytes, lost, cpu_ns, .. } = window;

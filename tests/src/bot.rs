@@ -9,15 +9,16 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use futures_util::future::try_join_all;
-use hyper::Method;
 use plenary_participant::{Options, Ticket};
-use plenary_tests::{Cluster, DEADLINE, Meeting, Signalling};
+use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
+
+use crate::{Cluster, DEADLINE, Meeting, Signalling};
 
 /// How many people join at the same time.
 const CONCURRENT_JOINS: usize = 50;
@@ -29,13 +30,13 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Called with the type and text of each notification, and of each successful join reply.
-pub(crate) type Listener = Arc<dyn Fn(&str, &str) + Send + Sync>;
+pub type Listener = Arc<dyn Fn(&str, &str) + Send + Sync>;
 
 /// A participant without media. Dropping it ends the connection.
-pub(crate) struct Bot {
+pub struct Bot {
     /// The participant id.
-    pub(crate) id: String,
-    pub(crate) name: String,
+    pub id: String,
+    pub name: String,
     requests: mpsc::Sender<PendingRequest>,
     place: watch::Receiver<ConnectionState>,
     _connection: JoinSet<()>,
@@ -64,7 +65,7 @@ struct PendingRequest {
 
 impl Bot {
     /// Requests a room token, and connects in the background.
-    pub(crate) async fn start(options: &Options, listener: Listener) -> Result<Self> {
+    pub async fn start(options: &Options, listener: Listener) -> Result<Self> {
         let name = options.name.clone();
         let Ticket { token, participant } = Ticket::request(options).await.with_context(|| name.clone())?;
         let (requests, asked) = mpsc::channel(16);
@@ -86,14 +87,14 @@ impl Bot {
     }
 
     /// Joins a meeting through the node in `options`.
-    pub(crate) async fn join(options: &Options, listener: Listener) -> Result<Self> {
+    pub async fn join(options: &Options, listener: Listener) -> Result<Self> {
         let bot = Self::start(options, listener).await?;
         bot.until_joined().await?;
         Ok(bot)
     }
 
     /// Waits until the bot is in the meeting, and returns the id of its node.
-    pub(crate) async fn until_joined(&self) -> Result<u64> {
+    pub async fn until_joined(&self) -> Result<u64> {
         match self.until(|place| matches!(place, ConnectionState::Joined(_))).await? {
             ConnectionState::Joined(node) => Ok(node),
             ConnectionState::Moving | ConnectionState::Waiting | ConnectionState::Out(_) => {
@@ -103,7 +104,7 @@ impl Bot {
     }
 
     /// Waits until the bot is in the waiting room.
-    pub(crate) async fn until_waiting(&self) -> Result<()> {
+    pub async fn until_waiting(&self) -> Result<()> {
         self.until(|place| *place == ConnectionState::Waiting).await.map(drop)
     }
 
@@ -119,7 +120,7 @@ impl Bot {
     }
 
     /// Sends a request and waits for the reply, even if the bot moves to another node in the meantime.
-    pub(crate) async fn ask(&self, request: Value) -> Result<Value> {
+    pub async fn ask(&self, request: Value) -> Result<Value> {
         let (reply, replied) = oneshot::channel();
         let is_sent = self.requests.send(PendingRequest { request, reply, id: None }).await.is_ok();
         let reply = if is_sent { replied.await.ok() } else { None };
@@ -128,7 +129,7 @@ impl Bot {
 
     /// Sends a write to the REST API, and returns the `data` of the response. The request is retried while the cluster
     /// can't commit it, and takes effect only once.
-    pub(crate) async fn change(&self, method: &str, path: &str, body: Value) -> Result<Value> {
+    pub async fn change(&self, method: &str, path: &str, body: Value) -> Result<Value> {
         let key = Uuid::now_v7().to_string();
         let request = json!({"type": "rest", "method": method, "path": path, "body": body, "idempotency_key": key});
         loop {
@@ -150,7 +151,7 @@ impl fmt::Display for Bot {
 
 /// Joins `count` bots to a meeting, spread round-robin over the nodes. `kind` is their name prefix. `listener` is
 /// called with each bot's node number, starting at 1.
-pub(crate) async fn crowd(
+pub async fn crowd(
     cluster: &Cluster,
     meeting: &Meeting,
     kind: &str,
@@ -173,28 +174,28 @@ pub(crate) async fn crowd(
 }
 
 /// Starts a meeting with enough capacity for all bots.
-pub(crate) async fn large_meeting(cluster: &Cluster) -> Result<Meeting> {
+pub async fn large_meeting(cluster: &Cluster) -> Result<Meeting> {
     let meeting = cluster.create_live_meeting().await?;
     change_meeting(cluster, &meeting, json!({"max_participants": 5000})).await?;
     Ok(meeting)
 }
 
 /// Changes the settings of a meeting as its host.
-pub(crate) async fn change_meeting(cluster: &Cluster, meeting: &Meeting, settings: Value) -> Result<()> {
+pub async fn change_meeting(cluster: &Cluster, meeting: &Meeting, settings: Value) -> Result<()> {
     let path = format!("/api/meeting/{}", meeting.id);
     let changed = cluster.host(1)?.send(Method::PATCH, &path, Some(settings.to_string())).await?;
     changed.success().with_context(|| settings.to_string()).map(drop)
 }
 
 /// Joins a meeting as its host, through the first node.
-pub(crate) async fn join_as_host(cluster: &Cluster, meeting: &Meeting) -> Result<Bot> {
+pub async fn join_as_host(cluster: &Cluster, meeting: &Meeting) -> Result<Bot> {
     let token = Some(cluster.user_token("host").await?);
     Bot::join(&Options { user_token: token, ..cluster.participant_options(1, meeting, "Host") }, ignore_notifications())
         .await
 }
 
 /// A listener that ignores all notifications, for bots that only send.
-pub(crate) fn ignore_notifications() -> Listener {
+pub fn ignore_notifications() -> Listener {
     Arc::new(|_: &str, _: &str| ())
 }
 

@@ -8,29 +8,25 @@
 
 mod check;
 
-use std::fmt;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use clap::Args;
 use futures_util::future::try_join_all;
+use plenary_tests::bot::{Bot, change_meeting, crowd, ignore_notifications, join_as_host, large_meeting};
 use plenary_tests::history::Consistency;
 use plenary_tests::{Cluster, Meeting, until_within};
-use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio::try_join;
 
 use self::check::{Answers, Lists, differences, disagreements, misplaced_messages};
-use crate::bot::{Bot, change_meeting, crowd, ignore_notifications, join_as_host, large_meeting};
-use crate::clock::{now, seconds};
-use crate::failover::{Spread, millis};
-use crate::journal::Journal;
-use crate::report::{print_progress, say};
 
 const NODES: usize = 3;
+const VOTERS: usize = 60;
+
+/// How often the host's node is killed. The first one is the node that created the cluster, and so normally the leader.
+const ROUNDS: u16 = 3;
 
 /// The options of each poll.
 const OPTIONS: [&str; 3] = ["Red", "Green", "Blue"];
@@ -48,25 +44,8 @@ const RAISERS: usize = 10;
 
 const WAITING: usize = 10;
 
-/// The timeout for all replies, and for the cluster to become complete again.
+/// The timeout for all replies, and for everybody to reconnect.
 const TIMEOUT: Duration = Duration::from_secs(60);
-
-/// The maximum number of faults printed per round.
-const SHOWN_FAULTS: usize = 20;
-
-/// Kills the host's node during a poll, again and again, and checks that every vote counts once.
-#[derive(Debug, Args)]
-pub(crate) struct Votes {
-    /// The folder for raw results.
-    #[arg(long, default_value = ".run/bench")]
-    folder: PathBuf,
-    /// How many times the node is killed.
-    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u16).range(1..=1000))]
-    rounds: u16,
-    /// The number of people who vote.
-    #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u16).range(60..=2000))]
-    voters: u16,
-}
 
 /// The people in the meeting and in its waiting room.
 struct People {
@@ -75,117 +54,55 @@ struct People {
     waiting: Vec<Bot>,
 }
 
-/// The result of a round.
-#[derive(Debug, Serialize)]
-struct Round {
-    number: u16,
-    /// The node that was killed.
-    victim: usize,
-    was_leader: bool,
-    /// The time from the kill until everything was answered.
-    answered_ms: f64,
-    /// The time from the start of the round until all nodes were voters again.
-    took_ms: f64,
-    messages: usize,
-    faults: Vec<String>,
+#[tokio::test(flavor = "multi_thread")]
+async fn every_action_counts_once_when_the_node_of_the_host_is_killed() -> Result<()> {
+    let mut cluster = Cluster::start(NODES).await?;
+    let meeting = large_meeting(&cluster).await?;
+    let people = gather(&cluster, &meeting).await?;
+    for number in 1..=ROUNDS {
+        play(&mut cluster, &meeting, &people, number).await.with_context(|| format!("round {number}"))?;
+    }
+    people.host.change("POST", "waiting-room/admit-all", Value::Null).await?;
+    try_join_all(people.waiting.iter().map(Bot::until_joined)).await.context("after a host admitted them")?;
+    Ok(())
 }
 
-impl Votes {
-    pub(crate) async fn run(&self) -> Result<()> {
-        plenary::prepare_process();
-        let mut journal = Journal::new(&self.folder, &format!("votes-{}-{}.jsonl", seconds(), std::process::id()))?;
-        let mut cluster = Cluster::start(NODES).await?;
-        until_complete(&cluster).await?;
-        let meeting = large_meeting(&cluster).await?;
-        let people = self.gather(&cluster, &meeting).await?;
-        print_progress(format!(
-            "{} people on {NODES} nodes, and {WAITING} in the waiting room",
-            people.voters.len() + 1
-        ));
-        let mut rounds = Vec::new();
-        for number in 1..=self.rounds {
-            let round = play(&mut cluster, &meeting, &people, number);
-            let round = round.await.with_context(|| format!("round {number}"))?;
-            say(&round);
-            journal.write(&round)?;
-            rounds.push(round);
-        }
-        people.host.change("POST", "waiting-room/admit-all", Value::Null).await?;
-        try_join_all(people.waiting.iter().map(Bot::until_joined)).await.context("after a host admitted them")?;
-        say(self.summary(&rounds));
-        print_progress(format!("raw results: {}", journal.path().display()));
-        let wrong = rounds.iter().filter(|round| !round.faults.is_empty()).count();
-        ensure!(wrong == 0, "{wrong} of {} rounds were wrong", rounds.len());
-        Ok(())
+async fn gather(cluster: &Cluster, meeting: &Meeting) -> Result<People> {
+    let host = join_as_host(cluster, meeting).await?;
+    let voters = crowd(cluster, meeting, "Voter", VOTERS, |_| ignore_notifications()).await?;
+    // Enable the waiting room only now, so that the voters do not need to be admitted.
+    change_meeting(cluster, meeting, json!({"waiting_room_enabled": true})).await?;
+    let mut waiting = Vec::new();
+    for index in 0..WAITING {
+        let options = cluster.participant_options(1 + index % NODES, meeting, &format!("Newcomer {index}"));
+        let newcomer = Bot::start(&options, ignore_notifications()).await?;
+        newcomer.until_waiting().await?;
+        waiting.push(newcomer);
     }
-
-    async fn gather(&self, cluster: &Cluster, meeting: &Meeting) -> Result<People> {
-        let host = join_as_host(cluster, meeting).await?;
-        let voters = crowd(cluster, meeting, "Voter", self.voters.into(), |_| ignore_notifications()).await?;
-        // Enable the waiting room only now, so that the voters do not need to be admitted.
-        change_meeting(cluster, meeting, json!({"waiting_room_enabled": true})).await?;
-        let mut waiting = Vec::new();
-        for index in 0..WAITING {
-            let options = cluster.participant_options(1 + index % NODES, meeting, &format!("Newcomer {index}"));
-            let newcomer = Bot::start(&options, ignore_notifications()).await?;
-            newcomer.until_waiting().await?;
-            waiting.push(newcomer);
-        }
-        Ok(People { host, voters, waiting })
-    }
-
-    fn summary(&self, rounds: &[Round]) -> String {
-        let times = |time: fn(&Round) -> f64| Spread::of(&rounds.iter().map(time).collect::<Vec<_>>());
-        let (answered, took) = (times(|round| round.answered_ms), times(|round| round.took_ms));
-        let messages: usize = rounds.iter().map(|round| round.messages).sum();
-        let (count, wrong) = (rounds.len(), rounds.iter().filter(|round| !round.faults.is_empty()).count());
-        let votes = count * usize::from(self.voters);
-        format!(
-            "\n{count} rounds, {wrong} of them wrong; {votes} votes and {messages} messages\n\
-             p50 / p95 / maximum in ms: everything answered {answered} after the kill; a whole round {took}"
-        )
-    }
+    Ok(People { host, voters, waiting })
 }
 
 /// Runs a round: kills the host's node, restarts it, and compares the state of all nodes.
-async fn play(cluster: &mut Cluster, meeting: &Meeting, people: &People, number: u16) -> Result<Round> {
-    let began = now();
+async fn play(cluster: &mut Cluster, meeting: &Meeting, people: &People, number: u16) -> Result<()> {
     let node = people.host.until_joined().await?;
     let victim = cluster.nodes().iter().position(|one| one.ports().node == node);
     let victim = victim.context("the host is on no node of the cluster")? + 1;
-    let was_leader = cluster.leader_seen_by(victim).await? == victim;
     let scene = Scene::begin(people, number).await?;
     let kill = async {
         scene.until_votes(people.voters.len() / 4).await;
         cluster.kill(victim);
         scene.killed.send_replace(true);
-        anyhow::Ok(now())
+        anyhow::Ok(())
     };
     let acting = async { try_join!(kill, scene.vote(), scene.write(), scene.ask(), scene.raise_hands()) };
-    let (killed_at, (), written, (), ()) = timeout(TIMEOUT, acting).await.context("somebody got no answer")??;
-    let answered_ms = millis(killed_at.elapsed());
+    let ((), (), written, (), ()) = timeout(TIMEOUT, acting).await.context("somebody got no answer")??;
     cluster.restart(victim).await?;
-    until_complete(cluster).await?;
-    let took_ms = millis(began.elapsed());
+    cluster.until_all_are_voters().await?;
     let faults = scene.check(cluster, meeting, &written).await?;
+    ensure!(faults.is_empty(), "after node {victim} was killed:\n{}", faults.join("\n"));
     people.host.change("PATCH", &format!("polls/{}", scene.poll), json!({"status": "closed"})).await?;
     people.host.change("DELETE", "hands", Value::Null).await?;
-    let messages = written.iter().map(Vec::len).sum();
-    Ok(Round { number, victim, was_leader, answered_ms, took_ms, messages, faults })
-}
-
-/// Waits until every node reports that all nodes are voters.
-async fn until_complete(cluster: &Cluster) -> Result<()> {
-    until_within(TIMEOUT, "all nodes are voters", async || {
-        for node in cluster.nodes() {
-            let status = node.status().await?;
-            if status["raft"]["voters"].as_array().map_or(0, Vec::len) < cluster.nodes().len() {
-                return Ok(None);
-            }
-        }
-        Ok(Some(()))
-    })
-    .await
+    Ok(())
 }
 
 /// The actions of a round.
@@ -367,20 +284,4 @@ async fn read(cluster: &Cluster, meeting: &Meeting, number: usize, what: &str) -
 
 fn names<'b>(bots: impl Iterator<Item = &'b Bot>) -> Vec<String> {
     bots.map(|bot| bot.name.clone()).collect()
-}
-
-impl fmt::Display for Round {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { number, victim, was_leader, answered_ms, took_ms, faults, .. } = self;
-        let leader = if *was_leader { ", the leader," } else { "" };
-        write!(f, "round {number}: node {victim}{leader} was killed; everything answered after {answered_ms:.0} ms, ")?;
-        write!(f, "the node back after {took_ms:.0} ms; ")?;
-        match faults.len() {
-            0 => write!(f, "all right"),
-            count => {
-                write!(f, "{count} faults")?;
-                faults.iter().take(SHOWN_FAULTS).try_for_each(|fault| write!(f, "\n  {fault}"))
-            }
-        }
-    }
 }

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use hyper::Method;
 use plenary_tests::{Cluster, Rest, Signalling};
 use rand::distr::{Alphanumeric, SampleString};
+use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -72,10 +72,13 @@ impl Writers {
         Ok(Self { shared, tasks })
     }
 
-    /// Stops writing. Returns the counts of the responses, by `kind | response`.
-    pub(super) async fn stop(mut self) -> BTreeMap<String, u64> {
+    /// The counts of the responses so far, by `kind | response`.
+    pub(super) fn responses(&self) -> BTreeMap<String, u64> {
+        lock(&self.shared.responses).clone()
+    }
+
+    pub(super) async fn stop(mut self) {
         self.tasks.shutdown().await;
-        std::mem::take(&mut lock(&self.shared.responses))
     }
 }
 

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use plenary_participant::Options;
 use plenary_protocol::Drawing;
+use plenary_tests::bot::Bot;
+use plenary_tests::now;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Map, Value, json};
@@ -16,8 +18,6 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::board::Board;
-use crate::bot::Bot;
-use crate::clock::now;
 
 /// The interval between updates to a line that is being drawn.
 const STEP: Duration = Duration::from_millis(60);

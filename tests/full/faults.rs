@@ -1,0 +1,7 @@
+//! Many clients use real nodes that are killed, cut off, flooded or overloaded.
+
+mod churn;
+mod overload;
+mod quotas;
+mod votes;
+mod whiteboards;
