@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use plenary_protocol::RequestFrame;
+use socket2::SockRef;
 use tokio::net::UdpSocket;
 use tokio::time::sleep_until;
 
@@ -16,6 +17,10 @@ use crate::socket::MediaSocket;
 
 /// The size of the receive buffer. Longer datagrams are truncated.
 pub(crate) const DATAGRAM: usize = 2_048;
+
+/// The socket's receive buffer in bytes, if `net.core.rmem_max` allows it. The default overflows as soon as the process
+/// waits a moment for a CPU, and the node then sees packet loss that no network caused.
+const SOCKET_BUFFER: usize = 2 << 20;
 
 /// The silence timeout. A working node always sends something within this time to a session with media.
 pub(crate) const SILENCE: Duration = Duration::from_millis(500);
@@ -168,7 +173,10 @@ pub(crate) async fn media_socket(url: &str, local: Option<IpAddr>) -> io::Result
             probe.local_addr()?.ip()
         }
     };
-    UdpSocket::bind((local, 0)).await
+    let socket = UdpSocket::bind((local, 0)).await?;
+    // Some systems refuse a size above their limit. The default size still works.
+    let _ = SockRef::from(&socket).set_recv_buffer_size(SOCKET_BUFFER);
+    Ok(socket)
 }
 
 /// Host and port of a URL.

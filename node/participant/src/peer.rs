@@ -187,6 +187,11 @@ impl Peer {
         Self::starting(now, now, options)
     }
 
+    /// Seeds the SSRCs, mids and ICE credentials that str0m chooses on this thread, so that a simulation can be replayed.
+    pub fn seed_identifiers(seed: u64) {
+        fastrand::seed(seed);
+    }
+
     /// Like [`Self::new`]; the times in the report count from `start`.
     fn starting(start: Instant, now: Instant, options: PeerOptions) -> Result<Self, PeerError> {
         let mut peer = Self::silent(start, now, options)?;
