@@ -18,10 +18,15 @@ use plenary_tests::{say, setting};
 
 use crate::decoders::format::Format;
 
+/// Chooses the size of a test: `full` with `FULL_TESTS=yes`, otherwise `quick`.
+pub(crate) fn test_size<T>(quick: T, full: T) -> T {
+    if std::env::var_os("FULL_TESTS").is_some_and(|value| value == "yes") { full } else { quick }
+}
+
 /// Runs random sequences and decodes what the slot sent.
 fn check_codec(format: &Format) -> Result<()> {
     let encodings = video::encode_test_video(format)?;
-    let (seed, sequences) = (setting("DECODERS_SEED", 0), setting("DECODERS_SEQUENCES", 50));
+    let (seed, sequences) = (setting("DECODERS_SEED", 0), setting("DECODERS_SEQUENCES", test_size(5, 50)));
     let (mut frame_ids, mut frames, mut switches) = (Vec::new(), Vec::new(), 0);
     for seed in seed..seed + sequences {
         let result = sequence::run(format, &encodings, seed.into()).with_context(|| format!("seed {seed}"))?;

@@ -7,6 +7,7 @@ mod budget;
 mod packet_loss;
 mod simulation;
 mod simulcast;
+mod slots;
 mod taps;
 mod temporal;
 
@@ -15,7 +16,13 @@ use std::time::Duration;
 use plenary_participant::{Command, Layers, Report, SlotKind, Video};
 use plenary_protocol::{Interest, SourceName, VideoInterest, WantedTrack};
 
+use crate::decoders::test_size;
 use crate::sfu::simulation::{SECOND, Simulation, participant, seed_of};
+
+/// The variants of a long scenario. The quick run has only the first.
+fn variants<T, const N: usize>(all: [T; N]) -> impl Iterator<Item = T> {
+    all.into_iter().take(test_size(1, N))
+}
 
 /// Subscribes only to this peer's camera.
 fn camera_of(peer: usize) -> Interest {
@@ -29,11 +36,11 @@ fn assert_no_faults(report: &Report) {
     for slot in report.slots.iter().filter(|slot| slot.stats.packets > 0) {
         let stats = &slot.stats;
         let faults = (stats.hash_mismatches, stats.foreign_packets, stats.timestamp_faults, stats.missing_packets);
-        assert_eq!(faults, (0, 0, 0, 0), "{slot:#?}");
-        assert_eq!(stats.switches_without_keyframe, 0, "{slot:#?}");
-        assert_eq!(slot.mislabelled(seed_of), [], "{slot:#?}");
+        assert_eq!(faults, (0, 0, 0, 0), "slot {}", slot.mid);
+        assert_eq!(stats.switches_without_keyframe, 0, "slot {}", slot.mid);
+        assert_eq!(slot.mislabelled(seed_of), [], "slot {}", slot.mid);
         let drift = slot.sender_report_drift().unwrap_or_default();
-        assert!(drift < Duration::from_millis(2), "{drift:?} {:#?}", slot.sender_reports);
+        assert!(drift < Duration::from_millis(2), "slot {}: sender reports deviate by {drift:?}", slot.mid);
     }
 }
 

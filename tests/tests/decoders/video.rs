@@ -1,5 +1,8 @@
 //! The test video: encoded by ffmpeg, with a hash of each decoded frame.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::path::Path;
+
 use anyhow::{Context, Result, ensure};
 use plenary_codec::packet::Codec;
 use plenary_tests::Ivf;
@@ -43,8 +46,8 @@ pub(crate) fn encode_test_video(format: &Format) -> Result<Vec<Encoding>> {
     Ok(encoded.into_iter().zip(shown).map(|(frames, hashes)| Encoding { frames, hashes: hashes.to_vec() }).collect())
 }
 
+/// Encoding takes longer than the tests themselves, so its result is kept in Cargo's target folder.
 fn encode(format: &Format) -> Result<Vec<Vec<Vec<u8>>>> {
-    let folder = TempDir::new()?;
     let mut ffmpeg = ffmpeg();
     let encodings =
         || SOURCES.iter().flat_map(|filter| LAYERS.iter().map(move |(size, keyframes)| (filter, size, keyframes)));
@@ -52,7 +55,7 @@ fn encode(format: &Format) -> Result<Vec<Vec<Vec<u8>>>> {
         let picture = format!("testsrc2=size={size}:rate={FRAME_RATE},{filter},format=yuv420p");
         ffmpeg.args(["-f", "lavfi", "-i", &picture]);
     }
-    let files: Vec<_> = (0..encodings().count()).map(|number| folder.path().join(number.to_string())).collect();
+    let files: Vec<_> = (0..encodings().count()).map(|number| number.to_string()).collect();
     for (number, (file, (_, _, keyframes))) in files.iter().zip(encodings()).enumerate() {
         let layers = if format.temporal_layers { TEMPORAL_LAYERS } else { "" };
         let encoder = format!(
@@ -61,8 +64,17 @@ fn encode(format: &Format) -> Result<Vec<Vec<Vec<u8>>>> {
         );
         ffmpeg.args(encoder.split_whitespace()).arg(file);
     }
-    run(&mut ffmpeg)?;
-    files.iter().map(|file| (format.frames)(&std::fs::read(file)?)).collect()
+    let key = BuildHasherDefault::<DefaultHasher>::new().hash_one(ffmpeg.get_args().collect::<Vec<_>>());
+    let cache = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let folder = cache.join(format!("video-{key:x}"));
+    if !folder.exists() {
+        std::fs::create_dir_all(cache)?;
+        let unfinished = TempDir::new_in(cache)?;
+        run(ffmpeg.current_dir(&unfinished))?;
+        // Another test may have finished the same video first.
+        std::fs::rename(&unfinished, &folder).or_else(|error| if folder.exists() { Ok(()) } else { Err(error) })?;
+    }
+    files.iter().map(|file| (format.frames)(&std::fs::read(folder.join(file))?)).collect()
 }
 
 /// The hash of each frame when ffmpeg decodes them in this order; `None` for frames that it does not output.

@@ -4,7 +4,6 @@
 //! Sender reports relate both to the publisher's clock.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::Result;
@@ -20,14 +19,7 @@ use rand::{RngExt, SeedableRng};
 
 use crate::decoders::format::{Format, FrameNumber};
 use crate::decoders::video::{Encoding, FRAME_RATE};
-use crate::recorders::HOUR;
-
-/// When the camera and the microphone are muted, in seconds.
-pub(crate) const MUTED_CAMERA: Range<u32> = 1_200..1_440;
-pub(crate) const MUTED_MICROPHONE: Range<u32> = 1_300..1_500;
-
-/// When many packets are lost, in seconds.
-pub(crate) const BAD_NETWORK: Range<u32> = 2_400..2_404;
+use crate::recorders::Schedule;
 
 /// How many frames are sent in one layer: a multiple of all keyframe intervals.
 const LAYER_FRAMES: u32 = 80 * FRAME_RATE;
@@ -55,6 +47,7 @@ pub(crate) fn captured_at(frame: &Frame) -> Option<u64> {
 pub(crate) struct Publisher<'a> {
     format: &'a Format,
     encodings: &'a [Encoding],
+    schedule: &'a Schedule,
     /// Packets of a tone.
     tone: Vec<Vec<u8>>,
     begin: Instant,
@@ -70,11 +63,12 @@ pub(crate) struct Publisher<'a> {
 }
 
 impl<'a> Publisher<'a> {
-    pub(crate) fn new(format: &'a Format, encodings: &'a [Encoding]) -> Result<Self> {
+    pub(crate) fn new(format: &'a Format, encodings: &'a [Encoding], schedule: &'a Schedule) -> Result<Self> {
         let begin = plenary_tests::now();
         Ok(Self {
             format,
             encodings,
+            schedule,
             tone: plenary_tests::opus_packets(include_bytes!("../../browser/clips/tone.opus").to_vec())?,
             begin,
             clock: CaptureClock::new(begin),
@@ -106,19 +100,20 @@ impl<'a> Publisher<'a> {
         self.encodings.iter().map(frames).collect()
     }
 
-    /// The next packet that arrives, and when; `None` after an hour.
+    /// The next packet that arrives, and when; `None` at the end.
     pub(crate) fn poll_packet(&mut self) -> Result<Option<(Instant, Packet)>> {
+        let end = Duration::from_secs(self.schedule.duration.into());
         loop {
             let next = Duration::from_secs(self.frame.into()) / FRAME_RATE;
             if let Some(first) = self.in_transit.first_entry()
-                && (first.key().0 <= next || next >= HOUR)
+                && (first.key().0 <= next || next >= end)
             {
                 let ((arrival, _), (origin, mut packet)) = first.remove_entry();
                 let now = self.begin + arrival;
                 packet.capture = self.clock.handle_packet(now, origin, packet.rtp_time, packet.codec.clock_rate());
                 return Ok(Some((now, packet)));
             }
-            if next >= HOUR {
+            if next >= end {
                 return Ok(None);
             }
             self.send(next)?;
@@ -131,7 +126,7 @@ impl<'a> Publisher<'a> {
         if self.frame.is_multiple_of(FRAME_RATE) {
             self.report(now);
         }
-        if !MUTED_CAMERA.contains(&second) {
+        if !self.schedule.muted_camera.contains(&second) {
             self.send_frame(now)?;
         }
         self.frame += 1;
@@ -140,7 +135,7 @@ impl<'a> Publisher<'a> {
             if captured > now {
                 break;
             }
-            if !MUTED_MICROPHONE.contains(&second) {
+            if !self.schedule.muted_microphone.contains(&second) {
                 self.send_sound(captured)?;
             }
             self.sound += 1;
@@ -213,7 +208,7 @@ impl<'a> Publisher<'a> {
         let sequence = &mut self.sequences[usize::from(packet.codec.is_audio())];
         *sequence += 1;
         let packet = Packet { sequence: *sequence, ..packet };
-        let is_bad = BAD_NETWORK.contains(&u32::try_from(now.as_secs()).unwrap_or(0));
+        let is_bad = self.schedule.bad_network.contains(&u32::try_from(now.as_secs()).unwrap_or(0));
         if self.random.random_bool(if is_bad { 0.02 } else { 0.000_2 }) {
             return;
         }

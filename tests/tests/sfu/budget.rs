@@ -4,12 +4,13 @@ use plenary_participant::Video;
 
 use crate::sfu::simulation::{SECOND, Simulation};
 use crate::sfu::simulcast::{VIDEO, cameras, layers};
+use crate::sfu::variants;
 
 const CAMERA: Video = Video { bitrate: 2_500_000, heeds_limits: true, ..VIDEO };
 
 #[test]
 fn a_camera_uses_the_bandwidth_to_its_subscriber() {
-    for (nodes, peer_nodes) in [(1, [0, 0]), (2, [0, 1])] {
+    for (nodes, peer_nodes) in variants([(2, [0, 1]), (1, [0, 0])]) {
         let mut simulation = Simulation::with_video(CAMERA, nodes, &peer_nodes, cameras(&[(1, 1_280)]));
         simulation.run(3 * SECOND);
         for (capacity, layer) in [(3_000_000_u32, 2), (800_000, 1), (1_200_000, 2)] {

@@ -2,10 +2,11 @@
 
 use crate::sfu::simulation::{SECOND, Simulation};
 use crate::sfu::simulcast::{VIDEO, cameras, layers};
+use crate::sfu::variants;
 
 #[test]
 fn constant_packet_loss_does_not_stop_video() {
-    for percent in [5, 15, 25] {
+    for percent in variants([15, 5, 25]) {
         let mut simulation = Simulation::with_video(VIDEO, 1, &[0, 0], cameras(&[(1, 1_280)]));
         simulation.set_packet_loss(0, percent);
         simulation.run(10 * SECOND);
@@ -38,7 +39,7 @@ fn video_resumes_on_a_path_with_constant_loss() {
 
 #[test]
 fn the_bitrate_stays_within_the_rate_of_a_policer() {
-    for (capacity, fits) in [(900_000_u32, 1), (400_000, 0)] {
+    for (capacity, fits) in variants([(900_000_u32, 1), (400_000, 0)]) {
         let mut simulation = Simulation::with_video(VIDEO, 1, &[0, 0], cameras(&[(1, 1_280)]));
         simulation.run(5 * SECOND);
         simulation.limit_with_policer(0, capacity.into());

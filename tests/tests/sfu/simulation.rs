@@ -1,6 +1,9 @@
 //! Simulates participants, nodes and the network between them in one thread with a virtual clock.
+//!
+//! Loss, media and identifiers are seeded. `node/media/tests/scenarios/common.rs` lists what can't be. Here, that is
+//! mainly the delay after a lost DTLS handshake message, and the order of the NACKs in one RTCP packet.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
@@ -41,6 +44,8 @@ pub(crate) struct Simulation {
     now: Instant,
     nodes: Vec<Sfu>,
     peers: Vec<Peer>,
+    /// The peers that had an input since they were last polled. Polling the others would only cost time.
+    unpolled: BTreeSet<usize>,
     /// The packets that the tap received.
     pub(crate) tapped: Vec<TapPacket>,
     /// The node of each peer.
@@ -85,11 +90,17 @@ impl LimitedPath {
 }
 
 fn node_address(node: usize) -> SocketAddr {
-    format!("192.0.2.{}:6000", node + 1).parse().unwrap()
+    ([192, 0, 2, u8::try_from(node + 1).unwrap()], 6_000).into()
 }
 
 fn peer_address(peer: usize) -> SocketAddr {
-    format!("198.51.100.{}:5000", peer + 1).parse().unwrap()
+    ([198, 51, 100, u8::try_from(peer + 1).unwrap()], 5_000).into()
+}
+
+/// The SSRC of an output that is an RTP packet (RFC 7983 §7, RFC 5761 §4).
+fn ssrc_of(output: &Output) -> Option<&[u8]> {
+    let Output::Transmit { contents, .. } = output else { return None };
+    (contents[0] >> 6 == 2 && !(192..=223).contains(&contents[1])).then(|| &contents[8..12])
 }
 
 fn node_id(node: usize) -> NodeId {
@@ -159,6 +170,7 @@ impl Simulation {
     pub(crate) fn with_videos(videos: &[Video], nodes: usize, peer_nodes: &[usize], interest: Interest) -> Self {
         #[expect(clippy::disallowed_methods, reason = "an Instant can't be made otherwise; the test counts from here")]
         let now = Instant::now();
+        Peer::seed_identifiers(1);
         let settings = |node: usize| Settings {
             node: node_id(node),
             worker: 0,
@@ -175,6 +187,7 @@ impl Simulation {
             now,
             nodes,
             peers: Vec::new(),
+            unpolled: (0..peer_nodes.len()).collect(),
             tapped: Vec::new(),
             peer_nodes: peer_nodes.to_vec(),
             interest,
@@ -262,12 +275,17 @@ impl Simulation {
         self.nodes[node].handle_input(self.now, io::Input::Command(command)).unwrap();
     }
 
+    fn input(&mut self, peer: usize, input: Input<'_>) {
+        self.peers[peer].handle_input(self.now, input);
+        self.unpolled.insert(peer);
+    }
+
     fn say(&mut self, peer: usize, frame: ServerFrame) {
-        self.peers[peer].handle_input(self.now, Input::Frame(frame));
+        self.input(peer, Input::Frame(frame));
     }
 
     pub(crate) fn command_peer(&mut self, peer: usize, command: plenary_participant::Command) {
-        self.peers[peer].handle_input(self.now, Input::Command(command));
+        self.input(peer, Input::Command(command));
         self.process_outputs();
     }
 
@@ -343,8 +361,11 @@ impl Simulation {
     fn process_outputs(&mut self) {
         loop {
             let mut idle = true;
-            for peer in 0..self.peers.len() {
-                while let Some(output) = self.peers[peer].poll_output() {
+            while let Some(peer) = self.unpolled.pop_first() {
+                let mut outputs: Vec<Output> = std::iter::from_fn(|| self.peers[peer].poll_output()).collect();
+                // str0m serves its streams in the order of a hash map.
+                outputs.sort_by(|one, other| ssrc_of(one).cmp(&ssrc_of(other)));
+                for output in outputs {
                     idle = false;
                     self.handle_peer_output(peer, output);
                 }
@@ -500,7 +521,7 @@ impl Simulation {
                     self.nodes[node].handle_input(now, input).unwrap();
                 }
                 InTransit::ToPeer { peer, source, contents } => {
-                    self.peers[peer].handle_input(now, Input::Datagram { source, contents: &contents });
+                    self.input(peer, Input::Datagram { source, contents: &contents });
                 }
                 InTransit::Relay { from, to, frame } => {
                     let from = io::Peer::Node(node_id(from));
@@ -512,8 +533,10 @@ impl Simulation {
         for node in &mut self.nodes {
             node.handle_input(now, io::Input::Timeout).unwrap();
         }
-        for peer in &mut self.peers {
-            peer.handle_input(now, Input::Timeout);
+        for peer in 0..self.peers.len() {
+            if self.peers[peer].poll_timeout().is_some_and(|due| due <= now) {
+                self.input(peer, Input::Timeout);
+            }
         }
         self.process_outputs();
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use plenary_participant::{Codec, Report, SlotKind, TemporalLayers, Video};
 
 use crate::sfu::simulation::{SECOND, Simulation};
-use crate::sfu::{assert_no_faults, camera_of};
+use crate::sfu::{assert_no_faults, camera_of, variants};
 
 const VIDEO: Video = Video {
     width: 640,
@@ -28,7 +28,7 @@ fn pictures(report: &Report) -> (u64, u64) {
 
 #[test]
 fn low_bandwidth_reduces_the_frame_rate_without_a_keyframe() {
-    for (codec, peer_nodes) in [(Codec::Vp8, [0, 1]), (Codec::Vp9, [0, 0]), (Codec::Av1, [0, 1])] {
+    for (codec, peer_nodes) in variants([(Codec::Vp8, [0, 1]), (Codec::Vp9, [0, 0]), (Codec::Av1, [0, 1])]) {
         let mut simulation = Simulation::with_video(Video { codec, ..VIDEO }, 2, &peer_nodes, camera_of(1));
         simulation.run(4 * SECOND);
         // The capacity in bit/s, and the frames per second that fit: a quarter, half or all of a 1 Mbit/s video, with
