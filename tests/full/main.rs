@@ -9,6 +9,7 @@ mod joins_and_leaves;
 mod limits;
 mod load;
 mod network;
+mod quality;
 mod recordings;
 mod turn;
 mod webhooks;

@@ -15,7 +15,6 @@ mod memory;
 mod metrics;
 mod mute;
 mod participants;
-mod quality;
 mod recorders;
 mod relay;
 mod sframe;

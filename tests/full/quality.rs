@@ -13,10 +13,13 @@ use serde_json::{Value, json};
 /// The number of a host that does not exist. Its address is added to the clients' host, for one participant's media.
 const LOSSY_HOST: usize = 4;
 
-/// The findings in a participant's history about loss on their own uplink, without the loss that their node caused.
-fn uplink_losses(history: &Value) -> impl Iterator<Item = &Value> {
-    let findings = history["findings"].as_array().into_iter().flatten();
-    findings.filter(|one| one["symptom"] == "uplink_loss" && one["cause"] == "uplink")
+/// The summaries that mention loss on the participant's own connection, by name.
+fn lossy(summaries: &Value) -> Vec<&str> {
+    let has_loss = |one: &&Value| {
+        let own = one["conclusion"].as_str().unwrap_or_default().split("The media of").next().unwrap_or_default();
+        own.contains("link loss")
+    };
+    summaries.as_array().into_iter().flatten().filter(has_loss).filter_map(|one| one["name"].as_str()).collect()
 }
 
 /// Whether the summaries blame Bob's uplink.
@@ -46,34 +49,26 @@ fn a_lossy_uplink_is_named_and_its_history_survives_its_node() -> Result<()> {
             Options { video, ..cluster.participant_options(node, &meeting, name) }
         };
         let bob = join(Options { local_ip: Some(lan.address(LOSSY_HOST).into()), ..options(3, "Bob") }).await?;
-        let others = [join(options(3, "Ada")).await?, join(options(2, "Cyd")).await?];
+        let _others = [join(options(3, "Ada")).await?, join(options(2, "Cyd")).await?];
         lan.cut(&[Cut { from: LOSSY_HOST, to: 3, share: 0.15 }])?;
 
         let (host, path) = (cluster.host(1)?, format!("/api/meeting/{}", meeting.id));
-        let history_of = async |who: &Participant| {
-            anyhow::Ok(host.get(&format!("{path}/participants/{}/quality", who.id())).await?.success()?["data"].take())
-        };
-        // On a busy machine, anyone can have loss for a moment. So each check waits for a sample without it.
-        until("all are measured, and only Bob's uplink is blamed", async || {
-            for (who, is_lossy) in [(&bob, true), (&others[0], false), (&others[1], false)] {
-                let history = history_of(who).await?;
-                let has_loss = uplink_losses(&history).any(|one| one["ongoing"] == true);
-                ensure!(!history["totals"].is_null() && has_loss == is_lossy, "{history:#}");
-            }
-            Ok(blames_bob(&host.get(&format!("{path}/quality")).await?.success()?["data"]).then_some(()))
+        let list = until("all are measured, and Bob's uplink is blamed", async || {
+            let list = host.get(&format!("{path}/quality")).await?.success()?["data"].take();
+            let are_measured = list.as_array().context("a list")?.iter().all(|one| one["rating"] != "unknown");
+            ensure!(are_measured && blames_bob(&list) && !lossy(&list).is_empty(), "{list:#}");
+            Ok(Some(list))
         })
         .await?;
+        ensure!(lossy(&list) == ["Bob"], "{list:#}");
 
         let link = format!("{}/m/{}", cluster.base_url(1), meeting.id);
-        let explained = until("explain blames Bob's uplink", async || {
-            let text = cluster.node(1).command(&["explain", &link]).await?;
-            ensure!(text.contains("poor: Bob") && text.contains("% uplink loss from"), "{text}");
-            let explained = explain_json(&cluster, 2, &meeting.id).await?;
-            ensure!(blames_bob(&explained["meeting"]["quality"]), "{explained:#}");
-            say(&text);
-            Ok(Some(explained))
-        })
-        .await?;
+        let text = cluster.node(1).command(&["explain", &link]).await?;
+        say(&text);
+        ensure!(text.contains("poor: Bob") && text.contains("% uplink loss from"), "{text}");
+        let explained = explain_json(&cluster, 2, &meeting.id).await?;
+        let summaries = &explained["meeting"]["quality"];
+        ensure!(blames_bob(summaries) && lossy(summaries) == ["Bob"], "{explained:#}");
         ensure!(explained["meeting"]["relays"].as_array().is_some_and(|relays| relays.len() == 2), "{explained:#}");
         let unknown = cluster.node(1).command(&["explain", "Algebra"]).await;
         ensure!(unknown.is_err_and(|error| error.to_string().contains("contains no meeting id")));
@@ -81,13 +76,13 @@ fn a_lossy_uplink_is_named_and_its_history_survives_its_node() -> Result<()> {
 
         cluster.kill(3);
         let history = until("Bob's node is known to be down", async || {
-            let history = history_of(&bob).await?;
-            let is_known =
-                history["moves"].as_array().context("a list")?.iter().any(|one| one["reason"] == "node_down");
-            Ok(is_known.then_some(history))
+            let history =
+                host.get(&format!("{path}/participants/{}/quality", bob.id())).await?.success()?["data"].take();
+            ensure!(history["moves"][0]["reason"] == "node_down", "{:#}", history["moves"]);
+            Ok(Some(history))
         })
         .await?;
-        ensure!(uplink_losses(&history).next().is_some(), "{history:#}");
+        ensure!(lossy(&json!([history])) == ["Bob"], "{history:#}");
 
         cluster.kill(2);
         let text = until("explain says that there is no quorum", async || {
