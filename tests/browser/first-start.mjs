@@ -54,8 +54,8 @@ test("the host's link leads to home, scheduling and administration, also after a
 
   await ada.getByTestId('administration').click();
   await ada.locator('a[href$="/admin/meetings"]').click();
-  await ada.getByText('Development meeting').waitFor();
+  await ada.getByTestId('live-meetings').getByText('Development meeting').waitFor();
   await ada.reload();
-  await ada.getByText('Development meeting').waitFor();
+  await ada.getByTestId('live-meetings').getByText('Development meeting').waitFor();
   assert.deepEqual(ada.faults, []);
 });
