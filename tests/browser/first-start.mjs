@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
-import { join, launch, leave, receivesMedia, visit } from './lib/browser.mjs';
+import { eventually, join, launch, leave, receivesMedia, visit } from './lib/browser.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { addInterface, HAS_OWN_NETWORK } from './lib/network.mjs';
 import { openPanel } from './lib/panels.mjs';
@@ -45,6 +45,7 @@ test("the host in Chromium and a guest in Firefox have a call, and only the host
 
 test("the host's link leads to home, scheduling and administration, also after a reload", { timeout: 300_000 }, async () => {
   const ada = await visit(chromium, node.hostUrl, { devices: false });
+  await eventually('the node has confirmed the link', ada, () => localStorage.getItem('plenary.prefs')?.includes('"account":"Host"'));
   await follow(ada, 'logo', 'schedule');
   await follow(ada, 'schedule', 'schedule-form');
   await ada.getByTestId('schedule-title').fill('Planning');

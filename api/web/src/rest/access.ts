@@ -51,7 +51,7 @@ export function openApi(meeting: string): PageApi {
   const person = isPersonal ? null : loadChoice(meeting);
   const invitation = rememberSecret('invitation', meeting, link.invitation);
   const route = routeOf(location.pathname);
-  if (link.token !== undefined) signInForDevelopment(link.token);
+  if (link.token !== undefined) void signInForDevelopment(link.token);
   const isCall = route.page === 'meeting' || route.page === 'code';
   const ownToken = loadUserToken() ?? (isCall ? undefined : developmentToken());
   const userToken = rememberSecret('token', meeting, link.token) ?? (person ? undefined : ownToken);

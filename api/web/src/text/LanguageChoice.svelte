@@ -4,6 +4,7 @@
   import { Api, updateProfile } from '@plenary/client';
 
   import { loadPrefs, savePrefs } from '../devices/prefs';
+  import { developmentToken } from '../rest/development';
   import { errorMessage } from '../rest/errors';
   import { ROOT } from '../rest/link';
   import { language, text } from '.';
@@ -29,7 +30,9 @@
 
   async function saveInAccount(tag: string): Promise<void> {
     try {
-      await updateProfile(new Api(ROOT, { usesCookie: true }), { language: tag || null });
+      await updateProfile(new Api(ROOT, { userToken: developmentToken(), usesCookie: true }), {
+        language: tag || null,
+      });
     } catch (cause) {
       error = errorMessage(cause);
     }
