@@ -125,3 +125,13 @@ test('a host invites a guest, shares a screen and ends the meeting', async () =>
   await ada.getByTestId('recap').waitFor();
   assert.deepEqual([...ada.faults, ...phone.faults], []);
 });
+
+test('the microphone works in a meeting without video', async () => {
+  const [{ origin }] = shared.cluster.nodes;
+  const { token } = await post(origin, '/api/auth/guest', { name: 'Ada' });
+  const { id } = await post(origin, '/api/meeting', { meeting_name: 'By ear', meeting_type: 'instant', features: { video_enabled: false } }, token);
+  const ada = await join(await visit(shared.browser, `${origin}/m/${id}`, { prepare: signedIn(token) }), 'Ada');
+  await ada.getByRole('button', { name: 'Turn on camera: Video is turned off for this meeting.' }).waitFor();
+  await microphoneIs(ada, "You're unmuted");
+  assert.deepEqual(ada.faults, []);
+});

@@ -16,11 +16,11 @@ const NAMES = ['Ada', 'Bob', 'Cleo'];
 const shared = useCluster(NAMES.length, ['--set', 'recording.compose=false']);
 const tinyCamera = camera({ width: 160, height: 90 });
 
-/** The node that serves a page now. */
-async function nodeOf(page) {
+/** The node that serves a page now, or with `firstNode`, the one that it joined. Pages leave a node that stalls. */
+async function nodeOf(page, which = 'node') {
   const { nodes, id } = shared.cluster;
   const ids = await Promise.all(nodes.map(({ number }) => id(number)));
-  return nodes[ids.indexOf(await page.evaluate(() => window.watched.node))];
+  return nodes[ids.indexOf(await page.evaluate((which) => window.watched[which], which))];
 }
 
 const playsVideosOf = (page, names) =>
@@ -48,7 +48,7 @@ test('three people on three nodes see and hear each other', { timeout: 600_000 }
   const urls = cluster.nodes.map((node) => `${node.origin}/m/${id}`);
   const pages = await startCall(browser, urls, 0, (page, name) => Promise.all([tinyCamera(page), name === 'Ada' && signedIn(token)(page)]));
   const [ada, bob, cleo] = pages;
-  assert.deepEqual(await Promise.all(pages.map(nodeOf)), cluster.nodes);
+  assert.deepEqual(await Promise.all(pages.map((page) => nodeOf(page, 'firstNode'))), cluster.nodes);
   await Promise.all(pages.map(seesAndHearsOthers));
 
   await t.test('a chat message reaches everyone', async () => {

@@ -116,9 +116,11 @@ async function joinEarly() {
   return join(page, 'Ada');
 }
 
-test('devices that open after the join are published', async () => {
-  const bob = await join(await visit(browser, node.url), 'Bob');
+test('devices that open after the join are published to a host who came by the link for hosts', async () => {
+  const bob = await join(await visit(browser, node.hostUrl), 'Bob');
+  assert.equal(bob.url(), node.url, 'whoever copies the address does not give the role away');
   const ada = await joinEarly();
+  await eventually('Ada sees a host', ada, () => document.querySelector('[data-testid=role]')?.textContent === 'Host');
   await ada.evaluate(() => window.allow());
   await receivesMedia(bob, 'Bob');
   await Promise.all([ada.context().close(), bob.context().close()]);

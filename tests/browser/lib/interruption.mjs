@@ -43,7 +43,11 @@ const prepare = (isWarm) => (page) =>
     window.WebSocket = class extends window.WebSocket {
       constructor(...args) {
         super(...args);
-        this.addEventListener('message', ({ data }) => data.includes('"joined"') && (window.watched.node = JSON.parse(data).node));
+        this.addEventListener('message', ({ data }) => {
+          if (!data.includes('"joined"')) return;
+          window.watched.node = JSON.parse(data).node;
+          window.watched.firstNode ??= window.watched.node;
+        });
       }
 
       send(text) {
