@@ -63,7 +63,7 @@ class Network:
             raise Failure("network namespaces need root: run this as root, or without --zones and --faults")
         missing = [tool for tool in ("ip", "iptables-restore") if shutil.which(tool) is None]
         if missing:
-            raise Failure(f"missing: {', '.join(missing)}; 'scripts/test --install' installs them")
+            raise Failure(f"missing: {', '.join(missing)}; 'scripts/test --install scenarios' installs them")
         return Network.empty(folder, free_subnet(folder))
 
     @staticmethod

@@ -18,21 +18,22 @@ import http.client
 import json
 import os
 import re
-import resource
-import signal
 import socket
-import subprocess
-import tempfile
+import sys
 import threading
 import time
 from pathlib import Path
 from typing import Any, Callable, Iterable
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from local_cluster import node as launcher
+from local_cluster.basics import until
+from local_cluster.results import scratch_folder
+
 SECRET = "a secret for measurements on this machine"
 TENANT = "campus"
-CONFIG = """data_dir = "{folder}/data"
-[http]
-listen = "127.0.0.1:{port}"
+CONFIG = """[http]
+listen = "127.0.0.1:0"
 [control]
 listen = "127.0.0.1:0"
 [media_link]
@@ -79,38 +80,21 @@ def token(user: str, name: str = "", kind: str | None = None) -> str:
     return text + "." + encode(hmac.new(SECRET.encode(), text.encode(), hashlib.sha256).digest())
 
 
-class Node:
+class Node(launcher.Node):
     """A cluster of one node, with a limit for its memory."""
 
     def __init__(self, binary: Path, folder: Path, memory_gib: float) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.port = free.getsockname()[1]
-        (folder / "plenary.toml").write_text(CONFIG.format(folder=folder, port=self.port, secret=SECRET))
-        version = subprocess.run([binary, "--version"], capture_output=True, text=True, check=True).stdout
+        super().__init__(binary, folder)
+        folder.mkdir()
+        self.config.write_text(CONFIG.format(secret=SECRET))
         # The measurement keeps the node busier than it takes more people. Version 0.1 has no such limit.
-        busy = {} if " 0.1." in version else {"PLENARY__MEDIA__SOFT_LIMIT": "0", "PLENARY__MEDIA__HARD_LIMIT": "0"}
-        limit = int(memory_gib * 2**30)
-        self.log = folder / "log"
-        with self.log.open("wb") as log:
-            self.process = subprocess.Popen(
-                [binary, "node", "--config", folder / "plenary.toml", "--init"],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **busy},
-                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_DATA, (limit, limit)),
-            )
-        deadline = time.monotonic() + 60
-        while True:
-            try:
-                if Client(self).call("GET", "/readyz")[0] == 200:
-                    return
-            except OSError:
-                pass
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                raise SystemExit(f"the node does not start: {self.log.read_text(errors='replace')[-2000:]}")
-            time.sleep(0.1)
+        self.settings = {} if " 0.1." in launcher.plenary(binary, "--version") else launcher.NO_LOAD_LIMITS
+        self.wrapper = ["prlimit", f"--data={int(memory_gib * 2**30)}"]
+        self.port = 0
 
-    def stop(self) -> None:
-        self.process.send_signal(signal.SIGTERM)
-        self.process.wait(60)
+    def bootstrap(self) -> None:
+        self.start("--init")
+        self.port = int(self.until_ready().rsplit(":", 1)[1])
 
     def busy_ms(self) -> float:
         """The processor time of all threads."""
@@ -124,13 +108,13 @@ class Node:
 
     def settle(self) -> None:
         """Waits until the node is idle. After a person was erased, it replaces everything on its disk in the background."""
-        deadline = time.monotonic() + 600
-        while time.monotonic() < deadline:
+
+        def is_idle() -> bool:
             before = self.busy_ms()
             time.sleep(0.5)
-            if self.busy_ms() - before < 50:
-                return
-        raise SystemExit("the node does not become idle")
+            return self.busy_ms() - before < 50
+
+        until("the node is idle", is_idle, 600)
 
     def memory_mib(self, name: str) -> float:
         status = Path(f"/proc/{self.process.pid}/status").read_text()
@@ -449,9 +433,9 @@ def main() -> None:
     journal.parent.mkdir(parents=True, exist_ok=True)
     base = None
     for binary in filter(None, [options.before, options.binary]):
-        with tempfile.TemporaryDirectory(prefix="plenary-routes-") as folder:
-            node = Node(binary.resolve(), Path(folder), options.memory)
-            try:
+        with scratch_folder("bench/routes") as folder:
+            with Node(binary.resolve(), folder / "node-1", options.memory) as node:
+                node.bootstrap()
                 data, table = Data(node), {}
                 for size in sizes:
                     begin = time.monotonic()
@@ -465,8 +449,6 @@ def main() -> None:
                 report(str(binary), sizes, table, base)
                 print(f"/readyz during exports: median {median:.0f} ms, longest {longest:.0f} ms; most memory {node.memory_mib('VmHWM'):.0f} MiB")
                 base = base or table
-            finally:
-                node.stop()
 
 
 if __name__ == "__main__":

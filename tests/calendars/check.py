@@ -11,12 +11,15 @@ import json
 import random
 import subprocess
 import sys
-import tempfile
 from datetime import UTC, datetime, timedelta
 from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 from zoneinfo import ZoneInfo
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from local_cluster.node import Node
+from local_cluster.results import scratch_folder
 
 SERIES = 200
 ZONES = ["Europe/Berlin", "America/New_York", "Australia/Sydney", "America/Santiago"]
@@ -104,22 +107,7 @@ def python_starts(series: dict[str, Any]) -> list[int]:
     return [start for start in starts if series["from"] <= start < series["to"]]
 
 
-def main() -> int:
-    if len(sys.argv) not in (3, 4):
-        raise SystemExit(__doc__)
-    binary, packages = (Path(name).resolve() for name in sys.argv[1:3])
-    sys.path.insert(0, str(packages / "python"))
-    chance = random.Random(int(sys.argv[3]) if len(sys.argv) > 3 else 1)
-    with tempfile.TemporaryDirectory() as folder:
-        node = subprocess.Popen([binary, "dev", "--port", "0"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd=folder)
-        try:
-            assert node.stdout is not None
-            address = next(line.split()[1].removeprefix("http=") for line in node.stdout if line.startswith("ready http="))
-            api = Api(address)
-            all_series = [add_series(api, chance) for _ in range(SERIES)]
-        finally:
-            node.terminate()
-            node.wait()
+def compare(all_series: list[dict[str, Any]], packages: Path) -> None:
     script = Path(__file__).with_name("occurrences.mjs")
     read = subprocess.run(["node", script, packages], input=json.dumps(all_series), capture_output=True, text=True, check=False)
     if read.returncode != 0:
@@ -135,7 +123,22 @@ def main() -> int:
                 if wrong == 1:
                     print(series["calendar"])
     print(f"{SERIES} series, {sum(len(series['times']) for series in all_series)} occurrences, {wrong} differences")
-    return 1 if wrong else 0
+    if wrong:
+        raise SystemExit("other programs compute other occurrences")
+
+
+def main() -> int:
+    if len(sys.argv) not in (3, 4):
+        raise SystemExit(__doc__)
+    binary, packages = (Path(name).resolve() for name in sys.argv[1:3])
+    sys.path.insert(0, str(packages / "python"))
+    chance = random.Random(int(sys.argv[3]) if len(sys.argv) > 3 else 1)
+    with scratch_folder("calendars") as folder:
+        with Node(binary, folder / "node-1") as node:
+            api = Api(node.start_dev())
+            all_series = [add_series(api, chance) for _ in range(SERIES)]
+        compare(all_series, packages)
+    return 0
 
 
 if __name__ == "__main__":

@@ -12,13 +12,15 @@ import re
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 from datetime import datetime
 from pathlib import Path
 
-from testbed import BINDING_KEY, DEADLINE_SECONDS, HUB, Front, Network, Node, Pebble, run, until
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from local_cluster.network import isolated, run
+from local_cluster.results import scratch_folder
+from testbed import BINDING_KEY, DEADLINE_SECONDS, HUB, Front, Node, Pebble, Testbed, until
 
 SHARED, THIRD, FOURTH = "meet.test", "three.meet.test", "four.meet.test"
 
@@ -30,14 +32,14 @@ class Story:
     """The steps of the test, in order. Each begins where the previous one has left the cluster."""
 
     def __init__(self, binary: Path, folder: Path) -> None:
-        self.binary, self.folder, self.network = binary, folder, Network(folder)
-        self.pebble = Pebble(self.network, 14000, lifetime_seconds=1500)
-        self.short_lived = Pebble(self.network, 14010, lifetime_seconds=9, needs_binding=True)
+        self.binary, self.folder, self.testbed = binary, folder, Testbed(folder)
+        self.pebble = Pebble(self.testbed, 14000, lifetime_seconds=1500)
+        self.short_lived = Pebble(self.testbed, 14010, lifetime_seconds=9, needs_binding=True)
         self.pebble.until_trusted()
         self.short_lived.until_trusted()
         self.front = Front(self.pebble, 14020)
-        self.nodes = [Node(self.network, binary, number) for number in (1, 2, 3)]
-        self.spare = Node(self.network, binary, 4)
+        self.nodes = [Node(self.testbed, binary, number) for number in (1, 2, 3)]
+        self.spare = Node(self.testbed, binary, 4)
         self.authority = {"PLENARY__TLS__ACME__DIRECTORY": f"{self.front.url}/dir"}
 
     def served(self, name: str, besides: int | None = None, nodes: list[Node] | None = None) -> int:
@@ -52,7 +54,7 @@ class Story:
     def join(self, node: Node, *arguments: str, **environment: str) -> None:
         first = self.nodes[0]
         node.start("--join", first.address, "--token", first.command("token"), *arguments, **environment)
-        until(f"{node.name} is ready", lambda: "\nready " in f"\n{node.log()}")
+        node.until_started(DEADLINE_SECONDS)
 
     def restart(self, node: Node) -> None:
         arguments = [["--domain", SHARED], [], ["--node-domain", THIRD]]
@@ -62,31 +64,31 @@ class Story:
         """Joins one participant under each name. Returns None if an election made the cluster ask them to try again."""
         (self.folder / "call.log").write_text("")
         urls = ",".join(f"https://{name}" for name in (SHARED, THIRD, FOURTH))
-        options = ["--url", urls, "--ca", self.network.roots, "--json", figures, "--seconds", "600", "--kbps", "100"]
+        options = ["--url", urls, "--ca", self.testbed.roots, "--json", figures, "--seconds", "600", "--kbps", "100"]
         token = self.nodes[0].command("token", "user", "--user", "host")
-        call = self.network.start("call", self.binary, "load", *options, "--patience", "30", PLENARY_USER_TOKEN=token)
-        until("the joins end", lambda: call.poll() is not None or "have joined" in self.network.log("call"))
-        if "3 have joined" in self.network.log("call"):
+        call = self.testbed.start("call", self.binary, "load", *options, "--patience", "30", PLENARY_USER_TOKEN=token)
+        until("the joins end", lambda: call.poll() is not None or "have joined" in self.testbed.log("call"))
+        if "3 have joined" in self.testbed.log("call"):
             return call
         # The load test prints the reasons when it ends.
         call.send_signal(signal.SIGINT)
         call.wait(DEADLINE_SECONDS)
-        assert "no quorum" in self.network.log("call"), self.network.log("call")
+        assert "no quorum" in self.testbed.log("call"), self.testbed.log("call")
         return None
 
     def the_first_node_explains_wrong_dns_and_notices_the_fix(self) -> None:
         first = self.nodes[0]
-        self.network.point(SHARED, HUB)
+        self.testbed.point(SHARED, HUB)
         first.start("--init", "--domain", SHARED, **self.authority)
         warning = until("the status explains the failure", lambda: first.warning("open TCP port 443"))
         assert f"resolves to {HUB}" in warning, warning
-        self.network.point(SHARED, first.address)
+        self.testbed.point(SHARED, first.address)
         self.served(SHARED, nodes=[first])
         until("it prints the link for the administrator", lambda: f"\nhttps://{SHARED}/" in first.log())
         assert "open TCP port 443 to the internet" in first.log() and not first.warning("")
 
     def further_nodes_need_only_an_address_and_a_token(self) -> None:
-        self.network.point(THIRD, self.nodes[2].address)
+        self.testbed.point(THIRD, self.nodes[2].address)
         self.join(self.nodes[1])
         self.join(self.nodes[2], "--node-domain", THIRD)
         assert self.served(SHARED) != self.served(THIRD)
@@ -94,8 +96,8 @@ class Story:
 
     def a_call_continues_while_certificates_are_renewed_and_replaced(self) -> None:
         first, second, _ = self.nodes
-        certificate, key = self.network.issue("own", SHARED, FOURTH)
-        self.network.point(FOURTH, self.spare.address)
+        certificate, key = self.testbed.issue("own", SHARED, FOURTH)
+        self.testbed.point(FOURTH, self.spare.address)
         files = {"PLENARY__TLS__CERTIFICATE": str(certificate), "PLENARY__TLS__KEY": str(key)}
         self.join(self.spare, "--node-domain", FOURTH, **files)
 
@@ -104,11 +106,11 @@ class Story:
         connections = open_connections()
 
         # From now on, the authority reaches a node that does not order.
-        self.network.point(SHARED, second.address)
+        self.testbed.point(SHARED, second.address)
         old = {name: self.served(name) for name in (SHARED, THIRD)}
         self.front.due |= set(old.values())
         from_file = self.spare.serial(FOURTH)
-        self.network.issue("own", SHARED, FOURTH)
+        self.testbed.issue("own", SHARED, FOURTH)
         self.served(FOURTH, besides=from_file, nodes=[self.spare])
         for name, serial in old.items():
             self.served(name, besides=serial)
@@ -133,7 +135,7 @@ class Story:
             if resource != "chalZ" or killed:
                 return False
             killed.extend(node for node in self.nodes if node.address == client)
-            self.network.point(SHARED, next(node.address for node in self.nodes if node not in killed))
+            self.testbed.point(SHARED, next(node.address for node in self.nodes if node not in killed))
             killed[0].kill()
             has_killed.set()
             return True
@@ -202,7 +204,7 @@ class Story:
     def another_authority_with_short_lifetimes_and_without_advice_takes_over(self) -> None:
         node, serial = self.spare, self.spare.serial(SHARED)
         node.kill()
-        self.network.point(SHARED, node.address)
+        self.testbed.point(SHARED, node.address)
         settings = {"DIRECTORY": self.short_lived.directory, "EAB_ID": "school", "EAB_KEY": BINDING_KEY}
         node.start("--domain", SHARED, **{f"PLENARY__TLS__ACME__{key}": value for key, value in settings.items()})
         for _ in range(2):
@@ -239,21 +241,15 @@ def main() -> None:
         raise SystemExit(__doc__)
     if os.getpid() != 1:
         # When the first process of these namespaces ends, the kernel removes all their processes, links and mounts.
-        isolation = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
-        os.execvp("unshare", ["unshare", *isolation, sys.executable, *sys.argv])
+        command = isolated([sys.executable, *sys.argv])
+        os.execvp(command[0], command)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    with tempfile.TemporaryDirectory(prefix="plenary-certificates-", ignore_cleanup_errors=True) as name:
-        folder = Path(name)
-        try:
-            story = Story(Path(sys.argv[1]).resolve(), folder)
-            for step in STEPS:
-                start = time.monotonic()
-                step(story)
-                print(f"{step.__name__.replace('_', ' ')} ({time.monotonic() - start:.1f} s)", flush=True)
-        except (AssertionError, OSError):
-            for log in sorted(folder.glob("*.log")):
-                print(f"== {log.name}", *log.read_text().splitlines()[-25:], sep="\n")
-            raise
+    with scratch_folder("certificates") as folder:
+        story = Story(Path(sys.argv[1]).resolve(), folder)
+        for step in STEPS:
+            start = time.monotonic()
+            step(story)
+            print(f"{step.__name__.replace('_', ' ')} ({time.monotonic() - start:.1f} s)", flush=True)
 
 
 if __name__ == "__main__":

@@ -14,51 +14,33 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
 import urllib.request
 from collections import Counter
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
-T = TypeVar("T")
+from local_cluster import basics
+from local_cluster import node as launcher
+from local_cluster.network import MACHINE, Network, run
 
+SUBNET, HOSTS = "10.78.0", 4
 # The address of the DNS server, the authority and the clients.
-HUB = "10.78.0.100"
+HUB = f"{SUBNET}.{MACHINE}"
 DEADLINE_SECONDS = 90
 # The key for the external account binding, in base64url.
 BINDING_KEY = "c2VjcmV0LWtleS1mb3ItdGhlLWFjY291bnQtYmluZGluZw"
 
-
-def run(*command: str | Path) -> str:
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise OSError(f"{' '.join(map(str, command))}: {done.stdout}{done.stderr}")
-    return done.stdout.strip()
+until = partial(basics.until, seconds=DEADLINE_SECONDS)
 
 
-def until(what: str, condition: Callable[[], T | None]) -> T:
-    """Waits until the condition returns something true. An OSError means "not yet"."""
-    end, last = time.monotonic() + DEADLINE_SECONDS, None
-    while time.monotonic() < end:
-        try:
-            if found := condition():
-                return found
-        except OSError as error:
-            last = error
-        time.sleep(0.1)
-    raise AssertionError(f"not within {DEADLINE_SECONDS} s: {what} (last error: {last})")
-
-
-class Network:
-    """The bridge, the DNS server, and a private authority for the certificates that don't come by ACME."""
+class Testbed:
+    """The hosts, the DNS server, and a private authority for the certificates that don't come by ACME."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        Path("/run/netns").mkdir(exist_ok=True)
-        run("mount", "-t", "tmpfs", "none", "/run/netns")
-        for step in ["link set lo up", "link add br0 type bridge", f"addr add {HUB}/24 dev br0", "link set br0 up"]:
-            run("ip", *step.split())
+        self.network = Network.with_gateway(folder, SUBNET, HOSTS)
         (folder / "resolv.conf").write_text(f"nameserver {HUB}\n")
         run("mount", "--bind", folder / "resolv.conf", "/etc/resolv.conf")
         unused = [f"-{name}=" for name in ("defaultIPv4", "defaultIPv6", "http01", "https01", "tlsalpn01")]
@@ -113,10 +95,10 @@ class Network:
 class Pebble:
     """A certificate authority that really validates every order."""
 
-    def __init__(self, network: Network, port: int, lifetime_seconds: int, needs_binding: bool = False) -> None:
-        self.network, self.port, name = network, port, f"pebble-{port}"
+    def __init__(self, testbed: Testbed, port: int, lifetime_seconds: int, needs_binding: bool = False) -> None:
+        self.testbed, self.port, name = testbed, port, f"pebble-{port}"
         self.directory = f"https://acme.test:{port}/dir"
-        self.files = network.issue(name, "acme.test")
+        self.files = testbed.issue(name, "acme.test")
         settings = {
             "listenAddress": f"{HUB}:{port}",
             "managementListenAddress": f"{HUB}:{port + 1}",
@@ -127,18 +109,18 @@ class Pebble:
             "externalAccountBindingRequired": needs_binding,
             "externalAccountMACKeys": {"school": BINDING_KEY},
         }
-        config = network.folder / f"{name}.json"
+        config = testbed.folder / f"{name}.json"
         config.write_text(json.dumps({"pebble": settings}))
         predictable = {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0", "PEBBLE_AUTHZREUSE": "0"}
-        network.start(name, "pebble", "-config", config, "-dnsserver", f"{HUB}:53", **predictable)
+        testbed.start(name, "pebble", "-config", config, "-dnsserver", f"{HUB}:53", **predictable)
 
     def until_trusted(self) -> None:
         """Waits until it runs, and adds its root to the trusted ones."""
-        root = until("Pebble runs", lambda: self.network.get(self.directory) and self.manage("roots/0"))
-        self.network.roots.write_bytes(self.network.roots.read_bytes() + root)
+        root = until("Pebble runs", lambda: self.testbed.get(self.directory) and self.manage("roots/0"))
+        self.testbed.roots.write_bytes(self.testbed.roots.read_bytes() + root)
 
     def manage(self, path: str) -> bytes:
-        return self.network.get(f"https://acme.test:{self.port + 1}/{path}")
+        return self.testbed.get(f"https://acme.test:{self.port + 1}/{path}")
 
 
 class Front(http.server.ThreadingHTTPServer):
@@ -178,7 +160,7 @@ class FrontHandler(http.server.BaseHTTPRequestHandler):
             window = {"start": f"{year}-01-01T00:00:00Z", "end": f"{year}-01-02T00:00:00Z"}
             return self.reply(200, {"Retry-After": "1"}, json.dumps({"suggestedWindow": window}).encode())
         # Pebble builds its URLs from the header Host, so all requests come back here.
-        pebble = http.client.HTTPSConnection("acme.test", front.pebble.port, context=front.pebble.network.trust())
+        pebble = http.client.HTTPSConnection("acme.test", front.pebble.port, context=front.pebble.testbed.trust())
         pebble.request(self.command, self.path, request, dict(self.headers))
         response = pebble.getresponse()
         body = response.read()
@@ -200,50 +182,29 @@ class FrontHandler(http.server.BaseHTTPRequestHandler):
         """Stays quiet, since Pebble logs the requests."""
 
 
-class Node:
+class Node(launcher.Node):
     """A host with one node, which uses its default ports."""
 
-    def __init__(self, network: Network, binary: Path, number: int) -> None:
-        self.network, self.binary, self.name = network, binary, f"node{number}"
-        self.address, self.data = f"10.78.0.{number}", network.folder / self.name
-        self.process: subprocess.Popen[bytes] | None = None
-        run("ip", "netns", "add", self.name)
-        run("ip", "link", "add", self.name, "type", "veth", "peer", "name", "lan0", "netns", self.name)
-        run("ip", "link", "set", self.name, "master", "br0", "up")
-        steps = ["link set lo up", f"addr add {self.address}/24 dev lan0", "link set lan0 up"]
-        for step in [*steps, f"route add default via {HUB}"]:
-            run("ip", "-n", self.name, *step.split())
+    def __init__(self, testbed: Testbed, binary: Path, number: int) -> None:
+        super().__init__(binary, testbed.folder / f"node-{number}")
+        self.testbed, self.address = testbed, testbed.network.address(number)
+        self.wrapper = ["ip", "netns", "exec", testbed.network.namespace(number)]
+        self.settings = launcher.NO_LOAD_LIMITS
 
-    def start(self, *arguments: str, **environment: str) -> None:
-        # On a busy machine, the load limits would refuse participants.
-        environment |= {"PLENARY__MEDIA__SOFT_LIMIT": "0", "PLENARY__MEDIA__HARD_LIMIT": "0"}
-        environment |= {"PLENARY__DATA_DIR": str(self.data), "SSL_CERT_FILE": str(self.network.roots)}
-        command = ["ip", "netns", "exec", self.name, self.binary, "node", *arguments]
-        self.process = self.network.start(self.name, *command, **environment)
-
-    def kill(self) -> None:
-        assert self.process is not None
-        self.process.kill()
-        self.process.wait()
-
-    def command(self, *arguments: str | Path) -> str:
-        return run(self.binary, *arguments, "--data-dir", self.data)
-
-    def status(self) -> dict[str, Any]:
-        return json.loads(self.command("cluster", "status", "--json"))
+    def start(self, *arguments: str, **environment: str) -> int:
+        """Starts the node. It inherits neither proxies nor settings."""
+        self.environment = {"PATH": os.environ["PATH"], "SSL_CERT_FILE": str(self.testbed.roots), **environment}
+        return super().start(*arguments)
 
     def warning(self, words: str) -> str | None:
         """The warning about certificates that has these words."""
         warnings = (one["message"] for one in self.status()["warnings"] if one["kind"] == "certificate")
         return next((message for message in warnings if words in message), None)
 
-    def log(self) -> str:
-        return self.network.log(self.name)
-
     def serial(self, name: str) -> int:
         """The serial number of the certificate that the node serves for a name. It must be valid and trusted."""
         with (
             socket.create_connection((self.address, 443), timeout=10) as plain,
-            self.network.trust().wrap_socket(plain, server_hostname=name) as secure,
+            self.testbed.trust().wrap_socket(plain, server_hostname=name) as secure,
         ):
             return int(secure.getpeercert()["serialNumber"], 16)

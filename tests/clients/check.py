@@ -10,9 +10,11 @@ import os
 import shutil
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
-from urllib.request import urlopen
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from local_cluster.node import DIRECT, Node
+from local_cluster.results import scratch_folder
 
 HERE = Path(__file__).parent
 
@@ -60,30 +62,18 @@ def main() -> None:
         raise SystemExit(__doc__)
     binary, packages = (Path(name).resolve() for name in sys.argv[1:])
     os.environ["PYTHONPATH"] = str(packages / "python")
-    with tempfile.TemporaryDirectory() as folder:
+    with scratch_folder("clients") as folder, Node(binary, folder / "node-1") as node:
         for name in ("meeting.py", "meeting.ts", "package.json"):
             shutil.copy(HERE / name, folder)
         os.chdir(folder)
         Path("node_modules").symlink_to(packages / "node_modules")
-        node = subprocess.Popen(
-            [binary, "dev", "--port", "0"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
-        )
-        try:
-            assert node.stdout is not None
-            url = next(
-                line.split()[1].replace("http=", "http://") for line in node.stdout if line.startswith("ready http=")
-            )
-            with urlopen(f"{url}/openapi.json") as response:
-                document = response.read()
-            Path("openapi.json").write_bytes(document)
-            operations = {
-                one["operationId"] for path in json.loads(document)["paths"].values() for one in path.values()
-            }
-            check_typescript(url, operations)
-            check_python(url, operations)
-        finally:
-            node.terminate()
-            node.wait()
+        url = f"http://{node.start_dev()}"
+        with DIRECT.open(f"{url}/openapi.json") as response:
+            document = response.read()
+        Path("openapi.json").write_bytes(document)
+        operations = {one["operationId"] for path in json.loads(document)["paths"].values() for one in path.values()}
+        check_typescript(url, operations)
+        check_python(url, operations)
     print(f"both clients have {len(operations)} operations, pass their type checkers, and held a meeting")
 
 

@@ -6,11 +6,11 @@ import os
 import shlex
 import signal
 import subprocess
-import time
-from collections.abc import Callable
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
+
+from local_cluster import basics
 
 ROOT = Path(__file__).resolve().parents[2]
 DATA = "/var/lib/plenary"
@@ -18,7 +18,7 @@ USER = 10001
 # Seconds that any step may take, even on a busy machine.
 DEADLINE = 300
 
-T = TypeVar("T")
+until = partial(basics.until, seconds=DEADLINE)
 
 
 def run(*command: str | Path, stdin: str = "", environment: dict[str, str] | None = None) -> str:
@@ -27,19 +27,6 @@ def run(*command: str | Path, stdin: str = "", environment: dict[str, str] | Non
     if ran.returncode != 0:
         raise RuntimeError(f"{shlex.join(map(str, command))[:300]}: {ran.stdout[-2000:]}{ran.stderr[-2000:]}")
     return ran.stdout.strip()
-
-
-def until(what: str, condition: Callable[[], T | None]) -> T:
-    """Waits for a true value. A command or a request that fails means "not yet"."""
-    end, last = time.monotonic() + DEADLINE, None
-    while time.monotonic() < end:
-        try:
-            if value := condition():
-                return value
-        except (RuntimeError, OSError) as error:
-            last = error
-        time.sleep(0.25)
-    raise TimeoutError(f"not within {DEADLINE} s: {what}; last error: {last}")
 
 
 def passed(what: str) -> None:

@@ -12,9 +12,11 @@ from typing import Any
 
 from container import DATA, Container, run, until, volume
 
+from local_cluster.network import Network
+
 NAMESPACE = "meetings"
 PORT = 6443
-HOSTS = 5
+SUBNET, HOSTS = "192.0.2", 5
 
 
 def start_control_plane(folder: Path) -> list[subprocess.Popen[bytes]]:
@@ -70,7 +72,7 @@ def content(kind: str, name: str) -> dict[str, str]:
 
 
 def address(ordinal: int) -> str:
-    return f"192.0.2.{10 + ordinal}"
+    return f"{SUBNET}.{ordinal + 1}"
 
 
 class Kubelet:
@@ -81,14 +83,7 @@ class Kubelet:
         self.service = f"{get('statefulset', name)['spec']['serviceName']}.{NAMESPACE}.svc"
         self.pods: dict[int, Container] = {}
         self.pre_stop: dict[int, list[str]] = {}
-        run("ip", "link", "add", "hosts", "up", "type", "bridge")
-        run("ip", "address", "add", "192.0.2.1/24", "dev", "hosts")
-        for ordinal in range(HOSTS):
-            host = f"host{ordinal}"
-            run("ip", "netns", "add", host)
-            run("ip", "link", "add", host, "up", "master", "hosts", "type", "veth", "peer", "eth0", "netns", host)
-            steps = f"link set lo up\nlink set eth0 up\naddress add {address(ordinal)}/24 dev eth0\n"
-            run("ip", "-netns", host, "-batch", "-", stdin=steps + "route add default via 192.0.2.1\n")
+        self.network = Network.with_gateway(folder, SUBNET, HOSTS)
 
     def write_hosts(self, ordinals: set[int]) -> None:
         lines = [f"{address(one)} {self.name}-{one}.{self.service} {self.service}\n" for one in sorted(ordinals)]
@@ -144,7 +139,8 @@ class Kubelet:
         self.write_hosts({*self.pods, ordinal})
         mounts |= {"/etc/hosts": self.folder / "hosts", "/etc/host.conf": self.folder / "host.conf"}
         environment, log = self.environment(ordinal, container), self.folder / f"{name}.log"
-        self.pods[ordinal] = Container(container["command"], environment, mounts, log, f"host{ordinal}")
+        host = self.network.namespace(ordinal + 1)
+        self.pods[ordinal] = Container(container["command"], environment, mounts, log, host)
         self.pre_stop[ordinal] = container["lifecycle"]["preStop"]["exec"]["command"]
         return self.pods[ordinal]
 

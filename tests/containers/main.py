@@ -7,10 +7,13 @@ import sys
 import time
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
 import chart
 import compose
 import image
 from container import run
+
+from local_cluster.results import reporting
 
 PARTS = {"image": image.test, "compose": compose.test, "chart": chart.test}
 
@@ -23,12 +26,8 @@ def main() -> None:
     for part in parts:
         began = time.monotonic()
         (folder / part).mkdir()
-        try:
+        with reporting(f"containers/{part}", folder / part):
             PARTS[part](folder / part)
-        except Exception:
-            for log in sorted((folder / part).rglob("*.log")):
-                print(f"-- {log.relative_to(folder)}", *log.read_text().splitlines()[-15:], sep="\n")
-            raise
         print(f"PASS {part} ({time.monotonic() - began:.0f} s)", flush=True)
 
 

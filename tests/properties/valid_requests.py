@@ -8,10 +8,14 @@ import itertools
 import json
 import os
 import subprocess
-import time
+import sys
 import urllib.request
+from pathlib import Path
 
 from websockets.sync.client import connect
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from local_cluster.basics import until
 
 URL = os.environ["PLENARY_URL"]
 SECOND_NODE = os.environ["PLENARY_SECOND_NODE"]
@@ -125,10 +129,7 @@ def recorded():
     path = recording()
     create(path, "recordings/stop")
     url = f"/api/meeting/{path['meeting_id']}/recordings/{path['recording_id']}"
-    deadline = time.monotonic() + 60
-    while (status := ask("GET", url)["status"]) not in ("ready", "failed"):
-        assert time.monotonic() < deadline, f"the recording is still {status}"
-        time.sleep(0.1)
+    until("the recording has ended", lambda: ask("GET", url)["status"] in ("ready", "failed"), 60)
     return path
 
 

@@ -37,6 +37,11 @@ def restart(node: Node, binary: Path, settings: dict[str, Any]) -> None:
     node.start()
 
 
+def is_leader(node: Node) -> bool:
+    raft = node.status()["raft"]
+    return raft["leader"] == raft["node"]
+
+
 def hold_meetings(node: Node, token: str) -> list[str]:
     meetings = []
     for number in range(MEETINGS):
@@ -76,15 +81,17 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
         until("the call has begun", lambda: in_call(nodes[0], caller) == 3)
         for node in nodes:
             restart(node, new, {"storage.archive_seconds": 0})
-            node.until_ready()
+            # The migration can begin before the last node is ready.
             if node is not nodes[-1]:
+                node.until_ready()
                 compare(f"node {node.number} upgraded", [node])
-        leader = next(node for node in nodes if (own := node.status()["raft"])["leader"] == own["node"])
-        others = [node for node in nodes if node is not leader]
-        until("the migration has begun", lambda: leader.archived() > 0)
+        until("the migration has begun", lambda: nodes[0].archived() > 0)
+        leader = until("a node leads", lambda: next(filter(is_leader, nodes), None))
         leader.kill()
+        others = [node for node in nodes if node is not leader]
         print(f"killed the leader after {others[0].archived()} of {MEETINGS + 2} meetings")
         for node in others:
+            node.until_ready()
             until("a new leader is elected", lambda node=node: node.status()["raft"]["quorum"])
         compare("during the migration, one node killed", others)
         leader.start()

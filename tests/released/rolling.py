@@ -29,7 +29,7 @@ from local_cluster.results import scratch_folder
 from visit import Node, bootstrap, cluster
 
 WITHIN = 60.0
-# Seconds between writes. Every step reads each write from every node, which dominates the time of the test.
+# Seconds between writes. Without a pause, the writer takes the CPU time that a starting node needs.
 PAUSE = 0.02
 
 
@@ -85,10 +85,20 @@ def versions(nodes: list[Node]) -> set[int]:
     return {node.status().get("cluster_version", 1) for node in nodes}
 
 
+def meetings(node: Node, token: str) -> set[str]:
+    found, cursor = set(), ""
+    while True:
+        page = node.call("GET", f"/api/meeting?limit=200{cursor}", token)
+        found |= {one["id"] for one in page["data"]}
+        if not page.get("next_cursor"):
+            return found
+        cursor = f"&cursor={page['next_cursor']}"
+
+
 def verify(step: str, nodes: list[Node], writer: Writer) -> None:
     known = list(writer.acknowledged)
     for node in nodes:
-        missing = [one for one in known if not node.call("GET", f"/api/meeting/{one}", writer.token, refused=True).get("success")]
+        missing = set(known) - meetings(node, writer.token)
         if missing:
             raise SystemExit(f"{step}: node {node.number} lacks {len(missing)} of {len(known)} acknowledged meetings")
     print(f"{step}: {len(known)} acknowledged writes are on all nodes, {writer.failed} requests failed {writer.last_failure}")
