@@ -155,9 +155,10 @@ sources() {
   } | sort -u | grep -vxFf scripts/unchecked.txt)
 }
 
-# lint_mjs [ARGUMENT…]: runs eslint on the Node.js scripts and the browser tests.
+# lint_mjs [ARGUMENT…]: runs eslint on the Node.js scripts, and on the JavaScript and TypeScript in tests.
 lint_mjs() {
-  (cd "$ROOT" && sources '*.mjs' node | xargs api/web/node_modules/.bin/eslint --config api/web/eslint.mjs.config.js "$@")
+  (cd "$ROOT" && { sources '*.mjs' node && sources 'tests/*.ts' node; } | sort -u |
+    xargs api/web/node_modules/.bin/eslint --config api/web/eslint.mjs.config.js "$@")
 }
 
 # web_digest: a hash of what the web client and the client library are built from.

@@ -64,6 +64,8 @@ test('people read what is said on another node while it is said, and find it in 
   const { id } = await post(here.origin, '/api/meeting', { meeting_name: 'Release', meeting_type: 'instant', guests_allowed: true }, token);
   const request = (method, path, body) => ask(method, there.origin, `/api/meeting/${id}/${path}`, { token, body });
   const ada = await join(await visit(browser, `${here.origin}/m/${id}`, { prepare: signedIn(token) }), 'Ada');
+  // Recognition has the lowest priority, and needs the CPU time that video would take.
+  await pressShortcut(ada, 'Control+e');
   let received;
   const prepare = async (page) => {
     received = receivedCaptions(page);

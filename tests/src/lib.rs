@@ -49,7 +49,7 @@ pub use network::{Conditions, Network};
 pub use node::{HostOptions, Node, Ports};
 pub use player::Player;
 pub use quic_client::{CertificateAuthority, Credentials, QuicClient, Validity, connect, rejection, rejection_with};
-pub use report::{report_duration, say, setting};
+pub use report::{report_duration, say, setting, test_size};
 pub use rest::{Response, Rest};
 pub use search::files_with;
 pub use signalling::Signalling;

@@ -21,6 +21,11 @@ pub fn setting(name: &str, fallback: u32) -> u32 {
     })
 }
 
+/// Chooses the size of a test: `full` with `FULL_TESTS=yes`, otherwise `quick`.
+pub fn test_size<T>(quick: T, full: T) -> T {
+    if std::env::var_os("FULL_TESTS").is_some_and(|value| value == "yes") { full } else { quick }
+}
+
 /// Prints a duration and its limit. Exceeding the limit only fails a test on an otherwise idle machine, where
 /// `scripts/test --times` sets `TIMES=held`.
 ///

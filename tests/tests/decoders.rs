@@ -14,14 +14,9 @@ mod sequence;
 pub(crate) mod video;
 
 use anyhow::{Context, Result, ensure};
-use plenary_tests::{say, setting};
+use plenary_tests::{say, setting, test_size};
 
 use crate::decoders::format::Format;
-
-/// Chooses the size of a test: `full` with `FULL_TESTS=yes`, otherwise `quick`.
-pub(crate) fn test_size<T>(quick: T, full: T) -> T {
-    if std::env::var_os("FULL_TESTS").is_some_and(|value| value == "yes") { full } else { quick }
-}
 
 /// Runs random sequences and decodes what the slot sent.
 fn check_codec(format: &Format) -> Result<()> {

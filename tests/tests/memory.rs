@@ -1,4 +1,4 @@
-//! A node that is short of memory warns and stops new content, but not calls and administration. `scripts/bench quotas`
+//! A node that is short of memory warns and stops new content, but not calls and administration. `faults::quotas`
 //! reaches the limit by writing; here the limit is lowered instead, which is much faster.
 
 use anyhow::Result;

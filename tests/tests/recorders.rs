@@ -13,11 +13,10 @@ use std::ops::Range;
 
 use anyhow::{Context, Result, ensure};
 use plenary_recording::{Codec, Piece, Track};
-use plenary_tests::Player;
 use plenary_tests::say;
+use plenary_tests::{Player, test_size};
 
 use crate::decoders::format::Format;
-use crate::decoders::test_size;
 use crate::decoders::video::{self, FRAME_RATE};
 use crate::recorders::publisher::{Publisher, layer_at};
 use crate::recorders::recorder::{Recorded, Recorder};

@@ -15,8 +15,8 @@ use std::time::Duration;
 
 use plenary_participant::{Command, Layers, Report, SlotKind, Video};
 use plenary_protocol::{Interest, SourceName, VideoInterest, WantedTrack};
+use plenary_tests::test_size;
 
-use crate::decoders::test_size;
 use crate::sfu::simulation::{SECOND, Simulation, participant, seed_of};
 
 /// The variants of a long scenario. The quick run has only the first.

@@ -39,6 +39,9 @@ async fn each_source_of_a_switching_slot_is_announced() -> Result<()> {
         Ok(Some(report))
     })
     .await?;
+    for slot in &report.slots {
+        ensure!(slot.stats.timestamp_faults == 0 && slot.stats.switches_without_keyframe == 0, "{:?}", slot.stats);
+    }
     let switches: u64 = report.slots_of(SlotKind::Video).map(|slot| slot.stats.switches).sum();
     ensure!(switches >= 5, "only {switches} switches");
     ensure!(report.offers == 1, "switching must not renegotiate");

@@ -1,8 +1,8 @@
 //! Audio and video slots whose sources switch every second, across nodes.
 
 use plenary_participant::{Command, SlotKind, Speech, Video};
+use plenary_tests::test_size;
 
-use crate::decoders::test_size;
 use crate::sfu::assert_no_faults;
 use crate::sfu::simulation::{SECOND, Simulation};
 use crate::sfu::simulcast::cameras;

@@ -49,7 +49,7 @@ fn on_separate_disk(test: &str) -> Option<PathBuf> {
     let place = tempfile::tempdir().expect("a folder");
     let script = format!("mount -t tmpfs -o size=32m tmpfs \"${PLACE}\" && exec \"$@\"");
     let ran = Process::new("unshare")
-        .args(["--mount", "sh", "-c", &script, "sh"])
+        .args(["--map-root-user", "--mount", "sh", "-c", &script, "sh"])
         .arg(env::current_exe().expect("this binary"))
         .args(["--exact", &format!("raft::tests::full_disk::{test}")])
         .env(PLACE, place.path())

@@ -44,6 +44,8 @@ pub(super) struct Writers {
 #[derive(Default)]
 struct Shared {
     meetings: Mutex<Vec<String>>,
+    /// The writers take turns. All at once, they would exhaust the CPU of unoptimised nodes long before their memory.
+    turn: tokio::sync::Mutex<()>,
     /// How often each kind of request got each response.
     responses: Mutex<BTreeMap<String, u64>>,
 }
@@ -173,22 +175,28 @@ impl Client {
                 self.ask(socket, kind, request).await?;
             }
             let upload = guest.request(Method::POST, &format!("{path}/files?name=notes.txt"));
-            let status = upload.body("x".repeat(1_000_000)).send().await.map(|response| response.status());
+            let status =
+                self.in_turn(upload.body("x".repeat(1_000_000)).send()).await.map(|response| response.status());
             self.count("file", &status.map_or_else(|_| "closed".to_owned(), |status| status.as_u16().to_string()));
         }
         Ok(())
     }
 
+    async fn in_turn<T>(&self, request: impl Future<Output = T>) -> T {
+        let _turn = self.shared.turn.lock().await;
+        request.await
+    }
+
     /// Sends an HTTP request and counts the response. Returns its data, or an error if it was refused.
     async fn send(&self, rest: &Rest, kind: &str, method: Method, path: &str, body: &Value) -> Result<Value> {
-        let response = rest.send(method, path, Some(body.to_string())).await?;
+        let response = self.in_turn(rest.send(method, path, Some(body.to_string()))).await?;
         self.count(kind, if response.status.is_success() { "ok" } else { response.code() });
         Ok(response.success()?["data"].take())
     }
 
     /// Sends a signalling request and counts the reply. Returns it, after a pause if it is a refusal.
     async fn ask(&self, socket: &mut Signalling, kind: &str, request: Value) -> Result<Value> {
-        let reply = socket.request(request).await.inspect_err(|_| self.count(kind, "closed"))?;
+        let reply = self.in_turn(socket.request(request)).await.inspect_err(|_| self.count(kind, "closed"))?;
         let refusal = reply["code"].as_str().or_else(|| reply["body"]["code"].as_str());
         self.count(kind, refusal.unwrap_or("ok"));
         if refusal.is_some() {
