@@ -7,7 +7,7 @@ import { directionOf, localeOf } from './locale';
 import { chooseLanguage } from './translation';
 
 const SOURCES = import.meta.glob<string>(
-  ['../**/*.{svelte,ts}', '!../**/*.test.ts', '!./**/*.ts', '!../**/{en,en-portal}.ts'],
+  ['../**/*.{svelte,ts}', '!../**/*.test.ts', '!../testing/**', '!./**/*.ts', '!../**/{en,en-portal}.ts'],
   {
     query: '?raw',
     import: 'default',
