@@ -34,6 +34,10 @@ test("the host in Chromium and a guest in Firefox have a call, and only the host
   await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(fox, 'Fox')]);
   await openPanel(ada, 'host');
   assert.deepEqual([...ada.faults, ...fox.faults], []);
+  const secondWindow = await ada.context().newPage();
+  await secondWindow.goto(node.url);
+  await secondWindow.getByRole('button', { name: 'Join as someone else' }).waitFor();
+  await secondWindow.close();
 
   for (const page of [fox, ada]) {
     await leave(page);
@@ -49,7 +53,13 @@ test("the host's link leads to home, scheduling and administration, also after a
   await follow(ada, 'logo', 'schedule');
   await follow(ada, 'schedule', 'schedule-form');
   await ada.getByTestId('schedule-title').fill('Planning');
+  await ada.getByTestId('schedule-who').selectOption('false');
   await follow(ada, 'schedule-save', 'details-join');
+  // The meeting admits no guests, so a new tab has to be the host's.
+  const tab = await ada.context().newPage();
+  await tab.goto(new URL('.', ada.url()).href.slice(0, -1));
+  await tab.getByTestId('join').waitFor();
+  await tab.close();
   await follow(ada, 'home', 'schedule');
   await ada.getByText('Planning').first().waitFor();
 

@@ -3,6 +3,7 @@ import { Api, ApiError, StoredRecordings, type MeetingPreview } from '@plenary/c
 
 import { loadPrefs, rememberSecret, saveConsent } from '../../devices/prefs';
 import { openApi, PageApi } from '../../rest/access';
+import { developmentToken } from '../../rest/development';
 import { ROOT } from '../../rest/link';
 import { forgetSecret } from '../encryption/secrets';
 import { forgetPeople, rememberedPeople, type Person } from '../participants/remembered';
@@ -34,7 +35,7 @@ export class Entry {
     this.step = 'checking';
     const candidates = api.person === undefined ? rememberedPeople(meeting) : [];
     const [own, people] = await Promise.all([
-      previewOf(api.withValidToken(() => api.preview(meeting, api.person?.token))),
+      previewOf(this.#ownPreview()),
       Promise.all(candidates.map((person) => this.#confirm(person))),
     ]);
     this.people = people.filter((person) => person !== undefined);
@@ -74,6 +75,16 @@ export class Entry {
     const apis = [...own, ...tokens.flat().map((userToken) => new Api(ROOT, { userToken }))];
     const lists = await Promise.all(apis.map((api) => new StoredRecordings(api, this.meeting).list().catch(() => [])));
     this.hasRecordings = lists.flat().length > 0;
+  }
+
+  /** In the browser of the host of `plenary dev`, a new tab is a guest, unless the meeting admits none. */
+  async #ownPreview(): Promise<MeetingPreview> {
+    const { api, meeting } = this;
+    const request = (): Promise<MeetingPreview> => api.withValidToken(() => api.preview(meeting, api.person?.token));
+    const preview = await request();
+    if (!preview.needsAccount || api.userToken !== undefined || developmentToken() === undefined) return preview;
+    api.userToken = developmentToken();
+    return request();
   }
 
   /** Returns a remembered person, or forgets them if their token has expired. */

@@ -2,6 +2,7 @@
   // Asks in a new tab whether the user has joined from this browser before, and as whom. Computers can be shared.
   import { loadPrefs } from '../../devices/prefs';
   import Message from '../../pages/Message.svelte';
+  import { developmentToken } from '../../rest/development';
   import { text } from '../../text';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import type { Entry } from '../meetings/entry.svelte';
@@ -10,6 +11,7 @@
   let { entry, otherLabel }: { entry: Entry; otherLabel: string } = $props();
 
   const words = text.returning;
+  const hasCookie = loadPrefs().account !== '' && developmentToken() === undefined;
 </script>
 
 <!-- Re-render when a person is removed, so that the focus moves from their button to the heading. -->
@@ -22,7 +24,7 @@
         </button>
       {/each}
       <button class="button plain" data-testid="someone-else" onclick={() => void entry.choose(null)}>
-        {loadPrefs().account === '' ? otherLabel : words.withAccount}
+        {hasCookie ? words.withAccount : otherLabel}
       </button>
       {#each entry.people as person (person.participant)}
         <ConfirmButton
