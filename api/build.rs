@@ -46,6 +46,9 @@ fn build_client() -> Result<PathBuf, String> {
         }
         copy(Path::new(source), &copied).map_err(|error| error.to_string())?;
     }
+    // As in the repository, the library finds its packages through this link.
+    let link = folder.with_file_name("client").join("node_modules");
+    std::os::unix::fs::symlink("../web/node_modules", link).map_err(|error| error.to_string())?;
     run(&folder, &["ci", "--no-audit", "--no-fund", "--loglevel=error"])?;
     run(&folder, &["run", "--silent", "build"])?;
     Ok(folder.join("dist"))
@@ -59,11 +62,11 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
         if entry.file_name() == "node_modules" || entry.file_name() == "dist" {
             continue;
         }
+        // Watching the missing `web/dist` instead would make Cargo rerun this script on every build.
+        println!("cargo::rerun-if-changed={}", entry.path().display());
         if entry.file_type()?.is_dir() {
             copy(&entry.path(), &target)?;
         } else {
-            // Watching the missing `web/dist` instead would make Cargo rerun this script on every build.
-            println!("cargo::rerun-if-changed={}", entry.path().display());
             fs::copy(entry.path(), target)?;
         }
     }

@@ -4,9 +4,6 @@
 set -eu
 served=../web/dist/client
 
-# Cargo's copy of the sources lacks this link.
-[ -d node_modules ] || ln -sfn ../web/node_modules node_modules
-
 vite build
 tsc -p tsconfig.build.json
 # Node.js needs the whole names of modules, also in types.
