@@ -101,7 +101,9 @@ test('people read what is said on another node while it is said, and find it in 
   await eventually('Ada sees that it is off', ada, () => !document.querySelector('[data-testid=live-captions]').checked);
   const [adas, me] = await Promise.all([ada, bob].map((page) => page.evaluate(() => window.plenary.debug().participant)));
   await request('PUT', `participants/${me}/captions`);
-  await post(there.origin, `/api/meeting/${id}/captions`, { captions: [{ text: 'Somebody laughs.', participant_id: adas }] }, bobs);
+  // The recording ends with Ada's last packet. If she is silent now, a line without a start would lie after that.
+  const line = { text: 'Somebody laughs.', participant_id: adas, start: stored().at(-1).start };
+  await post(there.origin, `/api/meeting/${id}/captions`, { captions: [line] }, bobs);
   await ada.getByTestId('line').getByText('Somebody laughs.').waitFor();
   await openPanel(bob, 'captions');
   await bob.getByTestId('search-transcript').fill('ANNOUNCE');
