@@ -34,7 +34,7 @@ packages() {
   [ ${#missing[@]} -eq 0 ] && return
   have apt-get || die "missing: ${names[*]}; install them with the package manager of this system and try again"
   [ "$(id -u)" = 0 ] || die "missing: ${names[*]}; installing needs root: run 'sudo apt-get install --no-install-recommends ${missing[*]}' and try again"
-  say "installing ${missing[*]} (for ${names[*]})"
+  say "installing ${missing[*]}"
   local log=$ROOT/.run/apt.log
   mkdir -p "$ROOT/.run"
   if ! DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "${missing[@]}" >"$log" 2>&1 </dev/null; then
@@ -95,7 +95,7 @@ python_packages() {
   python3 -m pip --version >/dev/null 2>&1 || packages pip3:python3-pip
   say "installing the packages of tests/$1"
   rm -rf "$to" && mkdir -p "$to"
-  python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --target "$to" \
+  python3 -m pip install --quiet --disable-pip-version-check --no-warn-conflicts --root-user-action=ignore --target "$to" \
     -r "$ROOT/tests/$1" </dev/null >&2 || die "could not install tests/$1 (is PyPI reachable?)"
   stamp "${name//\//-}" "$hash"
 }
@@ -108,7 +108,7 @@ test_packages() {
   python3 -m pip --version >/dev/null 2>&1 || packages pip3:python3-pip
   say "installing the packages of tests/$1"
   rm -rf "$to" && mkdir -p "$to"
-  python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --target "$to/python" \
+  python3 -m pip install --quiet --disable-pip-version-check --no-warn-conflicts --root-user-action=ignore --target "$to/python" \
     -r "$from/requirements.txt" </dev/null >&2 || die "could not install tests/$1/requirements.txt (is PyPI reachable?)"
   cp "$from/package.json" "$from/package-lock.json" "$to"
   (cd "$to" && npm ci --no-audit --no-fund --loglevel=error </dev/null >&2) || die "npm ci for tests/$1 failed (is the package registry reachable?)"
