@@ -208,7 +208,8 @@
     transition: opacity 120ms ease;
   }
 
-  .menu:focus-within,
+  /* In Chromium, focus in a popover doesn't make its ancestors match :focus-within. */
+  .menu:is(:focus-within, :has(:global([popover]))),
   .touched {
     opacity: 1;
     pointer-events: auto;
