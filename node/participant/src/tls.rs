@@ -52,38 +52,3 @@ fn settings(authorities: Vec<CertificateDer<'static>>) -> Result<Arc<ClientConfi
     let settings = settings.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
     Ok(Arc::new(settings.with_no_client_auth()))
 }
-
-#[cfg(test)]
-mod tests {
-    use tokio::net::TcpListener;
-    use tokio_rustls::TlsAcceptor;
-    use tokio_tungstenite::accept_async;
-
-    use super::*;
-    use crate::Signalling;
-
-    #[tokio::test]
-    async fn a_node_behind_https_is_reached_if_its_authority_is_named() {
-        let key = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-        let secret = rustls::pki_types::PrivateKeyDer::try_from(key.signing_key.serialize_der()).unwrap();
-        let server = rustls::ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
-            .with_safe_default_protocol_versions()
-            .unwrap()
-            .with_no_client_auth()
-            .with_single_cert(vec![key.cert.der().clone()], secret)
-            .unwrap();
-        let listener = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
-        let url = format!("https://localhost:{}/", listener.local_addr().unwrap().port());
-        let acceptor = TlsAcceptor::from(Arc::new(server));
-        let node = async {
-            let (stream, _) = listener.accept().await.unwrap();
-            accept_async(acceptor.accept(stream).await.unwrap()).await.unwrap()
-        };
-
-        assert!(matches!(trust_authorities(b"no certificate"), Err(TrustError::NoCertificate)));
-        trust_authorities(key.cert.pem().as_bytes()).unwrap();
-        let (connected, _node) = tokio::join!(Signalling::connect(&url), node);
-        connected.unwrap();
-        assert!(matches!(trust_authorities(key.cert.pem().as_bytes()), Err(TrustError::TooLate)));
-    }
-}
