@@ -1,4 +1,4 @@
-//! This node's index from short codes to meetings and personal rooms.
+//! This node's index from short codes to meetings and personal rooms, and from the ids of shares to their meetings.
 //!
 //! The index follows the directory by comparing states, so it never opens an archive. It stores 20 bytes for each
 //! meeting: the first letters of the code, and the id, from which the whole code is computed again.
@@ -12,7 +12,7 @@ use parking_lot::{Mutex, MutexGuard};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{Meeting, MeetingId, TenantId, UserId};
 use plenary_directory::state::State;
-use uuid::Uuid;
+use uuid::{Uuid, Version};
 
 use crate::auth::{CodeKey, MeetingCode};
 
@@ -37,6 +37,7 @@ struct Index {
     state: Arc<State>,
     meetings: BTreeSet<([u8; 4], MeetingId)>,
     rooms: BTreeMap<MeetingCode, (TenantId, UserId)>,
+    shares: BTreeMap<MeetingId, MeetingId>,
 }
 
 impl fmt::Debug for Codes {
@@ -65,6 +66,19 @@ impl Codes {
         let mut targets = self.targets(&index, code);
         let target = targets.next().filter(|_| targets.next().is_none())?;
         Some((target, Arc::clone(&index.state)))
+    }
+
+    /// The meeting behind [the id of a share](CodeKey::of_share). Any other id is returned as it is.
+    pub(crate) async fn behind_share(&self, id: MeetingId) -> MeetingId {
+        if id.uuid().get_version() != Some(Version::Custom) {
+            return id;
+        }
+        let find = || self.current().shares.get(&id).copied();
+        if find().is_none() {
+            // The share may just have been made on another node. Without a quorum, it counts as unknown.
+            drop(self.directory.read_linearizable().await);
+        }
+        find().unwrap_or(id)
     }
 
     /// A new id for a meeting or seed for a personal room, whose code is not in use.
@@ -113,6 +127,12 @@ impl Codes {
                 index.rooms.remove(&self.of_room(room));
             }
             index.rooms.extend(after.map(|room| (self.of_room(room), owner.clone())));
+        }
+        for (meeting, before, after) in state.shares_changed_since(&old) {
+            if let Some(share) = before {
+                index.shares.remove(&self.of_share(share));
+            }
+            index.shares.extend(after.map(|share| (self.of_share(share), meeting)));
         }
         index
     }

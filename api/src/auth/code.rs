@@ -6,7 +6,7 @@
 use std::fmt::{self, Write as _};
 
 use aws_lc_rs::hmac;
-use plenary_directory::model::{MeetingId, PersonalRoom};
+use plenary_directory::model::{MeetingId, PersonalRoom, RecordingShare};
 use plenary_input::text;
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
@@ -75,6 +75,13 @@ impl CodeKey {
 
     pub(crate) fn of_room(&self, room: &PersonalRoom) -> MeetingCode {
         self.derive(room.seed.as_bytes())
+    }
+
+    /// The id of a share. It has the form of a meeting id, so that clients use it in the same paths, but UUID version 8.
+    pub(crate) fn of_share(&self, share: &RecordingShare) -> MeetingId {
+        let tag = hmac::sign(&self.0, &[b"share".as_slice(), &share.secret].concat());
+        let bytes = *tag.as_ref().first_chunk().expect("SHA-256 has 32 bytes");
+        MeetingId::from_uuid(uuid::Builder::from_custom_bytes(bytes).into_uuid())
     }
 
     fn derive(&self, id: &[u8]) -> MeetingCode {

@@ -12,3 +12,8 @@ pub struct PersonalRoom {
     /// The meeting of the latest visit, which may have ended or been deleted.
     pub meeting: Option<MeetingId>,
 }
+
+impl PersonalRoom {
+    /// The title of each visit. It omits the owner's name, because an erasure would not find that after a rename.
+    pub const TITLE: &str = "Personal room";
+}

@@ -14,6 +14,8 @@ pub struct RecordingShare {
     pub revision: u64,
     /// The random part of the link. It grants access only if the audience is [`ShareAudience::Anyone`].
     pub secret: [u8; 16],
+    /// Whether the link has the share's own id in place of the meeting's id, which is the right to join.
+    pub hides_meeting: bool,
 }
 
 impl RecordingShare {

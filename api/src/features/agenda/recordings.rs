@@ -8,7 +8,7 @@ use plenary_directory::state::State;
 use super::listing::{DEFAULT_LIMIT, Position, Words, part_in};
 use super::view::{AgendaMeeting, ListedRecording};
 use crate::app::App;
-use crate::auth::User;
+use crate::auth::{CodeKey, User};
 use crate::features::recordings::shares::admits;
 use crate::features::recordings::summary::{recorded_millis, status_name};
 use crate::features::recordings::view::RecordingType;
@@ -45,7 +45,8 @@ pub(super) async fn list(
     let query = parameters(query, |fields| Some(Query::read(fields)))?;
     query.scope.check(&user)?;
     let (state, (user, _), now) = (consistency.state(&app).await?, user.into_parts(), app.services.clock.now());
-    Ok(app.background.run(move || query.list(&state, &user, now)).await?)
+    let key = CodeKey::clone(&app.codes);
+    Ok(app.background.run(move || query.list(&state, &key, &user, now)).await?)
 }
 
 fn position(recording: &Recording) -> Position {
@@ -64,7 +65,7 @@ impl Query {
         }
     }
 
-    fn list(&self, state: &State, user: &User, now: Timestamp) -> Paged<Vec<ListedRecording>> {
+    fn list(&self, state: &State, key: &CodeKey, user: &User, now: Timestamp) -> Paged<Vec<ListedRecording>> {
         let mut candidates = self.candidates(state, user, now);
         if let Some(after) = self.page.after() {
             candidates.split_off(after);
@@ -75,7 +76,7 @@ impl Query {
             self.words.are_in(state, &meeting, &one.recording.room_name).then_some((one, meeting))
         });
         let (page, next) = self.page.take_from(matching, |(one, _)| position(one.recording));
-        let entries = page.iter().map(|(one, meeting)| one.view(state, meeting, user, now)).collect();
+        let entries = page.iter().map(|(one, meeting)| one.view(state, key, meeting, user, now)).collect();
         ApiResponse::new(state.revision(), entries).with_next_cursor(next)
     }
 
@@ -98,13 +99,19 @@ impl Query {
 }
 
 impl Visible<'_> {
-    fn view(&self, state: &State, meeting: &Meeting, user: &User, now: Timestamp) -> ListedRecording {
+    fn view(&self, state: &State, key: &CodeKey, meeting: &Meeting, user: &User, now: Timestamp) -> ListedRecording {
         let one = self.recording;
-        let is_host = has_role_in(state, meeting, user) && part_in(state, meeting, user).is_host;
+        let is_member = has_role_in(state, meeting, user);
+        let mut listed = AgendaMeeting::new(state, meeting, is_member && part_in(state, meeting, user).is_host);
+        // Nodes of cluster version 3 don't know the ids of shares.
+        let hides_meeting = self.is_shared_with_me && !is_member && state.cluster_version() >= 4;
+        if let Some(share) = state.recording_share(meeting.id, one.id).filter(|_| hides_meeting) {
+            listed.id = key.of_share(share);
+        }
         let duration_ms = if one.status.is_running() { recorded_millis(one, now) } else { one.duration_ms };
         ListedRecording {
             id: one.id,
-            meeting: AgendaMeeting::new(state, meeting, is_host),
+            meeting: listed,
             r#type: if one.video { RecordingType::Video } else { RecordingType::Audio },
             status: status_name(one.status),
             started_at: one.started_at,

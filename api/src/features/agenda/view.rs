@@ -12,7 +12,8 @@ use crate::features::recordings::view::RecordingType;
 /// The meeting that an entry belongs to.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct AgendaMeeting {
-    id: MeetingId,
+    /// For a recording that is shared with somebody outside the meeting, the id of the share, which only plays it.
+    pub(super) id: MeetingId,
     meeting_name: String,
     creator_id: UserId,
     /// `null` if the cluster knows no name.

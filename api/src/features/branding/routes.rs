@@ -48,6 +48,10 @@ async fn read(
     query: Parameters,
 ) -> Result<ApiResponse<BrandingView>, Problem> {
     let (meeting, tenant) = parameters(query, |fields| Some(read_selection(fields)))?;
+    let meeting = match meeting {
+        Some(id) => Some(app.codes.behind_share(id).await),
+        None => None,
+    };
     let state = consistency.state(&app).await?;
     let of_meeting = meeting.and_then(|id| state.listed_meeting(id)).map(|meeting| meeting.tenant.clone());
     let tenant = of_meeting.or(tenant).or_else(|| user.map(|user| user.tenant)).unwrap_or_else(default_tenant);

@@ -65,7 +65,7 @@ impl FromRequestParts<App> for FileRequest {
                         each file";
                     return Err(Problem::of_field(Code::InvalidToken, "key", "invalid", message));
                 }
-                Reader::of_file_link(app, meeting, link.watcher)
+                Reader::of_file_link(app, meeting, link.watcher).await
             }
         };
         Ok(Self { recording, file, reader })

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
-use axum::extract::FromRequestParts;
+use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use plenary_directory::model::{MeetingId, Recording, RecordingId, RecordingShare, ShareAudience};
 use plenary_directory::state::{Rejection, State};
@@ -18,11 +18,14 @@ use crate::http::caller::{MeetingPath, bearer_token, count_anonymous};
 use crate::http::participation::ParticipantRequest;
 use crate::http::problem::Problem;
 use crate::http::revision::Consistency;
+use crate::input;
 
 /// Extracts the caller of a request that only reads recordings.
 pub(crate) struct Reader {
     pub(crate) app: App,
     pub(crate) meeting: MeetingId,
+    /// The id in the path: that of the meeting, or of a share.
+    pub(crate) known_id: MeetingId,
     credential: Credential,
 }
 
@@ -53,14 +56,17 @@ impl FromRequestParts<App> for Reader {
         } else {
             Credential::Participant(Box::new(ParticipantRequest::from_request_parts(parts, app).await?))
         };
-        Ok(Self { app: app.clone(), meeting, credential })
+        let path = Path::<Vec<String>>::from_request_parts(parts, app).await.ok();
+        let known_id = path.and_then(|Path(texts)| input::id(texts.first()?)).ok_or_else(Problem::meeting_not_found)?;
+        Ok(Self { app: app.clone(), meeting, known_id, credential })
     }
 }
 
 impl Reader {
     /// The owner of a verified link to a file.
-    pub(crate) fn of_file_link(app: &App, meeting: MeetingId, watcher: Watcher) -> Self {
-        Self { app: app.clone(), meeting, credential: Credential::File(watcher) }
+    pub(crate) async fn of_file_link(app: &App, known_id: MeetingId, watcher: Watcher) -> Self {
+        let meeting = app.codes.behind_share(known_id).await;
+        Self { app: app.clone(), meeting, known_id, credential: Credential::File(watcher) }
     }
 
     /// The request, if the caller has sent a token of their own.

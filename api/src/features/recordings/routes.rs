@@ -158,7 +158,7 @@ async fn list(
     let later = reader.visible(&state).skip_while(|(one, _)| after.is_some_and(|after| one.id <= after));
     let later = later.filter(|(one, _)| time.overlaps(one.started_at, one.ended_at));
     let (recordings, next) = page.take_from(later, |(one, _)| one.id);
-    let view = |(one, watcher)| ViewBuilder { app: &reader.app, site: &site, state: &state, watcher }.summary(one);
+    let view = |(one, watcher)| ViewBuilder { app: &reader.app, site: &site, state: &state, watcher, known_id: reader.known_id }.summary(one);
     let recordings = recordings.into_iter().map(view).collect();
     Ok(ApiResponse::new(state.revision(), MeetingRecordings { recordings }).with_next_cursor(next))
 }
@@ -172,7 +172,7 @@ async fn read(
     let (state, recording, watcher) = reader.find(consistency, id).await?;
     let (app, recording) = (&reader.app, &recording);
     let index = index_of(app, &state, recording).await?;
-    let views = ViewBuilder { app, site: &site, state: &state, watcher };
+    let views = ViewBuilder { app, site: &site, state: &state, watcher, known_id: reader.known_id };
     let composed = composed_index_of(app, &state, recording).await.ok();
     let sources = FileSources { state: &state, recording, index: &index, composed: composed.as_deref(), watcher };
     Ok(ApiResponse::new(state.revision(), views.details(&sources, reader.request())))
@@ -217,7 +217,7 @@ async fn start(
     let command = RecordingCommand::Start { meeting, recording, room, participant };
     let revision = propose(&request, 0, command).await?;
     let (state, watcher) = request.watcher(Consistency::Local).await?;
-    let views = ViewBuilder { app: &request.app, site: &site, state: &state, watcher };
+    let views = ViewBuilder { app: &request.app, site: &site, state: &state, watcher, known_id: request.id };
     let running = state.running_recordings_of(meeting).find(|one| one.room == room);
     let view = running.map(|one| views.summary(one));
     Ok(ApiResponse::new(revision, view).with_message("Recording started"))
@@ -268,7 +268,7 @@ async fn change_running(
         revision = propose(request, part, change(*recording)).await?;
     }
     let (state, watcher) = request.watcher(Consistency::Local).await?;
-    let views = ViewBuilder { app: &request.app, site, state: &state, watcher };
+    let views = ViewBuilder { app: &request.app, site, state: &state, watcher, known_id: request.id };
     let recordings = changed.iter().filter_map(|id| state.recording(request.id, *id));
     // An acting host can pass the id of a recording from an earlier occurrence. That recording is not running, so
     // nothing changes, but the response must not reveal it.
@@ -298,7 +298,7 @@ async fn update(
     let patch = RecordingPatch { is_held, delete_at, composes };
     let revision = propose(&request, 0, RecordingCommand::Update { meeting, recording, patch }).await?;
     let state = request.app.directory().read_local();
-    let views = ViewBuilder { app: &request.app, site: &site, state: &state, watcher };
+    let views = ViewBuilder { app: &request.app, site: &site, state: &state, watcher, known_id: request.id };
     let view = state.recording(meeting, recording).map(|one| views.summary(one));
     Ok(ApiResponse::new(revision, view).with_message("Recording updated"))
 }

@@ -2,13 +2,14 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use plenary_directory::model::{Meeting, RecordingId, RecordingShare, ShareAudience, Timestamp};
+use plenary_directory::model::{Meeting, Recording, RecordingId, RecordingShare, ShareAudience, Timestamp};
 use plenary_directory::state::{Command, Rejection, ShareCommand, State};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::routes::check_manager;
 use super::view::page_url;
+use crate::app::App;
 use crate::auth::{Action, User};
 use crate::http::access::{has_role_in, is_invited};
 use crate::http::body::JsonObject;
@@ -70,9 +71,11 @@ impl AudienceName {
 }
 
 impl ShareView {
-    pub(super) fn new(share: &RecordingShare, page_url: &str) -> Self {
+    pub(super) fn new(app: &App, site: &Site, recording: &Recording, share: &RecordingShare) -> Self {
+        let under = if share.hides_meeting { app.codes.of_share(share) } else { recording.meeting };
+        let page_url = page_url(app, site, under, recording.id);
         // Browsers don't send fragments, so the secret never appears in the logs of servers and proxies.
-        let url = link_token(share).map_or_else(|| page_url.to_owned(), |token| format!("{page_url}#share={token}"));
+        let url = link_token(share).map_or_else(|| page_url.clone(), |token| format!("{page_url}#share={token}"));
         Self { audience: AudienceName::of(share.audience), expires_at: share.expires_at, url }
     }
 }
@@ -123,7 +126,7 @@ async fn share(
     let withdrawn = || Problem::new(Code::Conflict, "the share has just been withdrawn: share the recording again");
     let (stored, share) =
         state.recording(meeting, recording).zip(state.recording_share(meeting, recording)).ok_or_else(withdrawn)?;
-    Ok(ApiResponse::new(revision, ShareView::new(share, &page_url(app, &site, stored)))
+    Ok(ApiResponse::new(revision, ShareView::new(app, &site, stored, share))
         .with_message("Recording shared"))
 }
 
@@ -144,6 +147,7 @@ async fn propose(request: &ParticipantRequest, command: ShareCommand) -> Result<
 
 fn read_share(fields: &mut Fields<'_>) -> Option<(ShareAudience, Option<Timestamp>)> {
     fields.about("audience", "Who can play the recording, in addition to those who attended.");
+    fields.protect(&["expires_at"]);
     fields.about("expires_at", "When the share ends. Default: when it is withdrawn.");
     let (audience, expires_at) = (fields.choice("audience", &AUDIENCES), fields.time("expires_at"));
     fields.require("audience", audience).map(|audience| (audience, expires_at))

@@ -327,16 +327,16 @@ impl ConsentView {
     }
 }
 
-/// The player page of a recording.
-pub(super) fn page_url(app: &App, site: &Site, recording: &Recording) -> String {
-    site.link(app, &format!("/m/{}/recordings/{}", recording.meeting, recording.id))
+/// The player page of a recording, under the id of its meeting or of its share.
+pub(super) fn page_url(app: &App, site: &Site, under: MeetingId, recording: RecordingId) -> String {
+    site.link(app, &format!("/m/{under}/recordings/{recording}"))
 }
 
 /// The player page of the latest recording in the meeting's latest occurrence. The main room takes precedence.
 pub(crate) fn latest_page_url(app: &App, site: &Site, state: &State, meeting: MeetingId) -> Option<String> {
     let latest = state.recordings(meeting).filter(|one| is_latest(state, one));
     let latest = latest.max_by_key(|one| (one.room.is_none(), one.started_at))?;
-    Some(page_url(app, site, latest))
+    Some(page_url(app, site, meeting, latest.id))
 }
 
 /// Builds the views of recordings for one caller.
@@ -345,12 +345,19 @@ pub(crate) struct ViewBuilder<'a> {
     pub(crate) site: &'a Site,
     pub(crate) state: &'a State,
     pub(crate) watcher: Watcher,
+    /// The id in the request's path: that of the meeting, or of a share.
+    pub(crate) known_id: MeetingId,
 }
 
 impl ViewBuilder<'_> {
+    /// The id for links. The audience of a share must not learn the meeting's id from them.
+    const fn id_in_links(&self, recording: &Recording) -> MeetingId {
+        if self.watcher.is_by_share() { self.known_id } else { recording.meeting }
+    }
+
     /// A link to a file of a recording, valid for this caller for five minutes.
     fn link(&self, recording: &Recording, file: &str) -> Option<String> {
-        let (app, meeting, id) = (self.app, recording.meeting, recording.id);
+        let (app, meeting, id) = (self.app, self.id_in_links(recording), recording.id);
         let link = RecordingLink { meeting, recording: id, file: file.to_owned(), watcher: self.watcher };
         let key = app.tokens.issue_recording_link(link, app.services.clock.now()).ok()?;
         Some(self.site.link(app, &format!("/api/meeting/{meeting}/recordings/{id}/files/{file}?key={key}")))
@@ -358,7 +365,7 @@ impl ViewBuilder<'_> {
 
     pub(crate) fn summary(&self, recording: &Recording) -> RecordingView {
         let app = self.app;
-        let page_url = page_url(app, self.site, recording);
+        let page_url = page_url(app, self.site, self.id_in_links(recording), recording.id);
         let composed = composed_file(recording).and_then(|_| self.link(recording, COMPOSED));
         let (now, is_host) = (app.services.clock.now(), self.watcher.sees_all(self.state, recording.meeting));
         let mut record = RecordingRecord::new(self.state, recording, now);
@@ -372,7 +379,7 @@ impl ViewBuilder<'_> {
         let share =
             self.state.recording_share(recording.meeting, recording.id).filter(|one| is_host && one.is_open(now));
         let (share, can_share) =
-            (share.map(|one| ShareView::new(one, &page_url)), is_host && recording.can_be_shared());
+            (share.map(|one| ShareView::new(app, self.site, recording, one)), is_host && recording.can_be_shared());
         RecordingView {
             record,
             url: composed.unwrap_or_else(|| page_url.clone()),

@@ -1,6 +1,7 @@
 //! Shared recordings: who can play them, what they get, and when that ends.
 
 use axum::http::StatusCode;
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::Timestamp;
@@ -76,6 +77,16 @@ fn admin(world: &World) -> String {
 }
 
 #[tokio::test]
+async fn a_public_link_ends_with_the_access_of_its_maker() {
+    let lesson = Lesson::new().await;
+    let (world, link) = (lesson.world(), lesson.share(json!({"audience": "anyone"})).await);
+    assert!(lesson.audience(&link).await.contains(&"link"));
+    let disabled = world.ask("POST", "/api/users/host/disable", Some(&admin(world)), None).await.json();
+    assert_eq!(disabled["data"]["withdrawn_shares"][0]["recording_id"], lesson.recording);
+    assert!(lesson.audience(&link).await.is_empty());
+}
+
+#[tokio::test]
 async fn each_audience_has_its_people_also_while_the_meeting_is_archived() {
     let lesson = Lesson::new().await;
     assert_eq!(lesson.audience("share_guessed").await, [""; 0]);
@@ -133,6 +144,35 @@ async fn the_audience_gets_the_player_and_nothing_else() {
     }
     for path in ["", "chat", "participants"] {
         assert_eq!(lesson.world().ask("GET", &scene.path(path), Some(&link), None).await.code(), "INVALID_TOKEN");
+    }
+}
+
+#[tokio::test]
+async fn the_id_of_a_share_plays_the_recording_and_does_not_reveal_the_meeting() {
+    let lesson = Lesson::new().await;
+    let (scene, world) = (&lesson.scene, lesson.world());
+    scene.get("host", "POST", "end", Value::Null).await;
+    for audience in ["anyone", "organisation"] {
+        let url = id_in(&scene.get("host", "PUT", &lesson.share_path(), json!({"audience": audience})).await["url"]);
+        assert_eq!(world.archive().await, 1);
+        let colleague = world.token("colleague");
+        let (page, token) = url.split_once("#share=").unwrap_or((&url, &colleague));
+        let path = format!("/api/meeting/{}", page.split_once("/m/").expect("a page").1);
+        let seen = world.ask("GET", &path, Some(token), None).await;
+        let track = seen.json()["data"]["tracks"][0]["url"].take();
+        assert_eq!(scene.follow(&track, None).await.0, StatusCode::OK);
+        let claims = BASE64_URL_SAFE_NO_PAD.decode(id_in(&track).rsplit('.').nth(1).expect("a key")).expect("Base64");
+        let listed = world.ask("GET", "/api/recordings", Some(&colleague), None).await.text;
+        for text in [&url, &seen.text, &listed, &String::from_utf8(claims).expect("JSON")] {
+            assert!(!text.contains(&scene.meeting), "{text}");
+        }
+        let (base, _) = path.split_once("/recordings").expect("a recording");
+        for (method, rest) in [("POST", "join"), ("GET", "preview"), ("GET", "chat")] {
+            let refused = world.ask(method, &format!("{base}/{rest}"), Some(&colleague), Some(&json!({}))).await;
+            assert_eq!(refused.code(), "MEETING_NOT_FOUND", "{rest}");
+        }
+        scene.get("host", "DELETE", &lesson.share_path(), Value::Null).await;
+        assert_eq!(world.ask("GET", &path, Some(token), None).await.status, StatusCode::NOT_FOUND);
     }
 }
 

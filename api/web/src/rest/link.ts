@@ -23,6 +23,11 @@ export function meetingIdIn(text: string): string | undefined {
   return id !== undefined && ID.test(id) ? id : undefined;
 }
 
+/** Whether an id is that of a shared recording: a UUID of version 8. It stands for the meeting only in the player. */
+export function isShareId(id: string): boolean {
+  return /^meeting_[\da-f]{12}8[\da-f]{19}$/u.test(id);
+}
+
 /** Finds a short code in what a user typed or pasted: the code itself, a short link, or an invitation's text. */
 export function codeIn(text: string): string | undefined {
   const inLink = /\/m\/([^\s/?#]+)/u.exec(text)?.[1];

@@ -5,7 +5,7 @@
 
   import PageHeader from '../../portal/PageHeader.svelte';
   import { withDetails } from '../../rest/errors';
-  import { linkTo } from '../../rest/link';
+  import { isShareId, linkTo, localUrl } from '../../rest/link';
   import { text } from '../../text';
   import { portalText } from '../../text/portal';
   import Section from '../../ui/Section.svelte';
@@ -76,6 +76,8 @@
 
   async function look(): Promise<RecordingDetails> {
     const now = people.nameDetails(await load(() => recordings.read(id), recording === undefined));
+    // People who don't depend on the share get the meeting's own page, where everything else works too.
+    if (isShareId(meeting) && !now.by_share) location.replace(localUrl(now.page_url));
     const isNew = playback === undefined || now.missing !== recording?.missing;
     recording = now;
     if (now.status !== 'ready') return now;

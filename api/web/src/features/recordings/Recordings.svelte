@@ -2,14 +2,14 @@
   // A meeting's recording pages: the list of recordings, and the player.
   import { ApiError } from '@plenary/client';
 
-  import { rememberSecret, saveReturnPath } from '../../devices/prefs';
+  import { loadPrefs, rememberSecret, saveReturnPath } from '../../devices/prefs';
   import Frame from '../../portal/Frame.svelte';
   import Loaded from '../../portal/Loaded.svelte';
   import Loading from '../../portal/Loading.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import { PageApi } from '../../rest/access';
   import { errorMessage } from '../../rest/errors';
-  import { linkTo, ROOT, shareTokenIn } from '../../rest/link';
+  import { isShareId, linkTo, ROOT, shareTokenIn } from '../../rest/link';
   import { text } from '../../text';
   import { portalText } from '../../text/portal';
   import { Entry } from '../meetings/entry.svelte';
@@ -32,7 +32,12 @@
   if (shareToken !== undefined) history.replaceState(history.state, '', `#share=${shareToken}`);
   // Guests fall back to their room token if the cluster doesn't issue rejoin tokens.
   entry.api.roomToken = rememberSecret('room', meeting, undefined);
-  void entry.check();
+  const hidesMeeting = isShareId(meeting);
+  if (hidesMeeting) {
+    // The id of a share has no preview.
+    entry.isKnown = shareToken === undefined || entry.api.userToken !== undefined || loadPrefs().account !== '';
+    entry.step = 'ready';
+  } else void entry.check();
   const links = [shareToken, rememberSecret('invitation', meeting, undefined)].flatMap((userToken) =>
     userToken === undefined ? [] : [new PageApi(ROOT, { userToken })],
   );
@@ -102,7 +107,7 @@
           </button>
         {/each}
         <button type="button" class="button plain" onclick={() => location.reload()}>{words.tryAgain}</button>
-        {#if entry.hasEnded || shareToken !== undefined}
+        {#if entry.hasEnded || hidesMeeting || shareToken !== undefined}
           <a class="button plain" href={ROOT}>{text.app.home}</a>
         {:else}
           <a class="button plain" href={linkTo(location.origin, meeting)}>{words.backToMeeting}</a>
@@ -119,7 +124,7 @@
               {api}
               {meeting}
               id={recording}
-              hasList={shareToken === undefined || api.userToken !== shareToken}
+              hasList={!hidesMeeting && (shareToken === undefined || api.userToken !== shareToken)}
               load={loader(api)}
             />
           {/if}

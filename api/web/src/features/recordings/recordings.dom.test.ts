@@ -1,0 +1,15 @@
+import { render, screen } from '@testing-library/svelte/pure';
+import { expect, it } from 'vitest';
+
+import { server } from '../../testing/server';
+import Recordings from './Recordings.svelte';
+
+it('asks only for the recording with the id of a share, and offers no way into the meeting', async () => {
+  const meeting = 'meeting_0123456789ab8def8123456789abcdef';
+  const route = `GET /api/meeting/${meeting}/recordings/recording_1`;
+  server.refuse(route, 401, { code: 'AUTHENTICATION_REQUIRED' });
+  render(Recordings, { meeting, recording: 'recording_1' });
+  await screen.findByRole('button', { name: 'Try again' });
+  expect(server.queries.has(route)).toBe(true);
+  expect(document.querySelector(`a[href$="${meeting}"]`)).toBeNull();
+});
