@@ -5,6 +5,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod occurrences;
+mod periods;
 mod requests;
 mod routes;
 mod scene;

@@ -35,7 +35,7 @@ impl Watcher {
         let Some(record) = state.meeting(meeting) else { return false };
         match self {
             Self::Participant(id) => member(state, meeting, id).is_some_and(|one| one.assigned_role().can_moderate()),
-            Self::Creator => state.participant_of(meeting, &record.creator).is_none(),
+            Self::Creator => state.participant_of(meeting, &record.creator).is_none() && !state.is_disabled(&record.tenant, &record.creator),
             Self::CreatorWithAccount(revision) => {
                 let account = state.account(&record.tenant, &record.creator);
                 account.is_some_and(|one| one.password_revision == revision) && Self::Creator.sees_all(state, meeting)
@@ -87,11 +87,14 @@ fn member(state: &State, meeting: MeetingId, id: ParticipantId) -> Option<&Parti
     let is_out = |one: &Participant| {
         one.was_removed || matches!(one.status, ParticipantStatus::Removed | ParticipantStatus::Waiting)
     };
-    state.participant(meeting, id).filter(|one| !is_out(one))
+    state.participant(meeting, id).filter(|one| !is_out(one) && !state.has_participant_lost_access(one))
 }
 
-/// Whether a participant was in the room during any part of a recording.
+/// Whether a participant was in the room during a part of a recording, and may see all of its time.
 fn was_recorded_with(state: &State, recording: &Recording, id: ParticipantId) -> bool {
-    let stays = member(state, recording.meeting, id).map(|one| state.stays_of(one)).unwrap_or_default();
-    stays.iter().any(|stay| stay.overlaps(recording.room, recording.started_at, recording.ended_at))
+    let (from, to) = (recording.started_at, recording.ended_at);
+    member(state, recording.meeting, id).is_some_and(|one| {
+        state.stays_of(one).iter().any(|stay| stay.overlaps(recording.room, from, to))
+            && state.periods_of(one).cover(from, to)
+    })
 }

@@ -11,11 +11,11 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_directory::directory::Written;
 use plenary_directory::model::{Meeting, MeetingId, Participant, ParticipantStatus, Timestamp};
-use plenary_directory::state::{Command, Rejection, State};
+use plenary_directory::state::{Command, Periods, Rejection, State};
 
 use super::access::{
     TOKEN_REVOKED, awaits_new_admission, check_approval, check_assigned_role, check_attendance, check_permission,
-    check_viewer, find_state, is_earlier, must_rejoin,
+    check_viewer, find_state, is_earlier, is_invited, must_rejoin,
 };
 use super::caller::{Caller, MeetingPath, Requester, SignedInUser, bearer_token, count_request};
 use super::problem::{Code, Problem};
@@ -70,7 +70,8 @@ fn host_of(state: &State, id: MeetingId, grant: &Grant) -> Option<User> {
     let record = state.participant(id, grant.participant)?;
     let user = record.account().filter(|_| moderates(record) && !grant.is_revoked(state))?;
     let (user, tenant, name) = (user.clone(), meeting.tenant.clone(), Some(record.name.clone()));
-    Some(User { id: user, tenant, name, email: None, user_type: None, picture: None })
+    let user_type = grant.user_type(state, &tenant, &user);
+    Some(User { id: user, tenant, name, email: None, user_type, picture: None })
 }
 
 /// Whether a participant is in the meeting as host or co-host.
@@ -153,6 +154,7 @@ impl ParticipantRequest {
                 role: record.role,
                 name: record.name.clone(),
                 audience: false,
+                guest: true,
                 inside: false,
                 owner: None,
                 occurrence: None,
@@ -216,8 +218,25 @@ impl ParticipantRequest {
 
     /// The caller as a reader of stored data.
     pub(crate) fn viewer(&self, state: &State) -> Viewer {
-        let is_host = self.may(state, Action::ManageStoredData);
-        Viewer { meeting: self.id, participant: self.participant(state).map(|one| one.id), is_host }
+        let participant = self.participant(state).map(|one| one.id);
+        if self.may(state, Action::ManageStoredData) {
+            return Viewer::host(self.id, participant);
+        }
+        let user = match &self.token {
+            ParticipantToken::User(user) => Some(user),
+            ParticipantToken::Room(grant) => grant.owner.as_ref().map(|owner| &owner.user),
+        };
+        // Invited people need no participant record.
+        let follows_all = state.meeting(self.id).zip(user).is_some_and(|(meeting, user)| {
+            meeting.creator == user.id || is_invited(meeting, user) && !state.is_personal(meeting)
+        });
+        match (follows_all, participant, &self.token) {
+            (true, ..) => Viewer { meeting: self.id, participant, is_host: false, periods: Periods::all() },
+            (false, None, ParticipantToken::User(_)) => {
+                Viewer { meeting: self.id, participant, is_host: false, periods: Periods::default() }
+            }
+            (false, ..) => Viewer::attendee(state, self.id, participant),
+        }
     }
 
     /// Returns a state of the requested consistency in which the caller may see recordings, and the caller as a

@@ -222,6 +222,8 @@ pub struct Participant {
     pub muted: BTreeSet<Source>,
     /// Whether a host removed the participant without blocking them. If so, any waiting room applies to them again.
     pub was_removed: bool,
+    /// The occurrence in which a host moved them to the waiting room. Cleared when they connect again.
+    pub sent_to_wait_in: Option<u32>,
     /// How many times the participant was removed from the meeting. Each removal invalidates their rejoin tokens.
     pub removals: u32,
     /// The invitations (user ids or email addresses) that were revoked when they were blocked. Unblocking restores

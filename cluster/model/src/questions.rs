@@ -26,6 +26,8 @@ pub struct Question {
     pub answer: String,
     /// The author of the written answer.
     pub answered_by: Option<ParticipantId>,
+    /// When the written answer last changed.
+    pub answered_at: Option<Timestamp>,
     /// The asker of an anonymous question, until the meeting ends. It is used only for fair eviction, and is never
     /// shown.
     pub anonymous_asker: Option<ParticipantId>,

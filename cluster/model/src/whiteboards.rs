@@ -28,6 +28,10 @@ pub struct Whiteboard {
     pub is_private: bool,
     /// The user who has chosen the name.
     pub named_by: Option<UserId>,
+    /// When its name or its elements last changed.
+    pub changed_at: Option<Timestamp>,
+    /// When it last stopped being shown.
+    pub hidden_at: Option<Timestamp>,
 }
 
 /// An element of a whiteboard, such as a line or a text.

@@ -30,7 +30,7 @@ pub(crate) fn endpoints() -> [Endpoint; 3] {
     [
         Endpoint::get("/api/meeting/{meeting_id}/held-occurrences", "List the occurrences that were held", view, held)
             .description(
-                "A single meeting has one, and a series its latest 1,000. With a room token, the list has only the \
+                "A single meeting has one, and a series its latest 1,000. For room tokens and uninvited users, the list has only the \
                 occurrences that the caller attended. Pass `started_at` and `ended_at` as `from` and `to` to get the \
                 chat, files, polls, questions, whiteboards, captions and recordings of one occurrence.",
             ),
@@ -58,9 +58,11 @@ fn find_held(state: &State, request: &ParticipantRequest) -> Result<ApiResponse<
     let own: BTreeMap<Timestamp, Attendee> =
         request.participant(state).into_iter().flat_map(|me| state.attendance_of(me)).collect();
     let shows_totals = request.may(state, Action::ViewAnalytics);
+    let periods = request.viewer(state).periods;
     let occurrences = state.held_occurrences(request.id).into_iter().filter_map(|held| {
         let own = own.get(&held.started_at);
-        (request.is_user() || own.is_some()).then(|| HeldOccurrenceView::new(&held, own, shows_totals))
+        let follows = request.is_user() && periods.overlap(held.started_at, Some(held.ended_at));
+        (follows || own.is_some()).then(|| HeldOccurrenceView::new(&held, own, shows_totals))
     });
     let data = HeldOccurrenceList {
         meeting_name: meeting.name.clone(),

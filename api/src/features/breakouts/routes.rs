@@ -268,7 +268,7 @@ async fn propose(request: &ParticipantRequest, command: BreakoutCommand) -> Resu
 
 fn respond(request: &ParticipantRequest, state: &State, revision: u64) -> Rooms {
     let is_host = request.may(state, Action::ManageBreakoutRooms);
-    ApiResponse::new(revision, BreakoutRoomList::new(state, request.id, is_host))
+    ApiResponse::new(revision, BreakoutRoomList::new(state, &request.viewer(state), is_host))
 }
 
 /// Formats a message such as "1 room created" or "2 rooms created".

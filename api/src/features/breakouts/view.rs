@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use plenary_directory::model::{Breakouts, MeetingId, ParticipantId, ParticipantStatus, RoomId, Timestamp};
+use plenary_directory::model::{Breakouts, ParticipantId, ParticipantStatus, RoomId, Timestamp};
 use plenary_directory::state::State;
 use plenary_protocol::{BreakoutRoomInfo, BreakoutRooms};
 use schemars::JsonSchema;
 use serde::Serialize;
+
+use crate::auth::viewer::Viewer;
 
 /// The breakout rooms of a meeting, and their settings.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -42,7 +44,8 @@ pub(crate) struct BreakoutParticipant {
 
 impl BreakoutRoomList {
     /// Builds the room list. For hosts, it includes participants who are assigned to a room but are not in any room.
-    pub(super) fn new(state: &State, meeting: MeetingId, is_host: bool) -> Self {
+    pub(super) fn new(state: &State, viewer: &Viewer, is_host: bool) -> Self {
+        let meeting = viewer.meeting;
         let mut people: BTreeMap<RoomId, Vec<BreakoutParticipant>> = BTreeMap::new();
         for one in state.participants(meeting).filter(|one| one.status != ParticipantStatus::Removed) {
             if let Some(room) = one.room.or_else(|| one.assigned_room.filter(|_| is_host)) {
@@ -50,7 +53,7 @@ impl BreakoutRoomList {
                 people.entry(room).or_default().push(BreakoutParticipant { participant_id: one.id, name, present });
             }
         }
-        let breakouts = state.breakouts(meeting).cloned().unwrap_or_default();
+        let breakouts = state.breakouts(meeting).filter(|_| viewer.periods.are_ongoing()).cloned().unwrap_or_default();
         let rooms = breakouts.rooms.iter().map(|room| {
             let participants = people.remove(&room.id).unwrap_or_default();
             BreakoutRoomView { id: room.id, name: room.name.clone(), participants }

@@ -13,6 +13,7 @@ use plenary_directory::state::State;
 use super::fields::{RoomChoice, read_room};
 use super::view::{ChatExport, MessageView};
 use crate::auth::Action;
+use crate::auth::viewer::Viewer;
 use crate::http::fields::Fields;
 use crate::http::file;
 use crate::http::participation::ParticipantRequest;
@@ -58,6 +59,7 @@ pub(crate) struct Chat {
     state: Arc<State>,
     meeting: MeetingId,
     reader: ChatReader,
+    viewer: Viewer,
     /// Only messages sent within this range.
     time: TimeRange,
 }
@@ -78,8 +80,8 @@ pub(crate) async fn export(
     let Options { format, dialect, room, time } = parameters(query, read_options)?;
     let timezone = dialect.timezone.unwrap_or(Tz::UTC);
     let state = request.check_read(consistency, Action::UseChat).await?;
-    let reader = request.chat_reader(&state, room)?;
-    let (revision, chat) = (state.revision(), Chat { state, meeting: request.id, reader, time });
+    let (reader, viewer) = (request.chat_reader(&state, room)?, request.viewer(&state));
+    let (revision, chat) = (state.revision(), Chat { state, meeting: request.id, reader, viewer, time });
     let write = move || match format {
         Format::Text => chat.text(timezone, Vec::new()),
         Format::Csv => chat.csv(Dialect { timezone: Some(timezone), ..dialect }),
@@ -96,15 +98,15 @@ pub(crate) async fn export(
 
 impl Chat {
     /// The public messages that were sent in a recording's room during the recording.
-    pub(crate) fn during(state: Arc<State>, recording: &Recording) -> Self {
+    pub(crate) fn during(state: Arc<State>, recording: &Recording, viewer: Viewer) -> Self {
         let reader = ChatReader { participant: None, room: recording.room };
         let time = TimeRange { from: Some(recording.started_at), to: recording.ended_at };
-        Self { state, meeting: recording.meeting, reader, time }
+        Self { state, meeting: recording.meeting, reader, viewer, time }
     }
 
     fn messages(&self) -> impl Iterator<Item = (u64, &Message)> {
         let is_wanted = |message: &Message| message.is_visible_to(self.reader) && self.time.contains(message.sent_at);
-        self.state.messages(self.meeting).filter(move |(_, message)| is_wanted(message))
+        self.state.messages(self.meeting).filter(move |(_, message)| is_wanted(message) && self.viewer.sees_time_of(message))
     }
 
     pub(crate) fn is_empty(&self) -> bool {

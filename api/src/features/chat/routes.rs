@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/chat`: the chat messages of a meeting.
 
 use plenary_directory::model::{ChatReader, Message, MessageId, Participant, ParticipantId};
-use plenary_directory::state::{Command, Rejection, State};
+use plenary_directory::state::{Command, ContentKind, Rejection, State};
 use uuid::Uuid;
 
 use super::fields::{
@@ -79,16 +79,23 @@ async fn list(
     let page = parameters(query, read_page)?;
     let state = request.check_read(consistency, Action::UseChat).await?;
     let (id, reader) = (request.id, request.chat_reader(&state, page.room)?);
-    let me = reader.participant;
+    let (me, viewer) = (reader.participant, request.viewer(&state));
+    let is_readable = |message: &Message| message.is_visible_to(reader) && viewer.sees_time_of(message);
     let end = page.before.map_or(u64::MAX, |before| state.message(id, before).map_or(0, |(sequence, _)| sequence));
-    let found = |(_, message): &(u64, &Message)| message.is_visible_to(reader) && page.time.contains(message.sent_at);
+    let found = |(_, message): &(u64, &Message)| is_readable(message) && page.time.contains(message.sent_at);
     let newest: Vec<(u64, &Message)> = match page.since {
         Some(since) => state.messages_since(id, since, end).filter(found).take(page.limit).collect(),
         None => state.messages_before(id, end).rev().filter(found).take(page.limit).collect(),
     };
     let messages = newest.into_iter().rev().map(|(sequence, one)| MessageView::new(&state, id, sequence, one, me));
-    let total_messages = state.readable_messages(id, reader);
-    let data = MessageList { messages: messages.collect(), total_messages, revision: state.revision() };
+    let sees_all = state.messages(id).next().is_none_or(|(_, first)| viewer.periods.cover(first.sent_at, None));
+    let total_messages = if sees_all {
+        state.readable_messages(id, reader)
+    } else {
+        state.messages(id).filter(|(_, message)| is_readable(message)).count()
+    };
+    let is_partial = state.lacks_archived(id, ContentKind::Chat).then_some(true);
+    let data = MessageList { messages: messages.collect(), total_messages, is_partial, revision: state.revision() };
     Ok(ApiResponse::new(state.revision(), data))
 }
 
@@ -156,9 +163,11 @@ impl ParticipantRequest {
 
     /// A message that the caller may read, with its sequence number, and the caller's own id.
     pub(super) fn message<'s>(&self, state: &'s State, id: Option<MessageId>) -> Result<FoundMessage<'s>, Problem> {
-        let me = self.participant(state).map(|one| one.id);
+        let viewer = self.viewer(state);
+        let me = viewer.participant;
         let is_readable = |message: &Message| {
-            state.may_read_message(self.id, me, message) || (message.to.is_none() && self.viewer(state).is_host)
+            viewer.sees_time_of(message)
+                && (state.may_read_message(self.id, me, message) || message.to.is_none() && viewer.is_host)
         };
         let found = id.and_then(|id| state.message(self.id, id)).filter(|(_, message)| is_readable(message));
         Ok((found.ok_or(Rejection::MessageNotFound)?, me))

@@ -27,7 +27,7 @@ pub(super) async fn open(app: App, Caller(user): Caller, site: Site) -> Result<A
     if state.current_visit(room, app.services.clock.now()).is_some() {
         return respond(&app, &site, &state, &user);
     }
-    // A meeting stays live when everybody leaves without ending it.
+    // The leader may not have ended the previous visit yet.
     let previous = room.meeting.and_then(|id| state.meeting(id));
     if let Some(meeting) = previous.filter(|meeting| meeting.status != MeetingStatus::Ended) {
         app.propose(context(&user), Some(meeting.id), Command::EndMeeting { meeting: meeting.id }).await?;
@@ -81,10 +81,8 @@ fn room_of<'s>(state: &'s State, user: &SignedInUser) -> Result<&'s PersonalRoom
 
 /// Everybody who has ever had the link can come back, so the owner decides who gets in.
 fn next_visit(app: &App, user: &SignedInUser) -> NewMeeting {
-    // The title omits the owner's name, because an erasure would not find it after the owner has changed it.
-    let title = "Personal room";
     let (id, room) = (MeetingId::from_uuid(app.codes.unused_id()), RoomId::from_uuid(Uuid::now_v7()));
-    let defaults = NewMeeting::new(id, room, user.tenant.clone(), user.id.clone(), title);
+    let defaults = NewMeeting::new(id, room, user.tenant.clone(), user.id.clone(), PersonalRoom::TITLE);
     NewMeeting { waiting_room_enabled: true, guests_allowed: true, ..defaults }
 }
 

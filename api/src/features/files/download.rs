@@ -11,7 +11,7 @@ use plenary_directory::model::{File, FileId, ParticipantStatus, StoredObject};
 use plenary_directory::state::{Rejection, State};
 
 use super::names::{self, disposition};
-use super::routes::{image_type, may_read};
+use super::routes::image_type;
 use super::view::DownloadLink;
 use crate::app::App;
 use crate::auth::{Action, FileLink};
@@ -75,7 +75,7 @@ impl Reader {
             Self::Link(_, link) => link.meeting,
         };
         let is_readable = |file: &&File| match self {
-            Self::Caller(request) => may_read(state, file, request.viewer(state)),
+            Self::Caller(request) => request.viewer(state).sees_file(state, file),
             Self::Link(_, link) => link.file == id && is_valid(state, link, file),
         };
         let file = state.file(meeting, id).filter(is_readable).ok_or(Rejection::FileNotFound)?;
@@ -89,7 +89,7 @@ fn is_valid(state: &State, link: &FileLink, file: &File) -> bool {
     let record = link.participant.map(|id| state.participant(link.meeting, id));
     let is_member = record.is_none_or(|record| {
         record.is_some_and(|record| {
-            !matches!(record.status, ParticipantStatus::Removed | ParticipantStatus::Waiting) && !record.was_removed
+            !matches!(record.status, ParticipantStatus::Removed | ParticipantStatus::Waiting) && !record.was_removed && !state.has_participant_lost_access(record)
         })
     });
     let has_account = |revision| {

@@ -1,11 +1,10 @@
 //! `/api/meeting/:meeting_id/files`: the files that people share in the chat, and images on whiteboards.
 
 use plenary_directory::model::{File, FileId};
-use plenary_directory::state::{Command, FileCommand, Rejection, State};
+use plenary_directory::state::{Command, FileCommand, Rejection};
 
 use super::view::{FileList, SharedFile};
 use crate::auth::Action;
-use crate::auth::viewer::Viewer;
 use crate::http::caller::IdInMeeting;
 use crate::http::endpoint::{Access, Endpoint, LimitedAction};
 use crate::http::fields::Fields;
@@ -55,10 +54,6 @@ pub(crate) fn endpoints() -> [Endpoint; 5] {
     ]
 }
 
-pub(super) fn may_read(state: &State, file: &File, viewer: Viewer) -> bool {
-    state.is_file_visible_to(file, viewer.participant, viewer.is_host)
-}
-
 fn read_list(fields: &mut Fields<'_>) -> Option<(TimeRange, Page<FileId>)> {
     Some((TimeRange::read(fields), Page::read_or_all(fields)))
 }
@@ -78,7 +73,7 @@ async fn list(
     let is_in_time = |file: &File| time.contains(sent_at(file).unwrap_or(file.uploaded_at));
     let later = state
         .files_after(request.id, page.after().copied())
-        .filter(|file| file.whiteboard.is_none() && is_in_time(file) && may_read(&state, file, viewer));
+        .filter(|file| file.whiteboard.is_none() && is_in_time(file) && viewer.sees_file(&state, file));
     let (files, next) = page.take_from(later, |file| file.info.id);
     let free = state.free_storage(request.id, settings.storage_quota);
     let data = FileList {

@@ -50,6 +50,14 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             deny,
         )
         .body(read_participant_ids),
+        Endpoint::post(
+            "/api/meeting/{meeting_id}/waiting-room/move",
+            "Move participants to the waiting room",
+            Access::Member(Action::AdmitPeople),
+            move_back,
+        )
+        .body(read_participant_ids)
+        .description("Ends their sessions until a host admits them again. Hosts and co-hosts are skipped."),
         Endpoint::patch(PARTICIPANT, "Rename a participant", Access::Member(Action::TakePart), rename)
             .body(read_name)
             .description("Hosts and co-hosts can rename everyone, other participants only themselves."),
@@ -106,6 +114,12 @@ async fn admit_all(request: ParticipantRequest) -> Result<ApiResponse<AffectedPa
 /// `POST …/waiting-room/deny`: denies entry to the given participants.
 async fn deny(request: ParticipantRequest, body: JsonObject) -> Result<ApiResponse<AffectedParticipants>, Problem> {
     set_admitted(&request, &body, false).await
+}
+
+/// `POST …/waiting-room/move`: makes connected participants wait for a new admission.
+async fn move_back(request: ParticipantRequest, body: JsonObject) -> Result<ApiResponse<AffectedParticipants>, Problem> {
+    let command = Command::MoveToWaitingRoom { meeting: request.id, participants: body.read(read_participant_ids)? };
+    moderate(&request, Action::AdmitPeople, command, "moved").await
 }
 
 async fn set_admitted(

@@ -31,7 +31,7 @@ pub(crate) fn endpoints() -> [Endpoint; 4] {
 
 async fn list(request: ParticipantRequest, consistency: Consistency) -> Result<ApiResponse<SpotlightList>, Problem> {
     let state = request.check_read(consistency, Action::TakePart).await?;
-    Ok(ApiResponse::new(state.revision(), SpotlightList::new(&state, request.id)))
+    Ok(ApiResponse::new(state.revision(), SpotlightList::new(&state, &request.viewer(&state))))
 }
 
 async fn start(path: ParticipantPath, request: ParticipantRequest) -> Result<ApiResponse<SpotlightList>, Problem> {
@@ -54,7 +54,7 @@ async fn set(
     spotlighted: bool,
 ) -> Result<ApiResponse<SpotlightList>, Problem> {
     request.check(Action::ModeratePeople).await?;
-    let ParticipantRequest { app, id, requester, .. } = request;
+    let (app, id, requester) = (&request.app, request.id, &request.requester);
     let command = Command::SetSpotlight { meeting: id, participant, spotlighted };
     let written = app.propose(requester.audit_context(), Some(id), command).await?;
     let Applied::Participants(changed) = written.applied else { return Err(Problem::internal()) };
@@ -63,5 +63,6 @@ async fn set(
         (false, 1) => "1 spotlight ended".to_owned(),
         (false, count) => format!("{count} spotlights ended"),
     };
-    Ok(ApiResponse::new(written.revision, SpotlightList::new(&app.directory().read_local(), id)).with_message(message))
+    let state = app.directory().read_local();
+    Ok(ApiResponse::new(written.revision, SpotlightList::new(&state, &request.viewer(&state))).with_message(message))
 }

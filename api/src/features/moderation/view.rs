@@ -6,6 +6,7 @@ use plenary_protocol::WaitingRoomMessage;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::auth::viewer::Viewer;
 use crate::features::participants::view::ParticipantView;
 
 /// A host's message to the people in the waiting room.
@@ -64,8 +65,9 @@ pub(crate) struct Spotlight {
 }
 
 impl SpotlightList {
-    pub(super) fn new(state: &State, meeting: MeetingId) -> Self {
-        let spotlights = state.spotlights(meeting).into_iter().filter_map(|one| {
+    pub(super) fn new(state: &State, viewer: &Viewer) -> Self {
+        let all = if viewer.periods.are_ongoing() { state.spotlights(viewer.meeting) } else { Vec::new() };
+        let spotlights = all.into_iter().filter_map(|one| {
             Some(Spotlight { participant_id: one.id, name: one.name.clone(), spotlighted_at: one.spotlighted_at? })
         });
         Self { spotlights: spotlights.collect() }

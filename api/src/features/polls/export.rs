@@ -56,7 +56,7 @@ fn write(
     match (format, rows) {
         (FileFormat::Json, _) => {
             let polls =
-                polls.into_iter().filter_map(move |id| PollDetails::new(&state, state.poll(meeting, id)?, viewer));
+                polls.into_iter().filter_map(move |id| PollDetails::new(&state, state.poll(meeting, id)?, &viewer));
             streamed::sorted_json_list(|polls| PollExport { polls }, polls).success().into_parts()
         }
         (FileFormat::Csv, Rows::Options) => {

@@ -84,9 +84,9 @@ async fn list(
     let (revision, viewer) = (state.revision(), request.viewer(&state));
     let write = move || {
         let later = state.polls_after(viewer.meeting, page.after().copied());
-        let visible = later.filter(|poll| time.admits(poll.opened_at) && poll_info(&state, poll, viewer).is_some());
+        let visible = later.filter(|poll| time.admits(poll.opened_at) && poll_info(&state, poll, &viewer).is_some());
         let (ids, next) = page.take_from(visible.map(|poll| poll.id), |id| *id);
-        let polls = ids.into_iter().filter_map(move |id| poll_info(&state, state.poll(viewer.meeting, id)?, viewer));
+        let polls = ids.into_iter().filter_map(move |id| poll_info(&state, state.poll(viewer.meeting, id)?, &viewer));
         streamed::json_list(|polls| MeetingPolls { polls }, polls).page(next)
     };
     Ok(streamed::json(&request.app, request.id, revision, write).await?)
@@ -99,7 +99,7 @@ async fn read(
 ) -> Result<ApiResponse<PollDetails>, Problem> {
     let state = request.check_read(consistency, Action::TakePart).await?;
     let poll = id.and_then(|id| state.poll(request.id, id)).ok_or(Rejection::PollNotFound)?;
-    let view = PollDetails::new(&state, poll, request.viewer(&state)).ok_or(Rejection::PollNotFound)?;
+    let view = PollDetails::new(&state, poll, &request.viewer(&state)).ok_or(Rejection::PollNotFound)?;
     Ok(ApiResponse::new(state.revision(), view))
 }
 
@@ -176,7 +176,7 @@ async fn propose(request: &ParticipantRequest, command: PollCommand) -> Result<u
 /// Responds with the poll's current state.
 fn respond(request: &ParticipantRequest, revision: u64, id: PollId) -> PollResponse {
     let state = request.app.directory().read_local();
-    let poll = state.poll(request.id, id).and_then(|poll| poll_info(&state, poll, request.viewer(&state)));
+    let poll = state.poll(request.id, id).and_then(|poll| poll_info(&state, poll, &request.viewer(&state)));
     ApiResponse::new(revision, poll)
 }
 

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{ParticipantId, Poll, PollId, PollKind, PollStatus, ResultsFor};
-use plenary_directory::state::State;
+use plenary_directory::state::{ContentKind, State};
 use plenary_protocol::{PollInfo, PollKindName, PollList, PollOptionInfo, PollResults, PollState, ResultsForName};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -17,7 +17,7 @@ use crate::features::participants::view::participant_name;
 use crate::limits::list_size::fitting;
 
 /// Builds the update for changed polls. A poll's flag in `changed` is true if only other people's votes changed.
-pub(crate) fn changed_polls(changed: &BTreeMap<PollId, bool>, state: &State, viewer: Viewer) -> PollList {
+pub(crate) fn changed_polls(changed: &BTreeMap<PollId, bool>, state: &State, viewer: &Viewer) -> PollList {
     let mut list = PollList::default();
     for (id, is_only_vote) in changed {
         let Some(poll) = state.poll(viewer.meeting, *id) else {
@@ -33,12 +33,12 @@ pub(crate) fn changed_polls(changed: &BTreeMap<PollId, bool>, state: &State, vie
     list
 }
 
-pub(crate) fn latest_polls(state: &State, viewer: Viewer) -> PollList {
+pub(crate) fn latest_polls(state: &State, viewer: &Viewer) -> PollList {
     let mut latest: Vec<&Poll> = state.polls(viewer.meeting).filter(|poll| !is_earlier_poll(state, poll)).collect();
     latest.sort_by_key(|poll| (poll.status != PollStatus::Open, Reverse(poll.id)));
     let (mut polls, is_cut) = fitting(latest.into_iter().filter_map(|poll| poll_info(state, poll, viewer)));
     polls.sort_by(|one, other| one.id.cmp(&other.id));
-    let has_earlier = viewer.is_host && state.polls(viewer.meeting).any(|poll| is_earlier_poll(state, poll));
+    let has_earlier = viewer.is_host && (state.has_archived(viewer.meeting, ContentKind::Polls) || state.polls(viewer.meeting).any(|poll| is_earlier_poll(state, poll)));
     PollList { reset: true, polls, more: is_cut || has_earlier, ..PollList::default() }
 }
 
@@ -48,15 +48,15 @@ fn is_earlier_poll(state: &State, poll: &Poll) -> bool {
 }
 
 /// A poll, or `None` if the viewer can't see it. Only hosts see drafts and polls from earlier occurrences.
-pub(crate) fn poll_info(state: &State, poll: &Poll, viewer: Viewer) -> Option<PollInfo> {
+pub(crate) fn poll_info(state: &State, poll: &Poll, viewer: &Viewer) -> Option<PollInfo> {
     let is_shown = viewer.is_host || !is_earlier_poll(state, poll);
     if is_shown { past_poll_info(state, poll, viewer) } else { None }
 }
 
 /// Like [`poll_info`], but also returns polls of an earlier occurrence that the viewer attended.
-pub(crate) fn past_poll_info(state: &State, poll: &Poll, viewer: Viewer) -> Option<PollInfo> {
+pub(crate) fn past_poll_info(state: &State, poll: &Poll, viewer: &Viewer) -> Option<PollInfo> {
     let manages = viewer.manages(state, poll.occurrence);
-    if !manages && poll.status == PollStatus::Draft {
+    if !manages && poll.status == PollStatus::Draft || !viewer.sees_poll(poll) {
         return None;
     }
     let shows_answers = manages || poll.status == PollStatus::Closed;
@@ -97,7 +97,7 @@ pub(crate) const fn kind_name(kind: PollKind) -> PollKindName {
 }
 
 /// The results of a poll, if the viewer may currently see them.
-fn results(state: &State, poll: &Poll, viewer: Viewer) -> Option<PollResults> {
+fn results(state: &State, poll: &Poll, viewer: &Viewer) -> Option<PollResults> {
     let is_shared = match (poll.status, poll.content.results_for) {
         (PollStatus::Draft, _) => return None,
         (PollStatus::Open | PollStatus::Closed, ResultsFor::Everyone)
@@ -105,7 +105,7 @@ fn results(state: &State, poll: &Poll, viewer: Viewer) -> Option<PollResults> {
         (PollStatus::Open, ResultsFor::EveryoneAfterwards) | (_, ResultsFor::Hosts) => false,
     };
     let manages = viewer.manages(state, poll.occurrence);
-    if !is_shared && !manages {
+    if !is_shared && !manages || !viewer.sees_outcome_of(poll) {
         return None;
     }
     let mut tally = state.tally(poll);
@@ -149,7 +149,7 @@ pub(crate) struct NamedVote {
 
 impl PollDetails {
     /// Builds the details of a poll. Returns `None` if the viewer can't see the poll.
-    pub(super) fn new(state: &State, poll: &Poll, viewer: Viewer) -> Option<Self> {
+    pub(super) fn new(state: &State, poll: &Poll, viewer: &Viewer) -> Option<Self> {
         let info = poll_info(state, poll, viewer)?;
         let votes = state.votes(poll).map(|(id, choices)| NamedVote {
             participant_id: id,

@@ -12,7 +12,7 @@ use plenary_directory::model::{
     Caption, ConsentAnswer, InvitationId, KeyId, MailId, MeetingId, Message, Participant, ParticipantId, Question,
     RoomVisit, SubjectId, TenantId, UserId,
 };
-use plenary_directory::state::{PersonIdentity, State};
+use plenary_directory::state::{Need, PersonIdentity, State};
 use serde::Serialize;
 use serde_json::json;
 
@@ -152,6 +152,10 @@ impl From<Interrupted> for Problem {
     }
 }
 
+fn has_archives(state: &State, meeting: MeetingId) -> bool {
+    !state.archives_for(meeting, Need::Everything).is_empty()
+}
+
 impl Export {
     /// Finds the person's data. This reads each of their archives, so an unreadable one fails the request before the
     /// response begins.
@@ -163,8 +167,10 @@ impl Export {
                 let (meeting, id) = (one.meeting, one.id);
                 Kind::of(&state, one).map(move |kind| (kind, meeting, id))
             };
-            let found: Found = state.participants_of(&identity).flat_map(kinds).collect();
-            let archives: BTreeSet<MeetingId> = state.archives_of(&identity).collect();
+            let resident = state.participants_of(&identity).filter(|one| !has_archives(&state, one.meeting));
+            let found: Found = resident.flat_map(kinds).collect();
+            let series = state.participants_of(&identity).map(|one| one.meeting).filter(|id| has_archives(&state, *id));
+            let archives: BTreeSet<MeetingId> = state.archives_of(&identity).chain(series).collect();
             (identity, found, archives)
         };
         let (mut identity, mut found, archives) = app.exports.run_for(owner.to_owned(), in_memory).await?;
@@ -232,8 +238,11 @@ impl Export {
         let feed = json!(CalendarFeedView::new(state, tenant, user));
         let room = json!(state.personal_room(tenant, user).map(|room| self.app.codes.of_room(room)));
         let profile = json!(state.profile(tenant, user).map(ProfileView::new));
-        self.text = format!(r#"{{"data":{{"account":{account},"calendar_feed":{feed}"#).into_bytes();
-        let rest = format!(r#""person":{person},"personal_room_code":{room},"profile":{profile}"#);
+        let hidden = json!(state.hidden_meetings(tenant, user));
+        self.text = format!(r#"{{"data":{{"account":{account},"calendar_feed":{feed},"hidden_meetings":{hidden}"#).into_bytes();
+        let former = Some(state.former_names(tenant, user)).filter(|names| !names.is_empty());
+        let former = former.map(|names| format!(r#""former_names":{},"#, json!(names))).unwrap_or_default();
+        let rest = format!(r#"{former}"person":{person},"personal_room_code":{room},"profile":{profile}"#);
         self.end = Some(format!(r#"],{rest},"user_id":{}}},"success":true}}"#, json!(user)));
         self
     }
@@ -242,11 +251,11 @@ impl Export {
     fn missing_meeting(&self) -> Option<MeetingId> {
         let Item::Of(_, meeting, _) = self.items.front()? else { return None };
         let is_loaded = self.loaded.as_ref().is_some_and(|(loaded, _)| loaded == meeting);
-        (self.state.archive(*meeting).is_some() && !is_loaded).then_some(*meeting)
+        (!is_loaded && has_archives(&self.state, *meeting)).then_some(*meeting)
     }
 
     async fn load(&mut self, meeting: MeetingId) -> Result<(), ProposeError> {
-        self.loaded = Some((meeting, self.app.directory().with_meeting(Arc::clone(&self.state), meeting).await?));
+        self.loaded = Some((meeting, self.app.directory().with_meeting(Arc::clone(&self.state), meeting, Need::Everything).await?));
         Ok(())
     }
 
@@ -373,7 +382,7 @@ impl Export {
             }
             Kind::Quality => self.write_value(ExportedQuality::new(&state, meeting, id)),
             Kind::Questions => {
-                let viewer = Viewer { meeting, participant: Some(id), is_host: true };
+                let viewer = &Viewer::host(meeting, Some(id));
                 let is_theirs = |one: &&Question| [one.participant, one.answered_by].contains(&Some(id));
                 for question in state.questions(meeting).filter(is_theirs) {
                     let question = question_info(&state, question, viewer);

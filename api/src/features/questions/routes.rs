@@ -96,16 +96,16 @@ async fn list(
     let state = request.check_read(consistency, Action::TakePart).await?;
     let (revision, viewer) = (state.revision(), request.viewer(&state));
     let write = move || {
-        let (keys, next) = page.take_from(sorted(&state, viewer, time, page.after().copied()), |key| *key);
+        let (keys, next) = page.take_from(sorted(&state, &viewer, time, page.after().copied()), |key| *key);
         let enabled = are_questions_enabled(&state, viewer.meeting);
-        let questions = keys.into_iter().filter_map(move |key| info_at(&state, viewer, key));
+        let questions = keys.into_iter().filter_map(move |key| info_at(&state, &viewer, key));
         streamed::json_list(|questions| MeetingQuestions { enabled, questions }, questions).page(next)
     };
     Ok(streamed::json(&request.app, request.id, revision, write).await?)
 }
 
 /// The sort keys of the questions that the viewer can see, in order, starting after `after`.
-fn sorted(state: &State, viewer: Viewer, time: TimeRange, after: Option<SortKey>) -> impl Iterator<Item = SortKey> {
+fn sorted(state: &State, viewer: &Viewer, time: TimeRange, after: Option<SortKey>) -> impl Iterator<Item = SortKey> {
     let asked = state.questions(viewer.meeting).filter(|one| time.contains(one.asked_at));
     let all = asked.map(|one| SortKey(Reverse(state.question_votes(one.id)), one.id));
     let mut later: Vec<SortKey> = all.filter(|key| after.is_none_or(|after| *key > after)).collect();
@@ -113,7 +113,7 @@ fn sorted(state: &State, viewer: Viewer, time: TimeRange, after: Option<SortKey>
     later.into_iter().filter(move |key| info_at(state, viewer, *key).is_some())
 }
 
-fn info_at(state: &State, viewer: Viewer, SortKey(_, id): SortKey) -> Option<QuestionInfo> {
+fn info_at(state: &State, viewer: &Viewer, SortKey(_, id): SortKey) -> Option<QuestionInfo> {
     question_info(state, state.question(viewer.meeting, id)?, viewer)
 }
 
@@ -214,7 +214,7 @@ async fn propose(request: &ParticipantRequest, command: QuestionCommand) -> Resu
 fn respond(request: &ParticipantRequest, revision: u64, id: QuestionId) -> QuestionResponse {
     let state = request.app.directory().read_local();
     let question = state.question(request.id, id);
-    ApiResponse::new(revision, question.and_then(|one| question_info(&state, one, request.viewer(&state))))
+    ApiResponse::new(revision, question.and_then(|one| question_info(&state, one, &request.viewer(&state))))
 }
 
 async fn export(
@@ -231,9 +231,9 @@ async fn export(
 
 /// Writes the questions as an export file.
 fn write(state: Arc<State>, viewer: Viewer, time: TimeRange, format: FileFormat, dialect: Dialect) -> Parts {
-    let keys: Vec<SortKey> = sorted(&state, viewer, time, None).collect();
+    let keys: Vec<SortKey> = sorted(&state, &viewer, time, None).collect();
     if format == FileFormat::Json {
-        let questions = keys.into_iter().filter_map(move |key| info_at(&state, viewer, key));
+        let questions = keys.into_iter().filter_map(move |key| info_at(&state, &viewer, key));
         return streamed::json_list(|questions| QuestionExport { questions }, questions).success().into_parts();
     }
     let header = [
@@ -249,7 +249,7 @@ fn write(state: Arc<State>, viewer: Viewer, time: TimeRange, format: FileFormat,
     ];
     let row = move |SortKey(_, id)| {
         let question: &Question = state.question(viewer.meeting, id)?;
-        let info = question_info(&state, question, viewer)?;
+        let info = question_info(&state, question, &viewer)?;
         Some([
             dialect.time(question.asked_at),
             optional(info.name),

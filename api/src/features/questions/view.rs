@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{MeetingId, ParticipantId, Question, QuestionId, QuestionStatus};
-use plenary_directory::state::State;
+use plenary_directory::state::{ContentKind, State};
 use plenary_protocol::{QuestionInfo, QuestionList, QuestionState};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,7 +13,7 @@ use crate::auth::viewer::Viewer;
 use crate::limits::list_size::fitting;
 
 /// The update for changed questions. A question's flag in `changed` is true if only other people's votes have changed.
-pub(crate) fn changed_questions(changed: &BTreeMap<QuestionId, bool>, state: &State, viewer: Viewer) -> QuestionList {
+pub(crate) fn changed_questions(changed: &BTreeMap<QuestionId, bool>, state: &State, viewer: &Viewer) -> QuestionList {
     let mut list = QuestionList::default();
     for (id, is_only_vote) in changed {
         match state.question(viewer.meeting, *id).filter(|question| can_see_question(state, question, viewer)) {
@@ -25,14 +25,14 @@ pub(crate) fn changed_questions(changed: &BTreeMap<QuestionId, bool>, state: &St
     list
 }
 
-pub(crate) fn latest_questions(state: &State, viewer: Viewer) -> QuestionList {
+pub(crate) fn latest_questions(state: &State, viewer: &Viewer) -> QuestionList {
     let mut latest: Vec<&Question> =
         state.questions(viewer.meeting).filter(|question| !is_earlier_question(state, question)).collect();
     let votes = |id| Reverse(state.question_votes(id));
     latest.sort_by_cached_key(|one| (one.status != QuestionStatus::Open, votes(one.id), one.id));
     let (mut questions, is_cut) = fitting(latest.into_iter().filter_map(|one| question_info(state, one, viewer)));
     questions.sort_by(|one, other| one.id.cmp(&other.id));
-    let has_earlier = viewer.is_host && state.questions(viewer.meeting).any(|one| is_earlier_question(state, one));
+    let has_earlier = viewer.is_host && (state.has_archived(viewer.meeting, ContentKind::Questions) || state.questions(viewer.meeting).any(|one| is_earlier_question(state, one)));
     let more = is_cut || has_earlier;
     QuestionList { reset: true, questions, more, ..QuestionList::default() }
 }
@@ -47,22 +47,23 @@ fn is_earlier_question(state: &State, question: &Question) -> bool {
 }
 
 /// Whether the viewer can see a question. Only hosts see dismissed questions and those of earlier occurrences.
-fn can_see_question(state: &State, question: &Question, viewer: Viewer) -> bool {
-    viewer.manages(state, question.occurrence)
-        || question.status != QuestionStatus::Dismissed && !is_earlier_question(state, question)
+fn can_see_question(state: &State, question: &Question, viewer: &Viewer) -> bool {
+    let is_public = question.status != QuestionStatus::Dismissed && !is_earlier_question(state, question);
+    viewer.periods.contain(question.asked_at) && (is_public || viewer.manages(state, question.occurrence))
 }
 
 /// A question, or `None` if the viewer can't see it.
-pub(crate) fn question_info(state: &State, question: &Question, viewer: Viewer) -> Option<QuestionInfo> {
+pub(crate) fn question_info(state: &State, question: &Question, viewer: &Viewer) -> Option<QuestionInfo> {
     if can_see_question(state, question, viewer) { past_question_info(state, question, viewer) } else { None }
 }
 
 /// Like [`question_info`], but also returns questions of an earlier occurrence that the viewer attended.
-pub(crate) fn past_question_info(state: &State, question: &Question, viewer: Viewer) -> Option<QuestionInfo> {
+pub(crate) fn past_question_info(state: &State, question: &Question, viewer: &Viewer) -> Option<QuestionInfo> {
     if question.status == QuestionStatus::Dismissed && !viewer.manages(state, question.occurrence) {
         return None;
     }
     let name = |id: ParticipantId| state.participant(question.meeting, id).map(|one| one.name.clone());
+    let sees_answer = viewer.sees_change(question.answered_at);
     Some(QuestionInfo {
         id: question.id.to_string(),
         text: question.text.clone(),
@@ -73,8 +74,8 @@ pub(crate) fn past_question_info(state: &State, question: &Question, viewer: Vie
             QuestionStatus::Answered => QuestionState::Answered,
             QuestionStatus::Dismissed => QuestionState::Dismissed,
         },
-        answer: Some(question.answer.clone()).filter(|answer| !answer.is_empty()),
-        answered_by: question.answered_by.and_then(name),
+        answer: Some(question.answer.clone()).filter(|answer| sees_answer && !answer.is_empty()),
+        answered_by: question.answered_by.filter(|_| sees_answer).and_then(name),
         votes: state.question_votes(question.id),
         voted: viewer.participant.is_some_and(|me| state.has_voted_for_question(question.id, me)),
         own: question.participant.is_some() && question.participant == viewer.participant,

@@ -40,7 +40,7 @@ pub(crate) fn endpoints() -> [Endpoint; 5] {
 
 async fn list(request: ParticipantRequest, consistency: Consistency) -> Result<ApiResponse<RaisedHandList>, Problem> {
     let state = request.check_read(consistency, Action::TakePart).await?;
-    Ok(ApiResponse::new(state.revision(), RaisedHandList::new(&state, request.id)))
+    Ok(ApiResponse::new(state.revision(), RaisedHandList::new(&state, &request.viewer(&state))))
 }
 
 async fn raise(path: ParticipantPath, request: ParticipantRequest) -> Result<ApiResponse<RaisedHandList>, Problem> {
@@ -77,7 +77,7 @@ async fn set(
     participants: Option<Vec<ParticipantId>>,
     raised: bool,
 ) -> Result<ApiResponse<RaisedHandList>, Problem> {
-    let ParticipantRequest { app, id, requester, .. } = request;
+    let (app, id, requester) = (&request.app, request.id, &request.requester);
     let command = Command::SetHands { meeting: id, participants, raised };
     let written = app.propose(requester.audit_context(), Some(id), command).await?;
     let Applied::Participants(changed) = written.applied else { return Err(Problem::internal()) };
@@ -86,7 +86,8 @@ async fn set(
         (false, 1) => "1 hand lowered".to_owned(),
         (false, count) => format!("{count} hands lowered"),
     };
-    Ok(ApiResponse::new(written.revision, RaisedHandList::new(&app.directory().read_local(), id)).with_message(message))
+    let state = app.directory().read_local();
+    Ok(ApiResponse::new(written.revision, RaisedHandList::new(&state, &request.viewer(&state))).with_message(message))
 }
 
 async fn react(request: ParticipantRequest, body: JsonObject) -> Result<ApiResponse<SentReaction>, Problem> {

@@ -1,10 +1,12 @@
 //! The JSON representation of reactions and raised hands.
 
-use plenary_directory::model::{MeetingId, ParticipantId, Timestamp};
+use plenary_directory::model::{ParticipantId, Timestamp};
 use plenary_directory::state::{Reaction, State};
 use plenary_protocol::{Push, ReactionCount};
 use schemars::JsonSchema;
 use serde::Serialize;
+
+use crate::auth::viewer::Viewer;
 
 /// Converts reactions to a push.
 pub(crate) fn reactions_of(reactions: &[Reaction]) -> Push {
@@ -29,8 +31,9 @@ pub(crate) struct RaisedHand {
 }
 
 impl RaisedHandList {
-    pub(super) fn new(state: &State, meeting: MeetingId) -> Self {
-        let hands = state.raised_hands(meeting).into_iter().filter_map(|one| {
+    pub(super) fn new(state: &State, viewer: &Viewer) -> Self {
+        let all = if viewer.periods.are_ongoing() { state.raised_hands(viewer.meeting) } else { Vec::new() };
+        let hands = all.into_iter().filter_map(|one| {
             Some(RaisedHand { participant_id: one.id, name: one.name.clone(), raised_at: one.hand_raised_at? })
         });
         Self { hands: hands.collect() }

@@ -176,7 +176,7 @@ impl FileSources<'_> {
         match file.subject {
             Subject::Composed => Box::new(std::iter::empty()),
             Subject::Whiteboard(id) => {
-                let export = Export::new(Arc::clone(self.state), self.viewer(), id);
+                let export = Export::new(Arc::clone(self.state), &self.viewer(), id);
                 if file.format == Format::Svg { export.into_picture() } else { export.into_file() }
             }
             Subject::Transcript if is_json => self.transcript_json(&Words::default()).into_parts(),
@@ -195,7 +195,7 @@ impl FileSources<'_> {
     }
 
     fn chat(&self) -> Chat {
-        Chat::during(Arc::clone(self.state), self.recording)
+        Chat::during(Arc::clone(self.state), self.recording, self.viewer())
     }
 
     /// Lazily maps the transcript's lines that match the search terms.
@@ -279,7 +279,11 @@ impl FileSources<'_> {
 
     fn viewer(&self) -> Viewer {
         let (meeting, participant) = (self.recording.meeting, self.watcher.participant());
-        Viewer { meeting, participant, is_host: self.watcher.sees_all(self.state, meeting) }
+        if self.watcher.sees_all(self.state, meeting) {
+            Viewer::host(meeting, participant)
+        } else {
+            Viewer::attendee(self.state, meeting, participant)
+        }
     }
 
     /// The polls that were open during the recording.
@@ -287,7 +291,7 @@ impl FileSources<'_> {
         let is_during = |poll: &&Poll| poll.belongs_to(self.recording);
         let (state, viewer) = (Arc::clone(self.state), self.viewer());
         let ids: Vec<PollId> = state.polls(viewer.meeting).filter(is_during).map(|poll| poll.id).collect();
-        ids.into_iter().filter_map(move |id| past_poll_info(&state, state.poll(viewer.meeting, id)?, viewer))
+        ids.into_iter().filter_map(move |id| past_poll_info(&state, state.poll(viewer.meeting, id)?, &viewer))
     }
 
     /// The questions that were asked during the recording.
@@ -295,7 +299,7 @@ impl FileSources<'_> {
         let is_during = |one: &&Question| one.belongs_to(self.recording);
         let (state, viewer) = (Arc::clone(self.state), self.viewer());
         let ids: Vec<QuestionId> = state.questions(viewer.meeting).filter(is_during).map(|one| one.id).collect();
-        ids.into_iter().filter_map(move |id| past_question_info(&state, state.question(viewer.meeting, id)?, viewer))
+        ids.into_iter().filter_map(move |id| past_question_info(&state, state.question(viewer.meeting, id)?, &viewer))
     }
 
     /// The whiteboards that existed in the recording's room during the recording.
@@ -303,7 +307,7 @@ impl FileSources<'_> {
         let viewer = self.viewer();
         self.state.whiteboards(self.recording.meeting).filter(move |one| {
             one.belongs_to(self.recording)
-                && self.state.is_whiteboard_visible_to(one, viewer.participant, viewer.is_host)
+                && viewer.sees_whiteboard(self.state, one)
         })
     }
 }

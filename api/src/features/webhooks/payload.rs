@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::state::{Delivery, EventContent, State};
+use plenary_directory::state::{Need, Delivery, EventContent, State};
 use serde_json::{Value, json};
 
 use crate::auth::viewer::Viewer;
@@ -21,9 +21,17 @@ use crate::features::recordings::view::RecordingRecord;
 /// # Errors
 /// When the event refers to the content of an archive that can't be read.
 pub async fn payload(directory: &dyn Directory, state: Arc<State>, delivery: &Delivery) -> Result<Value, ProposeError> {
-    let has_own_copy = matches!(delivery.content, EventContent::Meeting(_) | EventContent::Participant(_));
-    let state = match delivery.meeting.filter(|_| !has_own_copy) {
-        Some(meeting) => directory.with_meeting(state, meeting).await?,
+    let need = match delivery.content {
+        // The delivery has its own copy of these records.
+        EventContent::Meeting(_) | EventContent::Participant(_) => None,
+        EventContent::Webhook | EventContent::Recording(_) => Some(Need::Nothing),
+        EventContent::Message(sequence) => Some(Need::MessageAt(sequence)),
+        EventContent::File(file) => Some(Need::File(file)),
+        EventContent::Poll(poll) => Some(Need::Poll(poll)),
+        EventContent::Question(question) => Some(Need::Question(question)),
+    };
+    let state = match delivery.meeting.zip(need) {
+        Some((meeting, need)) => directory.with_meeting(state, meeting, need).await?,
         None => state,
     };
     Ok(json!({"type": delivery.event.name(), "timestamp": delivery.at, "data": data(&state, delivery)}))
@@ -31,7 +39,7 @@ pub async fn payload(directory: &dyn Directory, state: Arc<State>, delivery: &De
 
 fn data(state: &State, delivery: &Delivery) -> Value {
     let Some(meeting) = delivery.meeting else { return json!({"webhook_id": delivery.webhook}) };
-    let host = Viewer { meeting, participant: None, is_host: true };
+    let host = &Viewer::host(meeting, None);
     let (name, record) = match &delivery.content {
         EventContent::Webhook => ("webhook_id", json!(delivery.webhook)),
         EventContent::Meeting(meeting) => ("meeting", json!(MeetingView::new(meeting))),

@@ -55,7 +55,7 @@ struct References {
 }
 
 impl Export {
-    pub(crate) fn new(state: Arc<State>, viewer: Viewer, id: WhiteboardId) -> Self {
+    pub(crate) fn new(state: Arc<State>, viewer: &Viewer, id: WhiteboardId) -> Self {
         let (mut order, mut images) = (Vec::new(), BTreeMap::new());
         for (element, stored) in state.elements(id) {
             let Some(json) = Element::from_stored(element, stored).and_then(|element| element.json) else { continue };
@@ -107,12 +107,12 @@ impl Export {
 
 /// Looks up an image that the viewer may see. Accepts only the canonical spelling of the id, so that no file is
 /// embedded twice.
-fn image(state: &State, viewer: Viewer, written: &str) -> Option<Image> {
+fn image(state: &State, viewer: &Viewer, written: &str) -> Option<Image> {
     let id = written.parse::<FileId>().ok().filter(|id| id.to_string() == written)?;
     let file = state.file(viewer.meeting, id)?;
     let media_type = IMAGE_TYPES.into_iter().find(|known| *known == file.info.media_type)?;
     let object = state.object(viewer.meeting, id)?.clone();
-    state.is_file_visible_to(file, viewer.participant, viewer.is_host).then_some(Image { media_type, object })
+    viewer.sees_file(state, file).then_some(Image { media_type, object })
 }
 
 /// A whiteboard font's WOFF 2 files, each with a subset of its glyphs.

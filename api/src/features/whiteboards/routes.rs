@@ -80,7 +80,7 @@ async fn list(
     let time = parameters(query, |fields| Some(TimeRange::read(fields)))?;
     let state = request.check_read(consistency, Action::TakePart).await?;
     let viewer = request.viewer(&state);
-    let is_visible = |one: &&Whiteboard| state.is_whiteboard_visible_to(one, viewer.participant, viewer.is_host);
+    let is_visible = |one: &&Whiteboard| viewer.sees_whiteboard(&state, one);
     let is_in_time = |one: &&Whiteboard| {
         time.overlaps(one.created_at, None) && time.from.is_none_or(|from| state.is_whiteboard_used_since(one, from))
     };
@@ -140,7 +140,7 @@ async fn update(
     let is_host = request.viewer(&state).is_host;
     let whiteboard = find(&request, &state, Some(id))?;
     if name.is_some() {
-        check_owner(&state, whiteboard, request.viewer(&state))?;
+        check_owner(&state, whiteboard, &request.viewer(&state))?;
     }
     if !is_host {
         state.check_drawing(meeting, me.ok_or_else(|| request.not_connected())?.id)?;
@@ -163,7 +163,7 @@ async fn delete(
         return Ok(MessageResponse::new(state.revision(), DELETED));
     }
     let whiteboard = find(&request, &state, Some(id))?;
-    check_owner(&state, whiteboard, request.viewer(&state))?;
+    check_owner(&state, whiteboard, &request.viewer(&state))?;
     let revision = propose(&request, WhiteboardCommand::Delete { meeting, whiteboard: id }).await?;
     Ok(MessageResponse::new(revision, DELETED))
 }
@@ -187,12 +187,12 @@ fn find<'s>(
 ) -> Result<&'s Whiteboard, Problem> {
     let viewer = request.viewer(state);
     let whiteboard = id.and_then(|id| state.whiteboard(request.id, id));
-    let visible = whiteboard.filter(|one| state.is_whiteboard_visible_to(one, viewer.participant, viewer.is_host));
+    let visible = whiteboard.filter(|one| viewer.sees_whiteboard(state, one));
     visible.ok_or_else(|| Rejection::WhiteboardNotFound.into())
 }
 
 /// Checks that the viewer may rename and delete a whiteboard.
-fn check_owner(state: &State, whiteboard: &Whiteboard, viewer: Viewer) -> Result<(), Problem> {
+fn check_owner(state: &State, whiteboard: &Whiteboard, viewer: &Viewer) -> Result<(), Problem> {
     let me = viewer.participant;
     let is_theirs = me.is_some() && (whiteboard.creator == me || whiteboard.annotates == me);
     let moderates = viewer.is_stand_in(state) && !is_earlier(state, viewer.meeting, whiteboard.created_at);
@@ -229,7 +229,7 @@ async fn export(
         Format::Excalidraw => ("whiteboard.excalidraw", MEDIA_TYPE, Export::into_file),
         Format::Svg => ("whiteboard.svg", PICTURE_TYPE, Export::into_picture),
     };
-    let body = streamed::export(&request.app, request.id, move || write(Export::new(state, viewer, id))).await?;
+    let body = streamed::export(&request.app, request.id, move || write(Export::new(state, &viewer, id))).await?;
     Ok(download(name, media_type, revision, body))
 }
 

@@ -6,10 +6,17 @@ use plenary_protocol::WhiteboardInfo;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::auth::viewer::Viewer;
+
+/// Whether a connected participant may see a whiteboard.
+pub(crate) fn is_visible_in_call(state: &State, whiteboard: &Whiteboard, me: ParticipantId) -> bool {
+    Viewer::in_call(state, whiteboard.meeting, me, |viewer| viewer.sees_whiteboard(state, whiteboard))
+}
+
 /// The whiteboards that a participant may see. The list is empty if whiteboards are disabled in the meeting.
 pub(crate) fn whiteboards_of(state: &State, meeting: MeetingId, me: ParticipantId) -> Vec<WhiteboardInfo> {
     let is_enabled = state.meeting(meeting).is_some_and(|record| record.features.whiteboard_enabled);
-    let is_visible = |one: &&Whiteboard| is_enabled && state.is_whiteboard_visible_to(one, Some(me), false);
+    let is_visible = |one: &&Whiteboard| is_enabled && is_visible_in_call(state, one, me);
     state.whiteboards(meeting).filter(is_visible).map(whiteboard_info).collect()
 }
 

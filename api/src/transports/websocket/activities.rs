@@ -38,7 +38,7 @@ impl ChangedActivities {
     }
 
     /// The notifications about these changes.
-    pub(crate) fn pushes(&self, state: &State, viewer: Viewer) -> Vec<Push> {
+    pub(crate) fn pushes(&self, state: &State, viewer: &Viewer) -> Vec<Push> {
         let (polls, questions) =
             (changed_polls(&self.polls, state, viewer), changed_questions(&self.questions, state, viewer));
         let polls = Some(polls).filter(|list| *list != PollList::default()).map(Push::Polls);
@@ -48,6 +48,6 @@ impl ChangedActivities {
 }
 
 /// The notifications with all polls and questions of the latest occurrence.
-pub(crate) fn all(state: &State, viewer: Viewer) -> [Push; 2] {
+pub(crate) fn all(state: &State, viewer: &Viewer) -> [Push; 2] {
     [Push::Polls(latest_polls(state, viewer)), Push::Questions(latest_questions(state, viewer))]
 }

@@ -403,18 +403,17 @@ where
             return self.check_standby();
         }
         // A client that was not admitted must not see the roster.
-        if self.opened.is_none() {
-            return;
-        }
+        let Some((meeting, me, _)) = self.opened else { return };
         let missed = updates.iter().any(|update| matches!(update, MeetingUpdate::Reset));
         if missed {
             self.session.handle_reset(&self.app.directory().read_local());
             return;
         }
-        self.session.handle_events(updates.iter().flat_map(|update| match update {
+        let events = updates.iter().flat_map(|update| match update {
             MeetingUpdate::Events(events) => events.iter(),
             MeetingUpdate::Reset => [].iter(),
-        }));
+        });
+        self.session.handle_events(events.filter(|one| access::may_receive(&self.app, meeting, me, &one.event.kind)));
     }
 
     fn tell_weak_connections(&mut self) {

@@ -2,12 +2,28 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::ParticipantStatus;
+use plenary_directory::model::{MeetingId, Message, ParticipantId, ParticipantStatus};
+use plenary_directory::state::{EventKind, State};
 
 use super::{Connection, now};
+use crate::app::App;
 use crate::auth::Grant;
 use crate::auth::turn::RENEW_AFTER;
+use crate::auth::viewer::Viewer;
 use crate::http::access::{is_excluded, is_member};
+
+/// False for changes to a message from a time that the participant may not see.
+pub(super) fn may_receive(app: &App, meeting: MeetingId, me: ParticipantId, event: &EventKind) -> bool {
+    let sees = |state: &State, message: &Message| Viewer::in_call(state, meeting, me, |one| one.sees_time_of(message));
+    if let EventKind::MessageChanged { message, .. } = event {
+        sees(&app.directory().read_local(), message)
+    } else if let EventKind::MessageReactionsChanged { message, .. } = event {
+        let state = app.directory().read_local();
+        state.message(meeting, *message).is_none_or(|(_, message)| sees(&state, message))
+    } else {
+        true
+    }
+}
 
 impl<Tx, Rx> Connection<Tx, Rx> {
     /// Closes the session if its owner has lost access to the meeting. The directory can't, as it doesn't link them.

@@ -125,10 +125,14 @@ where
                         let state = self.app.directory().read_local();
                         let me = state.participant(meeting, participant);
                         let is_host = self.session.is_host() && me.is_some_and(|me| !me.is_stand_in());
-                        let viewer = Viewer { meeting, participant: Some(participant), is_host };
+                        let viewer = if is_host {
+                            Viewer::host(meeting, Some(participant))
+                        } else {
+                            Viewer::of_live_occurrence(&state, meeting, participant)
+                        };
                         self.session.handle_activities(match changed {
-                            Some(changed) => changed.pushes(&state, viewer),
-                            None => activities::all(&state, viewer).into(),
+                            Some(changed) => changed.pushes(&state, &viewer),
+                            None => activities::all(&state, &viewer).into(),
                         });
                     }
                 }

@@ -9,11 +9,12 @@ use plenary_protocol::{DataMessage, ErrorCode, ProtocolError, Push};
 use serde_json::Value;
 
 use super::{Connection, now};
+use crate::features::whiteboards::view::is_visible_in_call;
 use crate::features::whiteboards::{DrawError, Held, OPEN_MAX, OpenError, Whiteboards};
 use crate::room_bus::{NoticeContent, RoomNotice};
 use crate::transports::websocket::pace::CHANGE;
 use crate::transports::websocket::session::{WhiteboardRequest, whiteboard_not_found};
-use crate::transports::websocket::wire::{error, field_error, rejected};
+use crate::transports::websocket::wire::{error, field_error, propose_error, rejected};
 
 /// The minimum average interval between a client's data messages, and its burst allowance.
 const DATA_INTERVAL: Duration = Duration::from_millis(50);
@@ -63,7 +64,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             let held = if request == WhiteboardRequest::Close {
                 Ok(None)
             } else {
-                app.feature::<Whiteboards>().hold(app.directory(), &app.exports, meeting, whiteboard).await.map(Some)
+                app.feature::<Whiteboards>().hold(&app.history, &app.exports, meeting, whiteboard).await.map(Some)
             };
             ReadyRequest { id, whiteboard, request, held }
         });
@@ -90,7 +91,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let open = self.whiteboards.get_or_insert_with(|| self.app.feature::<Whiteboards>().client());
         let state = self.app.directory().read_local();
         let is_visible =
-            || state.whiteboard(meeting, id).is_some_and(|one| state.is_whiteboard_visible_to(one, Some(me), false));
+            || state.whiteboard(meeting, id).is_some_and(|one| is_visible_in_call(&state, one, me));
         match request {
             WhiteboardRequest::Close => open.close(id),
             WhiteboardRequest::Open { .. } | WhiteboardRequest::Draw(_) if !is_visible() => {
@@ -118,7 +119,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let (Some(open), Some((meeting, me, _))) = (&mut self.whiteboards, self.session.identity()) else { return };
         let state = self.app.directory().read_local();
         let may_see =
-            |id| state.whiteboard(meeting, id).is_some_and(|one| state.is_whiteboard_visible_to(one, Some(me), false));
+            |id| state.whiteboard(meeting, id).is_some_and(|one| is_visible_in_call(&state, one, me));
         self.session.handle_drawings(open.take_news(may_see));
     }
 }
@@ -128,6 +129,7 @@ fn unavailable(fault: OpenError) -> ProtocolError {
         OpenError::NotFound => whiteboard_not_found(),
         OpenError::NoQuorum => error(ErrorCode::NoQuorum, "the cluster has no quorum: try again"),
         OpenError::Interrupted => error(ErrorCode::Internal, "the node is stopping: try again"),
+        OpenError::Archived(fault) => propose_error(&fault),
         OpenError::NoMemory => no_memory(),
     }
 }

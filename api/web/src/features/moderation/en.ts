@@ -16,6 +16,7 @@ export const menu = {
   stop: { microphone: 'Mute', camera: 'Turn off camera', screen: 'Stop screen sharing' },
   ask: { microphone: 'Ask to unmute', camera: 'Ask to turn on camera', screen: 'Ask to share screen' },
   makeRole: { host: 'Make host', co_host: 'Make co-host', presenter: 'Make presenter', attendee: 'Make attendee' },
+  toWaitingRoom: 'Move to waiting room',
   remove: 'Remove',
   removeQuestion: (name: string) => `Remove ${name} from the meeting?`,
   canReturn: "They can rejoin. If the waiting room is on, they'll have to be admitted again.",

@@ -62,6 +62,12 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
     icon: 'hand',
     run: () => hostControls.lowerHand(member.id),
   };
+  const toWaitingRoom: MenuAction = {
+    name: 'move-to-waiting-room',
+    label: text.menu.toWaitingRoom,
+    icon: 'clock',
+    run: () => hostControls.moveToWaitingRoom([member.id]),
+  };
   const { groups } = text.menu;
   return [
     ...inGroup(groups.devices, [
@@ -75,6 +81,7 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
       ...(canModerate(member) ? [] : [captioning(context, member)]),
       ...(isHost && mayDemote ? roles(context, member) : []),
     ]),
+    ...(context.permissions.settings.waiting_room && !canModerate(member) ? [toWaitingRoom] : []),
     ...(mayRemove ? removals(context, member) : []),
   ];
 }

@@ -82,6 +82,7 @@ it('finds a person regardless of accents and case, and asks before it removes th
 
 it("sends what a host chooses in a person's menu", async () => {
   await joinAs('host');
+  await setSettings({ waiting_room: true });
   await click('open-people');
   for (const [action, keys, route, body] of [
     [
@@ -91,6 +92,7 @@ it("sends what a host chooses in a person's menu", async () => {
       { participant_ids: ['ada'], source: 'microphone' },
     ],
     ['spotlight', '', `PUT ${MEETING}/participants/ada/spotlight`, {}],
+    ['move-to-waiting-room', '', `POST ${MEETING}/waiting-room/move`, { participant_ids: ['ada'] }],
     ['make-co_host', '', `PATCH ${MEETING}/participants/ada/role`, { new_role: 'co_host' }],
     ['rename', 'Eve{Enter}', `PATCH ${MEETING}/participants/ada`, { name: 'Eve' }],
     ['block', '{Enter}', `DELETE ${MEETING}/participants`, { participant_ids: ['ada'], block: true, reason: '' }],

@@ -7,7 +7,7 @@ export const sharing = {
   share: 'Share',
   shared: 'Shared',
   title: 'Share recording',
-  intro: 'People who were in the meeting can always play this recording.',
+  intro: 'People who were there can play this recording. Guests who left early need a link.',
   who: 'Who else can play it',
   audiences: {
     invitees: {

@@ -6,9 +6,10 @@ use uuid::Uuid;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    MeetingId, MeetingStatus, Participant, ParticipantStatus, PersonalRoom, TenantId, Timestamp, UserId,
+    Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, PersonalRoom, TenantId, Timestamp, UserId,
 };
 use crate::state::features::participants::is_present;
+use crate::state::index::is_live;
 use crate::state::{Applied, NewMeeting, Properties, Rejection, State};
 
 /// A visit is over when its meeting has been empty for this many milliseconds. A shorter gap may be a page reload.
@@ -24,19 +25,22 @@ pub enum PersonalRoomCommand {
     Open { previous: Option<MeetingId>, meeting: Arc<NewMeeting> },
     /// Deletes the room. Its meetings stay.
     Delete { tenant: TenantId, user: UserId },
+    /// Ends the meeting of a visit. Has no effect unless the visit is over.
+    EndVisit { meeting: MeetingId },
 }
 
 enum_layout!(PersonalRoomCommand {
     0 since 3: Create { tenant, user, seed },
     1 since 3: Open { previous, meeting },
     2 since 3: Delete { tenant, user },
+    3 since 4: EndVisit { meeting },
 });
 struct_layout!(PersonalRoom { seed, meeting });
 
 impl PersonalRoomCommand {
     pub(crate) fn properties(&self) -> Properties<'_> {
         match self {
-            Self::Create { .. } => Properties::default(),
+            Self::Create { .. } | Self::EndVisit { .. } => Properties::default(),
             Self::Open { meeting, .. } => Properties::audited_in("meeting.create", meeting.id),
             Self::Delete { .. } => Properties::audited("personal_room.delete").by_anyone().frees_space(),
         }
@@ -61,19 +65,57 @@ impl State {
     #[must_use]
     pub fn current_visit(&self, room: &PersonalRoom, now: Timestamp) -> Option<MeetingId> {
         let meeting = self.listed_meeting(room.meeting?)?;
+        (meeting.status != MeetingStatus::Ended && !self.is_deserted(&meeting, now)).then_some(meeting.id)
+    }
+
+    /// Whether a meeting is a visit to a personal room.
+    #[must_use]
+    pub fn is_personal(&self, meeting: &Meeting) -> bool {
+        // Cluster version 3 does not mark visits, and a room refers only to its latest one.
+        let is_past_visit = || meeting.status == MeetingStatus::Ended && meeting.name == PersonalRoom::TITLE;
+        let is_visit_to = |room: &PersonalRoom| room.meeting == Some(meeting.id) || is_past_visit();
+        meeting.is_personal || self.personal_room(&meeting.tenant, &meeting.creator).is_some_and(is_visit_to)
+    }
+
+    /// Whether commands follow the rules of a personal room. Cluster version 3 treats visits like other meetings.
+    pub(crate) fn keeps_visitors_apart(&self, meeting: MeetingId) -> bool {
+        self.cluster_version() >= 4 && self.meeting(meeting).is_some_and(|record| self.is_personal(record))
+    }
+
+    /// Whether a visitor has left a personal room, and therefore needs a new admission.
+    pub(crate) fn has_left_visit(&self, meeting: &Meeting, who: &Participant) -> bool {
+        who.left_at.is_some() && is_visitor(meeting, who) && self.keeps_visitors_apart(meeting.id)
+    }
+
+    /// Hides the whiteboards of a personal room without visitors, so that the next one does not walk in on them.
+    pub(crate) fn clear_stage_after_visitors(&mut self, meeting: MeetingId) {
+        let has_visitors = |record| self.visible(meeting).any(|one| is_visitor(record, one));
+        if self.keeps_visitors_apart(meeting) && !self.meeting(meeting).is_some_and(has_visitors) {
+            self.end_whiteboards(meeting);
+        }
+    }
+
+    /// The visits that are over, but whose meetings are still live.
+    pub fn finished_visits(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
+        let live = self.index.homes.iter().filter_map(|(_, room)| Some(self.room(*room)?.meeting));
+        live.filter(move |meeting| self.is_finished_visit(*meeting, now))
+    }
+
+    fn is_finished_visit(&self, meeting: MeetingId, now: Timestamp) -> bool {
+        self.connected_count(meeting) == 0
+            && self.keeps_visitors_apart(meeting)
+            && self.meeting(meeting).is_some_and(|record| self.is_deserted(record, now))
+    }
+
+    /// Whether a live meeting has been empty for [`VISIT_GAP_MS`].
+    fn is_deserted(&self, meeting: &Meeting, now: Timestamp) -> bool {
         let is_recent = |at: Option<Timestamp>| at.is_some_and(|at| now.millis_since(at) < VISIT_GAP_MS);
         // People in the waiting room don't prolong a visit, because they belong to the next one.
         let is_inside = |one: &Participant| is_present(one) && one.status != ParticipantStatus::Waiting;
         let was_inside = |one: &Participant| one.joined_at.is_some() && is_recent(one.left_at);
-        let is_current = match meeting.status {
-            MeetingStatus::Scheduled => true,
-            MeetingStatus::Live | MeetingStatus::Paused => {
-                is_recent(meeting.started_at)
-                    || self.participants(meeting.id).any(|one| is_inside(one) || was_inside(one))
-            }
-            MeetingStatus::Ended => false,
-        };
-        is_current.then_some(meeting.id)
+        is_live(meeting)
+            && !is_recent(meeting.started_at)
+            && !self.participants(meeting.id).any(|one| is_inside(one) || was_inside(one))
     }
 
     pub(crate) fn execute_personal_room_command(
@@ -93,6 +135,15 @@ impl State {
                 let room = PersonalRoom { meeting: Some(meeting.id), ..*room.ok_or(Rejection::RecordChanged)? };
                 self.create_meeting(meeting)?;
                 self.personal_rooms.insert(owner, room);
+                if let Some(created) = self.meeting(meeting.id).filter(|_| self.cluster_version() >= 4) {
+                    let visit = Meeting { is_personal: true, ..created.clone() };
+                    self.meetings.insert(visit.id, Arc::new(visit));
+                }
+            }
+            PersonalRoomCommand::EndVisit { meeting } => {
+                if self.is_finished_visit(*meeting, self.now) {
+                    self.end_meeting(*meeting)?;
+                }
             }
             PersonalRoomCommand::Delete { tenant, user } => self.delete_personal_room(tenant, user),
         }
@@ -102,4 +153,8 @@ impl State {
     pub(crate) fn delete_personal_room(&mut self, tenant: &TenantId, user: &UserId) {
         self.personal_rooms.remove(&(tenant.clone(), user.clone()));
     }
+}
+
+fn is_visitor(meeting: &Meeting, who: &Participant) -> bool {
+    !who.role.can_moderate() && who.user.as_ref() != Some(&meeting.creator)
 }

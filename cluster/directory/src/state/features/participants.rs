@@ -3,6 +3,7 @@
 pub(crate) mod attributes;
 mod audience;
 mod layouts;
+pub(crate) mod periods;
 pub(crate) mod presence;
 pub(crate) mod roster;
 pub(crate) mod sessions;
@@ -188,6 +189,8 @@ impl State {
         let waits = waits || participant.was_removed && (record.waiting_room_enabled || record.require_host_approval);
         // The proposer may not have seen the removal that made admission necessary.
         let waits = waits || record.e2ee && record.require_host_approval;
+        let waits = waits || is_sent_to_wait(record, &participant);
+        let waits = waits || record.waiting_room_enabled && self.has_left_visit(record, &participant);
         if participant.account().is_none() {
             // Only people with an account can be hosts. In cluster version 1, co-hosts need an account too.
             let highest = if self.cluster_version() >= 2 { Role::CoHost } else { Role::Presenter };
@@ -283,13 +286,17 @@ impl State {
     }
 
     /// Whether a participant has been admitted to the current live occurrence and not removed since. False if the
-    /// meeting is not live. In an encrypted meeting, a removal also ends the admission of everyone who has left.
+    /// meeting is not live. In an encrypted meeting, a removal also ends the admission of everyone who has left. In a
+    /// personal room, leaving ends it.
     #[must_use]
     pub fn was_admitted(&self, participant: &Participant) -> bool {
         if participant.was_removed {
             return false;
         }
         let live = self.meeting(participant.meeting).filter(|record| is_live(record));
+        if live.is_some_and(|record| is_sent_to_wait(record, participant) || self.has_left_visit(record, participant)) {
+            return false;
+        }
         let Some(began) = live.and_then(|record| record.started_at.max(record.last_removal_at)) else { return false };
         participant.joined_at.is_some() && participant.left_at.is_none_or(|left| left >= began)
     }
@@ -345,6 +352,7 @@ impl State {
             self.delete_unsent_files_of(meeting, id);
         }
         if is_visible {
+            self.clear_stage_after_visitors(meeting);
             let (kind, event) = match reason {
                 Some(reason) => (
                     EventKind::ParticipantRemoved { meeting, participant: id, reason: reason.to_owned() },
@@ -464,6 +472,11 @@ impl State {
     }
 }
 
+/// Whether a host has moved the participant to the waiting room in this occurrence, and they have not been back since.
+fn is_sent_to_wait(meeting: &Meeting, participant: &Participant) -> bool {
+    participant.sent_to_wait_in == Some(meeting.occurrence)
+}
+
 fn check_size(JoinRequest { name, device, .. }: JoinRequest<'_>, email: Option<&str>) -> Result<(), Rejection> {
     let texts = [name, &device.platform, &device.browser, email.unwrap_or_default()];
     let size: usize = texts.iter().map(|text| text.len()).sum();
@@ -512,6 +525,7 @@ pub(crate) fn new_participant(
         room: None,
         assigned_room: None,
         asked_for_help_at: None,
+        sent_to_wait_in: None,
         revision: 0,
     }
 }

@@ -54,7 +54,7 @@ pub enum QuestionCommand {
 enum_layout!(QuestionStatus { 0 since 2: Open, 1 since 2: Answered, 2 since 2: Dismissed });
 struct_layout!(Question { id, meeting, participant, text, asked_at, occurrence, status, answer, answered_by } since 3 {
     anonymous_asker,
-});
+} since 4 { answered_at });
 enum_layout!(QuestionCommand {
     0 since 2: Ask { meeting, question, participant, anonymous, text },
     1 since 2: Update { meeting, question, by, status, answer },
@@ -155,6 +155,7 @@ impl State {
             status: QuestionStatus::Open,
             answer: String::new(),
             answered_by: None,
+            answered_at: None,
             anonymous_asker: is_secret.then_some(participant),
         };
         if self.is_held(meeting, &question) && self.questions(meeting).count() >= HELD_FACTOR * QUESTIONS_CAP {
@@ -165,11 +166,15 @@ impl State {
         }
         self.put_question(question);
         self.notify(WebhookEvent::QuestionAsked, meeting, &EventContent::Question(id));
+        self.trim_questions(meeting);
+        Ok(Applied::Done)
+    }
+
+    pub(crate) fn trim_questions(&mut self, meeting: MeetingId) {
         while let Some(id) = self.surplus_question(meeting) {
             self.remove_question(meeting, id);
             self.question_changed(meeting, id);
         }
-        Ok(Applied::Done)
     }
 
     /// The question to evict next, if the meeting has too many.
@@ -212,6 +217,9 @@ impl State {
         if let Some(answer) = answer.filter(|answer| *answer != old.answer) {
             if answer.len() > QUESTION_TEXT_MAX {
                 return Err(Rejection::TooLarge);
+            }
+            if question.answer != answer {
+                question.answered_at = self.time_of_change(meeting);
             }
             answer.clone_into(&mut question.answer);
             question.answered_by = by.filter(|_| !answer.is_empty());

@@ -90,7 +90,7 @@ pub struct DrawnElement {
 
 struct_layout!(Whiteboard { id, meeting, name, creator, created_at, annotates, is_shown, room, is_private } since 3 {
     named_by,
-});
+} since 4 { changed_at, hidden_at });
 struct_layout!(ElementVersion { number, nonce });
 struct_layout!(WhiteboardElement { version, author, content, revision } since 3 { editors });
 struct_layout!(DrawnElement { id, version, author, content } since 3 { editors });
@@ -232,6 +232,8 @@ impl State {
                     room: *room,
                     is_private: room.is_some(),
                     named_by: by.filter(|_| annotates.is_none()).cloned(),
+                    changed_at: None,
+                    hidden_at: None,
                 }),
             WhiteboardCommand::Update { meeting, whiteboard, name, is_shown, room } => {
                 self.update_whiteboard(*meeting, *whiteboard, name.as_deref(), by, *is_shown, *room)
@@ -254,6 +256,7 @@ impl State {
                 // were drawn.
                 elements.iter().for_each(|element| self.merge_element(*meeting, *whiteboard, element));
                 self.purge_tombstones(*whiteboard);
+                self.record_drawing(*meeting, *whiteboard);
                 Ok(Applied::Done)
             }
         }
@@ -305,12 +308,13 @@ impl State {
                 let is_private = old.is_private && old.room == room;
                 (new.is_shown, new.room, new.is_private) = (true, room, is_private);
             }
-            Some(false) => new.is_shown = false,
-            None => {}
+            Some(false) if old.is_shown => (new.is_shown, new.hidden_at) = (false, self.time_of_change(meeting)),
+            Some(false) | None => {}
         }
         if new.name != old.name {
             self.check_not_held(meeting, &*old)?;
             new.named_by = by.cloned();
+            new.changed_at = self.time_of_change(meeting);
         }
         if (new.room, new.is_private) != (old.room, old.is_private) {
             self.check_not_held(meeting, &*old)?;
@@ -340,8 +344,19 @@ impl State {
 
     fn hide_whiteboards(&mut self, meeting: MeetingId, is_selected: impl Fn(&Whiteboard) -> bool) {
         let shown = self.whiteboards(meeting).filter(|one| one.is_shown && one.annotates.is_none() && is_selected(one));
+        let hidden_at = self.time_of_change(meeting);
         for one in shown.cloned().collect::<Vec<Whiteboard>>() {
-            self.whiteboards.insert((meeting, one.id), Arc::new(Whiteboard { is_shown: false, ..one }));
+            self.whiteboards.insert((meeting, one.id), Arc::new(Whiteboard { is_shown: false, hidden_at, ..one }));
+        }
+    }
+
+    /// Updates [`Whiteboard::changed_at`] if the current entry has changed an element.
+    fn record_drawing(&mut self, meeting: MeetingId, id: WhiteboardId) {
+        let is_changed = self.elements_since(id, self.revision.saturating_sub(1)).next().is_some();
+        let changed_at = self.time_of_change(meeting);
+        if let Some(old) = self.whiteboard(meeting, id).filter(|old| is_changed && old.changed_at != changed_at) {
+            let new = Whiteboard { changed_at, ..old.clone() };
+            self.whiteboards.insert((meeting, id), Arc::new(new));
         }
     }
 
@@ -432,7 +447,7 @@ impl State {
         }
     }
 
-    /// Hides the whiteboards of a meeting that ends. They can still be read.
+    /// Hides all whiteboards of a meeting. They can still be read.
     pub(crate) fn end_whiteboards(&mut self, meeting: MeetingId) {
         if self.whiteboards(meeting).any(|one| one.is_shown) {
             self.hide_whiteboards(meeting, |_| true);

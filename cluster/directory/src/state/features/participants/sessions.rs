@@ -122,6 +122,7 @@ impl State {
         (participant.lost, participant.ended, participant.predecessor) = (None, None, predecessor);
         participant.left_at = None;
         participant.was_removed = false;
+        participant.sent_to_wait_in = None;
         participant.joined_at.get_or_insert(self.now);
         if arrives {
             self.place_arrival(&mut participant);

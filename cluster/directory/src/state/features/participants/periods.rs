@@ -1,0 +1,141 @@
+//! The periods of a meeting whose content and people a reader may see. Knowing a meeting's id gives none.
+//!
+//! | reader | periods |
+//! |---|---|
+//! | the creator, assigned hosts and co-hosts | all |
+//! | everyone else in a personal room | from each arrival to the next departure |
+//! | invited people | all |
+//! | other users | each occurrence that they entered |
+//! | other guests | each occurrence that they entered, until they last left it |
+
+use super::is_present;
+use super::presence::{NOT_YET, Stay};
+use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Participant, ParticipantStatus, Timestamp};
+use crate::state::State;
+use crate::state::index::is_live;
+
+/// Earlier than any real time.
+const EVER: Timestamp = Timestamp::from_millis(i64::MIN);
+
+/// How many milliseconds after an occurrence its last strokes can arrive. Nodes store them about once a second.
+const LATE_MS: u64 = 5_000;
+
+/// Disjoint periods, oldest first, each with its first and last millisecond. In the methods, an end of `None` means that
+/// something still goes on.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Periods(Vec<(Timestamp, Timestamp)>);
+
+impl Periods {
+    #[must_use]
+    pub fn all() -> Self {
+        Self(vec![(EVER, NOT_YET)])
+    }
+
+    fn merged(mut periods: Vec<(Timestamp, Timestamp)>) -> Self {
+        periods.sort_unstable();
+        periods.dedup_by(|next, one| {
+            let is_one = next.0 <= one.1;
+            if is_one {
+                one.1 = one.1.max(next.1);
+            }
+            is_one
+        });
+        Self(periods)
+    }
+
+    #[must_use]
+    pub fn contain(&self, at: Timestamp) -> bool {
+        self.cover(at, Some(at))
+    }
+
+    /// Whether they include what happens now.
+    #[must_use]
+    pub fn are_ongoing(&self) -> bool {
+        self.contain(NOT_YET)
+    }
+
+    /// Whether they include all of the time between `from` and `to`.
+    #[must_use]
+    pub fn cover(&self, from: Timestamp, to: Option<Timestamp>) -> bool {
+        self.first_reaching(from).is_some_and(|(start, end)| start <= from && to.unwrap_or(NOT_YET) <= end)
+    }
+
+    /// Whether they include any of the time between `from` and `to`.
+    #[must_use]
+    pub fn overlap(&self, from: Timestamp, to: Option<Timestamp>) -> bool {
+        self.first_reaching(from).is_some_and(|(start, _)| start <= to.unwrap_or(NOT_YET))
+    }
+
+    fn first_reaching(&self, at: Timestamp) -> Option<(Timestamp, Timestamp)> {
+        self.0.get(self.0.partition_point(|(_, end)| *end < at)).copied()
+    }
+}
+
+impl State {
+    /// The periods that a participant may see.
+    #[must_use]
+    pub fn periods_of(&self, who: &Participant) -> Periods {
+        let Some(meeting) = self.meeting(who.meeting) else { return Periods::default() };
+        let is_host = who.assigned_role().can_moderate() && (who.user.is_some() || is_present(who));
+        if is_host || who.user.as_ref() == Some(&meeting.creator) {
+            return Periods::all();
+        }
+        let stays = self.stays_of(who);
+        let mut periods: Vec<_> = stays.iter().map(bounds).collect();
+        if self.is_personal(meeting) {
+            return Periods::merged(periods);
+        }
+        // The user directory has everyone who has joined, except guests.
+        let person = who.account().and_then(|user| self.person(&meeting.tenant, user));
+        let email = who.email.as_deref().or_else(|| person?.email.as_deref());
+        if meeting.invites(who.user.as_ref(), email) {
+            return Periods::all();
+        }
+        for (start, end) in self.occurrences_since_arrival(meeting, who) {
+            // One occurrence can end in the millisecond in which the next begins.
+            let is_inside = |(from, to): &(_, _)| (*from >= start || *to > start) && (*to <= end || *from < end);
+            let left = stays.iter().map(bounds).filter(is_inside).map(|(_, to)| to).max();
+            periods.extend(left.map(|left| (start, if person.is_some() { end } else { left })));
+        }
+        // Clients load the chat while they connect. Whoever has left must be seen again before they read on.
+        if who.status == ParticipantStatus::Joining && !(is_live(meeting) && self.attended_latest(who)) {
+            periods.extend(self.current_period(meeting).0);
+        }
+        Periods::merged(periods)
+    }
+
+    /// What everyone may see who is let in now: the live occurrence, or else the time since the last one. In a personal
+    /// room, it includes nothing of the past.
+    #[must_use]
+    pub fn current_period(&self, meeting: &Meeting) -> Periods {
+        let hidden_until = if self.is_personal(meeting) { Some(self.now) } else { meeting.ended_at };
+        let after = |at: Timestamp| Timestamp::from_millis(at.millis().saturating_add(1));
+        Periods(vec![(hidden_until.map_or_else(|| latest_start(meeting), after), NOT_YET)])
+    }
+
+    /// The time to store for a change of content. A change after the end belongs to the last occurrence, unless it may
+    /// be a preparation for the next. Cluster version 3 stores no such times.
+    pub(crate) fn time_of_change(&self, meeting: MeetingId) -> Option<Timestamp> {
+        let record = self.meeting(meeting).filter(|_| self.cluster_version() >= 4)?;
+        let is_late = |end: &Timestamp| record.status == MeetingStatus::Ended || self.now.millis_since(*end) < LATE_MS;
+        Some(record.ended_at.filter(is_late).unwrap_or(self.now))
+    }
+
+    /// The bounds of the occurrences that a participant may have entered.
+    fn occurrences_since_arrival(&self, meeting: &Meeting, who: &Participant) -> Vec<(Timestamp, Timestamp)> {
+        let is_returning = who.joined_at.is_some() && who.joined_at < meeting.started_at;
+        let held = if is_returning { self.held_occurrences(meeting.id) } else { Vec::new() };
+        let latest = (latest_start(meeting), meeting.ended_at.unwrap_or(NOT_YET));
+        held.iter().map(|one| (one.started_at, one.ended_at)).chain([latest]).collect()
+    }
+}
+
+fn bounds(stay: &Stay) -> (Timestamp, Timestamp) {
+    (stay.from, stay.to.unwrap_or(NOT_YET))
+}
+
+/// The start of the latest occurrence. If a meeting is held only once, what its hosts have prepared belongs to it.
+fn latest_start(meeting: &Meeting) -> Timestamp {
+    let is_only = meeting.meeting_type != MeetingType::Recurring && meeting.occurrence <= u32::from(!is_live(meeting));
+    meeting.started_at.filter(|_| !is_only).unwrap_or(EVER)
+}
