@@ -61,6 +61,7 @@ const REST_TYPES: &[&str] = &[
     "UserToken",
     "TenantUsers",
     "TranscriptLine",
+    "UnattributedSecret",
     "UserImport",
     "Relay",
     "RetentionPreview",

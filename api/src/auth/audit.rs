@@ -1,7 +1,7 @@
 //! Identifies the author of a change for the audit trail. Personal data is encrypted with a separate key for each
 //! person, so that deleting the key erases it.
 
-use plenary_directory::model::{Author, IdempotencyKey, SubjectId, TenantId};
+use plenary_directory::model::{Author, IdempotencyKey, KeyId, SubjectId, TenantId};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +17,9 @@ pub(crate) struct Actor {
     pub(crate) name: Option<String>,
     /// The IP address of the client.
     pub(crate) address: Option<String>,
+    /// The API key with which the request was made.
+    #[serde(skip)]
+    pub(crate) key: Option<KeyId>,
 }
 
 impl Actor {
@@ -54,7 +57,8 @@ impl AuditContext<'_> {
             let address = ClientAddress(actor.address.as_ref().and_then(|address| address.parse().ok()));
             pseudonyms.of_address_for(tenant, address)
         });
-        Some(Author { tenant: tenant.clone(), user, subject, sealed, request, network })
+        let key = actor.key.filter(|_| state.cluster_version() >= 4);
+        Some(Author { tenant: tenant.clone(), user, subject, sealed, request, network, key })
     }
 }
 
@@ -64,7 +68,7 @@ pub fn operator(keyring: &Keyring) -> Option<Author> {
     let actor = Actor { name: Some("Operator".to_owned()), ..Actor::default() };
     let (tenant, subject) = (DEFAULT_TENANT.parse().ok()?, new_subject()?);
     let sealed = keyring.seal(subject, &serde_json::to_string(&actor).ok()?)?;
-    Some(Author { tenant, user: None, subject, sealed, request: None, network: None })
+    Some(Author { tenant, user: None, subject, sealed, request: None, network: None, key: None })
 }
 
 fn new_subject() -> Option<SubjectId> {

@@ -18,7 +18,7 @@ pub(crate) struct Rejoin {
     pub(crate) removals: u32,
     /// The participant's user, stripped of administrator rights. `None` for guests who joined without a token.
     pub(crate) user: Option<User>,
-    /// [`plenary_directory::model::Account::password_revision`] if the user has an account on this cluster.
+    /// [`State::credential_revision`] of the user.
     pub(crate) password_revision: Option<u64>,
     /// The expiry time, in seconds since 1970.
     exp: i64,
@@ -52,11 +52,10 @@ impl Rejoin {
         Timestamp::from_millis(self.exp.saturating_mul(1000))
     }
 
-    /// False once the participant was removed or erased, their account was deleted, or its password has changed.
+    /// False once the participant was removed or erased, their account was deleted or disabled, or its password changed.
     pub(crate) fn is_valid_in(&self, state: &State) -> bool {
         let user = self.user.as_ref();
-        let account = || user.and_then(|user| password_revision_of(state, user));
-        if self.password_revision.is_some() && account() != self.password_revision {
+        if user.and_then(|user| password_revision_of(state, user)) != self.password_revision {
             return false;
         }
         let id = user.map(|user| &user.id);
@@ -64,6 +63,7 @@ impl Rejoin {
             Some(record) => {
                 record.user.as_ref() == id
                     && record.removals == self.removals
+                    && !state.has_participant_lost_access(record)
                     && record.status != ParticipantStatus::Removed
             }
             // The record is deleted if its participant never connected. Only the creator's token then stays valid.
@@ -73,7 +73,7 @@ impl Rejoin {
 }
 
 fn password_revision_of(state: &State, user: &User) -> Option<u64> {
-    state.account(&user.tenant, &user.id).map(|account| account.password_revision)
+    state.credential_revision(&user.tenant, &user.id)
 }
 
 impl Tokens {

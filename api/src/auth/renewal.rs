@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{Account, MeetingStatus, Participant, ParticipantStatus, Timestamp, UserId};
+use plenary_directory::model::{MeetingStatus, Participant, ParticipantStatus, Timestamp, UserId};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -12,14 +12,12 @@ use super::token::{Grant, expiry};
 /// How long a room token stays renewable after its holder last took part. Long enough to play any recording.
 const RENEWAL_PERIOD: Duration = Duration::from_hours(12);
 
-const ACCOUNT_PREFIX: &str = "user_";
-
 /// The claims that stay the same when a room token is renewed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Renewal {
     /// The time after which the token can no longer be renewed, in seconds since 1970.
     pub until: i64,
-    /// [`Account::password_revision`] when the participant joined; `None` if they have no account on this cluster.
+    /// [`State::credential_revision`] when the participant joined.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password_revision: Option<u64>,
     /// [`Participant::removals`] when the participant joined.
@@ -33,7 +31,7 @@ impl Grant {
         let until = expiry(now, RENEWAL_PERIOD);
         let first = || Renewal {
             until,
-            password_revision: self.account(state).map(|account| account.password_revision),
+            password_revision: self.credential_revision(state),
             removals: state.participant(self.meeting, self.participant).map_or(0, |record| record.removals),
         };
         let renewal = self.renewal.map_or_else(first, |renewal| Renewal { until, ..renewal });
@@ -55,8 +53,8 @@ impl Grant {
     }
 
     /// Whether the token is revoked although its participant still belongs to the meeting: it was issued before a
-    /// removal, the account was deleted, or the password changed. A password change does not revoke the token of a
-    /// participant who is still in the call.
+    /// removal, the account was deleted or disabled, or the password changed. A password change does not revoke the
+    /// token of a participant who is still in the call.
     pub(crate) fn is_revoked(&self, state: &State) -> bool {
         let Some(record) = state.participant(self.meeting, self.participant) else { return false };
         let was_removed_since = self.renewal.is_some_and(|renewal| renewal.removals < record.removals);
@@ -66,39 +64,33 @@ impl Grant {
             ParticipantStatus::Left if record.was_removed => false,
             ParticipantStatus::Connected | ParticipantStatus::Reconnecting => was_removed_since,
             ParticipantStatus::Joining | ParticipantStatus::Waiting | ParticipantStatus::Left => {
-                was_removed_since || self.has_lost_account(state, record)
+                was_removed_since || state.has_participant_lost_access(record) || self.has_lost_account(state, record)
             }
         }
     }
 
     fn has_lost_account(&self, state: &State, record: &Participant) -> bool {
-        let current = self.account(state).map(|account| account.password_revision);
+        let current = self.credential_revision(state);
         match self.renewal {
             // Compare revisions only once this node has caught up with the password that the token refers to.
             Some(Renewal { password_revision, .. }) => {
-                password_revision.is_some_and(|then| state.revision() >= then && current != Some(then))
+                current != password_revision && password_revision.is_none_or(|then| state.revision() >= then)
             }
             // Earlier versions left deleted accounts in ended meetings, and their tokens do not name the account.
             None => {
                 let has_ended = state.meeting(self.meeting).is_some_and(|one| one.status == MeetingStatus::Ended);
-                has_ended && current.is_none() && record.account().is_some_and(is_account_id)
+                has_ended && current.is_none() && record.account().is_some_and(UserId::is_account_id)
             }
         }
     }
 
-    fn account<'s>(&self, state: &'s State) -> Option<&'s Account> {
+    fn credential_revision(&self, state: &State) -> Option<u64> {
         let user = state.participant(self.meeting, self.participant)?.account()?;
-        state.account(&state.meeting(self.meeting)?.tenant, user)
+        state.credential_revision(&state.meeting(self.meeting)?.tenant, user)
     }
 }
 
 /// A new user id for an account on this cluster.
 pub(crate) fn new_account_id() -> Option<UserId> {
-    format!("{ACCOUNT_PREFIX}{}", Uuid::now_v7().as_simple()).parse().ok()
-}
-
-/// Whether a user id has the format of an account id.
-pub(crate) fn is_account_id(id: &UserId) -> bool {
-    let id = id.as_str().strip_prefix(ACCOUNT_PREFIX);
-    id.is_some_and(|id| id.len() == 32 && Uuid::try_parse(id).is_ok_and(|id| id.get_version_num() == 7))
+    format!("{}{}", UserId::ACCOUNT_PREFIX, Uuid::now_v7().as_simple()).parse().ok()
 }

@@ -3,10 +3,13 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{KeyId, TenantId, Timestamp, UserId};
+use plenary_directory::model::{Account, KeyId, SubjectId, TenantId, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::token::{RESET_AUDIENCE, TokenError, Tokens, expiry};
+
+/// The lifetime of a link that an administrator or operator has to pass on themselves.
+pub(crate) const HANDED_LINK_LIFETIME: Duration = Duration::from_hours(24);
 
 /// The content of a reset link.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -21,6 +24,18 @@ pub(crate) struct ResetLink {
     /// The API key with which the link was created. The link works only until the key is revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) key: Option<KeyId>,
+    /// The audit subject of whoever created the link, with or without an account, and the log index at which they did. The
+    /// link works only until they are disabled or erased.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) maker: Option<(SubjectId, u64)>,
+}
+
+impl ResetLink {
+    /// A link that depends on no administrator.
+    pub(crate) fn new(account: &Account) -> Self {
+        let (tenant, user) = (account.tenant.clone(), account.id.clone());
+        Self { tenant, user, replaces: account.password_revision, by: None, key: None, maker: None }
+    }
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -31,6 +46,14 @@ struct ResetClaims {
 }
 
 impl Tokens {
+    /// Returns the path and fragment of a link that an operator creates, and its expiry time.
+    ///
+    /// # Errors
+    /// [`TokenError::Invalid`] if signing fails, which only happens if the crypto library is broken.
+    pub fn issue_operator_reset_link(&self, account: &Account, now: Timestamp) -> Result<(String, Timestamp), TokenError> {
+        self.issue_reset_link(ResetLink::new(account), now, HANDED_LINK_LIFETIME)
+    }
+
     /// Returns the path and fragment of a link that expires `lifetime` after `now`, and its expiry time.
     pub(crate) fn issue_reset_link(
         &self,

@@ -75,6 +75,17 @@ pub(crate) async fn actual() -> Table {
                             .insert(format!("{method} {path}"), format!("{who}: {}\n{}", answer.text, again.text));
                     }
                 }
+                if phase == 0 && method == "get" && ["host", "attendee"].contains(&who) && reads_content(&path) {
+                    // The meeting is still a series here, so its content moves into segments.
+                    send(&world, scene, &target, "post", "/api/meeting/{meeting_id}/end", "host").await;
+                    crate::support::recorder::join_parts(&world).await;
+                    let answer = send(&world, scene, &target, &method, &path, who).await;
+                    assert_eq!(world.archive().await, 1);
+                    let again = send(&world, scene, &target, &method, &path, who).await;
+                    if data(&again) != data(&answer) {
+                        differences.insert(format!("series: {path}"), format!("{who}: {}\n{}", answer.text, again.text));
+                    }
+                }
                 *stopped_at.lock().unwrap() = None;
             }
         }
@@ -154,6 +165,10 @@ impl Archived {
         assert_eq!(world.archive().await, 1);
         self.0.push([resident, world.directory.read_local()]);
     }
+}
+
+fn reads_content(path: &str) -> bool {
+    ["/api/me", "/api/recordings", "/api/share", "/api/analytics"].iter().any(|start| path.starts_with(start))
 }
 
 /// A response without its [`VOLATILE`] fields.
@@ -260,6 +275,11 @@ impl Target {
                 let made = post(&format!("/api/accounts/{}/reset-link", target.id), json!({})).await.json();
                 target.secret = text(&made["data"]["link"]);
             }
+            (_, "/api/users/{user_id}/disable" | "/api/users/{user_id}/enable") => {
+                world.meeting(&world.token("leaver"), &json!({"meeting_name": "Their own"})).await;
+                "leaver".clone_into(&mut target.id);
+            }
+            (_, "/api/agenda/hidden/{meeting}") => target.id.clone_from(&scene.meeting),
             (_, "/admin/{section}") => "users".clone_into(&mut target.id),
             (_, "/api/people/{user_id}" | "/api/people/{user_id}/export") => "attendee".clone_into(&mut target.id),
             ("delete" | "patch", path) if path.starts_with("/wh") => {

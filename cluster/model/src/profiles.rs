@@ -9,7 +9,7 @@ pub struct Profile {
     pub timezone: Option<String>,
     /// The issuer URL of the provider of the user's latest single sign-on.
     pub issuer: Option<String>,
-    /// Log index of the entry that created the record. Single sign-on sessions from before that entry are invalid, so
-    /// they stay ended when an erased user comes back.
+    /// Log index of the entry that created the record, or last disabled the user. Single sign-on sessions from before
+    /// that entry are invalid, so they stay ended when the user comes back.
     pub created_revision: u64,
 }

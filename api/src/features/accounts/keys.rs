@@ -115,6 +115,7 @@ pub(crate) async fn revoke(app: App, Admin(user): Admin, Path(id): Path<String>)
 pub(crate) fn read_body(fields: &mut Fields<'_>) -> Option<NewKey> {
     fields.about("name", "The name of the application.");
     fields.about("user_id", "The user that the key acts as. Default: a new user for this key.");
+    fields.protect(&["expires_at"]);
     fields.about("expires_at", "When the key expires.");
     let name = fields.text("name", 1..=100);
     let user = people::user_id(fields);

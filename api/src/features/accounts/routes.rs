@@ -1,18 +1,16 @@
 //! `/api/accounts`: the accounts of the cluster.
 
 use plenary_directory::model::{KeyId, UserId};
-use plenary_directory::state::{AccountCommand, Command, Rejection};
 
-use super::view::{AccountView, Revocations};
-use super::{guest, import, invitations, keys, people, sign_in, users};
+use super::view::AccountView;
+use super::{access, guest, import, invitations, keys, people, review, sign_in, users};
 use crate::app::App;
 use crate::auth::Action;
 use crate::http::caller::Admin;
 use crate::http::endpoint::{Access, Endpoint};
 use crate::http::fields::Fields;
 use crate::http::page::Page;
-use crate::http::path::Path;
-use crate::http::problem::{Code, Problem};
+use crate::http::problem::Problem;
 use crate::http::query::{Parameters, parameters};
 use crate::http::response::{ApiResponse, Paged};
 use crate::http::revision::Consistency;
@@ -93,13 +91,23 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
                 "Applies immediately, also to existing tokens. The last account of an administrator can't be changed. \
                  Users of an identity provider get their type from its claims.",
             ),
-        Endpoint::delete("/api/accounts/{user_id}", "Delete an account", Access::Admin, remove)
-            .query(read_kept_keys)
+        Endpoint::delete("/api/accounts/{user_id}", "Delete an account", Access::Admin, access::remove)
+            .query(access::read_kept_keys)
             .description(
-                "Revokes the tokens of the account and removes the user from the meetings they are connected \
-                    to. Also revokes the API keys and invitations that the user has created, disables their webhooks, \
-                    and lists all of them in the response.",
+                "Does what disabling does, for good, and withdraws the user's invitations to meetings. The last \
+                 administrator can't be removed.",
             ),
+        Endpoint::post("/api/users/{user_id}/disable", "Disable a user", Access::Admin, access::disable)
+            .query(access::read_kept_keys)
+            .description(
+                "For accounts and users of identity providers. Refuses their tokens and disconnects them. Also revokes \
+                 the keys, invitations and public recording links that they have made, disables their webhooks, and \
+                 lists all of these in the response. The last administrator can't be disabled.",
+            ),
+        Endpoint::post("/api/users/{user_id}/enable", "Enable a user", Access::Admin, access::enable)
+            .description("They can sign in again, and have their meetings and roles. What was revoked stays revoked."),
+        Endpoint::get("/api/secrets/unattributed", "List secrets of unknown origin", Access::Admin, review::list)
+            .description("These valid secrets may outlast their maker's access. Revoke those that you don't know."),
     ];
     if guest_tokens {
         let sign_in = Endpoint::post(guest::PATH, "Get a user token as a guest", Access::Anyone, guest::sign_in);
@@ -121,45 +129,6 @@ async fn list(
     let (accounts, next) = page.take_from(accounts, |one| one.id.clone());
     let data: Vec<_> = accounts.into_iter().map(AccountView::new).collect();
     Ok(ApiResponse::new(state.revision(), data).with_next_cursor(next))
-}
-
-/// `DELETE`: deletes an account. Each node rejects the account's tokens as soon as it has applied the command.
-async fn remove(
-    app: App,
-    Admin(admin): Admin,
-    Path(id): Path<String>,
-    query: Parameters,
-) -> Result<ApiResponse<Revocations>, Problem> {
-    let user: UserId = id.parse().map_err(|_| Problem::from(Rejection::AccountNotFound))?;
-    let keep = parameters(query, |fields| Some(read_kept_keys(fields)))?;
-    let before = app.directory().read_linearizable().await?;
-    before.account(&admin.tenant, &user).ok_or(Rejection::AccountNotFound)?;
-    let (created, _) = before.issued_by(&admin.tenant, &user, &[]);
-    let created = created.into_iter().filter(|key| key.user != user).map(|key| key.id);
-    let created: Vec<KeyId> =
-        created.chain(before.livekit_keys_by(&admin.tenant, &user, &[]).iter().map(|key| key.id)).collect();
-    if let Some(other) = keep.iter().find(|id| !created.contains(id)) {
-        let message = format!(
-            "the key {other} can't be kept: this user did not create it, or it acts as this user. Check GET /api/keys"
-        );
-        return Err(Problem::of_field(Code::ValidationFailed, "keep", "unknown_value", message));
-    }
-    let command = AccountCommand::Remove { tenant: admin.tenant.clone(), user: user.clone(), keep };
-    let written = app.propose(admin.audit_context(), None, Command::Account(command)).await?;
-    let revoked = Revocations::between(&before, &app.directory().read_local(), &admin.tenant, &user);
-    Ok(ApiResponse::new(written.revision, revoked).with_message("Account removed successfully"))
-}
-
-/// Reads `keep`: the ids of the deleted user's API keys that should stay valid.
-fn read_kept_keys(fields: &mut Fields<'_>) -> Vec<KeyId> {
-    fields.about("keep", "Comma-separated ids of the user's API and LiveKit keys to keep. You become their creator.");
-    let text = fields.text("keep", 0..=4000).unwrap_or_default();
-    let ids = text.split([',', ' ']).filter(|id| !id.is_empty()).map(str::parse);
-    let ids: Result<Vec<KeyId>, _> = ids.collect();
-    if ids.is_err() {
-        fields.add_error("keep", "unknown_value", "`keep` must be the ids of API keys, separated by commas");
-    }
-    ids.unwrap_or_default()
 }
 
 fn read_page(fields: &mut Fields<'_>) -> Page<UserId> {

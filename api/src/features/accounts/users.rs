@@ -8,7 +8,6 @@ use serde::Serialize;
 use super::people;
 use super::view::AccountView;
 use crate::app::App;
-use crate::auth::is_account_id;
 use crate::http::body::JsonObject;
 use crate::http::caller::Admin;
 use crate::http::fields::Fields;
@@ -34,6 +33,9 @@ pub(crate) struct TenantUser {
     email: Option<String>,
     user_type: Option<String>,
     sign_in: SignInMethod,
+    /// Present if an administrator has disabled the user.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_disabled: bool,
 }
 
 /// How a user signs in: with the `password` of an account, or with a token of an identity `provider` or an application.
@@ -50,7 +52,7 @@ impl SignInMethod {
     pub(super) fn of(state: &State, tenant: &TenantId, user: &UserId) -> Self {
         match state.account(tenant, user) {
             Some(_) => Self::Password,
-            None if is_account_id(user) => Self::None,
+            None if user.is_account_id() => Self::None,
             None => Self::Provider,
         }
     }
@@ -89,12 +91,13 @@ pub(crate) async fn list(
 fn users_of(state: &State, tenant: &TenantId) -> impl Iterator<Item = TenantUser> {
     let accounts = state.accounts(tenant).map(|account| {
         let Account { id, name, email, user_type, .. } = account.clone();
-        TenantUser { user_id: id, name, email: Some(email), user_type, sign_in: SignInMethod::Password }
+        let is_disabled = state.is_disabled(tenant, &id);
+        TenantUser { user_id: id, name, email: Some(email), user_type, sign_in: SignInMethod::Password, is_disabled }
     });
     let others = state.people(tenant).filter_map(|person| {
         let sign_in = SignInMethod::of(state, tenant, &person.id);
         let Person { id, name, email, user_type, .. } = (sign_in != SignInMethod::Password).then(|| person.clone())?;
-        Some(TenantUser { user_id: id, name, email, user_type, sign_in })
+        Some(TenantUser { is_disabled: state.is_disabled(tenant, &id), user_id: id, name, email, user_type, sign_in })
     });
     accounts.chain(others)
 }

@@ -1,10 +1,9 @@
 //! The JSON representation of accounts, API keys, invitations and users.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use plenary_directory::model::{Account, ApiKey, Invitation, InvitationId, KeyId, Person, TenantId, Timestamp, UserId};
-use plenary_directory::state::{DisabledBy, State, Webhook};
+use plenary_directory::model::{Account, ApiKey, Invitation, InvitationId, KeyId, MeetingId, Person, RecordingId, TenantId, Timestamp, UserId};
+use plenary_directory::state::{DisabledBy, Secret, State};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -98,7 +97,7 @@ pub(crate) struct InvitationPreview {
 }
 
 /// The credentials and webhooks that were revoked or disabled together with a user.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub(crate) struct Revocations {
     /// Webhooks that the user created.
     disabled_webhooks: Vec<WebhookView>,
@@ -109,29 +108,45 @@ pub(crate) struct Revocations {
     revoked_livekit_keys: Vec<livekit::KeyView>,
     /// Invitations that the user created.
     revoked_invitations: Vec<InvitationView>,
+    /// Recordings that the user had shared with anyone who has the link. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    withdrawn_shares: Vec<WithdrawnShare>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct WithdrawnShare {
+    meeting_id: MeetingId,
+    recording_id: RecordingId,
 }
 
 impl Revocations {
-    /// Compares the states before and after the removal of a user.
+    /// Compares the states before and after a user's access has ended.
     pub(crate) fn between(before: &State, after: &State, tenant: &TenantId, user: &UserId) -> Self {
-        let (created, invitations) = before.issued_by(tenant, user, &[]);
-        let theirs: BTreeMap<KeyId, &ApiKey> =
-            created.into_iter().chain(before.keys_of(tenant, user)).map(|key| (key.id, key)).collect();
-        let keys = theirs.into_values().filter(|key| after.key(key.id).is_none());
-        let invitations = invitations.into_iter().filter(|one| after.invitation(one.id).is_none());
-        let is_newly_disabled = |one: &&Webhook| {
-            let was_enabled = before.webhook(tenant, one.id).is_some_and(|before| before.disabled.is_none());
-            was_enabled && one.disabled == Some(DisabledBy::AccountRemoval)
-        };
-        let disabled = after.webhooks(tenant).filter(is_newly_disabled);
-        let livekit_keys =
-            before.livekit_keys_by(tenant, user, &[]).into_iter().filter(|key| after.livekit_key(key.id).is_none());
-        Self {
-            revoked_livekit_keys: livekit_keys.map(livekit::KeyView::new).collect(),
-            disabled_webhooks: disabled.map(|webhook| WebhookView::new(after, webhook)).collect(),
-            revoked_keys: keys.map(ApiKeyView::new).collect(),
-            revoked_invitations: invitations.map(InvitationView::new).collect(),
+        let (mut all, mut secrets) = (Self::default(), before.issued_by(tenant, user, &[]));
+        secrets.extend(before.keys_of(tenant, user).map(|key| Secret::ApiKey(key.id)));
+        for secret in secrets {
+            match secret {
+                Secret::ApiKey(id) => all.revoked_keys.extend(before.key(id).xor(after.key(id)).map(ApiKeyView::new)),
+                Secret::LiveKitKey(id) => {
+                    let revoked = before.livekit_key(id).xor(after.livekit_key(id));
+                    all.revoked_livekit_keys.extend(revoked.map(livekit::KeyView::new));
+                }
+                Secret::Invitation(id) => {
+                    let revoked = before.invitation(id).xor(after.invitation(id));
+                    all.revoked_invitations.extend(revoked.map(InvitationView::new));
+                }
+                Secret::Webhook(id) => {
+                    let was_enabled = before.webhook(tenant, id).is_some_and(|one| one.disabled.is_none());
+                    let disabled = after.webhook(tenant, id).filter(|one| was_enabled && one.disabled == Some(DisabledBy::AccountRemoval));
+                    all.disabled_webhooks.extend(disabled.map(|one| WebhookView::new(after, one)));
+                }
+                Secret::Share { meeting, recording } if after.recording_share(meeting, recording).is_none() => {
+                    all.withdrawn_shares.push(WithdrawnShare { meeting_id: meeting, recording_id: recording });
+                }
+                Secret::Share { .. } | Secret::CalendarFeed(_) => {}
+            }
         }
+        all
     }
 }
 

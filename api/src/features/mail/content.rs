@@ -62,16 +62,10 @@ impl Writer<'_> {
             return Some(letter(mail, &page));
         }
         let MailKind::PasswordReset { user, password_revision } = &mail.kind else { return self.letter(state, mail) };
-        let link = ResetLink {
-            tenant: mail.tenant.clone(),
-            user: user.clone(),
-            replaces: *password_revision,
-            by: None,
-            key: None,
-        };
+        let account = state.account(&mail.tenant, user)?;
+        let link = ResetLink { replaces: *password_revision, ..ResetLink::new(account) };
         let (path, _) = self.tokens.issue_reset_link(link, mail.written_at, RESET_MAIL_LIFETIME).ok()?;
         let link = format!("{}{path}", self.address.trim_end_matches('/'));
-        let account = state.account(&mail.tenant, user)?;
         Some(letter(mail, &super::password_reset::page(Language::of(state, mail), account, Some(&link))))
     }
 
@@ -112,11 +106,11 @@ impl Writer<'_> {
     }
 
     /// The link to the meeting, and whether it is personal. A personal link contains a token that admits a recipient
-    /// without an account.
+    /// who can't sign in.
     fn link(&self, state: &State, mail: &Mail, meeting: &Meeting) -> (String, bool) {
         let plain = link(self.address, meeting.id);
-        let has_account = state.account_at(&mail.address, &meeting.tenant).is_some();
-        let by_mail = !has_account && invited_by_email(state, meeting, &mail.address).is_some();
+        let can_sign_in = state.users_at(&meeting.tenant, &mail.address).any(|user| state.signs_in_here(&meeting.tenant, user));
+        let by_mail = !can_sign_in && invited_by_email(state, meeting, &mail.address).is_some();
         match self.tokens.issue_invited(meeting.id, &mail.address).filter(|_| by_mail) {
             Some(token) => (format!("{plain}#invitation={token}"), true),
             None => (plain, false),

@@ -21,7 +21,8 @@ use crate::http::revision::Consistency;
 const DELETE_DATA_DESCRIPTION: &str = "This can't be undone. Participation records are kept without the person's \
     name. Their chat messages are deleted, and so are meetings that only they could have started. Their open sessions \
     are closed, and they are signed out. `user_id` can be the email address of a person without an account. Tokens signed by other issuers \
-    remain valid: a person who comes back with one is treated as a new user.";
+    remain valid: a person who comes back with one is treated as a new user, even if they were disabled. The \
+    last administrator can't be erased.";
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![

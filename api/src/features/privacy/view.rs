@@ -85,6 +85,8 @@ pub(crate) struct PersonalData {
     consents: Vec<ExportedConsent>,
     drawings: Vec<ExportedDrawing>,
     files: Vec<Exported<SharedFile>>,
+    /// The meetings that the person has removed from their agenda.
+    hidden_meetings: Vec<MeetingId>,
     /// The invitations to create an account that the person has not accepted.
     invitations: Vec<InvitationView>,
     keys: Vec<ApiKeyView>,
@@ -99,6 +101,9 @@ pub(crate) struct PersonalData {
     questions: Vec<Exported<QuestionInfo>>,
     /// The person's votes, except in anonymous polls.
     votes: Vec<ExportedVote>,
+    /// Absent if the person has never changed their name.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    former_names: Vec<String>,
     person: Option<UserView>,
     personal_room_code: Option<MeetingCode>,
     profile: Option<ProfileView>,

@@ -1,10 +1,7 @@
 //! Password resets, with a link from an email or from an administrator.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use axum::http::HeaderMap;
-use axum::http::header::AUTHORIZATION;
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{Account, UserId};
 use plenary_directory::state::{AccountCommand, Command, ProfileCommand, Rejection};
@@ -12,7 +9,7 @@ use plenary_directory::state::{AccountCommand, Command, ProfileCommand, Rejectio
 use super::view::{ResetAccount, ResetLinkView};
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
-use crate::auth::{self, AccountToken, ResetLink, TokenError, User};
+use crate::auth::{self, AccountToken, HANDED_LINK_LIFETIME, ResetLink, TokenError, User};
 use crate::client_address::ClientAddress;
 use crate::features::accounts::sign_in::{SignInResponse, new_password, token_response};
 use crate::http::body::JsonObject;
@@ -23,9 +20,6 @@ use crate::http::path::Path;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, Created, MessageResponse};
 use crate::input::address;
-
-/// The lifetime of an administrator's link, which they have to pass on themselves.
-const HANDED_LINK_LIFETIME: Duration = Duration::from_hours(24);
 
 /// The maximum number of emails for one request. An address can have an account in each tenant.
 const ACCOUNTS_MAX: usize = 20;
@@ -90,17 +84,21 @@ pub(super) async fn create_link(
     Admin(admin): Admin,
     Path(id): Path<String>,
     site: Site,
-    headers: HeaderMap,
 ) -> Result<Created<ApiResponse<ResetLinkView>>, Problem> {
     let user: UserId = id.parse().map_err(|_| Problem::from(Rejection::AccountNotFound))?;
+    if app.directory().read_local().is_disabled(&admin.tenant, &user) {
+        return Err(Problem::new(Code::Conflict, "this account is disabled: enable it first"));
+    }
     let command = ProfileCommand::RecordResetLink { tenant: admin.tenant.clone(), user: user.clone() };
     let written = app.propose(admin.audit_context(), None, Command::Profile(command)).await?;
     let state = app.directory().read_at_least(written.revision).await?;
-    let replaces = state.account(&admin.tenant, &user).ok_or(Rejection::AccountNotFound)?.password_revision;
-    let by = state.account(&admin.tenant, &admin.id).filter(|own| User::from(*own).is_admin());
-    let token = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.split_whitespace().next_back());
-    let key = token.and_then(auth::parse_key).map(|(id, _)| id);
-    let link = ResetLink { tenant: admin.tenant.clone(), user, replaces, by: by.map(|own| own.id.clone()), key };
+    let account = state.account(&admin.tenant, &user).ok_or(Rejection::AccountNotFound)?;
+    let key = admin.audit_context().actor.key;
+    // The caller may have been removed or demoted since their token was checked. Only a key has rights of its own.
+    let is_admin = state.account(&admin.tenant, &admin.id).is_some_and(|own| User::from(own).is_admin());
+    let by = (is_admin || key.is_none() && admin.id.is_account_id()).then(|| admin.id.clone());
+    let subject = state.subject(&admin.tenant, &admin.id).ok_or(TokenError::Invalid)?;
+    let link = ResetLink { by, key, maker: Some((subject, written.revision)), ..ResetLink::new(account) };
     let issued = app.tokens.issue_reset_link(link, app.services.clock.now(), HANDED_LINK_LIFETIME);
     let (path, expires_at) = issued.map_err(|_| Problem::internal())?;
     let data = ResetLinkView { link: site.link(&app, &path), expires_at };
@@ -117,7 +115,10 @@ async fn account_of(app: &App, token: &str, client: ClientAddress) -> Result<Acc
     })?;
     let state = app.directory().read_linearizable().await?;
     let is_admin = |by: &UserId| state.account(&link.tenant, by).is_some_and(|by| User::from(by).is_admin());
-    if !link.by.as_ref().is_none_or(is_admin) {
+    let has_kept_access = |(subject, since)| {
+        state.owner(subject).is_some_and(|maker| state.disabled_at(&link.tenant, maker).is_none_or(|at| at < since))
+    };
+    if !link.by.as_ref().is_none_or(is_admin) || !link.maker.is_none_or(has_kept_access) {
         let message = "the person who created this link is no longer an administrator: request a new one";
         return Err(dead_link("revoked", message));
     }

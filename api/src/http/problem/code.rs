@@ -43,6 +43,8 @@ codes! {
     TokenExpired = UNAUTHORIZED, "TOKEN_EXPIRED", "The token has expired";
     /// The email address or the password is wrong.
     InvalidCredentials = UNAUTHORIZED, "INVALID_CREDENTIALS", "The email address or the password is wrong";
+    /// An administrator has disabled the user.
+    AccountDisabled = UNAUTHORIZED, "ACCOUNT_DISABLED", "The account is disabled";
     /// A single sign-on at an identity provider has failed.
     SignInFailed = BAD_REQUEST, "SIGN_IN_FAILED", "The single sign-on failed";
     /// The password reset link is malformed, has expired or was used.

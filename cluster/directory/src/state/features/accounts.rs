@@ -1,9 +1,11 @@
 //! Built-in user accounts, and invitations to create them.
 
+pub(crate) mod access;
 mod api_keys;
 pub(crate) mod import;
 mod invitation_mails;
 mod issued;
+pub(crate) mod makers;
 mod people;
 mod user_types;
 
@@ -13,14 +15,15 @@ pub(crate) mod tests;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use self::access::Cause;
 use self::import::{Import, InvitedPerson};
+use self::makers::Secret;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Account, ApiKey, Invitation, InvitationId, KeyId, MailQuota, Meeting, MeetingId, MeetingStatus, ParticipantStatus,
+    Account, ApiKey, Author, Invitation, InvitationId, KeyId, MailQuota,
     Person, TenantId, UserId,
 };
 use crate::state::PersonIdentity;
-use crate::state::history::deferred::{Deferred, Work};
 use crate::state::index::Index;
 use crate::state::index::lookup::{Term, terms_of_invitation};
 use crate::state::{Applied, Properties, Rejection, State};
@@ -34,9 +37,6 @@ const INVITATIONS_CAP_V2: usize = 1000;
 
 /// The maximum size of all texts in an account or an invitation, in bytes.
 const ACCOUNT_TEXT_MAX: usize = 4 * 1024;
-
-/// The reason shown to participants who are removed from a meeting because their account is deleted.
-const ACCOUNT_REMOVED_REASON: &str = "your account was removed";
 
 /// A command that changes accounts or invitations.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,13 +83,17 @@ pub enum AccountCommand {
         /// changed since.
         replaces: u64,
     },
-    /// Deletes an account. Its tokens become invalid, and the user is removed from the meetings that they have joined.
+    /// Deletes an account. This ends the user's access, and withdraws their invitations to meetings.
     Remove {
         tenant: TenantId,
         user: UserId,
         /// The user's API keys that should stay valid. They are transferred to the user who removes the account.
         keep: Vec<KeyId>,
     },
+    /// Ends the access of a user, with or without an account, until they are enabled. `keep` is as in [`Self::Remove`].
+    Disable { tenant: TenantId, user: UserId, keep: Vec<KeyId> },
+    /// Lets a disabled user sign in again. What was revoked stays revoked.
+    Enable { tenant: TenantId, user: UserId },
 }
 
 /// The details that a person enters when accepting an invitation.
@@ -121,6 +125,8 @@ enum_layout!(AccountCommand {
     6 since 3: AddImportPart { tenant, import, part, people },
     7 since 3: Import(import),
     8 since 3: SetUserType { tenant, user, user_type },
+    9 since 4: Disable { tenant, user, keep },
+    10 since 4: Enable { tenant, user },
 });
 
 impl AccountCommand {
@@ -136,6 +142,8 @@ impl AccountCommand {
             Self::Accept { .. } => Properties::audited("account.create"),
             Self::SetPassword { .. } => Properties::audited("account.set_password").by_anyone().frees_space(),
             Self::Remove { .. } => Properties::audited("account.remove").frees_space(),
+            Self::Disable { .. } => Properties::audited("account.disable").frees_space(),
+            Self::Enable { .. } => Properties::audited("account.enable").frees_space(),
         }
     }
 }
@@ -199,8 +207,9 @@ impl State {
     pub(crate) fn execute_account_command(
         &mut self,
         command: &AccountCommand,
-        by: Option<&UserId>,
+        author: Option<&Author>,
     ) -> Result<Applied, Rejection> {
+        let by = author.and_then(|author| author.user.as_ref());
         match command {
             AccountCommand::Invite(invitation) => self.invite_user(invitation, by),
             AccountCommand::InviteByMail { invitation, quota } => self.invite_user_by_mail(invitation, *quota, by),
@@ -216,7 +225,9 @@ impl State {
             AccountCommand::SetPassword { tenant, user, password_hash, replaces } => {
                 self.set_password(tenant, user, password_hash, *replaces)
             }
-            AccountCommand::Remove { tenant, user, keep } => self.remove_account(tenant, user, keep, by),
+            AccountCommand::Remove { tenant, user, keep } => self.remove_account(tenant, user, keep, author),
+            AccountCommand::Disable { tenant, user, keep } => self.disable_user(tenant, user, keep, author),
+            AccountCommand::Enable { tenant, user } => self.enable_user(tenant, user),
         }
     }
 
@@ -305,28 +316,39 @@ impl State {
         Ok(Applied::Done)
     }
 
-    fn remove_account(
-        &mut self,
-        tenant: &TenantId,
-        user: &UserId,
-        keep: &[KeyId],
-        by: Option<&UserId>,
-    ) -> Result<Applied, Rejection> {
-        let email = self.account(tenant, user).ok_or(Rejection::AccountNotFound)?.email.to_lowercase();
-        self.revoke_issued(tenant, user, keep, by);
-        self.delete_account_data(tenant, user, &BTreeSet::from([email]));
-        self.remove_from_meetings(tenant, user);
+    fn remove_account(&mut self, tenant: &TenantId, user: &UserId, keep: &[KeyId], by: Option<&Author>) -> Result<Applied, Rejection> {
+        self.account(tenant, user).ok_or(Rejection::AccountNotFound)?;
+        // Earlier versions ignore the user's address.
+        let identity = if self.cluster_version() >= 4 { self.identity_of(tenant, user) } else { PersonIdentity::of_user(tenant, user) };
+        self.end_access(&identity, Cause::Removed, keep, by);
         Ok(Applied::Done)
+    }
+
+    /// Whether a user has an account, a profile, or a record of their secrets, former names or disabling.
+    pub(crate) fn has_account_data(&self, tenant: &TenantId, user: &UserId) -> bool {
+        self.account(tenant, user).is_some()
+            || self.profile(tenant, user).is_some()
+            || self.recorded_secrets(tenant, user).next().is_some()
+            || !self.former_names(tenant, user).is_empty()
+            || self.disabled_at(tenant, user).is_some()
+    }
+
+    /// Whether a user has an account or uses single sign-on. Others depend on the tokens of an application.
+    #[must_use]
+    pub fn signs_in_here(&self, tenant: &TenantId, user: &UserId) -> bool {
+        self.account(tenant, user).is_some() || self.profile(tenant, user).is_some_and(|one| one.issuer.is_some())
     }
 
     /// Deletes a user's account and profile, if any, the API keys that act as the user, and the invitations to
     /// `addresses` (lower case).
     pub(crate) fn delete_account_data(&mut self, tenant: &TenantId, user: &UserId, addresses: &BTreeSet<String>) {
         self.profiles.remove(&(tenant.clone(), user.clone()));
+        self.disablings.remove(&(tenant.clone(), user.clone()));
         if let Some(account) = self.accounts.remove(&(tenant.clone(), user.clone())) {
             self.index.remove_account(&account);
         }
         self.delete_personal_room(tenant, user);
+        self.retain_hidden_meetings(tenant, user, &[]);
         let keys: Vec<KeyId> = self.keys_of(tenant, user).map(|key| key.id).collect();
         for key in keys {
             self.remove_key(key);
@@ -341,6 +363,9 @@ impl State {
     }
 
     fn delete_expired_invitations(&mut self) {
+        if self.time_jump(self.now).is_some() {
+            return;
+        }
         while let Some((_, id)) = self.index.expiring_invitations.get_min().copied().filter(|(at, _)| *at <= self.now) {
             self.remove_invitation(id);
         }
@@ -350,28 +375,7 @@ impl State {
         if let Some(invitation) = self.invitations.remove(&id) {
             self.index.change_invitation(Some(&invitation), None);
             self.cancel_invitation_mail(&invitation);
-        }
-    }
-
-    /// Removes a user from all meetings that they have joined. This invalidates their room tokens.
-    fn remove_from_meetings(&mut self, tenant: &TenantId, user: &UserId) {
-        let theirs = self.records_of(tenant, [user.as_str()]).filter(|one| one.user.as_ref() == Some(user));
-        let meetings: Vec<MeetingId> = theirs.map(|one| one.meeting).collect();
-        for meeting in meetings {
-            self.remove_from_meeting(meeting, tenant, user);
-        }
-        self.defer(Deferred { identity: PersonIdentity::of_user(tenant, user), work: Work::Remove });
-    }
-
-    pub(crate) fn remove_from_meeting(&mut self, meeting: MeetingId, tenant: &TenantId, user: &UserId) {
-        // Cluster versions 1 and 2 don't remove the user from meetings that have ended.
-        let is_skipped = |record: &Meeting| record.status == MeetingStatus::Ended && self.cluster_version() < 3;
-        let theirs = |record: &Meeting| record.tenant == *tenant && !is_skipped(record);
-        let Some(participant) = self.participant_of(meeting, user).cloned() else { return };
-        let came = !matches!(participant.status, ParticipantStatus::Invited | ParticipantStatus::Removed);
-        if came && self.meeting(meeting).is_some_and(theirs) {
-            self.end_participation(participant, Some(ACCOUNT_REMOVED_REASON));
-            self.ensure_host(meeting);
+            self.remove_maker(Secret::Invitation(id));
         }
     }
 }

@@ -258,6 +258,8 @@ impl State {
             }
             AccountCommand::SetPassword { tenant, user, .. }
             | AccountCommand::SetUserType { tenant, user, .. }
+            | AccountCommand::Disable { tenant, user, .. }
+            | AccountCommand::Enable { tenant, user }
             | AccountCommand::Remove { tenant, user, .. } => {
                 self.subject(tenant, user).map(|subject| subject.number().to_string())
             }

@@ -3,7 +3,7 @@
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{CalendarFeed, TenantId, UserId};
-use crate::state::{Applied, Properties, Rejection, State};
+use crate::state::{Applied, Properties, Rejection, Secret, State};
 
 /// A command about a user's calendar feed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -67,6 +67,7 @@ impl State {
     pub(crate) fn delete_calendar_feed(&mut self, tenant: &TenantId, user: &UserId) {
         if let Some(feed) = self.calendar_feeds.remove(&(tenant.clone(), user.clone())) {
             self.calendar_feed_owners.remove(&feed.digest);
+            self.remove_maker(Secret::CalendarFeed(feed.digest));
         }
     }
 }

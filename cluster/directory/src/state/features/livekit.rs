@@ -17,9 +17,9 @@ use uuid::Uuid;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     AgentJob, Dispatch, KeyId, LiveKitClient, LiveKitKey, LiveKitRoom, MeetingId, ParticipantId, PublishedTrack,
-    SessionId, TenantId, UserId,
+    SessionId, TenantId,
 };
-use crate::state::{Applied, NewMeeting, Properties, Rejection, State};
+use crate::state::{Applied, NewMeeting, Properties, Rejection, Secret, State};
 
 /// The maximum size of the metadata and attributes of a client, and of the metadata of a room and its dispatches, in
 /// bytes. With the rest of its record, each has to fit into one value of the store (32 KiB).
@@ -155,33 +155,6 @@ impl State {
         self.livekit_keys.values()
     }
 
-    /// The keys that a user has created, directly or with one of their API keys.
-    #[must_use]
-    pub fn livekit_keys_by(&self, tenant: &TenantId, user: &UserId, keep: &[KeyId]) -> Vec<&LiveKitKey> {
-        let api_keys = self.issued_by(tenant, user, keep).0;
-        let is_theirs = |by: &UserId| by == user || api_keys.iter().any(|key| key.id.to_string() == by.as_str());
-        self.livekit_keys()
-            .filter(|key| key.tenant == *tenant && key.created_by.as_ref().is_some_and(is_theirs))
-            .collect()
-    }
-
-    /// Revokes the keys that a user has created. Those in `keep` get a new creator.
-    pub(crate) fn revoke_livekit_keys_by(
-        &mut self,
-        tenant: &TenantId,
-        user: &UserId,
-        keep: &[KeyId],
-        by: Option<&UserId>,
-    ) {
-        for key in self.livekit_keys_by(tenant, user, keep).into_iter().cloned().collect::<Vec<_>>() {
-            if keep.contains(&key.id) {
-                self.livekit_keys.insert(key.id, LiveKitKey { created_by: by.cloned(), ..key });
-            } else {
-                self.livekit_keys.remove(&key.id);
-            }
-        }
-    }
-
     pub(crate) fn execute_livekit_command(&mut self, command: &LiveKitCommand) -> Result<Applied, Rejection> {
         match command {
             LiveKitCommand::CreateKey(key) => {
@@ -193,6 +166,7 @@ impl State {
             LiveKitCommand::RevokeKey { tenant, key } => {
                 self.livekit_key(*key).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?;
                 self.livekit_keys.remove(key);
+                self.remove_maker(Secret::LiveKitKey(*key));
             }
             LiveKitCommand::OpenRoom { room, meeting } => self.open_livekit_room(room, meeting)?,
             LiveKitCommand::SetRoomMetadata { meeting, metadata } => self.set_room_metadata(*meeting, metadata)?,

@@ -97,6 +97,7 @@ impl State {
         if let Some(person) = self.person(tenant, user).cloned() {
             self.update_person(&Person { name: name.to_owned(), ..person })?;
         }
+        self.record_rename(tenant, user, &account.name, name);
         self.accounts.insert((tenant.clone(), user.clone()), Arc::new(Account { name: name.to_owned(), ..account }));
         Ok(())
     }

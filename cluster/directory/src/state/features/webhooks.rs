@@ -24,8 +24,8 @@ pub use queue::StoredDeliveries;
 pub use records::{Delivery, DeliveryStatus, DisabledBy, EventContent, Webhook, WebhookSecret};
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{DeliveryId, KeyId, TenantId, Timestamp, UserId, WebhookId, WebhookProblem};
-use crate::state::{Applied, Properties, Rejection, State};
+use crate::model::{DeliveryId, TenantId, Timestamp, UserId, WebhookId, WebhookProblem};
+use crate::state::{Applied, Properties, Rejection, Secret, State};
 
 /// The maximum number of webhooks of a tenant.
 pub const WEBHOOKS_MAX: usize = 50;
@@ -164,6 +164,7 @@ impl State {
             WebhookCommand::Delete { tenant, webhook } => {
                 self.known_webhook(tenant, *webhook)?;
                 self.delete_deliveries(*webhook);
+                self.remove_maker(Secret::Webhook(*webhook));
                 self.webhooks.remove(&(tenant.clone(), *webhook));
                 Ok(Applied::Done)
             }
@@ -259,12 +260,9 @@ impl State {
         self.webhooks.insert((webhook.tenant.clone(), webhook.id), Arc::new(webhook));
     }
 
-    /// Disables the webhooks that a user has created, directly or with these API keys. Otherwise the user would keep
-    /// receiving events.
-    pub(crate) fn disable_webhooks_of(&mut self, tenant: &TenantId, user: &UserId, keys: &[KeyId]) {
-        let is_theirs = |by: &UserId| by == user || keys.iter().any(|key| key.to_string() == by.as_str());
-        let theirs = self.webhooks(tenant).filter(|one| one.created_by.as_ref().is_some_and(is_theirs));
-        let theirs: Vec<Webhook> = theirs.cloned().collect();
+    /// Disables the webhooks of a user whose access ends. Otherwise the user would keep receiving events.
+    pub(crate) fn disable_webhooks_of(&mut self, tenant: &TenantId, user: &UserId, is_theirs: impl Fn(WebhookId) -> bool) {
+        let theirs: Vec<Webhook> = self.webhooks(tenant).filter(|one| is_theirs(one.id)).cloned().collect();
         let is_enabled = |webhook: &Webhook| webhook.disabled.is_none();
         // Look up the administrators only once, because this scans all users of the tenant.
         let others = theirs.iter().any(is_enabled).then(|| self.addresses_of_administrators(tenant, Some(user)));

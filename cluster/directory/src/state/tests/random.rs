@@ -205,7 +205,7 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         1 => (0..3_u128, 0..5_u128, 0..8_u8, any::<bool>())
             .prop_map(|(m, p, what, yes)| captions::any_command(m, p, what, yes)),
     ];
-    let upgrade = (2..=3_u8).prop_map(|version| Command::SetClusterVersion { version });
+    let upgrade = (2..=4_u8).prop_map(|version| Command::SetClusterVersion { version });
     let permission = prop::sample::select(Permission::ALL.to_vec());
     let permissions = (0..3_u128, permission, any::<bool>()).prop_map(|(m, permission, is_granted)| {
         let patch = MeetingPatch { permissions: [(permission, is_granted)].into(), ..MeetingPatch::default() };
@@ -237,6 +237,7 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         12 => step_of(activities),
         12 => step_of(recorded),
         1 => step_of(upgrade),
+        1 => step_of(prop::sample::select(vec!["ada", "bob"]).prop_map(accounts::disable)),
         1 => step_of(drain),
         4 => step_of(chat),
         1 => step_of(correction),
@@ -351,7 +352,7 @@ fn released_commands_produce_the_same_state_as_in_the_first_release() {
                 subject: crate::model::SubjectId::new(index % 5),
                 sealed: "sealed".to_owned(),
                 request: Some(crate::model::IdempotencyKey { name: index.into(), content: 1 }),
-                network: None,
+                network: None, key: None,
             };
             let author = (index % 3 == 0).then(|| Arc::new(author));
             let applied = state.apply(index, &Proposal { author, ..proposal(&step, &state) });

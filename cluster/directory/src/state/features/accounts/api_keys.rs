@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::makers::Secret;
 use crate::model::{ApiKey, KeyId, TenantId, UserId};
 use crate::state::index::Index;
 use crate::state::index::lookup::{Term, terms_of_key};
@@ -48,6 +49,7 @@ impl State {
 
     pub(crate) fn revoke_key(&mut self, tenant: &TenantId, id: KeyId) -> Result<Applied, Rejection> {
         self.key(id).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?;
+        self.pass_on_secrets(tenant, id);
         self.remove_key(id);
         Ok(Applied::Done)
     }
@@ -61,6 +63,7 @@ impl State {
     pub(crate) fn remove_key(&mut self, id: KeyId) {
         if let Some(key) = self.keys.remove(&id) {
             self.index.change_key(Some(&key), None);
+            self.remove_maker(Secret::ApiKey(id));
         }
     }
 }

@@ -96,8 +96,8 @@ impl State {
         if let Some((quota, by)) = import.mail.zip(by) {
             self.check_mail_quota(tenant, by, people.len(), quota)?;
         }
-        let invitation = |(place, person): (u32, &InvitedPerson)| Invitation {
-            id: InvitationId::from_uuid(self.derived_id(&place.to_be_bytes())),
+        let invitation = |(id, person): (InvitationId, &InvitedPerson)| Invitation {
+            id,
             tenant: tenant.clone(),
             email: Some(person.email.clone()),
             user_type: person.user_type.clone(),
@@ -107,7 +107,7 @@ impl State {
             created_by: by.cloned(),
             name: person.name.clone(),
         };
-        let invitations: Vec<Invitation> = (0..).zip(people).map(invitation).collect();
+        let invitations: Vec<Invitation> = self.ids_for_import(import).zip(people).map(invitation).collect();
         self.discard_import_parts(tenant);
         self.delete_expired_invitations();
         for id in replaced {
@@ -120,6 +120,12 @@ impl State {
             self.add_invitation(invitation);
         }
         Ok(Applied::Done)
+    }
+
+    /// The ids of the invitations that an import creates in the current log entry.
+    pub(super) fn ids_for_import(&self, import: &Import) -> impl Iterator<Item = InvitationId> {
+        let people = self.parts_of_import(&import.tenant, import.number).flatten().count() + import.people.len();
+        (0_u32..).take(people).map(|place| InvitationId::from_uuid(self.derived_id(&place.to_be_bytes())))
     }
 
     fn check_import(

@@ -1,9 +1,9 @@
-//! The API keys and invitations that an administrator has created. Removing the administrator revokes them and the
-//! administrator's LiveKit keys, and disables the administrator's webhooks.
+//! Finds and revokes the secrets that a person has made.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use crate::model::{ApiKey, Invitation, InvitationId, KeyId, TenantId, UserId};
+use super::makers::{Secret, key_as_maker};
+use crate::model::{ApiKey, Author, Invitation, KeyId, LiveKitKey, TenantId, UserId};
 use crate::state::State;
 use crate::state::index::lookup::Term;
 
@@ -13,33 +13,44 @@ impl State {
         by.filter(|_| self.cluster_version() >= 2).cloned()
     }
 
-    /// The API keys and invitations that a user has created, either directly or using one of their keys. Keys in `keep`
-    /// are omitted.
+    /// The secrets that a user has made, directly or through a chain of keys. The keys in `keep` are included, but not
+    /// what was made with them.
     #[must_use]
-    pub fn issued_by(&self, tenant: &TenantId, user: &UserId, keep: &[KeyId]) -> (Vec<&ApiKey>, Vec<&Invitation>) {
-        let recorded = self.recorded_creations(tenant, user);
-        let unnamed = recorded.iter().filter_map(|id| self.key(id.parse().ok()?));
-        let mut found: Vec<&ApiKey> = unnamed.filter(|key| key.tenant == *tenant && key.created_by.is_none()).collect();
-        let mut keys: BTreeMap<KeyId, &ApiKey> = BTreeMap::new();
-        let mut creators = vec![user.clone()];
-        let mut checked = 0;
-        loop {
-            for key in found.into_iter().filter(|key| !keep.contains(&key.id)) {
-                // A key with its own user identity may have created further keys.
-                if keys.insert(key.id, key).is_none() && key.user.as_str() == key.id.to_string() {
-                    creators.push(key.user.clone());
-                }
-            }
-            let Some(creator) = creators.get(checked) else { break };
-            found = self.keys_by(tenant, Some(creator)).collect();
-            checked += 1;
+    pub fn issued_by(&self, tenant: &TenantId, user: &UserId, keep: &[KeyId]) -> BTreeSet<Secret> {
+        let follows_all_keys = self.cluster_version() >= 4;
+        let mut found = self.secrets_of_version_1(tenant, user);
+        found.extend(self.secrets_naming(tenant, user).into_iter().chain(self.recorded_secrets(tenant, user)));
+        found.extend(self.keys_of(tenant, user).filter(|_| follows_all_keys).map(|key| Secret::ApiKey(key.id)));
+        let mut secrets = BTreeSet::new();
+        while let Some(secret) = found.pop() {
+            let (true, Secret::ApiKey(id)) = (secrets.insert(secret), secret) else { continue };
+            let Some(maker) = key_as_maker(id).filter(|_| !keep.contains(&id)) else { continue };
+            // Earlier versions look for further keys and invitations only if the key has a user of its own.
+            let is_followed = follows_all_keys || self.key(id).is_some_and(|key| key.user == maker);
+            let made = self.secrets_naming(tenant, &maker).into_iter().chain(self.recorded_secrets(tenant, &maker));
+            found.extend(made.filter(|one| is_followed || !matches!(one, Secret::ApiKey(_) | Secret::Invitation(_))));
         }
-        let unnamed = recorded.iter().filter_map(|id| self.invitation(id.parse().ok()?));
-        let unnamed = unnamed.filter(|one| one.tenant == *tenant && one.created_by.is_none());
-        let named = creators.iter().flat_map(|creator| self.invitations_by(tenant, Some(creator)));
-        let mut invitations: Vec<&Invitation> = unnamed.chain(named).collect();
-        invitations.sort_by_key(|one| one.id);
-        (keys.into_values().collect(), invitations)
+        secrets
+    }
+
+    /// The secrets with this `created_by`.
+    pub(super) fn secrets_naming(&self, tenant: &TenantId, creator: &UserId) -> Vec<Secret> {
+        let creator = Some(creator);
+        let keys = self.keys_by(tenant, creator).map(|key| Secret::ApiKey(key.id));
+        let invitations = self.invitations_by(tenant, creator).map(|one| Secret::Invitation(one.id));
+        let livekit = self.livekit_keys().filter(|key| key.tenant == *tenant && key.created_by.as_ref() == creator);
+        let webhooks = self.webhooks(tenant).filter(|one| one.created_by.as_ref() == creator);
+        let others = livekit.map(|key| Secret::LiveKitKey(key.id)).chain(webhooks.map(|one| Secret::Webhook(one.id)));
+        keys.chain(invitations).chain(others).collect()
+    }
+
+    fn secrets_of_version_1(&self, tenant: &TenantId, user: &UserId) -> Vec<Secret> {
+        let recorded = self.recorded_creations(tenant, user);
+        let keys = recorded.iter().filter_map(|id| self.key(id.parse().ok()?));
+        let keys = keys.filter(|key| key.tenant == *tenant && key.created_by.is_none());
+        let invitations = recorded.iter().filter_map(|id| self.invitation(id.parse().ok()?));
+        let invitations = invitations.filter(|one| one.tenant == *tenant && one.created_by.is_none());
+        keys.map(|key| Secret::ApiKey(key.id)).chain(invitations.map(|one| Secret::Invitation(one.id))).collect()
     }
 
     fn keys_by(&self, tenant: &TenantId, creator: Option<&UserId>) -> impl Iterator<Item = &ApiKey> {
@@ -67,27 +78,47 @@ impl State {
         theirs.filter_map(|entry| entry.about.as_deref()).collect()
     }
 
-    /// Revokes the API keys and invitations that a user has created, and disables their webhooks. Keys in `keep` get a
-    /// new owner. Does nothing in version 1.
-    pub(crate) fn revoke_issued(&mut self, tenant: &TenantId, user: &UserId, keep: &[KeyId], by: Option<&UserId>) {
+    /// Revokes the secrets that a user has made; webhooks are only disabled. The keys in `keep` pass to `by`. Does nothing
+    /// in version 1.
+    pub(crate) fn revoke_issued(&mut self, tenant: &TenantId, user: &UserId, keep: &[KeyId], by: Option<&Author>) {
         if self.cluster_version() < 2 {
             return;
         }
-        self.revoke_livekit_keys_by(tenant, user, keep, by);
-        let kept: Vec<ApiKey> =
-            self.issued_by(tenant, user, &[]).0.into_iter().filter(|key| keep.contains(&key.id)).cloned().collect();
-        let (keys, invitations) = self.issued_by(tenant, user, keep);
-        let keys: Vec<KeyId> = keys.iter().map(|key| key.id).collect();
-        let invitations: Vec<InvitationId> = invitations.iter().map(|one| one.id).collect();
-        self.disable_webhooks_of(tenant, user, &keys);
-        for id in keys {
-            self.remove_key(id);
+        let mut secrets = self.issued_by(tenant, user, keep);
+        let is_kept_api_key = |one: &Secret| matches!(one, Secret::ApiKey(id) if keep.contains(id));
+        secrets.extend(self.issued_by(tenant, user, &[]).into_iter().filter(is_kept_api_key));
+        self.disable_webhooks_of(tenant, user, |id| secrets.contains(&Secret::Webhook(id)));
+        for secret in secrets {
+            self.remove_maker(secret);
+            match secret {
+                Secret::ApiKey(id) | Secret::LiveKitKey(id) if keep.contains(&id) => self.transfer_key(secret, id, by),
+                Secret::ApiKey(id) => self.remove_key(id),
+                Secret::LiveKitKey(id) => {
+                    self.livekit_keys.remove(&id);
+                }
+                Secret::Invitation(id) => self.remove_invitation(id),
+                Secret::Webhook(_) => {}
+                Secret::Share { meeting, recording } => {
+                    self.recording_shares.remove(&(meeting, recording));
+                }
+                Secret::CalendarFeed(digest) => {
+                    if let Some((tenant, owner)) = self.calendar_feed_owner(digest).cloned() {
+                        self.delete_calendar_feed(&tenant, &owner);
+                    }
+                }
+            }
         }
-        for id in invitations {
-            self.remove_invitation(id);
+    }
+
+    fn transfer_key(&mut self, secret: Secret, id: KeyId, to: Option<&Author>) {
+        let created_by = to.and_then(|to| to.user.clone());
+        if let Some(key) = self.key(id).cloned() {
+            self.put_key(ApiKey { created_by, ..key });
+        } else if let Some(key) = self.livekit_key(id).cloned() {
+            self.livekit_keys.insert(id, LiveKitKey { created_by, ..key });
         }
-        for key in kept {
-            self.put_key(ApiKey { created_by: by.cloned(), ..key });
+        if let Some(to) = to {
+            self.record_makers(&[secret], to);
         }
     }
 }

@@ -9,6 +9,10 @@ use crate::state::{Applied, Rejection, State};
 /// The maximum size of all texts in a person's record, in bytes.
 const PERSON_TEXT_MAX: usize = 4 * 1024;
 
+/// How many former names of a user are kept, and the maximum size of each in bytes. Together they must fit into one row.
+const FORMER_NAMES_MAX: usize = 20;
+const FORMER_NAME_BYTES_MAX: usize = 400;
+
 impl State {
     #[must_use]
     pub fn person(&self, tenant: &TenantId, id: &UserId) -> Option<&Person> {
@@ -23,12 +27,46 @@ impl State {
         first.is_some_and(|first| self.people.range(first..).next().is_some_and(|((of, _), _)| of == tenant))
     }
 
-    /// The users that changed since an older state, as pairs of old and new record.
+    /// The users that changed since an older state, as pairs of old and new record. Users who have lost their access
+    /// count as absent.
     pub(crate) fn people_since<'s>(
         &'s self,
         old: &'s Self,
     ) -> impl Iterator<Item = (Option<&'s Arc<Person>>, Option<&'s Arc<Person>>)> {
-        self.people.diff(&old.people).map(|(_, before, now)| (before, now))
+        let mut users: BTreeSet<&(TenantId, UserId)> = self.people.changes(&old.people).map(|(user, ..)| user).collect();
+        users.extend(self.accounts.changes(&old.accounts).map(|(user, ..)| user));
+        users.extend(self.disablings.changes(&old.disablings).map(|(user, ..)| user));
+        users.into_iter().map(move |user| {
+            let listed = |state: &'s Self| state.people.get(user).filter(|one| !state.has_lost_access(&one.tenant, &one.id));
+            (listed(old), listed(self))
+        })
+    }
+
+    /// The known users who have an email address, or whose user id is that address. The one with an account is first, and
+    /// may appear twice.
+    pub fn users_at(&self, tenant: &TenantId, address: &str) -> impl Iterator<Item = &UserId> + use<'_> {
+        let account = self.account_at(address, tenant).map(|account| &account.id);
+        let (tenant, address) = (tenant.clone(), address.to_lowercase());
+        let later = self.index.addresses.range((tenant.clone(), address.clone(), None)..);
+        let people = later.take_while(move |(of, at, _)| *of == tenant && *at == address);
+        account.into_iter().chain(people.filter_map(|(_, _, user)| user.as_ref()))
+    }
+
+    /// The names that a user had before, oldest first. They are kept only so that an erasure finds them in texts.
+    #[must_use]
+    pub fn former_names(&self, tenant: &TenantId, user: &UserId) -> &[String] {
+        self.former_names.get(&(tenant.clone(), user.clone())).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn record_rename(&mut self, tenant: &TenantId, user: &UserId, old: &str, new: &str) {
+        if self.cluster_version() < 4 || old == new || !(1..=FORMER_NAME_BYTES_MAX).contains(&old.len()) {
+            return;
+        }
+        self.former_names.change((tenant.clone(), user.clone()), |names| {
+            names.retain(|name| name != old);
+            names.push(old.to_owned());
+            names.drain(..names.len().saturating_sub(FORMER_NAMES_MAX));
+        });
     }
 
     /// The people of a tenant who have a record, by id.
@@ -40,7 +78,7 @@ impl State {
     pub(crate) fn invited_people_since(&self, old: &Self) -> Vec<[Option<Arc<Person>>; 2]> {
         let invitations = self.invitations.diff(&old.invitations).flat_map(|(_, before, now)| [before, now]);
         let invited = invitations.flatten().map(|one| (&one.tenant, &one.email));
-        let people = self.people_since(old).flat_map(<[_; 2]>::from).flatten().map(|one| (&one.tenant, &one.email));
+        let people = self.people.diff(&old.people).flat_map(|(_, before, now)| [before, now]).flatten().map(|one| (&one.tenant, &one.email));
         let addresses: BTreeSet<(&TenantId, String)> = invited
             .chain(people)
             .filter_map(|(tenant, email)| Some((tenant, email.as_ref()?.to_lowercase())))
@@ -77,6 +115,7 @@ impl State {
         let person = Arc::new(Person { seen_at: self.now, ..person.clone() });
         if let Some(old) = self.people.insert(key, Arc::clone(&person)) {
             self.index.remove_person(&old);
+            self.record_rename(&person.tenant, &person.id, &old.name, &person.name);
         }
         self.index.add_person(&person);
         Ok(Applied::Done)

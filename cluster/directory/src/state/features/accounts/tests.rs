@@ -1,8 +1,8 @@
 //! Accounts, and invitations to create them.
 
-use crate::model::{Invitation, InvitationId, ParticipantStatus};
+use crate::model::{ApiKey, Author, Invitation, InvitationId, KeyId, MailQuota, ParticipantStatus};
 use crate::state::tests::*;
-use crate::state::{AccountCommand, INVITATIONS_CAP, Import, InvitedPerson, NewAccount};
+use crate::state::{AccountCommand, INVITATIONS_CAP, Import, InvitedPerson, NewAccount, Secret};
 
 fn id(n: u128) -> InvitationId {
     InvitationId::from_uuid(Uuid::from_u128(n))
@@ -35,6 +35,10 @@ fn set_password(who: &str, replaces: u64) -> Command {
 
 fn remove(who: &str) -> Command {
     Command::Account(AccountCommand::Remove { tenant: campus(), user: user(who), keep: Vec::new() })
+}
+
+pub(crate) fn disable(who: &str) -> Command {
+    Command::Account(AccountCommand::Disable { tenant: campus(), user: user(who), keep: Vec::new() })
 }
 
 /// An account command for randomised tests.
@@ -147,6 +151,68 @@ fn a_removed_account_is_removed_from_ended_meetings() {
         log.run(remove("bob"));
         assert_eq!(log.state.participant(meeting(1), person(2)).map(|one| one.status), Some(status));
     }
+}
+
+fn key(n: u128) -> KeyId {
+    KeyId::from_uuid(Uuid::from_u128(n))
+}
+
+fn create_key(n: u128) -> Command {
+    Command::CreateKey(Arc::new(ApiKey {
+        id: key(n),
+        tenant: campus(),
+        name: String::new(),
+        user: user("sync"),
+        user_type: Some("admin".to_owned()),
+        digest: [0; 32],
+        created_at: Timestamp::default(),
+        expires_at: None,
+        created_by: None,
+    }))
+}
+
+/// A log in which the administrator Eve has made key 1.
+fn with_eve(version: u8) -> Log {
+    let mut log = Log::with_node();
+    log.state.cluster_version = version;
+    log.run(invite(1, None, LATER));
+    log.run(accept(1, "eve"));
+    log.run_for(webhooks::author("eve", 1), create_key(1));
+    log
+}
+
+fn with_key(n: u128) -> Author {
+    Author { key: Some(key(n)), ..webhooks::author("sync", 2) }
+}
+
+#[test]
+fn what_a_named_key_made_before_the_upgrade_has_no_known_maker() {
+    let mut log = with_eve(3);
+    log.run_for(webhooks::author("sync", 2), create_key(2));
+    log.state.cluster_version = 4;
+    log.run_for(with_key(1), create_key(3));
+    let makers = [1, 2, 3].map(|n| log.state.person_behind(&campus(), Secret::ApiKey(key(n))).cloned());
+    assert_eq!(makers, [Some(user("eve")), None, Some(user("eve"))]);
+    log.run(remove("eve"));
+    assert_eq!([1, 2, 3].map(|n| log.state.key(key(n)).is_some()), [false, true, false]);
+    assert!(log.state.makers.is_empty() && log.state.made_secrets.is_empty());
+}
+
+#[test]
+fn a_request_that_outlasts_its_authors_access_makes_no_secret() {
+    let mut log = with_eve(4);
+    log.run(disable("eve"));
+    assert_eq!(log.run_for(webhooks::author("eve", 1), create_key(2)), refused(Rejection::AccountDisabled));
+    assert_eq!(log.run_for(with_key(1), create_key(2)), refused(Rejection::KeyNotFound));
+}
+
+#[test]
+fn an_erasure_does_not_refund_the_tenants_mail_quota() {
+    let mut log = with_eve(4);
+    log.state.count_mails(&campus(), &user("eve"), 5);
+    log.run(Command::ForgetPerson { tenant: campus(), user: user("eve"), alias: user("somebody"), pseudonyms: Vec::new() });
+    assert!(log.state.mail_counts.keys().all(|(_, of)| *of != user("eve")));
+    assert!(log.state.check_mail_quota(&campus(), &user("bob"), 1, MailQuota { per_user: 5, per_tenant: 5 }).is_err());
 }
 
 /// The commands of an import of six people, which needs several parts.

@@ -1,10 +1,11 @@
-//! Changes the user type of an account. Tokens refer to the account, so they get the new type immediately.
+//! Changes the user type of an account, and keeps a tenant from losing its last administrator. Tokens refer to the
+//! account, so they get the new type immediately.
 
 use std::sync::Arc;
 
 use super::ACCOUNT_TEXT_MAX;
-use crate::model::{ADMIN, Account, ApiKey, Person, TenantId, UserId};
-use crate::state::{Applied, Rejection, State};
+use crate::model::{ADMIN, Account, ApiKey, Author, Person, TenantId, UserId};
+use crate::state::{AccountCommand, Applied, Command, Rejection, State};
 
 impl State {
     pub(super) fn set_user_type(
@@ -18,7 +19,7 @@ impl State {
             return Err(Rejection::TooLarge);
         }
         let is_demoted = is_admin(before.user_type.as_ref()) && !is_admin(user_type);
-        if is_demoted && !self.accounts(tenant).any(|other| other.id != *user && is_admin(other.user_type.as_ref())) {
+        if is_demoted && self.administrator_accounts(tenant).all(|other| other == user) {
             return Err(Rejection::LastAdministrator);
         }
         let key = (tenant.clone(), user.clone());
@@ -32,6 +33,37 @@ impl State {
         }
         self.accounts.insert(key, Arc::new(Account { user_type: user_type.cloned(), ..before }));
         Ok(Applied::Done)
+    }
+
+    /// The administrators with an account that is not disabled.
+    fn administrator_accounts(&self, tenant: &TenantId) -> impl Iterator<Item = &UserId> {
+        let all = self.accounts(tenant).filter(|one| is_admin(one.user_type.as_ref()));
+        all.filter(|one| !self.is_disabled(&one.tenant, &one.id)).map(|one| &one.id)
+    }
+
+    /// Rejects the disabling, removal or erasure of the last administrator who can sign in.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "few commands end a person's access")]
+    pub(super) fn check_administrator_remains(&self, command: &Command, author: &Author) -> Result<(), Rejection> {
+        let tenant = &author.tenant;
+        let (user, is_erased) = match command {
+            Command::Account(AccountCommand::Remove { user, .. } | AccountCommand::Disable { user, .. }) => (user, false),
+            Command::ForgetPerson { user, .. } => (user.address().and_then(|at| self.user_at(tenant, at)).unwrap_or(user), true),
+            _ => return Ok(()),
+        };
+        let is_own = author.user.as_ref() == Some(user);
+        let is_locked_out = match self.account(tenant, user) {
+            Some(account) => is_admin(account.user_type.as_ref()),
+            // The user of a provider can sign in again after an erasure.
+            None => !is_erased && (is_own || self.person(tenant, user).is_some_and(|one| is_admin(one.user_type.as_ref()))),
+        };
+        // Any other person who may send the command is an administrator, even if only their token says so.
+        if !is_locked_out || self.has_lost_access(tenant, user) || !is_own && author.key.is_none() {
+            return Ok(());
+        }
+        let people = self.people(tenant).filter(|one| is_admin(one.user_type.as_ref())).map(|one| &one.id);
+        let of_providers = people.filter(|id| self.account(tenant, id).is_none() && self.signs_in_here(tenant, id) && !self.is_disabled(tenant, id));
+        let is_last = self.administrator_accounts(tenant).chain(of_providers).all(|other| other == user);
+        if is_last { Err(Rejection::LastAdministrator) } else { Ok(()) }
     }
 }
 

@@ -50,6 +50,15 @@ impl State {
         self.mail_counts.insert(key, MailCount { count: day.count.saturating_add(new), ..day });
     }
 
+    /// Moves an erased user's count to their alias, so that it still counts for the tenant. Earlier versions drop it.
+    pub(crate) fn anonymise_mail_count(&mut self, tenant: &TenantId, user: &UserId, alias: &UserId) {
+        let own = self.mail_counts.remove(&(tenant.clone(), user.clone()));
+        let Some(own) = own.filter(|day| self.cluster_version() >= 4 && self.is_current_day(day)) else { return };
+        let key = (tenant.clone(), alias.clone());
+        let count = self.mail_counts.get(&key).map_or(0, |day| day.count).saturating_add(own.count);
+        self.mail_counts.insert(key, MailCount { count, ..own });
+    }
+
     fn current_mail_counts<'s>(&'s self, tenant: &'s TenantId) -> impl Iterator<Item = (&'s UserId, &'s MailCount)> {
         let current = self.mail_counts.iter().filter(move |((of, _), day)| of == tenant && self.is_current_day(day));
         current.map(|((_, user), day)| (user, day))

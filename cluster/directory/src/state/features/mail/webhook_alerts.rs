@@ -71,6 +71,7 @@ impl State {
         let all: BTreeMap<&UserId, &String> =
             known.chain(accounts.map(|account| (&account.id, &account.email))).collect();
         let others = all.into_iter().filter(|(user, address)| removed != Some(*user) && address.len() <= ADDRESS_MAX);
+        let others = others.filter(|(user, _)| self.cluster_version() < 4 || !self.has_lost_access(tenant, user));
         // Deduplicate the addresses, because some people have several accounts.
         let unique: BTreeMap<String, &String> = others.map(|(_, address)| (address.to_lowercase(), address)).collect();
         unique.into_values().take(ADMINISTRATORS_MAX).cloned().collect()

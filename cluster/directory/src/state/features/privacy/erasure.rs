@@ -22,6 +22,7 @@ use crate::model::{
     Device, Mail, MailId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Pseudonym,
     Role, SubjectId, TenantId, UserId, is_same_address,
 };
+use crate::state::features::accounts::access::Cause;
 use crate::state::features::chat::is_anonymous_trace;
 use crate::state::history::deferred::{Deferred, Work};
 use crate::state::{Applied, Event, EventKind, Rejection, State};
@@ -46,7 +47,7 @@ const MIN_NAME_LENGTH: usize = 3;
 pub struct PersonIdentity {
     tenant: TenantId,
     user: UserId,
-    /// The names from their tokens and their account.
+    /// The names from their tokens and their account, including former ones.
     names: BTreeSet<String>,
     /// Their email addresses, in lower case.
     addresses: BTreeSet<String>,
@@ -62,6 +63,11 @@ impl PersonIdentity {
     pub(crate) fn of_user(tenant: &TenantId, user: &UserId) -> Self {
         let (names, addresses, entered_addresses) = Default::default();
         Self { tenant: tenant.clone(), user: user.clone(), names, addresses, entered_addresses }
+    }
+
+    /// The user id and the person's own addresses.
+    pub(crate) fn without_names(&self) -> Self {
+        Self { addresses: self.addresses.clone(), ..Self::of_user(&self.tenant, &self.user) }
     }
 
     /// The texts by which the person's participant records can be found.
@@ -184,26 +190,35 @@ impl State {
             self.user_at(tenant, address).or_else(by_name).cloned().or_else(|| address.parse().ok())
         });
         let mut identity = PersonIdentity::of_user(tenant, owner.as_ref().unwrap_or(user));
-        identity.add("", user.address());
         if let Some(person) = self.person(&identity.tenant, &identity.user) {
             identity.add(&person.name, person.email.as_deref());
         }
         if let Some(account) = self.account(&identity.tenant, &identity.user) {
             identity.add(&account.name, Some(&account.email));
         }
+        identity.names.extend(self.former_names(tenant, &identity.user).iter().cloned());
+        identity.addresses.retain(|address| !self.is_address_of_other(tenant, &identity.user, address));
+        identity.add("", user.address());
         let records: Vec<Participant> = self.participants_of(&identity).cloned().collect();
-        identity.add_entered_addresses(&records);
+        self.with_entered_addresses(identity, &records)
+    }
+
+    pub(crate) fn with_entered_addresses(&self, mut identity: PersonIdentity, records: &[Participant]) -> PersonIdentity {
+        identity.add_entered_addresses(records);
+        identity.entered_addresses.retain(|(_, at)| !self.is_address_of_other(&identity.tenant, &identity.user, at));
         identity
+    }
+
+    /// Whether another user has this address, as after a move to single sign-on. Its invitations and emails are then theirs.
+    fn is_address_of_other(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
+        let is_other = |other: &UserId| other != user && !self.is_account_removed(tenant, other);
+        self.cluster_version() >= 4 && self.users_at(tenant, address).any(is_other)
     }
 
     /// The known user who has an email address, or whose user id is that address.
     #[must_use]
     pub fn user_at(&self, tenant: &TenantId, address: &str) -> Option<&UserId> {
-        let account = self.account_at(address, tenant).map(|account| &account.id);
-        let address = address.to_lowercase();
-        let first = (tenant.clone(), address.clone(), None);
-        let person = || self.index.addresses.range(first..).next().filter(|(of, at, _)| of == tenant && *at == address);
-        account.or_else(|| person()?.2.as_ref())
+        self.users_at(tenant, address).next()
     }
 
     /// The audit subjects of a person.
@@ -259,7 +274,7 @@ impl State {
             records.extend(self.clients_without_owner(&identity, &subjects));
         }
         let person = self.people.remove(&(tenant.clone(), user.clone()));
-        let has_account = self.account(tenant, user).is_some() || self.profile(tenant, user).is_some();
+        let has_account = self.has_account_data(tenant, user);
         let is_known = person.is_some() || !records.is_empty() || !subjects.is_empty() || has_account;
         let is_named = || {
             let invites = |meeting: &Meeting| meeting.invited.iter().any(|one| identity.invites(meeting.id, one));
@@ -277,8 +292,13 @@ impl State {
             identity: PersonIdentity { entered_addresses: BTreeSet::new(), ..identity.clone() },
             work,
         });
+        self.erase_in_segments(&identity, self.meetings_naming_person(&identity), &records);
         if let Some(person) = person {
             self.index.remove_person(&person);
+        }
+        self.former_names.remove(&(tenant.clone(), user.clone()));
+        if self.cluster_version() >= 4 {
+            self.end_access(&identity, Cause::Erased, &[], None);
         }
         for record in &records {
             self.anonymise_participant(record, pseudonyms);
@@ -292,12 +312,14 @@ impl State {
         self.anonymise_events(&identity, &records, &separate);
         self.anonymise_meetings(&identity, self.meetings_naming_person(&identity), &records, alias);
         self.anonymise_deliveries(&identity, None, &records, &separate, alias);
-        self.revoke_issued(tenant, user, &[], None);
+        if self.cluster_version() < 4 {
+            self.revoke_issued(tenant, user, &[], None);
+        }
         self.delete_account_data(tenant, user, &identity.addresses);
         let mails: Vec<MailId> = self.mails_of(&identity).map(|mail| mail.id).collect();
         self.delete_mails(mails);
         self.remove_waiting_room_messages_of(tenant, user);
-        self.mail_counts.remove(&(tenant.clone(), user.clone()));
+        self.anonymise_mail_count(tenant, user, alias);
         // Clear the pause, because the mail server's error message in it may contain the person's address.
         self.mail_pause = None;
         for subject in subjects {
@@ -317,6 +339,7 @@ impl State {
         pseudonyms: &[Pseudonym],
         subjects: &[SubjectId],
     ) {
+        self.end_access_to(meeting, identity, Cause::Erased);
         // A user id that is the person's email address may have been given in another letter case.
         let is_theirs = |one: &&Participant| {
             let is_address = |user: &UserId| {
@@ -325,8 +348,7 @@ impl State {
             identity.owns(one) || one.account().is_some_and(is_address)
         };
         let mut records: Vec<Participant> = self.participants(meeting).filter(is_theirs).cloned().collect();
-        let mut identity = identity.clone();
-        identity.add_entered_addresses(&records);
+        let identity = self.with_entered_addresses(identity.clone(), &records);
         records
             .extend(self.clients_without_owner(&identity, subjects).into_iter().filter(|one| one.meeting == meeting));
         for record in &records {
@@ -342,7 +364,7 @@ impl State {
     }
 
     /// The meetings that may list a person as creator or invitee. Meetings that they only joined are not included.
-    fn meetings_naming_person(&self, identity: &PersonIdentity) -> BTreeSet<MeetingId> {
+    pub(crate) fn meetings_naming_person(&self, identity: &PersonIdentity) -> BTreeSet<MeetingId> {
         let addresses = identity.addresses.iter().map(String::as_str);
         self.meetings_naming(&identity.tenant, addresses.chain([identity.user.as_str()]))
     }

@@ -19,7 +19,7 @@ fn author(subject: u64) -> Author {
         subject: SubjectId::new(subject),
         sealed: format!("sealed {subject}"),
         request: None,
-        network: None,
+        network: None, key: None,
     }
 }
 

@@ -5,7 +5,7 @@ use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     MeetingId, Recording, RecordingId, RecordingShare, RecordingStatus, ShareAudience, TenantId, Timestamp,
 };
-use crate::state::{Applied, Properties, Rejection, State};
+use crate::state::{Applied, Properties, Rejection, Secret, State};
 
 /// A command about the share of a recording.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub enum ShareCommand {
 }
 
 enum_layout!(ShareAudience { 0 since 3: Invitees, 1 since 3: Organisation, 2 since 3: Anyone });
-struct_layout!(RecordingShare { tenant, audience, expires_at, revision, secret });
+struct_layout!(RecordingShare { tenant, audience, expires_at, revision, secret } since 4 { hides_meeting });
 enum_layout!(ShareCommand {
     0 since 3: Share { meeting, recording, audience, expires_at, secret },
     1 since 3: Withdraw { meeting, recording },
@@ -61,6 +61,14 @@ impl State {
         self.recording_shares.get(&(meeting, recording))
     }
 
+    /// The shares that have changed since an older state, each with its meeting, and the old and the new share.
+    pub fn shares_changed_since<'s>(
+        &'s self,
+        old: &'s Self,
+    ) -> impl Iterator<Item = (MeetingId, Option<&'s RecordingShare>, Option<&'s RecordingShare>)> {
+        self.recording_shares.changes(&old.recording_shares).map(|(key, before, after)| (key.0, before, after))
+    }
+
     /// The playable recordings of a tenant whose shares are open at `now`. This opens no archive.
     pub fn recordings_shared_with(
         &self,
@@ -82,12 +90,19 @@ impl State {
                 let old = self.recording_share(meeting, recording);
                 let kept = old.filter(|old| old.audience == audience && old.is_open(self.now));
                 let (revision, secret) = kept.map_or((self.revision, secret), |kept| (kept.revision, kept.secret));
-                let share = RecordingShare { tenant, audience, expires_at, revision, secret };
+                // Invitees know the meeting's id, and their browsers find their invitation by it.
+                let hides_meeting = audience != ShareAudience::Invitees && self.cluster_version() >= 4;
+                let hides_meeting = kept.map_or(hides_meeting, |kept| kept.hides_meeting);
+                let share = RecordingShare { hides_meeting, tenant, audience, expires_at, revision, secret };
                 self.recording_shares.insert((meeting, recording), share);
+                if revision == self.revision {
+                    self.remove_maker(Secret::Share { meeting, recording });
+                }
             }
             ShareCommand::Withdraw { meeting, recording } => {
                 self.recording(meeting, recording).ok_or(Rejection::RecordingNotFound)?;
                 self.recording_shares.remove(&(meeting, recording));
+                self.remove_maker(Secret::Share { meeting, recording });
             }
         }
         Ok(Applied::Done)

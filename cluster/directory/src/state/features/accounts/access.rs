@@ -1,0 +1,230 @@
+//! Ends a person's access. Disabling, removal and erasure all go through [`State::end_access`].
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::format::struct_layout;
+use crate::model::{Account, Author, KeyId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, Profile, TenantId, UserId};
+use crate::state::features::participants::is_present;
+use crate::state::history::deferred::{Deferred, Work};
+use crate::state::{AccountCommand, Applied, Command, PersonIdentity, Proposal, Rejection, State};
+
+/// The reasons shown to participants whose access ends during a call.
+const REMOVED_REASON: &str = "your account was removed";
+const DISABLED_REASON: &str = "your account was disabled";
+
+/// Why a person's access ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// Their roles and invitations stay, for when they are enabled again.
+    Disabled,
+    Removed,
+    Erased,
+}
+
+/// The latest disabling of a user. It is kept after they are enabled, so that their earlier tokens stay invalid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Disabling {
+    /// Log index of the entry that disabled the user.
+    revision: u64,
+    is_lifted: bool,
+}
+
+struct_layout!(Disabling { revision, is_lifted });
+
+impl State {
+    #[must_use]
+    pub fn is_disabled(&self, tenant: &TenantId, user: &UserId) -> bool {
+        self.disablings.get(&(tenant.clone(), user.clone())).is_some_and(|one| !one.is_lifted)
+    }
+
+    /// Log index of the entry that last disabled a user, who may have been enabled since.
+    #[must_use]
+    pub fn disabled_at(&self, tenant: &TenantId, user: &UserId) -> Option<u64> {
+        self.disablings.get(&(tenant.clone(), user.clone())).map(|one| one.revision)
+    }
+
+    /// The number that a user's room and rejoin tokens contain. A new password and disabling change it.
+    #[must_use]
+    pub fn credential_revision(&self, tenant: &TenantId, user: &UserId) -> Option<u64> {
+        self.account(tenant, user).map(|account| account.password_revision).or_else(|| self.disabled_at(tenant, user))
+    }
+
+    /// Whether a user is disabled, or their account was removed. For a `mailto:` id, whether the address is that of a
+    /// disabled user, and of nobody who has access.
+    #[must_use]
+    pub fn has_lost_access(&self, tenant: &TenantId, user: &UserId) -> bool {
+        let is_out = |user: &UserId| self.is_disabled(tenant, user) || self.is_account_removed(tenant, user);
+        let Some(address) = user.address() else { return is_out(user) };
+        self.users_at(tenant, address).any(|user| self.is_disabled(tenant, user)) && self.users_at(tenant, address).all(is_out)
+    }
+
+    /// [`Self::has_lost_access`] for the user of a participant record.
+    #[must_use]
+    pub fn has_participant_lost_access(&self, record: &Participant) -> bool {
+        let user = record.user.as_ref().or(record.device.owner.as_ref());
+        user.zip(self.meeting(record.meeting)).is_some_and(|(user, meeting)| match user.address() {
+            Some(_) => self.has_lost_access(&meeting.tenant, user),
+            // A removal shows in the record. An API key may still act as the user, and take over their meetings.
+            None => self.is_disabled(&meeting.tenant, user),
+        })
+    }
+
+    pub(crate) fn is_account_removed(&self, tenant: &TenantId, user: &UserId) -> bool {
+        user.is_account_id() && self.account(tenant, user).is_none()
+    }
+
+    /// Executes a proposal unless its author has lost their access, and records them as the maker of its secrets.
+    pub(crate) fn execute_for_author(&mut self, proposal: &Proposal) -> Result<Applied, Rejection> {
+        let Some(author) = proposal.author.as_deref().filter(|_| self.cluster_version() >= 4) else {
+            return self.execute(proposal);
+        };
+        let secrets = self.secrets_made_by(&proposal.command);
+        let manages_accounts =
+            matches!(&proposal.command, Command::Account(command) if !matches!(command, AccountCommand::Accept { .. }));
+        // A request is authenticated before its body arrives, which its sender can delay until after their removal.
+        match (author.key, &author.user) {
+            (Some(key), _) if self.key(key).is_none() => return Err(Rejection::KeyNotFound),
+            (_, Some(user)) if self.is_disabled(&author.tenant, user) => return Err(Rejection::AccountDisabled),
+            (None, Some(user)) if (manages_accounts || !secrets.is_empty()) && self.is_account_removed(&author.tenant, user) => {
+                return Err(Rejection::AccountNotFound);
+            }
+            _ => {}
+        }
+        self.check_administrator_remains(&proposal.command, author)?;
+        let applied = self.execute(proposal)?;
+        self.record_makers(&secrets, author);
+        Ok(applied)
+    }
+
+    pub(super) fn disable_user(&mut self, tenant: &TenantId, user: &UserId, keep: &[KeyId], by: Option<&Author>) -> Result<Applied, Rejection> {
+        self.check_known(tenant, user)?;
+        if !self.is_disabled(tenant, user) {
+            self.end_access(&self.identity_of(tenant, user), Cause::Disabled, keep, by);
+        }
+        Ok(Applied::Done)
+    }
+
+    pub(super) fn enable_user(&mut self, tenant: &TenantId, user: &UserId) -> Result<Applied, Rejection> {
+        self.check_known(tenant, user)?;
+        if let Some(revision) = self.disabled_at(tenant, user) {
+            self.disablings.insert((tenant.clone(), user.clone()), Disabling { revision, is_lifted: true });
+        }
+        Ok(Applied::Done)
+    }
+
+    fn check_known(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
+        let is_known = self.has_account_data(tenant, user) || self.person(tenant, user).is_some() || self.subject(tenant, user).is_some();
+        if is_known && user.address().is_none() { Ok(()) } else { Err(Rejection::PersonNotFound) }
+    }
+
+    /// Revokes a person's credentials and the secrets that they have made, and shuts them out of their meetings. The
+    /// keys in `keep` pass to `by`.
+    pub(crate) fn end_access(&mut self, identity: &PersonIdentity, cause: Cause, keep: &[KeyId], by: Option<&Author>) {
+        let (tenant, user) = (identity.tenant(), identity.user());
+        for maker in identity.users() {
+            self.revoke_issued(tenant, &maker, keep, by);
+        }
+        match cause {
+            Cause::Disabled => self.suspend_credentials(tenant, user),
+            Cause::Removed => {
+                let addresses = self.account(tenant, user).map(|account| account.email.to_lowercase());
+                self.delete_account_data(tenant, user, &addresses.into_iter().collect());
+            }
+            // The erasure deletes the account, and has deferred work of its own.
+            Cause::Erased => {}
+        }
+        let mut meetings: BTreeSet<MeetingId> = self.meetings_naming_person(identity);
+        meetings.extend(self.participants_of(identity).map(|one| one.meeting));
+        for meeting in meetings {
+            self.end_access_to(meeting, identity, cause);
+        }
+        if cause == Cause::Removed {
+            self.defer(Deferred { identity: identity.without_names(), work: Work::Remove });
+        }
+    }
+
+    fn suspend_credentials(&mut self, tenant: &TenantId, user: &UserId) {
+        let (key, revision) = ((tenant.clone(), user.clone()), self.revision);
+        if let Some(account) = self.account(tenant, user).cloned() {
+            self.accounts.insert(key.clone(), Arc::new(Account { password_revision: revision, ..account }));
+        }
+        if let Some(profile) = self.profile(tenant, user).cloned() {
+            self.profiles.insert(key.clone(), Arc::new(Profile { created_revision: revision, ..profile }));
+        }
+        self.delete_calendar_feed(tenant, user);
+        self.disablings.insert(key, Disabling { revision, is_lifted: false });
+    }
+
+    /// Carries out the removal of an account in a meeting that was archived at the time.
+    pub(crate) fn remove_from_meeting(&mut self, meeting: MeetingId, identity: &PersonIdentity) {
+        self.end_access_to(meeting, identity, Cause::Removed);
+    }
+
+    pub(crate) fn end_access_to(&mut self, id: MeetingId, identity: &PersonIdentity, cause: Cause) {
+        let Some(mut meeting) = self.meeting(id).filter(|one| one.tenant == *identity.tenant()).cloned() else { return };
+        if self.cluster_version() < 4 {
+            // Cluster versions 1 and 2 don't remove the user from meetings that have ended.
+            if cause == Cause::Removed && (meeting.status != MeetingStatus::Ended || self.cluster_version() >= 3) {
+                let own = self.participant_of(id, identity.user()).filter(|one| one.status != ParticipantStatus::Invited);
+                if let Some(own) = own.filter(|one| one.status != ParticipantStatus::Removed).cloned() {
+                    self.end_participation(own, Some(REMOVED_REASON));
+                    self.ensure_host(id);
+                }
+            }
+            return;
+        }
+        if cause == Cause::Erased && !meeting.e2ee {
+            return;
+        }
+        let is_theirs = |one: &&Participant| one.status != ParticipantStatus::Removed && identity.owns(one);
+        let records: Vec<Participant> = self.participants(id).filter(is_theirs).cloned().collect();
+        let knows_secret = meeting.e2ee && (meeting.creator == *identity.user() || records.iter().any(|one| one.joined_at.is_some()));
+        match cause {
+            Cause::Disabled => records.iter().for_each(|record| self.suspend_participant(record)),
+            Cause::Removed => {
+                self.uninvite(&mut meeting, identity, &records);
+                records.iter().for_each(|record| self.expel_participant(record));
+            }
+            // The erasure anonymises their records and invitations.
+            Cause::Erased => {}
+        }
+        if knows_secret {
+            self.require_admission(&mut meeting);
+        }
+        if self.meeting(id) != Some(&meeting) {
+            self.put_meeting(meeting);
+        }
+        if knows_secret {
+            self.apply_admission_rules(id);
+        }
+        if records.iter().any(is_present) {
+            self.ensure_host(id);
+        }
+    }
+
+    /// Without this, the address would now count as that of a guest, and the next email would have a personal link.
+    fn uninvite(&mut self, meeting: &mut Meeting, identity: &PersonIdentity, records: &[Participant]) {
+        let (id, identity) = (meeting.id, self.with_entered_addresses(identity.clone(), records));
+        meeting.invited.retain(|one| !identity.invites(id, one));
+        self.cancel_mails(meeting, |address| identity.invites(id, address));
+    }
+
+    fn expel_participant(&mut self, record: &Participant) {
+        if record.status == ParticipantStatus::Invited && record.joined_at.is_none() {
+            self.remove_participant(record.meeting, record.id);
+        } else {
+            self.end_participation(record.clone(), Some(REMOVED_REASON));
+        }
+    }
+
+    /// Disconnects a participant and revokes their tokens, without blocking them.
+    fn suspend_participant(&mut self, record: &Participant) {
+        if is_present(record) {
+            self.end_participation(record.clone(), record.joined_at.map(|_| DISABLED_REASON));
+        }
+        let Some(gone) = self.participant(record.meeting, record.id).cloned() else { return };
+        let status = if gone.status == ParticipantStatus::Removed { ParticipantStatus::Left } else { gone.status };
+        self.put_participant(Participant { status, removals: record.removals.saturating_add(1), ..gone });
+    }
+}
