@@ -16,6 +16,7 @@ mod node;
 mod recover;
 mod replace_keys;
 mod repository;
+mod reset_link;
 mod restore;
 mod storage;
 mod token;
@@ -45,6 +46,8 @@ enum Subcommands {
     Config(config::Configuration),
     /// Create an invitation link for the first administrator.
     Init(init::Init),
+    /// Print a link that sets a new password for an account.
+    ResetLink(reset_link::CreateResetLink),
     /// Create a join token for a new node, or a user token.
     Token(token::Token),
     /// Send a request to the REST API of a node and print the response.
@@ -55,7 +58,7 @@ enum Subcommands {
     Doctor(doctor::Doctor),
     /// Show which nodes serve a meeting and who has poor quality, or list the live meetings, worst first.
     Explain(explain::Explain),
-    /// Move files from the disks to a bucket, or delete the files that a restore has left in the bucket.
+    /// List lost files, fetch them from a backup or give them up; move files to a bucket, or delete its orphans.
     Storage(storage::Storage),
     /// Export the audit trail, or verify that no entry was changed or removed.
     Audit(audit::Audit),
@@ -75,6 +78,7 @@ pub fn run(cli: Cli) -> ExitCode {
         Subcommands::Node(node) => node.run(),
         Subcommands::Config(config) => config.run(),
         Subcommands::Init(init) => init.run(),
+        Subcommands::ResetLink(link) => link.run(),
         Subcommands::Token(token) => token.run(),
         Subcommands::Api(api) => api.run(),
         Subcommands::Cluster(cluster) => cluster.run(),
@@ -118,6 +122,16 @@ fn print_warning(warning: &str) {
 /// Prints a line to standard output. Unlike the log, this output is an interface: scripts read it.
 fn say(line: &str) -> anyhow::Result<()> {
     Ok(print_to(&mut io::stdout().lock(), line)?)
+}
+
+/// Asks a question on the terminal.
+fn is_confirmed(question: &str) -> anyhow::Result<bool> {
+    let mut out = io::stdout().lock();
+    write!(out, "\n{question} Type yes: ")?;
+    out.flush()?;
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    Ok(answer.trim().eq_ignore_ascii_case("yes"))
 }
 
 /// Writes a line to `out`. A closed pipe, as in `plenary api | head -1`, is not an error.

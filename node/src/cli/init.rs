@@ -7,7 +7,7 @@ use super::folder::Folder;
 use super::say;
 use crate::admin::{self, Invited, Request};
 
-/// Create an invitation link for the first administrator. Run it again if all administrators are locked out.
+/// Create an invitation link for the first administrator. For a forgotten password, use `plenary reset-link`.
 #[derive(Debug, Args)]
 pub(super) struct Init {
     #[command(flatten)]
@@ -30,6 +30,9 @@ impl Init {
             0 => {}
             1 => say("there is already an administrator; this link creates another one")?,
             number => say(&format!("there are already {number} administrators; this link creates another one"))?,
+        }
+        if invited.administrators > 0 {
+            say("for a forgotten password, run `plenary reset-link EMAIL` instead")?;
         }
         say(&format!("open this link to create your account; it works once, until {}:", invited.expires))?;
         say(&invited.link)
