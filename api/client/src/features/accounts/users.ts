@@ -17,6 +17,15 @@ export class Users {
     await this.api.request('PATCH', `api/accounts/${encodeURIComponent(user)}`, { user_type: userType });
   }
 
+  /** Ends a user's access until `enable`, and revokes the keys and links that they have made. */
+  async disable(user: string): Promise<void> {
+    await this.api.request('POST', `api/users/${encodeURIComponent(user)}/disable`);
+  }
+
+  async enable(user: string): Promise<void> {
+    await this.api.request('POST', `api/users/${encodeURIComponent(user)}/enable`);
+  }
+
   /** Deletes an account. The user's meetings and contributions remain. */
   async remove(user: string): Promise<void> {
     await this.api.request('DELETE', `api/accounts/${encodeURIComponent(user)}`);

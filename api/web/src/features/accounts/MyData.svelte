@@ -1,6 +1,6 @@
 <script lang="ts">
   // Exports and erases the user's data.
-  import { eraseMyData, exportMyData } from '@plenary/client';
+  import { ApiError, eraseMyData, exportMyData } from '@plenary/client';
 
   import { savePrefs } from '../../devices/prefs';
   import Card from '../../portal/Card.svelte';
@@ -15,7 +15,10 @@
   let { session }: { session: Session } = $props();
 
   const words = portalText.myAccount;
-  const [exporting, erasing] = [new Requests(failureMessage), new Requests(failureMessage)];
+  const exporting = new Requests(failureMessage);
+  const erasing = new Requests((error) =>
+    error instanceof ApiError && error.code === 'CONFLICT' ? portalText.users.role.last : failureMessage(error),
+  );
   let isExporting = $state(false);
   let isAsking = $state(false);
 

@@ -31,12 +31,13 @@
   const users = $derived(new Users(session.api));
   const isSelf = $derived(user.user_id === session.me.user_id);
   let isOpen = $state(false);
-  let dialog = $state<'role' | 'remove' | 'erase' | undefined>();
+  let dialog = $state<'role' | 'disable' | 'remove' | 'erase' | undefined>();
   let role = $state<string | null>(null);
   let reset = $state.raw<{ link: string; expires_at: string } | undefined>();
 
   const items = $derived.by(() => {
     const hasAccount = user.sign_in === 'password';
+    const isDisabled = user.is_disabled === true;
     const denied = hasAccount ? undefined : words.role.fromProvider;
     const all: (MenuItem | false)[] = [
       user.sign_in !== 'none' && {
@@ -46,13 +47,15 @@
         denied,
         run: askForRole,
       },
-      hasAccount && {
+      hasAccount && !isDisabled && {
         name: 'reset-password',
         label: words.reset.action,
         icon: 'key',
         run: () => createLink().catch(onerror),
       },
       { name: 'export-user', label: words.export.action, icon: 'download', run: () => save().catch(onerror) },
+      isDisabled && { name: 'enable-user', label: words.enable.action, icon: 'unlock', run: () => enable().catch(onerror) },
+      !isDisabled && !isSelf && user.sign_in !== 'none' && severe('disable', 'lock'),
       // Administrators remove themselves on the page of their account.
       hasAccount && !isSelf && severe('remove', 'remove'),
       !isSelf && severe('erase', 'delete'),
@@ -60,7 +63,7 @@
     return all.filter((item) => item !== false);
   });
 
-  function severe(action: 'remove' | 'erase', icon: MenuItem['icon']): MenuItem {
+  function severe(action: 'disable' | 'remove' | 'erase', icon: MenuItem['icon']): MenuItem {
     return { name: `${action}-user`, label: words[action].action, icon, isSevere: true, run: () => (dialog = action) };
   }
 
@@ -75,6 +78,11 @@
     // The navigation and the right to see this page depend on the role.
     if (isSelf) location.reload();
     else finish(words.role.done(name));
+  }
+
+  async function enable(): Promise<void> {
+    await users.enable(user.user_id);
+    ondone(words.enable.done(name));
   }
 
   async function createLink(): Promise<void> {
@@ -140,7 +148,7 @@
   >
     <ul>
       {#each words[action].effects as effect (effect)}<li>{effect}</li>{/each}
-      {#if user.sign_in === 'provider'}<li>{words.erase.returns}</li>{/if}
+      {#if action === 'erase' && user.sign_in === 'provider'}<li>{words.erase.returns}</li>{/if}
     </ul>
     {#if action === 'erase'}
       <label><input type="checkbox" required data-testid="understood" />{words.erase.understood}</label>

@@ -86,6 +86,7 @@
             <span>
               <bdi>{name}</bdi>
               {#if user.user_id === session.me.user_id}<span class="badge">{words.you}</span>{/if}
+              {#if user.is_disabled}<span class="badge danger">{words.disable.badge}</span>{/if}
             </span>
           </td>
           <td>{user.email ?? portalText.portal.noValue}</td>

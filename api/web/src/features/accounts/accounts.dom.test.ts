@@ -9,8 +9,8 @@ import InviteDialog from './InviteDialog.svelte';
 import Profile from './Profile.svelte';
 import UserActions from './UserActions.svelte';
 
-function renderActionsForBob() {
-  const bob = { user_id: 'bob', user_type: null, sign_in: 'password' } as TenantUser;
+function renderActionsForBob(details: Partial<TenantUser> = {}) {
+  const bob = { user_id: 'bob', user_type: null, sign_in: 'password', ...details } as TenantUser;
   render(UserActions, { session: signedIn(), user: bob, name: 'Bob', types: [], ondone: vi.fn(), onerror: vi.fn() });
 }
 
@@ -64,6 +64,21 @@ it("changes a user's role", async () => {
   await click('confirm-role');
   expect(await server.received('PATCH /api/accounts/bob')).toEqual({ user_type: 'admin' });
   await isGone('role-dialog');
+});
+
+it('disables a user of single sign-on after a confirmation', async () => {
+  renderActionsForBob({ sign_in: 'provider' });
+  await click('user-actions', 'disable-user');
+  server.checkNothingElse();
+  await click('confirm-disable');
+  await server.received('POST /api/users/bob/disable');
+  await isGone('disable-dialog');
+});
+
+it('enables a disabled user', async () => {
+  renderActionsForBob({ is_disabled: true });
+  await click('user-actions', 'enable-user');
+  await server.received('POST /api/users/bob/enable');
 });
 
 it('erases a user only after the administrator has accepted the effects', async () => {

@@ -18,6 +18,7 @@
   import NewSecret from '../administration/NewSecret.svelte';
   import LiveKitKeys from '../livekit/LiveKitKeys.svelte';
   import KeyForm from './KeyForm.svelte';
+  import SecretReview from './SecretReview.svelte';
 
   let { session }: { session: Session } = $props();
 
@@ -28,6 +29,8 @@
   const list = $derived(new Paged((cursor) => keys.list({ cursor })));
   const requests = new Requests(administrationError);
 
+  /** Counts the revocations in the review, after which the other lists are outdated. */
+  let reviewed = $state(0);
   let isAdding = $state(false);
   let created = $state.raw<CreatedApiKey | undefined>();
   let addButton: HTMLButtonElement | undefined = $state();
@@ -42,6 +45,12 @@
     await keys.revoke(id);
     if (created?.id === id) created = undefined;
     await list.reload();
+    addButton?.focus();
+  }
+
+  function onrevoked(): void {
+    reviewed += 1;
+    void list.reload();
     addButton?.focus();
   }
 
@@ -99,4 +108,5 @@
     {/snippet}
   </PagedView>
 </Card>
-<LiveKitKeys api={session.api} />
+{#key reviewed}<LiveKitKeys api={session.api} />{/key}
+<SecretReview api={session.api} {onrevoked} />

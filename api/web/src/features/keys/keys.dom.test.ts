@@ -18,7 +18,18 @@ beforeEach(() => {
   server.respond('GET /api/keys', []);
   server.respond('GET /api/livekit/keys', []);
   server.respond('POST /api/keys', { ...KEY, key: 'the secret' });
+  server.respond('GET /api/secrets/unattributed', [
+    { kind: 'webhook', name: 'https://old.example/', created_at: KEY.created_at, path: '/api/webhooks/1' },
+  ]);
   render(Keys, { session: signedIn() });
+});
+
+it('lists secrets of unknown origin until they are revoked', async () => {
+  await shows('secret-review', 'https://old.example/');
+  server.respond('GET /api/secrets/unattributed', []);
+  await click('revoke-secret', 'revoke-secret-now');
+  await server.received('DELETE /api/webhooks/1');
+  await isGone('secret-review');
 });
 
 it('creates an API key, shows its secret, and revokes it after a confirmation', async () => {
