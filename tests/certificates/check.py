@@ -154,6 +154,7 @@ class Story:
         old = {name: self.served(name) for name in (SHARED, THIRD)}
         until("all nodes are up", lambda: all(node["status"] == "up" for node in first.status()["nodes"]))
         fingerprints = [node.command("cluster", "fingerprint") for node in others]
+        first.command("backup", self.folder / "before-replacement")
         first.command("cluster", "replace-keys", "--grace", "0", *fingerprints)
         for name, serial in old.items():
             self.served(name, besides=serial)
@@ -192,7 +193,7 @@ class Story:
         until("the new leader has checked the names repeatedly", lambda: self.front.requests["advice"] >= asked + 2)
         assert self.front.requests["order-plz"] == orders and first.warning("a rate limit")
 
-    def a_restored_cluster_serves_the_same_certificate(self) -> None:
+    def a_restored_cluster_serves_its_certificate_until_it_can_order(self) -> None:
         serial, restored = self.served(SHARED), self.spare
         for node in [*self.nodes, restored]:
             node.kill()
@@ -211,6 +212,20 @@ class Story:
             serial = self.served(SHARED, besides=serial, nodes=[node])
             assert b'"Valid"' in self.short_lived.manage(f"cert-status-by-serial/{serial:x}")
 
+    def a_restored_cluster_replaces_a_revoked_certificate(self) -> None:
+        node = self.spare
+        node.kill()
+        self.front.refuses = lambda _resource, _client: False
+        self.testbed.point(SHARED, node.address)
+        node.data = self.folder / "restored-earlier"
+        node.command("restore", self.folder / "before-replacement")
+        node.start("--domain", SHARED, **self.authority)
+
+        def is_valid() -> bool:
+            return b'"Valid"' in self.pebble.manage(f"cert-status-by-serial/{self.served(SHARED, nodes=[node]):x}")
+
+        until("it serves a certificate that is not revoked", is_valid)
+
     def no_node_has_logged_an_error_or_a_key(self) -> None:
         for node in [*self.nodes, self.spare]:
             assert not re.search(r" ERROR |panicked", node.log()) and not PRIVATE_KEY.search(node.log().encode())
@@ -224,8 +239,9 @@ STEPS = [
     Story.replacing_the_clusters_keys_replaces_all_private_keys,
     Story.no_data_folder_has_a_readable_key,
     Story.a_rate_limit_outlasts_restarts_and_a_lone_node_serves_its_certificate,
-    Story.a_restored_cluster_serves_the_same_certificate,
+    Story.a_restored_cluster_serves_its_certificate_until_it_can_order,
     Story.another_authority_with_short_lifetimes_and_without_advice_takes_over,
+    Story.a_restored_cluster_replaces_a_revoked_certificate,
     Story.no_node_has_logged_an_error_or_a_key,
 ]
 

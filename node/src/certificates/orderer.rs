@@ -155,6 +155,7 @@ impl Orderer {
         let is_agreed = || !state.setting_differences(self.identity.node()).contains_key("tls.acme.directory");
         let has_begun = domain.orders.attempts > 0 && domain.orders.directory == self.config.directory;
         if has_begun
+            || schedule::is_from_backup(certificate, state.restored_at(), self.clock.now())
             || self.is_exposed(name, &certificate.sealed_key)
             || self.account_in(state).is_some_and(|account| self.is_exposed(ACCOUNT, &account.sealed_credentials))
             || (certificate.directory != self.config.directory && is_agreed())
@@ -220,8 +221,11 @@ impl Orderer {
         let previous = attempt.domain.certificate.clone().filter(|old| old.directory == self.config.directory);
         let mut account = self.account(authority).await?;
         attempt.stage = Stage::Order;
+        // The account's key may have been replaced since the backup. Authorities call such a request malformed.
+        let restored_at = self.directory.read_local().restored_at();
+        let is_restored = previous.as_ref().is_some_and(|old| schedule::is_from_backup(old, restored_at, self.clock.now()));
         let mut order = match authority::new_order(&account, name, previous.as_ref().map(|old| &*old.chain)).await {
-            Err(failure) if failure.is_about_account() => {
+            Err(failure) if failure.is_about_account() || (is_restored && failure.is_refusal()) => {
                 account = self.create_account(authority).await?;
                 authority::new_order(&account, name, None).await?
             }

@@ -51,6 +51,12 @@ pub(super) fn renewal_time(certificate: &IssuedCertificate, advised: Option<&Ran
     planned.min(before(certificate.not_after, lifetime / 6)).max(after(certificate.received_at, lifetime / 1000))
 }
 
+/// Whether a certificate came with a restore. It is then replaced, because it may have been revoked since the backup.
+pub(super) fn is_from_backup(certificate: &IssuedCertificate, restored_at: Option<Timestamp>, now: Timestamp) -> bool {
+    // A restore by a clock that was ahead must not cause a stream of orders.
+    restored_at.is_some_and(|at| certificate.received_at < at && at <= now)
+}
+
 /// When to ask for advice again, given the wait that the authority named (RFC 9773 §4.3.2).
 pub(super) fn next_advice(certificate: &IssuedCertificate, now: Timestamp, named: Option<Duration>) -> Timestamp {
     let shortest = Duration::from_mins(1).min(lifetime(certificate) / 1000);
@@ -125,6 +131,13 @@ mod tests {
         let window = day(20)..day(22);
         let time = renewal_time(&certificate(90), Some(&window));
         assert!(window.start < time && time < window.end, "{time}");
+    }
+
+    #[test]
+    fn a_certificate_is_replaced_once_after_a_restore() {
+        let received = IssuedCertificate { received_at: day(2), ..certificate(90) };
+        let restores = [None, Some(day(1)), Some(day(3)), Some(day(400))];
+        assert_eq!(restores.map(|at| is_from_backup(&received, at, day(4))), [false, false, true, false]);
     }
 
     #[test]
