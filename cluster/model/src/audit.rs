@@ -11,7 +11,7 @@ use std::fmt;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest as _, Sha256};
 
-use super::{MeetingId, ParticipantId, Pseudonym, TenantId, Timestamp, UserId};
+use super::{KeyId, MeetingId, ParticipantId, Pseudonym, TenantId, Timestamp, UserId};
 
 /// Identifies the key that encrypts a person's data in the audit trail. A random number, which reveals nothing about
 /// the person.
@@ -20,6 +20,9 @@ use super::{MeetingId, ParticipantId, Pseudonym, TenantId, Timestamp, UserId};
 pub struct SubjectId(u64);
 
 impl SubjectId {
+    /// The subject of the deletions by retention. It has no key, since these entries name no person.
+    pub const RETENTION: Self = Self(0);
+
     #[must_use]
     pub const fn new(number: u64) -> Self {
         Self(number)
@@ -46,6 +49,16 @@ pub struct Author {
     pub request: Option<IdempotencyKey>,
     /// The pseudonym of the author's network address, if the author is a guest.
     pub network: Option<Pseudonym>,
+    /// The API key with which the request was made.
+    pub key: Option<KeyId>,
+}
+
+impl Author {
+    /// The author of the deletions by retention. They all count as one writer, so they can't evict people's entries.
+    #[must_use]
+    pub const fn retention(tenant: TenantId) -> Self {
+        Self { tenant, user: None, subject: SubjectId::RETENTION, sealed: String::new(), request: None, network: None, key: None }
+    }
 }
 
 /// The writer that an audit entry is charged to for fair eviction.

@@ -24,6 +24,12 @@ const READING_TTL: Duration = Duration::from_secs(10);
 /// after a process suspension, the readings are stale until the next reports arrive.
 const CONFIRMATION: Duration = Duration::from_secs(3);
 
+/// After the time has kept pace with the uptime for this long, it counts as confirmed.
+const STEADY_FOR: Duration = Duration::from_hours(24);
+
+/// A larger step of the time restarts [`STEADY_FOR`].
+const MAX_STEP: Duration = Duration::from_hours(1);
+
 /// The last readings of the other nodes' wall clocks, each with this process's uptime when it was taken.
 #[derive(Debug, Default)]
 pub(crate) struct SkewDetector {
@@ -34,6 +40,8 @@ pub(crate) struct SkewDetector {
     wrong: BTreeMap<NodeId, i64>,
     /// The uptime at which the cluster time was first seen to be ahead of the clocks.
     ahead_since: Option<Duration>,
+    /// The agreed time after its last step, with the uptime then.
+    steady_since: Option<(Timestamp, Duration)>,
 }
 
 /// The time that the nodes' clocks agree on.
@@ -122,6 +130,16 @@ impl SkewDetector {
         findings
     }
 
+    /// Whether a second clock shows the agreed time, or that time has run steadily for a day. Call this regularly.
+    pub(crate) fn confirms(&mut self, Agreement { time, majority_of }: Agreement, uptime: Duration) -> bool {
+        let has_kept_pace = |(then, at): &(Timestamp, Duration)| {
+            Duration::from_millis(time.millis_since(*then)).abs_diff(uptime.saturating_sub(*at)) <= MAX_STEP
+        };
+        let (then, at) = self.steady_since.filter(has_kept_pace).unwrap_or((time, uptime));
+        self.steady_since = Some((then, at));
+        majority_of.is_some_and(|clocks| clocks > 1) || uptime.saturating_sub(at) >= STEADY_FOR
+    }
+
     /// The clocks that are known to be wrong, with their offset in milliseconds (positive if ahead).
     pub(crate) const fn wrong(&self) -> &BTreeMap<NodeId, i64> {
         &self.wrong
@@ -150,6 +168,22 @@ fn differ(a: Timestamp, b: Timestamp) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_second_clock_or_a_steady_day_confirms_the_time() {
+        let mut clocks = SkewDetector::default();
+        let mut confirms = |own: i64, other: Option<i64>, uptime| {
+            let (hour, uptime) = (|number| Timestamp::from_millis(number * 3_600_000), Duration::from_hours(uptime));
+            if let Some(other) = other {
+                clocks.record(NodeId::new(2), hour(other), uptime);
+            }
+            let agreement = clocks.agreement(hour(own), uptime, || hour(own));
+            clocks.confirms(agreement, uptime)
+        };
+        assert_eq!([confirms(100, None, 0), confirms(123, None, 23), confirms(124, None, 24)], [false, false, true]);
+        assert!(!confirms(9_000, None, 25), "the uptime before a jump does not count");
+        assert_eq!([confirms(9_001, Some(126), 26), confirms(9_002, Some(9_002), 27)], [false, true]);
+    }
 
     const HOUR: i64 = 3_600_000;
 

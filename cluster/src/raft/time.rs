@@ -39,7 +39,7 @@ impl RaftNode {
     }
 
     /// Reports wrong clocks: the leader reports those of all nodes, and other nodes only their own. The leader also
-    /// sets the cluster time back if it is ahead of the clocks.
+    /// sets the cluster time back if it is ahead of the clocks, and confirms a jump that is real.
     pub(super) async fn check_clocks(&self, state: &State, leads: bool) {
         let up = state.nodes().filter(|node| node.status == NodeStatus::Up).count();
         let found = self.clocks.lock().compare(self.id, self.clock.now(), self.uptime(), state.now(), up);
@@ -63,6 +63,17 @@ impl RaftNode {
             tracing::warn!(%from, %to, "a wrong clock had put the time of the cluster ahead; it is set back");
             self.propose_or_log(Command::SetTimeBack { to }).await;
         }
+        let is_awaited = |time: &Timestamp| leads && state.time_jump(*time).is_some() && state.can_confirm_time(*time);
+        if let Some(time) = self.confirmed_time(state).filter(is_awaited) {
+            self.propose_or_log(Command::ConfirmTime { time }).await;
+        }
+    }
+
+    /// The agreed time, if a second clock or a day of uptime confirms it.
+    fn confirmed_time(&self, state: &State) -> Option<Timestamp> {
+        let mut clocks = self.clocks.lock();
+        let agreement = clocks.agreement(self.clock.now(), self.uptime(), || state.now());
+        clocks.confirms(agreement, self.uptime()).then_some(agreement.time)
     }
 }
 

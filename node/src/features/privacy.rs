@@ -2,3 +2,4 @@
 
 pub(crate) mod occurrences;
 pub(crate) mod retention;
+pub(crate) mod time_jump;

@@ -250,8 +250,9 @@ impl WebhookSender {
             metrics::gauge!("plenary_webhook_events", "status" => status).set(as_float(number));
         }
         metrics::gauge!("plenary_webhooks_failing").set(as_float(failing));
-        let before = schedule::earlier(self.clock.now(), RETENTION);
-        if self.is_leader() && state.has_old_deliveries(before) {
+        let now = self.clock.now();
+        let before = schedule::earlier(now, RETENTION);
+        if self.is_leader() && state.trusts_time(now) && state.has_old_deliveries(before) {
             let command = Command::Webhook(WebhookCommand::DeleteOld { before });
             if let Err(error) = self.directory.propose(None, command).await {
                 tracing::debug!(%error, "could not delete old events for webhooks; trying again later");

@@ -8,10 +8,14 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::link::{ControlLink, Identity, LinkError, MediaLink};
+use crate::ticks;
 
 /// How often the certificate's age is checked. A single timer would fire late after the machine was suspended. A node
 /// that started with a wrong clock is refused by others until the first check with the correct time.
-const CHECK_INTERVAL: Duration = Duration::from_mins(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The pause after a renewal has failed.
+const RETRY_AFTER: Duration = Duration::from_mins(1);
 
 /// The certificate to renew and the endpoints that present it.
 pub struct Renewal {
@@ -27,7 +31,7 @@ pub struct Renewal {
 impl Renewal {
     /// Checks the certificate periodically until cancelled.
     pub async fn run(&self, cancelled: CancellationToken) {
-        let mut checks = tokio::time::interval(CHECK_INTERVAL);
+        let mut checks = ticks::interval(CHECK_INTERVAL);
         while cancelled.run_until_cancelled(checks.tick()).await.is_some() {
             if !self.identity.needs_renewal(self.identity.now()) {
                 continue;
@@ -35,6 +39,7 @@ impl Renewal {
             if let Err(error) = self.renew() {
                 // A warning is enough, since the current certificate is still valid for days.
                 tracing::warn!(%error, "could not renew this node's certificate; trying again in a minute");
+                checks.reset_after(RETRY_AFTER);
             }
         }
     }

@@ -53,7 +53,9 @@ impl SettingsCheck {
         let state = self.directory.read_local();
         let differences = state.setting_differences(self.directory.id());
         metrics::gauge!("plenary_settings_differing").set(differences.len() as f64);
-        metrics::gauge!("plenary_retention_paused").set(u8::from(!state.agrees_on_retention()));
+        let has_jumped = state.time_jump(self.directory.time()).is_some();
+        metrics::gauge!("plenary_clock_jump_unconfirmed").set(u8::from(has_jumped));
+        metrics::gauge!("plenary_retention_paused").set(u8::from(has_jumped || !state.agrees_on_retention()));
         let text = describe(&differences);
         if text != self.logged {
             match &text {

@@ -35,13 +35,15 @@ impl AuditEntryView {
     pub(crate) fn new(app: &App, state: &State, entry: &AuditEntry) -> Self {
         let text = app.settings.keyring.open(entry.subject, &entry.sealed);
         let actor: Option<Actor> = text.and_then(|text| serde_json::from_str(&text).ok());
+        let retention = || Actor { name: Some("Retention".to_owned()), ..Actor::default() };
+        let actor = actor.or_else(|| (entry.subject == SubjectId::RETENTION).then(retention));
         let forgotten = actor.is_none();
         // If `about` holds a subject id, resolve it to the id of the person that it belongs to.
         let about = entry.about.as_ref().and_then(|about| match about.parse() {
             Ok(subject) => state.owner(SubjectId::new(subject)).map(ToString::to_string),
             Err(_) => Some(about.clone()),
         });
-        let Actor { user_id, name, address } = actor.unwrap_or_default();
+        let Actor { user_id, name, address, .. } = actor.unwrap_or_default();
         Self {
             sequence: entry.sequence,
             timestamp: entry.at,

@@ -13,6 +13,7 @@ impl State {
         }
         self.now = to;
         self.totals.created_at = self.totals.created_at.min(to);
+        self.correct_time_jump(to);
         self.correct_nodes(to);
         self.clamp_times_in_meetings(to);
         self.correct_mails(to);

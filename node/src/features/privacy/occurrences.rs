@@ -10,6 +10,8 @@ use plenary_directory::state::Command;
 use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
+use super::time_jump::next_pass;
+
 /// How often series are checked. The retention period is in days, so a delay of minutes does not matter.
 const CHECK_INTERVAL: Duration = Duration::from_mins(10);
 
@@ -20,11 +22,11 @@ const BATCH_SIZE: usize = 100;
 /// Runs until cancelled. `directory` must restore archived meetings for their commands.
 pub(crate) async fn run(directory: Arc<dyn Directory>, clock: Clock, kept: Duration, cancelled: CancellationToken) {
     let mut checks = tokio::time::interval(CHECK_INTERVAL);
-    while cancelled.run_until_cancelled(checks.tick()).await.is_some() {
-        let status = directory.status();
-        if status.leader == Some(status.node) {
+    while cancelled.run_until_cancelled(next_pass(&mut checks, &*directory, &clock)).await.is_some() {
+        let (status, now) = (directory.status(), clock.now());
+        if status.leader == Some(status.node) && directory.read_local().trusts_time(now) {
             let kept = i64::try_from(kept.as_millis()).unwrap_or(i64::MAX);
-            let before = Timestamp::from_millis(clock.now().millis().saturating_sub(kept));
+            let before = Timestamp::from_millis(now.millis().saturating_sub(kept));
             cancelled.run_until_cancelled(expire(&*directory, before)).await;
         }
     }
@@ -43,8 +45,10 @@ async fn expire(directory: &dyn Directory, before: Timestamp) {
         if !directory.read_local().agrees_on_retention() {
             return tracing::warn!("old occurrences don't expire until all nodes report the same retention settings");
         }
-        if let Err(error) = directory.propose(Some(meeting), Command::ExpireOccurrences { meeting, before }).await {
-            tracing::debug!(%meeting, %error, "could not delete old occurrences; trying again later");
+        let author = directory.read_local().retention_author(meeting).map(Arc::new);
+        match directory.propose_for(author, Some(meeting), Command::ExpireOccurrences { meeting, before }).await {
+            Ok(_) => tracing::info!(%meeting, %before, "retention has deleted old occurrences of a series"),
+            Err(error) => tracing::debug!(%meeting, %error, "could not delete old occurrences; trying again later"),
         }
     }
 }
@@ -82,5 +86,7 @@ mod tests {
         expire(&directory, Timestamp::from_millis(end.millis() + 1)).await;
         let state = directory.read_local();
         assert_eq!((state.whiteboards(meeting).count(), state.meeting(meeting)), (0, ended.meeting(meeting)));
+        let audited: Vec<_> = state.audit(0).map(|entry| (entry.action.as_str(), entry.meeting)).collect();
+        assert_eq!(audited, [("meeting.expire_occurrences", Some(meeting))]);
     }
 }

@@ -9,6 +9,8 @@ use plenary_directory::model::MeetingId;
 use plenary_directory::state::Command;
 use tokio_util::sync::CancellationToken;
 
+use super::time_jump::next_pass;
+
 /// How often meetings are checked. The retention period is in days, so a delay of minutes does not matter.
 const CHECK_INTERVAL: Duration = Duration::from_mins(10);
 
@@ -24,7 +26,7 @@ pub(crate) async fn run(
     cancelled: CancellationToken,
 ) {
     let mut checks = tokio::time::interval(CHECK_INTERVAL);
-    while cancelled.run_until_cancelled(checks.tick()).await.is_some() {
+    while cancelled.run_until_cancelled(next_pass(&mut checks, &*directory, &clock)).await.is_some() {
         let status = directory.status();
         if status.leader == Some(status.node) {
             delete_expired(&*directory, &clock, retention).await;
@@ -37,21 +39,26 @@ async fn delete_expired(directory: &dyn Directory, clock: &Clock, retention: Dur
     let due: Vec<MeetingId> =
         state.expired_meetings(clock.now(), retention).map(|meeting| meeting.id).take(BATCH_SIZE).collect();
     for meeting in due {
-        if !directory.read_local().agrees_on_retention() {
+        let (state, now) = (directory.read_local(), clock.now());
+        if !state.agrees_on_retention() {
             return tracing::warn!("retention deletes nothing until all nodes report the same retention settings");
         }
-        // The meeting may have been changed or postponed in the meantime.
-        if !directory.read_local().is_meeting_expired(meeting, clock.now(), retention) {
+        // The clock or the meeting may have been changed in the meantime.
+        if !state.trusts_time(now) || !state.is_meeting_expired(meeting, now, retention) {
             continue;
         }
-        if let Err(error) = directory.propose(Some(meeting), Command::DeleteMeeting { meeting }).await {
-            tracing::debug!(%meeting, %error, "could not delete an expired meeting; trying again later");
+        let author = state.retention_author(meeting).map(Arc::new);
+        match directory.propose_for(author, Some(meeting), Command::DeleteMeeting { meeting }).await {
+            Ok(_) => tracing::info!(%meeting, "retention has deleted a meeting"),
+            Err(error) => tracing::debug!(%meeting, %error, "could not delete an expired meeting; trying again later"),
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicI64, Ordering};
+
     use plenary_directory::local::Local;
     use plenary_directory::model::{MeetingType, RoomId, Timestamp};
     use plenary_directory::state::NewMeeting;
@@ -71,7 +78,10 @@ mod tests {
     #[tokio::test]
     async fn meetings_are_deleted_after_the_retention_period() {
         let now = Clock::system().now();
-        let directory = Local::single(Clock::system(), 1);
+        let days = Arc::new(AtomicI64::new(0));
+        let passed = Arc::clone(&days);
+        let clock = Clock::from_fn(move || Timestamp::from_millis(now.millis() + passed.load(Ordering::Relaxed) * DAY));
+        let directory = Local::single(clock.clone(), 1);
         let later = Timestamp::from_millis(now.millis() + 100 * DAY);
         for (number, start) in [(1, None), (2, None), (3, Some(now)), (4, Some(later))] {
             directory.propose(None, meeting(number, start)).await.expect("created");
@@ -82,11 +92,19 @@ mod tests {
         }
         directory.propose(None, Command::EndMeeting { meeting: id(1) }).await.expect("ended");
         let left = || [1, 2, 3, 4].map(|number| directory.read_local().meeting(id(number)).is_some());
-        let after = |days: i64| Clock::from_fn(move || Timestamp::from_millis(now.millis() + days * DAY));
+        let pass = async |day| {
+            days.store(day, Ordering::Relaxed);
+            delete_expired(&directory, &clock, Duration::from_hours(24 * 30)).await;
+            left()
+        };
 
-        delete_expired(&directory, &after(29), Duration::from_hours(24 * 30)).await;
-        assert_eq!(left(), [true; 4]);
-        delete_expired(&directory, &after(31), Duration::from_hours(24 * 30)).await;
-        assert_eq!(left(), [false, true, false, true], "neither one that is live nor one that is still to come");
+        assert_eq!(pass(400).await, [true; 4], "nothing confirms this time");
+        days.store(29, Ordering::Relaxed);
+        directory.propose(None, Command::ConfirmTime { time: clock.now() }).await.expect("confirmed");
+        assert_eq!(pass(29).await, [true; 4]);
+        assert_eq!(pass(31).await, [false, true, false, true], "neither one that is live nor one that is still to come");
+        let state = directory.read_local();
+        let audited: Vec<_> = state.audit(0).map(|entry| (entry.action.as_str(), entry.meeting)).collect();
+        assert_eq!(audited, [1, 3].map(|number| ("meeting.delete", Some(id(number)))));
     }
 }

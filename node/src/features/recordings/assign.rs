@@ -30,8 +30,13 @@ impl Recorder {
     }
 
     async fn assign(&self, state: &State) {
-        let has_expired = state.recordings_expired_at(self.clock.now()).any(|one| state.archive(one.meeting).is_none());
-        let expired = (has_expired && state.agrees_on_retention()).then_some(RecordingCommand::DeleteExpired);
+        let now = self.clock.now();
+        let has_expired = state.recordings_expired_at(now).any(|one| state.is_recording_resident(one));
+        let is_due = has_expired && state.agrees_on_retention() && state.trusts_time(now);
+        if is_due {
+            tracing::info!("retention deletes expired recordings; the audit trail names their meetings");
+        }
+        let expired = is_due.then_some(RecordingCommand::DeleteExpired);
         for command in assignments(state).into_iter().chain(compositions(state)).chain(expired) {
             match self.directory.propose(None, Command::Recording(command)).await {
                 // A rejection means that the state has changed in the meantime.
@@ -208,7 +213,9 @@ mod tests {
         world.change(RecordingCommand::Stop { meeting, recording }).await;
         world.change(RecordingCommand::Fail { meeting, recording, epoch, problem, kept_days: Some(1) }).await;
         let mut recorder = world.recorder(Settings { kept_days: Some(1), ..world.settings() });
-        recorder.clock = Clock::from_fn(|| Timestamp::from_millis(i64::MAX));
+        let now = world.directory.read_local().now().millis();
+        let after = |days: i64| Clock::from_fn(move || Timestamp::from_millis(now + days * 24 * 3_600_000));
+        recorder.clock = after(2);
         let task = Task { recording, meeting, epoch };
         // The directory's own clock is not ahead, so it deletes nothing. Check for the proposal instead.
         let proposes = async || {
@@ -222,6 +229,11 @@ mod tests {
         assert_eq!((proposes().await, recorder.kept_days(task)), (false, None));
         report(second, 1).await;
         assert_eq!((proposes().await, recorder.kept_days(task)), (true, Some(1)));
+
+        recorder.clock = after(400);
+        let before = world.directory.read_local();
+        recorder.assign(&before).await;
+        assert_eq!(world.directory.read_local().revision(), before.revision(), "nor after a jump of the clock");
     }
 
     #[tokio::test]

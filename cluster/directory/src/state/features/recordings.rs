@@ -206,9 +206,10 @@ impl State {
             }
             RecordingCommand::DeleteExpired => {
                 // The leader restores archived meetings for this, because their parts and captions are deleted too.
-                let expired = self.recordings_expired_at(self.now).filter(|one| self.archive(one.meeting).is_none());
+                let expired = self.recordings_expired_at(self.now).filter(|one| self.is_recording_resident(one));
                 let expired = expired.take(DELETE_BATCH);
                 for recording in expired.cloned().collect::<Vec<Recording>>() {
+                    self.audit_expiry(&recording);
                     self.delete_recording(&recording);
                 }
                 Ok(Applied::Done)
@@ -452,6 +453,7 @@ impl State {
         self.remove_erasures(recording, |_| true);
         self.remove_proofs(recording);
         self.recording_shares.remove(&(meeting, id));
+        self.remove_maker(crate::state::Secret::Share { meeting, recording: id });
         self.delete_captions_in(recording);
         let old = self.recordings.remove(&(meeting, id));
         self.index.change_recording(old.as_deref(), None);

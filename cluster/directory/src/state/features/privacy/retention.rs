@@ -1,10 +1,10 @@
-//! Finds the meetings that have exceeded their retention time.
+//! Finds the meetings that have exceeded their retention time, and audits what retention deletes.
 
 use std::borrow::Cow;
 use std::time::Duration;
 
-use crate::model::{Meeting, MeetingId, Timestamp};
-use crate::state::State;
+use crate::model::{Author, Meeting, MeetingId, Recording, Timestamp};
+use crate::state::{Applied, Command, RecordingCommand, State};
 
 impl State {
     /// The meetings that have been over for longer than `kept` at `now`, oldest first. A scheduled meeting that never
@@ -14,6 +14,21 @@ impl State {
         let kept = i64::try_from(kept.as_millis()).unwrap_or(i64::MAX);
         let over = self.over_before(Timestamp::from_millis(now.millis().saturating_sub(kept)));
         over.filter(move |meeting| !self.keeps_meeting(meeting.id, now))
+    }
+
+    /// The author for a deletion by retention in a meeting; `None` while some nodes would not audit it.
+    #[must_use]
+    pub fn retention_author(&self, meeting: MeetingId) -> Option<Author> {
+        let record = self.listed_meeting(meeting).filter(|_| self.cluster_version() >= 4)?;
+        Some(Author::retention(record.tenant.clone()))
+    }
+
+    /// One command deletes the expired recordings of many tenants, so each needs an entry of its own.
+    pub(crate) fn audit_expiry(&mut self, recording: &Recording) {
+        if let Some(author) = self.retention_author(recording.meeting) {
+            let deletion = RecordingCommand::Delete { meeting: recording.meeting, recording: recording.id };
+            self.append_audit_entry(&author, &Command::Recording(deletion), &Applied::Done);
+        }
     }
 
     /// Whether [`Self::expired_meetings`] returns this meeting.

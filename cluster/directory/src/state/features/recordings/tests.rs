@@ -470,7 +470,10 @@ fn recordings_are_deleted_in_time_unless_they_are_held() {
     assert_eq!(log.run(Command::DeleteMeeting { meeting: meeting(1) }), refused(Rejection::RecordingHeld));
     assert!(log.state.keeps_meeting(meeting(1), delete_at));
     log.run(hold(1, false));
+    log.state.use_newest_cluster_version();
     log.run(Command::Recording(RecordingCommand::DeleteExpired));
+    let audited: Vec<_> = log.state.audit(0).map(|entry| (entry.action.as_str(), entry.meeting)).collect();
+    assert_eq!(audited, [("recording.delete", Some(meeting(1)))]);
     assert_eq!((log.state.recordings(meeting(1)).count(), log.recorded()), (0, StorageUse::default()));
 }
 
