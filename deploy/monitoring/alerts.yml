@@ -96,6 +96,14 @@ groups:
           summary: "{{ $labels.instance }} differs from another node in {{ $value }} shared setting(s)."
           runbook: docs/operators/alerts.md#plenarysettingsdiffer
 
+      - alert: PlenaryClockJumped
+        expr: max by (job) (plenary_clock_jump_unconfirmed) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The time of the cluster {{ $labels.job }} has jumped. If it is wrong, correct it within a day."
+          runbook: docs/operators/alerts.md#plenaryclockjumped
+
       - alert: PlenaryClockWrong
         expr: abs(plenary_clock_error_seconds) > 10
         for: 1m
@@ -263,6 +271,14 @@ groups:
         annotations:
           summary: "Requests of the cluster {{ $labels.job }} to its bucket fail. Files and recordings are unavailable."
           runbook: docs/operators/alerts.md#plenarybucketfailing
+
+      - alert: PlenaryFilesUnavailable
+        expr: max by (job) (plenary_storage_unavailable_files) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} files of the cluster {{ $labels.job }} have no copy on a running node."
+          runbook: docs/operators/alerts.md#plenaryfilesunavailable
 
       - alert: PlenaryFilesAtRisk
         expr: max by (job) (plenary_storage_lacking_copies) > 0

@@ -4,6 +4,7 @@
 //! A request is one line of JSON ([`Request`]). The response is one JSON document: the result, or `{"error": "…"}`.
 //! Then the connection closes.
 
+mod reset_link;
 pub(crate) mod server;
 mod warnings;
 
@@ -76,6 +77,15 @@ pub enum Request {
     Explain { meeting: Option<MeetingId> },
     /// Starts, inspects or cancels a job of `plenary storage`. Returns the job's status.
     Storage(JobRequest),
+    /// Returns the files that are lost or at risk.
+    Survey {
+        /// Nodes that count as removed.
+        without: Vec<NodeId>,
+    },
+    /// Drops the lost archives of a meeting. Returns their number.
+    GiveUp { meeting: MeetingId },
+    /// Lets retention continue after a jump of the clock. Returns [`Confirmed`].
+    ConfirmTime,
     /// Replaces this node's certificate. Returns [`Renewed`].
     Rotate,
     /// Returns a list of all members, with the keys that they present.
@@ -93,6 +103,8 @@ pub enum Request {
     },
     /// Invites an administrator. Returns [`Invited`].
     Invite { tenant: TenantId },
+    /// Creates a password reset link. Returns [`ResetLink`].
+    ResetLink { email: String, tenant: Option<TenantId> },
 }
 
 /// An invitation link for an administrator.
@@ -102,6 +114,13 @@ pub struct Invited {
     pub expires: Timestamp,
     /// The number of administrators that the tenant already has.
     pub administrators: usize,
+}
+
+/// A link that sets a new password.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ResetLink {
+    pub link: String,
+    pub expires: Timestamp,
 }
 
 /// A join token.
@@ -122,6 +141,13 @@ pub struct Removed {
 pub struct Leaving {
     /// What the node waits for; `None` once it has been removed.
     pub waits_for: Option<String>,
+}
+
+/// The time that the operator has confirmed.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Confirmed {
+    /// `None` if no jump was waiting for that.
+    pub confirmed: Option<Timestamp>,
 }
 
 /// The new leader.
@@ -178,6 +204,9 @@ pub struct Status {
     /// Problems of single nodes that the operator should fix.
     #[serde(default)]
     pub warnings: Vec<NodeWarning>,
+    /// The public port of the site, if this node serves HTTPS itself.
+    #[serde(default)]
+    pub https_port: Option<u16>,
     /// This node's media workers.
     pub workers: Vec<Worker>,
     /// This node's media links.

@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! node: server ◄─ socket ─► create ─► repository ─► encryption ─► place (folder or bucket)
-//!                                         └─► verify, prune, restore
+//!                                         └─► verify, prune, restore, fetch
 //! ```
 //!
 //! **Invariant:** the file of a backup is written last, and atomically. By then, the repository has every object that
@@ -13,6 +13,7 @@
 
 pub(crate) mod create;
 mod encryption;
+pub(crate) mod fetch;
 pub(crate) mod last_success;
 mod lock;
 pub(crate) mod manifest;

@@ -18,6 +18,7 @@ mod certificate;
 mod cluster;
 mod dns;
 mod ffmpeg;
+mod files;
 mod finding;
 mod links;
 mod load;
@@ -31,7 +32,7 @@ mod tls;
 mod turn;
 
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -53,6 +54,7 @@ use crate::config::Config;
 use crate::features::model_status::SharedModelStatus;
 use crate::link::{ControlLink, Identity, MediaLink};
 use crate::membership::identity;
+use crate::storage::ObjectStorage;
 use crate::workers::driver::reachability::Reachability;
 use crate::workers::media_adapter::MediaAdapter;
 
@@ -77,6 +79,8 @@ pub(crate) struct Doctor {
     pub(crate) tcp_addresses: Vec<SocketAddr>,
     /// `None` if the node serves no TLS.
     pub(crate) certificates: Option<Arc<Certificates>>,
+    /// Empty until this node has registered.
+    pub(crate) storage: Arc<OnceLock<ObjectStorage>>,
     pub(crate) speech_model: SharedModelStatus,
     /// Whether the node has started its TURN server and its speech recognition. It needs a quorum for that.
     pub(crate) has_services: AtomicBool,
@@ -96,7 +100,8 @@ impl Doctor {
         let others = self.others();
         let ask =
             async |node: &Node| (node.id, self.ask::<Examination>(node, &Request::Examine, EXAMINATION_TIMEOUT).await);
-        let (own, answers) = join!(self.examine(), join_all(others.iter().map(ask)));
+        let files = within_timeout(files::CHECK, self.check_files());
+        let (own, answers, files) = join!(self.examine(), join_all(others.iter().map(ask)), files);
         let (mut findings, mut links) = (Vec::new(), Vec::new());
         for (node, answer) in [(status.node, Ok(own))].into_iter().chain(answers) {
             match answer {
@@ -113,7 +118,8 @@ impl Doctor {
         }
         let state = self.directory.read_local();
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };
-        let findings = [cluster::judge(&status), links::judge(&links, &status.unreachable), findings].concat();
+        findings.retain(|finding| !cluster::is_superseded(finding, &status.warnings));
+        let findings = [cluster::judge(&status), files, links::judge(&links, &status.unreachable), findings].concat();
         Report::new(status.nodes.iter().map(member).collect(), findings)
     }
 

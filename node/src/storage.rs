@@ -1,14 +1,14 @@
 //! Object storage for content that is too large for the replicated state, which only records its location.
 //!
-//! An object is on the disks of two nodes, or in a bucket if one is configured. Objects are immutable, so nodes only
-//! need to agree on the directory's record.
+//! An object is on the disks of several nodes, or in a bucket if one is configured. Objects are immutable, so nodes
+//! only need to agree on the directory's record.
 //!
 //! ```text
-//! write   client ─► this node ─┬► its disk
-//!                              └► another node's disk (transfer)     then the record, then the response
+//! write   client ─► this node ─► the disks of the object's nodes (copies, transfer), then the record, then the response
 //! read    client ◄─ this node ◄── its disk, or that of a node that has a copy
 //! repair  record ─► restore missing copies, delete surplus ones (replicator); compare disk and records (sweep)
 //! verify  each block that is read (verifier), and slowly all copies (scrub) ─► findings ─► repair
+//! report  records + the findings of all nodes (inspection) ─► survey ─► the operator ─► salvage
 //! ```
 //!
 //! **Invariant:** an object with a record was written and synced in all locations that the record lists.
@@ -18,8 +18,10 @@
 mod backend;
 mod bucket;
 mod checksums;
+mod copies;
 mod duties;
 mod findings;
+mod inspection;
 mod inventory;
 mod jobs;
 mod moving;
@@ -28,8 +30,10 @@ mod reading;
 mod records;
 mod repair;
 mod replicator;
+mod salvage;
 mod scrub;
 mod summary;
+mod survey;
 mod sweep;
 #[cfg(test)]
 mod tests;
@@ -61,10 +65,14 @@ pub(crate) use backend::{Backend, check_room};
 pub(crate) use bucket::{Clients as BucketClients, describe};
 pub(crate) use jobs::{Amount, Job, JobRequest, JobStatus};
 pub(crate) use replicator::{Rates, Replicator};
+pub(crate) use survey::{Condition, Survey};
 pub(crate) use throttle::Throttle;
 
 /// The maximum number of concurrent reads that this node forwards to other nodes. Each takes up to 256 KiB.
 const MAX_FORWARDED: usize = 1_000;
+
+/// How long a read waits for its next bytes before it fails.
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The intervals of replication and sweeping.
 #[derive(Debug, Clone, Copy)]
@@ -103,6 +111,9 @@ pub(crate) struct ObjectStorage {
     peers: Arc<dyn Peers>,
     disk: Verifier,
     bucket: Option<Verifier>,
+    /// `storage.max_copies`.
+    max_copies: usize,
+    read_timeout: Duration,
     forwarded: Arc<Semaphore>,
     findings: Arc<Findings>,
     jobs: Arc<Jobs>,
@@ -115,10 +126,11 @@ impl ObjectStorage {
         peers: Arc<dyn Peers>,
         disk: Backend,
         bucket: Option<Backend>,
+        max_copies: usize,
     ) -> Self {
         let (disk, bucket) = (Verifier::new(disk, node), bucket.map(|bucket| Verifier::new(bucket, node)));
         let forwarded = Arc::new(Semaphore::new(MAX_FORWARDED));
-        Self { node, directory, peers, disk, bucket, forwarded, findings: Arc::default(), jobs: Arc::default() }
+        Self { node, directory, peers, disk, bucket, max_copies, read_timeout: READ_TIMEOUT, forwarded, findings: Arc::default(), jobs: Arc::default() }
     }
 
     /// Serves another node's request to read or write an object.
@@ -131,14 +143,22 @@ impl ObjectStorage {
         self.jobs.handle(request)
     }
 
+    async fn write_object(&self, id: ObjectId, content: Content, size: Option<u64>) -> Result<StoredObject, StorageError> {
+        match &self.bucket {
+            Some(bucket) => self.write_to_bucket(&bucket.backend, id, content, size).await,
+            None => self.write_copies(id, content, size).await,
+        }
+    }
+
     /// Writes to the bucket. The storage service handles replication.
     async fn write_to_bucket(
         &self,
         bucket: &Backend,
+        id: ObjectId,
         mut content: Content,
         size: Option<u64>,
     ) -> Result<StoredObject, StorageError> {
-        let (id, mut summary) = (ObjectId::from_uuid(Uuid::now_v7()), Summary::default());
+        let mut summary = Summary::default();
         let mut writer = bucket.write(id, size).map_err(unavailable)?;
         while let Some(part) = content.next().await {
             let part = part.map_err(StorageError::Interrupted)?;
@@ -153,10 +173,7 @@ impl ObjectStorage {
 impl plenary_api::ports::storage::Storage for ObjectStorage {
     fn write(&self, content: Content, size: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>> {
         async move {
-            let stored = match &self.bucket {
-                Some(bucket) => self.write_to_bucket(&bucket.backend, content, size).await,
-                None => self.write_copies(content, size).await,
-            }?;
+            let stored = self.write_object(ObjectId::from_uuid(Uuid::now_v7()), content, size).await?;
             metrics::counter!("plenary_storage_written_bytes_total").increment(stored.size);
             Ok(stored)
         }

@@ -26,8 +26,8 @@ const MAX_LOST_MS: u64 = 6_000 + 9_000;
 /// Disables the composite video, which is slow to create.
 const TRACKS_ONLY: &str = "[recording]\ncompose = false\n";
 
-/// Like `TRACKS_ONLY`, with a very short wait for offline nodes.
-const IMPATIENT: &str = "[recording]\ncompose = false\nwait_seconds = 1\n";
+/// Like `TRACKS_ONLY`, with a very short wait for offline nodes, and so few copies that a minority can have all.
+const IMPATIENT: &str = "[recording]\ncompose = false\nwait_seconds = 1\n[storage]\nmax_copies = 2\n";
 
 /// A meeting on a cluster, seen by its host.
 struct Recorded {
@@ -88,10 +88,15 @@ impl Recorded {
         Ok(self.host.get(&self.path(&format!("/{id}"))).await?.success()?["data"].clone())
     }
 
-    /// Waits until a node has stored this many parts.
-    async fn until_stored(&self, node: usize, parts: usize) -> Result<()> {
-        let folder = self.cluster.node(node).data_dir().join("objects");
-        until(&format!("{parts} parts are stored"), async || Ok((objects(&folder)? >= parts).then_some(()))).await
+    /// The number of stored objects, if each has two copies or the cluster has one node.
+    fn stored(&self) -> Result<usize> {
+        let nodes = self.cluster.nodes();
+        let copies = nodes.iter().map(|node| objects(&node.data_dir().join("objects"))).sum::<Result<usize>>()?;
+        Ok(copies / nodes.len().min(2))
+    }
+
+    async fn until_stored(&self, parts: usize) -> Result<()> {
+        until(&format!("{parts} parts are stored"), async || Ok((self.stored()? >= parts).then_some(()))).await
     }
 
     /// Stops the recording, and waits until it can be played.
@@ -185,7 +190,7 @@ async fn only_consenting_participants_are_stored_and_playable() -> Result<()> {
     let _dan = Participant::join(marked(1, "Dan", silent)).await?;
 
     recorded.change("start").await?;
-    recorded.until_stored(1, 2).await?;
+    recorded.until_stored(2).await?;
     let recording = recorded.finish().await?;
     recorded.check_tracks(&recording, &ada).await?;
     ensure!(recording["tracks"].as_array().is_some_and(|tracks| tracks.len() == 3), "{recording}");
@@ -222,10 +227,9 @@ async fn another_node_continues_after_a_crash() -> Result<()> {
     })
     .await?;
     ensure!(recorder == 2, "node {recorder} records, although the people are on nodes 2 and 3");
-    recorded.until_stored(3, 2).await?;
+    recorded.until_stored(2).await?;
     recorded.cluster.kill(recorder);
-    let before = objects(&recorded.cluster.node(3).data_dir().join("objects"))?;
-    recorded.until_stored(3, before + 2).await?;
+    recorded.until_stored(recorded.stored()? + 2).await?;
 
     let recording = recorded.finish().await?;
     let gaps = gaps(&recording)?;
@@ -267,7 +271,7 @@ async fn pauses_are_not_recorded_and_a_full_disk_loses_nothing() -> Result<()> {
     let bob = Participant::join(recorded.cluster.participant_options(1, &recorded.meeting, "Bob").watching()).await?;
     let disk = Volume::in_memory(&recorded.cluster.node(1).data_dir().join("objects"), 64)?;
     recorded.change("start").await?;
-    recorded.until_stored(1, 1).await?;
+    recorded.until_stored(1).await?;
     recorded.change("pause").await?;
     listen(&bob, 3).await?;
     recorded.change("resume").await?;
@@ -309,16 +313,15 @@ async fn parts_on_offline_nodes_become_available_when_one_returns() -> Result<()
         Ok((holders.len() == 2).then_some(holders))
     })
     .await?;
-    ensure!(holders.contains(&4), "node 4 has people and records, but {holders:?} have the part");
     // Record a second part: once that is stored, the first part is known to be committed.
     recorded.change("resume").await?;
     listen(&bob, 1).await?;
     recorded.change("pause").await?;
-    recorded.until_stored(4, 2).await?;
+    recorded.until_stored(2).await?;
 
     recorded.kill(&holders)?;
     until("the host can go on", async || recorded.change("resume").await.map(Some)).await?;
-    until("another node records", async || {
+    until("a node that is left records", async || {
         let records = |number: &usize| recorded.cluster.node(*number).log().contains("this node records a meeting");
         Ok((1..=5).filter(|number| !holders.contains(number)).find(records))
     })

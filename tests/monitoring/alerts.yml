@@ -118,6 +118,15 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenarySettingsDiffer"}', value: 1 }] }
 
+  - name: PlenaryClockJumped
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_clock_jump_unconfirmed{job="plenary",instance="a"}', values: 0x4 1x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 8m, exp_samples: [] }
+      - { expr: *firing, eval_time: 12m, exp_samples: [{ labels: '{alertname="PlenaryClockJumped"}', value: 1 }] }
+
   - name: PlenaryClockWrong
     interval: 1m
     input_series:
@@ -313,6 +322,15 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryBucketFailing"}', value: 1 }] }
+
+  - name: PlenaryFilesUnavailable
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_storage_unavailable_files{job="plenary",instance="a"}', values: 0x4 1x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 8m, exp_samples: [] }
+      - { expr: *firing, eval_time: 12m, exp_samples: [{ labels: '{alertname="PlenaryFilesUnavailable"}', value: 1 }] }
 
   - name: PlenaryFilesAtRisk
     interval: 1m

@@ -296,3 +296,55 @@ async fn encrypted_backups_are_incremental_and_their_faults_are_named() -> Resul
     cluster.restart(1).await?;
     large.check(&cluster.host(1)?).await
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lost_archives_are_named_and_can_be_fetched_or_given_up() -> Result<()> {
+    let mut cluster = Cluster::start_with(3, 1, "[storage]\narchive_seconds = 1\n").await?;
+    let (folder, host) = (tempfile::tempdir()?, cluster.host(1)?);
+    let (place, meeting) = (text(folder.path()), cluster.create_live_meeting().await?);
+    let (id, path) = (meeting.id.as_str(), format!("/api/meeting/{}", meeting.id));
+    let (chat, _present) = (format!("{path}/chat"), enter(&cluster, 1, &meeting).await?);
+    host.post(&chat, json!({"message": "minutes"})).await?.success()?;
+    host.post(&format!("{path}/end"), json!({})).await?.success()?;
+    until("it is archived", async || Ok(has_metric(&host, "plenary_meetings_archived 1").await?.then_some(()))).await?;
+    let (configs, folders) = ([1, 2, 3].map(|n| config_of(&cluster, n)), [1, 2, 3].map(|n| cluster.node(n).data_dir()));
+    let on = async |number: usize, command: &[&str]| run(&[command, &["--config", &configs[number - 1]]].concat()).await;
+    let (holders, others): (Vec<usize>, Vec<usize>) =
+        (1..=3).partition(|n| objects_in(&folders[n - 1]).is_ok_and(|all| !all.is_empty()));
+    let (holder, survivor) = (holders[0], others[0]);
+    let names_loss = |said: &str| said.contains("1 file or archive is lost") && said.contains(id);
+    on(1, &["backup", &place]).await?.expect(0, "")?;
+    on(1, &["storage", "give-up", id]).await?.expect(1, "is known to be lost")?;
+
+    for folder in &folders {
+        objects_in(folder)?.into_iter().try_for_each(fs::remove_file)?;
+    }
+    for command in [&["doctor"][..], &["cluster", "status"]] {
+        let said = on(survivor, command).await?;
+        ensure!(names_loss(&said.out), "{said:?}");
+    }
+    on(1, &["storage", "check"]).await?.expect(1, "can't be read")?;
+    let fetched = on(holder, &["storage", "fetch", &place, "--meeting", id, "--json"]).await?.json()?;
+    ensure!(fetched["fetched"].as_array().map(Vec::len) == Some(1), "{fetched}");
+    let is_whole = async || Ok((on(survivor, &["storage", "check", "--json"]).await?.json()? == json!({})).then_some(()));
+    until("both copies are recorded", is_whole).await?;
+    ensure!(cluster.host(survivor)?.text(&chat).await?.contains("minutes"));
+
+    let node = cluster.node(holder).ports().node.to_string();
+    let preview = on(survivor, &["cluster", "remove", &node, "--dry-run", "--json"]).await?.json()?;
+    ensure!(preview["files"]["one_copy"]["files"][0]["meeting"] == id, "{preview}");
+    // The removal itself is refused, because the node is up.
+    on(survivor, &["cluster", "remove", &node]).await?.expect(1, "at risk, with one copy")?;
+    (1..=3).for_each(|number| cluster.kill(number));
+    let said = on(survivor, &["cluster", "recover", "--yes"]).await?;
+    ensure!(names_loss(&said.out), "{said:?}");
+    cluster.restart(survivor).await?;
+    let host = cluster.host(survivor)?;
+    ensure!(host.get(&chat).await?.status == 503);
+    on(survivor, &["storage", "give-up", id]).await?.expect(0, "")?;
+    on(survivor, &["storage", "check"]).await?.expect(0, "")?;
+    ensure!(!host.get(&chat).await?.success()?.to_string().contains("minutes"));
+    let admin = host.with_token(cluster.token_with_claims("default", "root", "Root", "admin")?);
+    ensure!(admin.text("/api/audit").await?.contains("meeting.give_up_archive"));
+    Ok(())
+}

@@ -143,6 +143,12 @@ impl Survivor {
         Ok(Self { id, folder: data_dir.to_owned(), log, _machine: machine, state, membership, committed, last })
     }
 
+    /// The state after applying the survivor's whole log.
+    #[must_use]
+    pub const fn state(&self) -> &State {
+        &self.state
+    }
+
     /// The last entry that this node knows to be confirmed by a majority.
     #[must_use]
     pub fn committed(&self) -> Option<LogPosition> {

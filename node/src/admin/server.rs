@@ -12,7 +12,7 @@ use plenary_api::balance::Loads;
 use plenary_api::ports::media::Media;
 use plenary_cluster::raft::RaftNode;
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::model::{AuditEntry, NodeId, TenantId, Timestamp};
+use plenary_directory::model::{AuditEntry, Author, NodeId, TenantId, Timestamp};
 use plenary_directory::state::{AccountCommand, Command, Rejection};
 use serde::Serialize;
 use serde_json::Value;
@@ -22,12 +22,13 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Drained, Failure, Invited, Leader, Leaving, Minted, NodeLoad, REQUEST_TIMEOUT, Removed, Renewed, Request, Status,
+    Confirmed, Drained, Failure, Invited, Leader, Leaving, Minted, NodeLoad, REQUEST_TIMEOUT, Removed, Renewed, Request, Status,
     Worker, WrongClock, warnings,
 };
 use crate::certificates::{self, Certificates};
 use crate::data_folder;
 use crate::features::audit::keyring::KeyringFile;
+use crate::features::privacy::time_jump;
 use crate::features::quality::explain::explain;
 use crate::features::quality::survey::Measurements;
 use crate::link::{Identity, JoinToken, MediaLink};
@@ -36,7 +37,7 @@ use crate::membership::departure;
 use crate::membership::key_replacement::{self, KeyReplacement};
 use crate::membership::renewal::Renewal;
 use crate::memory::MemoryStatus;
-use crate::storage::ObjectStorage;
+use crate::storage::{ObjectStorage, Survey};
 use crate::workers::media_adapter::MediaAdapter;
 
 /// The delay after a failed `accept`.
@@ -69,6 +70,7 @@ pub(crate) struct AdminServer {
     pub(crate) url: Option<String>,
     /// Empty until this node has registered.
     pub(crate) storage: Arc<OnceLock<ObjectStorage>>,
+    pub(crate) max_copies: usize,
     pub(crate) connectivity: Arc<Connectivity>,
     pub(crate) loads: Loads,
     pub(crate) memory: MemoryStatus,
@@ -150,6 +152,15 @@ impl AdminServer {
                 json(self.drain(node, Command::UndrainNode { node }).await?)
             }
             Request::Storage(request) => json(self.storage.get().ok_or("this node is starting")?.handle_job(request)?),
+            Request::Survey { without } => json(match self.storage.get() {
+                Some(storage) => storage.survey(None, without).await,
+                None => Survey::of_records(&self.directory.read_local(), without, self.max_copies),
+            }),
+            Request::GiveUp { meeting } => {
+                let storage = self.storage.get().ok_or("this node is starting")?;
+                json(storage.give_up(meeting, self.operator()?).await.map_err(|error| error.to_string())?)
+            }
+            Request::ConfirmTime => json(self.confirm_time().await?),
             Request::Leave => json(Leaving { waits_for: departure::try_to_leave(&self.directory).await? }),
             Request::People { node } => json(self.people_on(node)),
             Request::Explain { meeting } => json(
@@ -162,7 +173,7 @@ impl AdminServer {
             Request::MemberKeys => json(self.key_replacement.members().await?),
             Request::ReplaceKeys(order) => self.key_replacement.take_everywhere(*order).await.map(|()| Value::Null),
             Request::RecordKeyReplacement => {
-                let author = auth::operator(self.keyring.loaded()?).ok_or("the system provides no random numbers")?;
+                let author = self.operator()?;
                 let proposed = self.directory.propose_for(Some(Arc::new(author)), None, Command::RecordKeyReplacement);
                 proposed.await.map(|_| Value::Null).map_err(|error| error.to_string())
             }
@@ -171,6 +182,7 @@ impl AdminServer {
                 json(state.audit(from).take(usize::try_from(most).unwrap_or(usize::MAX)).collect::<Vec<&AuditEntry>>())
             }
             Request::Invite { tenant } => json(self.invite(tenant).await?),
+            Request::ResetLink { email, tenant } => json(self.reset_link(&email, tenant.as_ref()).await?),
         }
     }
 
@@ -184,11 +196,34 @@ impl AdminServer {
             .await
             .map_err(|error| format!("could not create the invitation: {error}"))?;
         let state = self.directory.read_local();
+        let administrators = state.accounts(&tenant).filter(|one| one.user_type.as_deref() == Some(auth::ADMIN));
+        Ok(Invited { link: self.link(&path)?, expires, administrators: administrators.count() })
+    }
+
+    /// The URL of a path in the web client.
+    pub(super) fn link(&self, path: &str) -> Result<String, String> {
+        let state = self.directory.read_local();
         let node = state.node(self.identity.node()).ok_or("this node is not a member of the cluster")?;
         let site = self.url.clone().unwrap_or_else(|| format!("http://{}", node.http_host()));
-        let administrators = state.accounts(&tenant).filter(|one| one.user_type.as_deref() == Some(auth::ADMIN));
-        let link = format!("{}{path}", site.trim_end_matches('/'));
-        Ok(Invited { link, expires, administrators: administrators.count() })
+        Ok(format!("{}{path}", site.trim_end_matches('/')))
+    }
+
+    /// The author of the operator's commands in the audit trail.
+    fn operator(&self) -> Result<Author, String> {
+        Ok(auth::operator(self.keyring.loaded()?).ok_or("the system provides no random numbers")?)
+    }
+
+    async fn confirm_time(&self) -> Result<Confirmed, String> {
+        let state = self.directory.read_linearizable().await.map_err(|error| error.to_string())?;
+        let time = self.directory.time();
+        if state.time_jump(time).is_none() {
+            return Ok(Confirmed { confirmed: None });
+        }
+        if !state.can_confirm_time(time) {
+            return Err(format!("this clock shows {time}, and the cluster {}: wait until it is set back", state.now()));
+        }
+        let proposed = self.directory.propose_for(Some(Arc::new(self.operator()?)), None, Command::ConfirmTime { time });
+        proposed.await.map(|_| Confirmed { confirmed: Some(time) }).map_err(|error| error.to_string())
     }
 
     async fn drain(&self, node: NodeId, command: Command) -> Result<Drained, String> {
@@ -271,7 +306,12 @@ impl AdminServer {
             let message = key_replacement::UNFINISHED.to_owned();
             warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::Keys, message });
         }
+        if let Some(message) = time_jump::warning(&state, self.directory.time()) {
+            warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::TimeJump, message });
+        }
+        let site = self.url.as_deref().filter(|_| self.certificates.is_some());
         Status {
+            https_port: site.and_then(|url| reqwest::Url::parse(url).ok()?.port_or_known_default()),
             node,
             epoch,
             warnings,

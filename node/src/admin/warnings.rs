@@ -27,6 +27,10 @@ pub enum WarningKind {
     Certificate,
     /// Only the node itself reports this.
     Keys,
+    /// Retention waits after a jump of the clock. This and the next kind concern the whole cluster.
+    TimeJump,
+    /// Files are lost or at risk. The command adds these from a survey, which takes longer than the status.
+    Files,
 }
 
 /// The warnings about all nodes, by node.

@@ -8,7 +8,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_api::ports::storage::Content;
 use plenary_directory::format::struct_layout;
 use plenary_directory::model::{FileId, MeetingId, ObjectId, StoredObject, Timestamp};
-use plenary_directory::state::ARCHIVE_FILE;
+use plenary_directory::state::is_archive_file;
 
 use crate::storage::Amount;
 
@@ -77,7 +77,7 @@ impl Entry {
 
 impl fmt::Display for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.file == ARCHIVE_FILE {
+        if is_archive_file(self.file) {
             write!(f, "the archive of {}", self.meeting)
         } else {
             write!(f, "{} of {}", self.file, self.meeting)

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::stream::BoxStream;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_api::auth::Keyring;
 use plenary_api::ports::storage::{Content, Storage};
@@ -21,8 +22,9 @@ use tokio::task::{JoinSet, spawn_blocking};
 use tokio_util::sync::CancellationToken;
 
 use super::manifest::{Entry, Manifest};
-use super::socket::{self, Request};
+use super::socket::{self, Frames, Request};
 use crate::link::Identity;
+use crate::storage::ObjectStorage;
 
 /// The delay after a failed `accept`.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
@@ -33,7 +35,7 @@ const QUEUED_PARTS: usize = 4;
 /// The parts of the node that a backup reads.
 pub(crate) struct BackupServer {
     pub(crate) directory: Arc<dyn Directory>,
-    pub(crate) storage: Arc<dyn Storage>,
+    pub(crate) storage: ObjectStorage,
     pub(crate) identity: Arc<Identity>,
     pub(crate) keyring: Arc<Keyring>,
     pub(crate) clock: Clock,
@@ -70,14 +72,19 @@ impl BackupServer {
     async fn serve(self: Arc<Self>, stream: UnixStream) -> io::Result<()> {
         let (mut frames, mut kept) = (socket::frames(stream), None);
         while let Some(frame) = frames.try_next().await? {
-            let content = self.answer(&frame, &mut kept).await;
+            let content = self.answer(&frame, &mut frames, &mut kept).await;
+            let has_failed = content.is_err();
             let content = content.unwrap_or_else(|error| stream::iter([Err(io::Error::other(error))]).boxed());
             socket::respond(&mut frames, content).await?;
+            // The rest of a refused upload must not be taken for requests.
+            if has_failed {
+                break;
+            }
         }
         Ok(())
     }
 
-    async fn answer(&self, request: &[u8], kept: &mut Option<Arc<State>>) -> anyhow::Result<Content> {
+    async fn answer(&self, request: &[u8], frames: &mut Frames, kept: &mut Option<Arc<State>>) -> anyhow::Result<Content> {
         match decode(request)? {
             Request::Manifest => {
                 let state = self.directory.read_linearizable().await?;
@@ -93,6 +100,17 @@ impl BackupServer {
                 drop(state);
                 let size = object.size;
                 Ok(self.storage.read(object, 0..size).await?)
+            }
+            Request::Unreadable(meeting) => {
+                let survey = self.storage.survey(meeting, Vec::new()).await;
+                let state = self.directory.read_local();
+                let entry = |meeting, file| Some(Entry { meeting, file, object: state.object(meeting, file)?.clone() });
+                let entries: Vec<Entry> = survey.unreadable().filter_map(|one| entry(one.meeting, one.file)).collect();
+                Ok(stream::iter([Ok(Bytes::from(encode(&entries)))]).boxed())
+            }
+            Request::PutBack(Entry { meeting, file, .. }) => {
+                self.storage.put_back(meeting, file, upload(frames)).await?;
+                Ok(stream::empty().boxed())
             }
         }
     }
@@ -115,6 +133,11 @@ impl BackupServer {
         });
         Ok(stream::iter([Ok(Bytes::from(record.await?))]).boxed())
     }
+}
+
+/// The content that follows a request.
+fn upload(frames: &mut Frames) -> BoxStream<'_, io::Result<Bytes>> {
+    stream::try_unfold(frames, |frames| async move { Ok(socket::next_part(frames).await?.map(|part| (part, frames))) }).boxed()
 }
 
 fn listen(path: &Path) -> io::Result<UnixListener> {

@@ -1,7 +1,8 @@
 //! The protocol of the backup socket, a Unix socket in the data folder, and its client.
 //!
 //! All messages are frames with a length prefix. A request is one frame with a record. A response is a series of frames
-//! with data, followed by an end marker or an error. The first byte of each frame says which of these it is.
+//! with data, followed by an end marker or an error. The first byte of each frame says which of these it is. The content
+//! of an upload follows its request in the same form.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,6 +13,7 @@ use bytes::{Buf, Bytes};
 use futures_util::{SinkExt, StreamExt, TryStreamExt, stream};
 use plenary_api::ports::storage::Content;
 use plenary_directory::format::enum_layout;
+use plenary_directory::model::MeetingId;
 use plenary_directory::record::{decode, encode};
 use tokio::net::UnixStream;
 use tokio::time::timeout;
@@ -25,6 +27,8 @@ const SILENCE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The maximum size of the data in a frame, in bytes.
 const MAX_PART: usize = 1 << 20;
+
+const UNREADABLE_RESPONSE: &str = "the node's response can't be read; run the same version of `plenary` as the node";
 
 const DATA: u8 = 0;
 const END: u8 = 1;
@@ -41,9 +45,13 @@ pub(super) enum Request {
     State,
     /// Returns the content of an object.
     Object(Entry),
+    /// Returns the entries of the objects that can't be read, in one meeting or in all.
+    Unreadable(Option<MeetingId>),
+    /// Uploads the content of such an object.
+    PutBack(Entry),
 }
 
-enum_layout!(Request { 0: Manifest, 1: State, 2: Object(entry) });
+enum_layout!(Request { 0: Manifest, 1: State, 2: Object(entry), 3: Unreadable(meeting), 4: PutBack(entry) });
 
 /// The path of the socket.
 pub(super) fn path(data_dir: &Path) -> PathBuf {
@@ -54,7 +62,7 @@ pub(super) fn frames(stream: UnixStream) -> Frames {
     LengthDelimitedCodec::builder().new_framed(stream)
 }
 
-/// Sends a response.
+/// Sends a response or an upload.
 pub(super) async fn respond(frames: &mut Frames, mut content: Content) -> io::Result<()> {
     let frame = |kind: u8, rest: &[u8]| Bytes::from([&[kind], rest].concat());
     loop {
@@ -93,19 +101,35 @@ impl Connection {
 
     /// The manifest of a state that contains every change that was acknowledged before this call.
     pub(super) async fn manifest(&mut self) -> anyhow::Result<Manifest> {
-        self.send(&Request::Manifest).await?;
+        let record = self.ask(&Request::Manifest).await.context("the node can't provide the cluster's state")?;
+        decode(&record).context(UNREADABLE_RESPONSE)
+    }
+
+    pub(super) async fn unreadable(&mut self, meeting: Option<MeetingId>) -> anyhow::Result<Vec<Entry>> {
+        decode(&self.ask(&Request::Unreadable(meeting)).await?).context(UNREADABLE_RESPONSE)
+    }
+
+    pub(super) async fn put_back(mut self, entry: Entry, content: Content) -> io::Result<()> {
+        self.send(&Request::PutBack(entry)).await?;
+        let sent = respond(&mut self.0, content).await;
+        // If the node has stopped reading, its response says why.
+        next_part(&mut self.0).await.and(sent)
+    }
+
+    async fn ask(&mut self, request: &Request) -> io::Result<Vec<u8>> {
+        self.send(request).await?;
         let mut record = Vec::new();
-        while let Some(part) = self.next_part().await.context("the node can't provide the cluster's state")? {
+        while let Some(part) = next_part(&mut self.0).await? {
             record.extend_from_slice(&part);
         }
-        decode(&record).context("the node's response can't be read; run the same version of `plenary` as the node")
+        Ok(record)
     }
 
     /// The response to a request, as a stream.
     pub(super) async fn into_content(mut self, request: &Request) -> io::Result<Content> {
         self.send(request).await?;
         let parts = stream::try_unfold(self, |mut connection| async move {
-            Ok(connection.next_part().await?.map(|part| (part, connection)))
+            Ok(next_part(&mut connection.0).await?.map(|part| (part, connection)))
         });
         Ok(parts.boxed())
     }
@@ -113,16 +137,16 @@ impl Connection {
     async fn send(&mut self, request: &Request) -> io::Result<()> {
         self.0.send(Bytes::from(encode(request))).await
     }
+}
 
-    /// The next data of a response; `None` at its end.
-    async fn next_part(&mut self) -> io::Result<Option<Bytes>> {
-        let frame = timeout(SILENCE_TIMEOUT, self.0.try_next()).await;
-        let frame = frame.map_err(|_| io::Error::other("the node does not respond"))??;
-        let mut frame = frame.ok_or_else(|| io::Error::other("the node has stopped"))?.freeze();
-        match frame.try_get_u8() {
-            Ok(DATA) => Ok(Some(frame)),
-            Ok(END) => Ok(None),
-            Ok(_) | Err(_) => Err(io::Error::other(String::from_utf8_lossy(&frame).into_owned())),
-        }
+/// The next data of a response or an upload; `None` at its end.
+pub(super) async fn next_part(frames: &mut Frames) -> io::Result<Option<Bytes>> {
+    let frame = timeout(SILENCE_TIMEOUT, frames.try_next()).await;
+    let frame = frame.map_err(|_| io::Error::other("the node does not respond"))??;
+    let mut frame = frame.ok_or_else(|| io::Error::other("the node has stopped"))?.freeze();
+    match frame.try_get_u8() {
+        Ok(DATA) => Ok(Some(frame)),
+        Ok(END) => Ok(None),
+        Ok(_) | Err(_) => Err(io::Error::other(String::from_utf8_lossy(&frame).into_owned())),
     }
 }

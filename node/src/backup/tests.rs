@@ -75,6 +75,7 @@ impl Script {
                 write_state(&State::default(), &mut bytes).unwrap();
                 content_of(bytes)
             }
+            Request::Unreadable(_) | Request::PutBack(_) => error(),
             Request::Object(entry) => match entry.file.uuid().as_bytes()[15] {
                 n if self.gone.contains(&n) => error(),
                 n if self.damaged.contains(&n) => content_of(vec![0; 100]),

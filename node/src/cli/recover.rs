@@ -2,7 +2,7 @@
 //! machine.
 
 use std::fmt::Write as _;
-use std::io::{IsTerminal, Write as _};
+use std::io::IsTerminal;
 use std::path::Path;
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use clap::Args;
 use plenary_directory::model::Timestamp;
 use serde_json::json;
 
-use super::{runtime, say, span};
+use super::{is_confirmed, runtime, say, span};
 use crate::clock::now;
 use crate::membership::recovery::{Findings, Recovery, listed};
 
@@ -44,7 +44,7 @@ impl Recover {
             if self.dry_run {
                 return if as_json { print_json(&findings, None) } else { Ok(()) };
             }
-            if !self.yes && !is_confirmed()? {
+            if !self.yes && !is_confirmed("Continue with this node alone?")? {
                 return say("nothing was changed");
             }
             let copy = recovery.continue_alone().await?;
@@ -55,15 +55,6 @@ impl Recover {
             }
         })
     }
-}
-
-fn is_confirmed() -> anyhow::Result<bool> {
-    let mut out = std::io::stdout().lock();
-    write!(out, "\nContinue with this node alone? Type yes: ")?;
-    out.flush()?;
-    let mut answer = String::new();
-    std::io::stdin().read_line(&mut answer)?;
-    Ok(answer.trim().eq_ignore_ascii_case("yes"))
 }
 
 fn print_json(findings: &Findings, copy: Option<&Path>) -> anyhow::Result<()> {
@@ -99,6 +90,9 @@ fn plan(findings: &Findings, now: Timestamp) -> Result<String, std::fmt::Error> 
          command with --dry-run on every survivor, and recover the one whose last entry has the highest term, and among\n\
          those the highest index. Continue only if the other nodes will not come back as a cluster of their own."
     )?;
+    for warning in findings.files.warnings() {
+        writeln!(text, "\nWithout the other nodes, {warning}.")?;
+    }
     Ok(text)
 }
 
@@ -145,6 +139,7 @@ mod tests {
             quorum_at: None,
             without: vec![other(3, true, "elm"), other(7, false, "")],
             running: vec![NodeId::new(7)],
+            files: crate::storage::Survey::default(),
         }
     }
 

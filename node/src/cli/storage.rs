@@ -1,14 +1,17 @@
-//! `plenary storage`: moves files to a bucket, and deletes the files that a restore has left in it.
+//! `plenary storage`: deals with lost files, moves files to a bucket, and deletes those that a restore has left in it.
 
 use std::path::Path;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use plenary_directory::model::MeetingId;
 
 use super::folder::Folder;
+use super::repository::{self, RepositoryOptions, with_faults};
 use super::say;
 use crate::admin::{self, Request};
-use crate::storage::{Amount, Job, JobRequest, JobStatus};
+use crate::backup::fetch::fetch;
+use crate::storage::{Amount, Job, JobRequest, JobStatus, Survey};
 
 /// How often the node is asked for the status of the job.
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -26,6 +29,25 @@ pub(super) struct Storage {
 
 #[derive(Debug, Subcommand)]
 enum StorageCommand {
+    /// List the files and archives that are lost or have too few copies. Fails if any can't be read.
+    Check {
+        /// Print the result as JSON.
+        #[arg(long)]
+        json: bool,
+    },
+    /// Copy the files and archives that can't be read from a backup, while meetings continue.
+    Fetch {
+        #[command(flatten)]
+        repository: RepositoryOptions,
+        /// Only those of this meeting.
+        #[arg(long)]
+        meeting: Option<MeetingId>,
+    },
+    /// Drop the lost archives of a meeting permanently. The meeting and its other archives stay.
+    GiveUp {
+        /// Id of the meeting.
+        meeting: MeetingId,
+    },
     /// Move the files of all nodes from their disks to `storage.bucket`, while meetings continue. The move runs in the
     /// node, and goes on if this command is interrupted.
     Move {
@@ -45,6 +67,17 @@ impl Storage {
     pub(super) fn run(self) -> anyhow::Result<()> {
         let folder = self.folder.path()?;
         match self.command {
+            StorageCommand::Check { json } => {
+                let survey: Survey = admin::ask(&folder, &Request::Survey { without: Vec::new() })?;
+                say(&if json { serde_json::to_string_pretty(&survey)? } else { listing(&survey) })?;
+                anyhow::ensure!(survey.unreadable().next().is_none(), "some files can't be read");
+                Ok(())
+            }
+            StorageCommand::Fetch { repository, meeting } => repository::run(fetch_lost(&folder, &repository, meeting)),
+            StorageCommand::GiveUp { meeting } => {
+                let count: usize = admin::ask(&folder, &Request::GiveUp { meeting })?;
+                say(&format!("gave up {count} archive{} of {meeting}", if count == 1 { "" } else { "s" }))
+            }
             StorageCommand::Move { cancel: true } => {
                 ask(&folder, JobRequest::Cancel)?;
                 say("cancelled; `plenary storage move` continues with the remaining files")
@@ -65,6 +98,30 @@ impl Storage {
             },
         }
     }
+}
+
+fn listing(survey: &Survey) -> String {
+    let mut lines = Vec::new();
+    for (condition, group) in &survey.0 {
+        lines.push(format!("{} {condition}: {}", group.count, condition.fix()));
+        for one in &group.files {
+            let what = if one.is_archive { "archive".to_owned() } else { one.file.to_string() };
+            lines.push(format!("  {}  {what}  {:?}", one.meeting, one.meeting_name));
+        }
+    }
+    if lines.is_empty() { "no file or archive is known to lack a copy".to_owned() } else { lines.join("\n") }
+}
+
+async fn fetch_lost(folder: &Path, options: &RepositoryOptions, meeting: Option<MeetingId>) -> anyhow::Result<()> {
+    let repository = options.open().await?;
+    let result = options.with_progress(async |progress| fetch(folder, &repository, meeting, progress).await).await?;
+    let mut lines: Vec<String> = result.fetched.iter().map(|entry| format!("fetched {entry}")).collect();
+    if lines.is_empty() && result.faults.is_empty() {
+        lines.push("nothing is known to be lost, so nothing was fetched".to_owned());
+    }
+    options.report(&result, &lines)?;
+    anyhow::ensure!(result.faults.is_empty(), with_faults("these could not be fetched", &result.faults));
+    Ok(())
 }
 
 fn ask(folder: &Path, request: JobRequest) -> anyhow::Result<JobStatus> {

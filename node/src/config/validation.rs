@@ -102,6 +102,9 @@ impl Config {
 
     fn check_storage(&self) -> Result<(), ConfigError> {
         self.storage.bucket.check()?;
+        if !(2..=3).contains(&self.storage.max_copies) {
+            return Err(invalid("storage.max_copies", "must be 2 or 3"));
+        }
         if !self.storage.bucket.name.is_empty() && self.storage.file_mb > MAX_BUCKET_FILE_MB {
             return Err(invalid("storage.file_mb", "must be at most 50000 with a bucket"));
         }

@@ -75,8 +75,9 @@ fn warnings(warnings: &[NodeWarning]) -> Vec<Finding> {
             WarningKind::Memory => (MEMORY, Level::Problem, "people who write chat, captions or whiteboards"),
             WarningKind::Settings => (SETTINGS, Level::Problem, "requests succeed on some nodes and fail on others"),
             WarningKind::Keys => ("keys", Level::Warning, "the old keys of the cluster may still be valid"),
-            // Each node's own examination says more.
-            WarningKind::Certificate => return None,
+            WarningKind::TimeJump => ("retention", Level::Problem, "old data is kept for now; a wrong clock would delete new data too"),
+            // These have checks of their own, which say more.
+            WarningKind::Certificate | WarningKind::Files => return None,
         };
         Some(Finding::from_message(check, message, affected).at(level).on([*node]))
     };
@@ -86,6 +87,11 @@ fn warnings(warnings: &[NodeWarning]) -> Vec<Finding> {
     ];
     let passed = passed.into_iter().filter(|(kind, ..)| warnings.iter().all(|warning| warning.kind != *kind));
     warnings.iter().filter_map(finding).chain(passed.map(|(_, check, summary)| Finding::ok(check, summary))).collect()
+}
+
+/// Whether a finding warns of a disk that the status already reports as a problem.
+pub(super) fn is_superseded(finding: &Finding, warnings: &[NodeWarning]) -> bool {
+    finding.check == DISK && warnings.iter().any(|one| one.kind == WarningKind::Disk && finding.nodes == [one.node])
 }
 
 /// Says why the report lacks the findings of a node. Without an `error`, this node does not reach it at all.
@@ -118,6 +124,13 @@ mod tests {
             &["[2] the clock is 60 minutes ahead…NTP", "[3] the clock is 45 seconds behind"],
         );
         assert_eq!((clocks(&[], 1)[0].level, clocks(&[], 2)[0].level), (Level::Skipped, Level::Ok));
+    }
+
+    #[test]
+    fn a_full_disk_is_reported_once() {
+        let full = [NodeWarning { node: NodeId::new(1), kind: WarningKind::Disk, message: String::new() }];
+        let low = |node| Finding::warning(DISK, "nearly full", "", "").on([NodeId::new(node)]);
+        assert_eq!([1, 2].map(|node| is_superseded(&low(node), &full)), [true, false]);
     }
 
     #[test]

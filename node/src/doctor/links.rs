@@ -80,7 +80,7 @@ fn silent(link: &Link, unreachable: &[Unreachable]) -> Finding {
         "its participants move to other nodes while there is a quorum, and the cluster survives fewer failures",
         format!(
             "start the node; if it runs, allow UDP to these addresses from the other nodes; if it is gone for good, \
-             run `plenary cluster remove {node}`"
+             run `plenary cluster remove {node}`, whose --dry-run says which files that would lose"
         ),
     );
     finding.on([node])

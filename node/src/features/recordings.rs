@@ -12,7 +12,7 @@
 //! compose   later, on a lightly loaded node: creates the composite video
 //! ```
 //!
-//! A part that is listed in the directory is on the disks of two nodes, or in the bucket. So losing a node costs only
+//! A part that is listed in the directory is on the disks of several nodes, or in the bucket. Losing a node costs only
 //! the part that it was writing, plus the time until another node takes over. Each assignment has an epoch, which stops
 //! a node that was suspended from adding to a recording that has been reassigned.
 

@@ -19,6 +19,7 @@ use super::{identity, last_quorum};
 use crate::data_folder;
 use crate::link::address_book::AddressBook;
 use crate::link::{ControlLink, Identity, Roster};
+use crate::storage::{Condition, Survey};
 
 /// How long the other nodes have to respond. A response takes milliseconds unless packets are lost.
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
@@ -48,6 +49,8 @@ pub(crate) struct Findings {
     pub(crate) without: Vec<OtherNode>,
     /// The nodes in `without` that are still running.
     pub(crate) running: Vec<NodeId>,
+    /// The files of which the survivor has no copy.
+    pub(crate) files: Survey,
 }
 
 /// A survivor from which the cluster can be restored. Its data folder is locked.
@@ -72,7 +75,12 @@ impl Recovery {
         ensure!(identity::had_store(data_dir, &store)?, "node {id} has never started: use another survivor");
         let survivor = Survivor::open(&store, id).await?;
         let node = survivor.node().context("this node is not a member of the cluster")?;
+        let others = survivor.state().nodes().map(|node| node.id).filter(|node| *node != id).collect();
+        let mut files = Survey::of_records(survivor.state(), others, 1);
+        // The survivor's own copies are available, even if the cluster had declared it down.
+        files.0.remove(&Condition::Unavailable);
         let mut findings = Findings {
+            files,
             node: id,
             control: node.addresses.control,
             last_entry: survivor.last(),

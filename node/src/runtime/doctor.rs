@@ -21,6 +21,7 @@ impl Parts {
             udp_addresses: self.workers.addresses().concat(),
             tcp_addresses: self.workers.tcp_addresses.clone(),
             certificates: self.certificates.clone(),
+            storage: Arc::clone(&self.peer_requests.storage),
             speech_model: self.peer_requests.speech_model.clone(),
             has_services: AtomicBool::new(false),
         });

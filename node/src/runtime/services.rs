@@ -25,7 +25,7 @@ use crate::certificates::upkeep::Upkeep;
 use crate::features::captions::{Captioner, Model};
 use crate::features::history::Archiver;
 use crate::features::mail::Mailer;
-use crate::features::privacy::{occurrences, retention};
+use crate::features::privacy::{occurrences, retention, time_jump};
 use crate::features::quality::live::LiveQuality;
 use crate::features::quality::monitor::QualityMonitor;
 use crate::features::quotas;
@@ -108,6 +108,7 @@ impl Parts {
             addresses: self.workers.addresses().to_vec(),
             url: self.config.http.address(),
             storage: Arc::clone(&self.peer_requests.storage),
+            max_copies: self.config.storage.copies(),
             connectivity: Arc::clone(&self.connectivity),
             loads: self.peer_requests.loads.clone(),
             memory: self.memory.clone(),
@@ -226,7 +227,7 @@ impl Parts {
             (!config.bucket.name.is_empty()).then(|| Backend::in_bucket(&config.bucket, self.identity.cluster()));
         let bucket = bucket.transpose().context("`storage.bucket`")?;
         let peers = self.peer_streams(StreamKind::Object);
-        let storage = ObjectStorage::new(self.id(), self.directory(), peers, disk, bucket);
+        let storage = ObjectStorage::new(self.id(), self.directory(), peers, disk, bucket, config.copies());
         self.peer_requests.storage.get_or_init(|| storage.clone());
         let rates = storage::Rates { copy: config.copy_bytes_per_second(), scrub: config.scrub_bytes_per_second() };
         let replicator = Replicator::new(storage.clone(), rates, storage::Timing::default());
@@ -270,7 +271,7 @@ impl Parts {
     pub(super) fn start_backups(&self, tasks: &mut Tasks, storage: &ObjectStorage, keyring: &Arc<Keyring>) {
         let server = BackupServer {
             directory: self.directory(),
-            storage: Arc::new(storage.clone()),
+            storage: storage.clone(),
             identity: Arc::clone(&self.identity),
             keyring: Arc::clone(keyring),
             clock: self.raft.agreed_clock(),
@@ -283,6 +284,7 @@ impl Parts {
         let (metrics, data_dir) = (self.metrics.clone(), self.config.data_dir.clone());
         tasks.spawn("metrics", |cancelled| telemetry::maintain_metrics(metrics, data_dir, cancelled));
         tasks.spawn("quotas", |cancelled| quotas::run(self.directory(), self.config.quotas.clone(), cancelled));
+        tasks.spawn("time jumps", |cancelled| time_jump::log(self.directory(), self.raft.agreed_clock(), cancelled));
         if let Some(period) = self.config.retention.meeting_period() {
             let clock = self.raft.agreed_clock();
             tasks.spawn("retention", |cancelled| retention::run(self.directory(), clock, period, cancelled));

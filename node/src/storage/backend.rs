@@ -81,6 +81,10 @@ impl Fault {
         Self::Failed(error.to_string())
     }
 
+    pub(super) fn silent() -> Self {
+        Self::failed("it did not respond in time")
+    }
+
     /// Like `failed`, but includes the error's causes.
     pub(super) fn caused_by(error: &dyn std::error::Error) -> Self {
         Self::Failed(describe(error))
@@ -186,6 +190,14 @@ impl Backend {
         self.folder.as_deref().map(PathBuf::as_path)
     }
 
+    /// Whether an object is absent from this disk, or has another size. This blocks.
+    pub(super) fn lacks(&self, id: ObjectId, size: u64) -> bool {
+        self.folder().is_some_and(|folder| match fs::metadata(folder.join(self.key(id).as_ref())) {
+            Ok(file) => file.len() != size,
+            Err(error) => error.kind() == io::ErrorKind::NotFound,
+        })
+    }
+
     /// Deletes the unfinished objects of earlier processes. This visits every file, and blocks meanwhile.
     pub(super) fn remove_parts(&self) -> io::Result<()> {
         self.folder().zip(self.lock.as_ref()).map_or(Ok(()), |(folder, lock)| remove_parts(folder, lock.since))
@@ -201,7 +213,7 @@ impl Backend {
         Fault::caused_by(error)
     }
 
-    fn count_error(&self) {
+    pub(super) fn count_error(&self) {
         if self.folder.is_none() {
             metrics::counter!(BUCKET_ERRORS_METRIC).increment(1);
         }

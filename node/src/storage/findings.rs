@@ -1,4 +1,4 @@
-//! The copies on this node's disk that reads or the scrub have found to be missing or damaged. Reporting is cheap, so a
+//! The copies on this node's disk or in the bucket that were found to be missing or damaged. Reporting is cheap, so a
 //! reader can continue immediately. The replicator handles the findings in batches.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +12,9 @@ use super::backend::Fault;
 
 /// Counts damaged copies on this disk, and reads of damaged objects in the bucket.
 pub(super) const DAMAGED_METRIC: &str = "plenary_storage_damaged_total";
+
+/// The maximum number of findings that are added or sent together. Their ids fit into one frame.
+pub(super) const BATCH_MAX: usize = 20_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Findings {
@@ -43,6 +46,18 @@ impl Findings {
             }
             Fault::Full { .. } | Fault::Failed(_) => {}
         }
+    }
+
+    /// Treats objects as damaged until they are repaired or found intact, without logging or counting them.
+    pub(super) fn add_unreadable(&self, objects: impl IntoIterator<Item = ObjectId>) {
+        let (mut damaged, retry) = (self.damaged.lock(), Retry { at: Instant::now(), pause: Duration::ZERO });
+        for object in objects.into_iter().take(BATCH_MAX) {
+            damaged.entry(object).or_insert(retry);
+        }
+    }
+
+    pub(super) fn unreadable(&self) -> BTreeSet<ObjectId> {
+        self.damaged.lock().keys().copied().collect()
     }
 
     pub(super) fn take_missing(&self) -> BTreeSet<ObjectId> {

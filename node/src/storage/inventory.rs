@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use plenary_directory::model::{NodeId, NodeStatus, ObjectPlace, StoredObject};
-use plenary_directory::state::{OBJECT_COPIES, State};
+use plenary_directory::state::State;
+
+use super::copies;
 
 /// The metrics of the objects on the nodes' disks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -14,12 +16,15 @@ pub(super) struct Counts {
     pub(super) held_bytes: u64,
     /// The number of objects in the cluster with too few copies on nodes that are up.
     pub(super) lacking: usize,
+    /// How many of those have no such copy at all.
+    pub(super) unavailable: usize,
 }
 
 /// Counts objects incrementally. All objects are visited only on the first update and after a node has changed.
 #[derive(Debug)]
 pub(super) struct Inventory {
     node: NodeId,
+    max_copies: usize,
     /// The state that was counted.
     counted: Option<Arc<State>>,
     counts: Counts,
@@ -27,8 +32,8 @@ pub(super) struct Inventory {
 
 impl Inventory {
     /// Creates an inventory for the objects of `node`.
-    pub(super) fn new(node: NodeId) -> Self {
-        Self { node, counted: None, counts: Counts::default() }
+    pub(super) fn new(node: NodeId, max_copies: usize) -> Self {
+        Self { node, max_copies, counted: None, counts: Counts::default() }
     }
 
     /// Whether the last update was for this very state.
@@ -37,7 +42,8 @@ impl Inventory {
     }
 
     pub(super) fn update(&mut self, state: Arc<State>) -> Counts {
-        match self.counted.take().filter(|counted| statuses(counted) == statuses(&state)) {
+        let rules = |state: &State| (statuses(state), state.cluster_version());
+        match self.counted.take().filter(|counted| rules(counted) == rules(&state)) {
             Some(counted) => {
                 state.objects_changed_since(&counted).for_each(|(.., before)| self.count(&state, before, false));
                 counted.objects_changed_since(&state).for_each(|(.., now)| self.count(&state, now, true));
@@ -56,16 +62,19 @@ impl Inventory {
         let ObjectPlace::Nodes(nodes) = &object.place else { return };
         let is_up = |id: &&NodeId| state.node(**id).is_some_and(|node| node.status == NodeStatus::Up);
         let is_held = nodes.contains(&self.node);
-        let is_lacking = nodes.iter().filter(is_up).count() < OBJECT_COPIES.min(state.nodes().count());
-        let Counts { held, held_bytes, lacking } = &mut self.counts;
+        let available = nodes.iter().filter(is_up).count();
+        let is_lacking = available < copies::wanted(state, self.max_copies);
+        let Counts { held, held_bytes, lacking, unavailable } = &mut self.counts;
         if is_there {
             *held += usize::from(is_held);
             *held_bytes += if is_held { object.size } else { 0 };
             *lacking += usize::from(is_lacking);
+            *unavailable += usize::from(available == 0);
         } else {
             *held -= usize::from(is_held);
             *held_bytes -= if is_held { object.size } else { 0 };
             *lacking -= usize::from(is_lacking);
+            *unavailable -= usize::from(available == 0);
         }
     }
 }

@@ -10,6 +10,7 @@ use plenary_directory::model::{ObjectId, Timestamp};
 use plenary_directory::state::ObjectCommand;
 
 use super::backend::{Backend, Listed};
+use super::inspection::in_bucket;
 use super::jobs::Amount;
 use super::records;
 use super::replicator::{MAX_CONCURRENT_COPIES, Replicator, delete};
@@ -35,6 +36,7 @@ fn predates(object: &Listed, restore: Timestamp) -> bool {
 impl Replicator {
     async fn find_orphans(&self, bucket: &Backend) -> Result<Orphans, SweepError> {
         let state = self.current_state().await?;
+        let mut absent = in_bucket(Arc::clone(&state)).await;
         let known = records::compute(move || {
             let mut known: Vec<ObjectId> = state.objects().map(|(.., object)| object.id).collect();
             known.sort_unstable();
@@ -44,8 +46,11 @@ impl Replicator {
         while let Some(found) = all.try_next().await? {
             if known.binary_search(&found.id).is_err() {
                 unknown.add(found);
+            } else if !found.is_checksums {
+                absent.remove(&found.id);
             }
         }
+        self.storage.findings.add_unreadable(absent);
         // Objects can have got a record while the bucket was being listed.
         let state = self.current_state().await?;
         for task in records::find(Arc::clone(&state), unknown.ids().collect()).await {

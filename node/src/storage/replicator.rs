@@ -184,7 +184,8 @@ impl Replicator {
 
     /// Deletes the copy on this node if the directory does not list it and enough other copies exist.
     pub(super) async fn delete_unneeded(&self, task: &Task) {
-        self.delete_copy(task.meeting, task.file, task.object.id, lacks_copies).await;
+        let max_copies = self.storage.max_copies;
+        self.delete_copy(task.meeting, task.file, task.object.id, |state, now| lacks_copies(state, now, max_copies)).await;
     }
 
     async fn delete_copy(
@@ -211,7 +212,7 @@ impl Replicator {
 
     /// Keeps the metrics up to date, even during heavy copying.
     async fn count(&self) {
-        let (mut inventory, mut counts) = (Inventory::new(self.storage.node), Counts::default());
+        let (mut inventory, mut counts) = (Inventory::new(self.storage.node, self.storage.max_copies), Counts::default());
         let mut ticks = ticks::interval(self.timing.tick);
         loop {
             ticks.tick().await;
@@ -219,11 +220,12 @@ impl Replicator {
             if !inventory.has_counted(&state) {
                 (counts, inventory) = compute(move || (inventory.update(state), inventory)).await;
             }
-            let Counts { held, held_bytes, lacking } = counts;
+            let Counts { held, held_bytes, lacking, unavailable } = counts;
             for (name, value) in [
                 ("plenary_storage_objects", held as f64),
                 ("plenary_storage_bytes", held_bytes as f64),
                 ("plenary_storage_lacking_copies", lacking as f64),
+                ("plenary_storage_unavailable_files", unavailable as f64),
                 ("plenary_storage_damaged_copies", self.storage.findings.damaged() as f64),
             ] {
                 metrics::gauge!(name).set(value);
@@ -240,15 +242,12 @@ impl Replicator {
             let now = ticks.tick().await;
             let state = self.storage.directory.read_local();
             let is_changed = absences.update(&state, now, self.timing.absence);
+            let mut has_news = false;
             if is_changed || !backlog.is_for(&state) {
-                let gone = absences.gone.clone();
-                backlog = compute(move || {
-                    backlog.update(&state, &gone);
-                    backlog
-                })
-                .await;
+                let (gone, max_copies) = (absences.gone.clone(), self.storage.max_copies);
+                (has_news, backlog) = compute(move || (backlog.update(&state, &gone, max_copies), backlog)).await;
             }
-            if !is_changed && now < next {
+            if !is_changed && !has_news && now < next {
                 continue;
             }
             if lacking == 0 {
@@ -271,7 +270,10 @@ impl Replicator {
     }
 
     /// Carries out one round of the plan.
-    async fn work(&self, Duties { fetch, release, lacking }: Duties) -> Progress {
+    async fn work(&self, Duties { mut fetch, take_over, release, lacking }: Duties) -> Progress {
+        // Missing copies come first. A node without room leaves the others where they are, which needs no warning.
+        let has_room = |task: &Task| self.storage.disk.backend.check_room(task.object.size).is_ok();
+        fetch.extend(take_over.into_iter().filter(has_room));
         let is_full = AtomicBool::new(false);
         // Stop copying after a while, so that the next plan uses the current state.
         let fetched = stream::iter(fetch).take_until(sleep(self.timing.check)).map(|task| self.fetch(task, &is_full));
@@ -343,6 +345,10 @@ impl Replicator {
 
     /// Records that this node no longer has a copy. [`Self::delete_removed`] then deletes it.
     async fn release(&self, Task { meeting, file, object }: Task) -> bool {
+        // Another copy may have been lost since the plan was made.
+        if self.storage.directory.read_local().object(meeting, file) != Some(&object) {
+            return true;
+        }
         let (object, node) = (object.id, self.storage.node);
         self.propose(ObjectCommand::RemoveCopy { meeting, file, object, node, is_lost: false }).await == Ok(true)
     }

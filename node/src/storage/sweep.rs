@@ -70,7 +70,7 @@ impl Replicator {
             let swept = async {
                 self.sweep_disk().await?;
                 match self.storage.bucket.as_ref().filter(|_| self.is_leader()) {
-                    Some(bucket) => self.sweep_bucket(&bucket.backend, time_before(BUCKET_ORPHAN_AGE_MS)).await,
+                    Some(bucket) => self.sweep_bucket(&bucket.backend, self.time_before(BUCKET_ORPHAN_AGE_MS)).await,
                     None => Ok(Amount::default()),
                 }
             };
@@ -108,7 +108,7 @@ impl Replicator {
             match unknown.remove(task.object.id) {
                 None if is_held => lost.push(task),
                 Some(found) if !is_held => {
-                    elsewhere.push((!found.is_checksums && lacks_copies(&state, &task.object), task))
+                    elsewhere.push((!found.is_checksums && lacks_copies(&state, &task.object, self.storage.max_copies), task))
                 }
                 None | Some(_) => {}
             }
@@ -118,7 +118,7 @@ impl Replicator {
         for (is_useful, task) in elsewhere {
             if is_useful { self.readopt(&task).await } else { self.delete_unneeded(&task).await }
         }
-        let oldest = time_before(ORPHAN_AGE_MS);
+        let oldest = self.time_before(ORPHAN_AGE_MS);
         for orphan in unknown.into_listed().filter(|found| found.written_at < oldest) {
             delete(&self.storage.disk.backend, orphan.id).await;
         }
@@ -157,6 +157,14 @@ impl Replicator {
         }
     }
 
+    /// The time `age` milliseconds ago, by the system clock, which also sets file modification times. Nothing is that
+    /// old while the clock may be wrong.
+    fn time_before(&self, age: i64) -> Timestamp {
+        let now = Clock::system().now();
+        let is_trusted = self.storage.directory.read_local().trusts_time(now);
+        Timestamp::from_millis(if is_trusted { now.millis().saturating_sub(age) } else { i64::MIN })
+    }
+
     /// Reads the latest state. With a stale state, the sweep could delete objects that do have a record.
     pub(super) async fn current_state(&self) -> Result<Arc<State>, ReadError> {
         self.storage.directory.read_linearizable().await
@@ -169,9 +177,4 @@ fn sizes_on(state: &State, node: NodeId) -> Vec<(ObjectId, u64)> {
     let mut sizes: Vec<(ObjectId, u64)> = held.map(|(.., object)| (object.id, object.size)).collect();
     sizes.sort_unstable();
     sizes
-}
-
-/// The time `age` milliseconds ago, by the system clock, which also sets file modification times.
-fn time_before(age: i64) -> Timestamp {
-    Timestamp::from_millis(Clock::system().now().millis().saturating_sub(age))
 }

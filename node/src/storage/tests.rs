@@ -1,11 +1,16 @@
-//! Three nodes in one process, which share a directory.
+//! Several nodes in one process, which share a directory.
 
 mod damage;
 mod jobs;
+mod losses;
+mod silence;
+mod spread;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::future::poll_fn;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -39,6 +44,8 @@ const TICK: Duration = Duration::from_millis(20);
 struct Network {
     nodes: Mutex<BTreeMap<NodeId, ObjectStorage>>,
     streams: Mutex<BTreeMap<NodeId, JoinSet<()>>>,
+    /// The nodes whose streams stay open, but on which nothing arrives.
+    silent: Arc<Mutex<BTreeSet<NodeId>>>,
 }
 
 impl Peers for Network {
@@ -46,7 +53,8 @@ impl Peers for Network {
         let storage = self.nodes.lock().get(&node).cloned();
         let opened = storage.ok_or_else(|| io::ErrorKind::HostUnreachable.into()).map(|storage| {
             let (near, far) = duplex(64 << 10);
-            let serve = async move { storage.serve(Box::new(far)).await };
+            let (mut serve, silent) = (async move { storage.serve(Box::new(far)).await }.boxed(), Arc::clone(&self.silent));
+            let serve = poll_fn(move |context| if silent.lock().contains(&node) { Poll::Pending } else { serve.poll_unpin(context) });
             self.streams.lock().entry(node).or_default().spawn(serve);
             Box::new(near) as PeerStream
         });
@@ -109,10 +117,14 @@ impl Cluster {
     }
 
     async fn with_bucket(bucket: Option<Backend>) -> Self {
+        Self::new(3, bucket).await
+    }
+
+    async fn new(size: u128, bucket: Option<Backend>) -> Self {
         let directory = Arc::new(Local::single(Clock::system(), 1));
         let at = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let mut nodes = vec![NodeId::new(1)];
-        for token in [2, 3] {
+        for token in 2..=size {
             let expires = Timestamp::from_millis(i64::MAX);
             let admission = Command::AdmitNode { token, expires, control: at(4600) };
             let admitted = directory.propose(None, admission).await.expect("admitted").applied;
@@ -144,7 +156,9 @@ impl Cluster {
             let folder = tempfile::tempdir().expect("a folder");
             let disk = Backend::on_disk(folder.path()).expect("a backend");
             let (directory, peers) = (Arc::clone(&directory) as _, Arc::clone(&network) as _);
-            let storage = ObjectStorage::new(node, directory, peers, disk, bucket.clone());
+            let mut storage = ObjectStorage::new(node, directory, peers, disk, bucket.clone(), 3);
+            // A busy machine must not change which copy is read.
+            storage.read_timeout = Duration::from_hours(1);
             network.nodes.lock().insert(node, storage.clone());
             folders.insert(node, folder);
             storages.push(storage);
@@ -176,7 +190,7 @@ impl Cluster {
         looks
     }
 
-    /// Stores an object through the first node, in parts. `between` is called in the middle.
+    /// Stores an object that belongs on the first node, in parts. `between` is called in the middle.
     async fn store(&self, content: &[u8], between: impl Fn() + Send + 'static) -> Result<StoredObject, StorageError> {
         let parts: Vec<Bytes> = content.chunks(50_000).map(Bytes::copy_from_slice).collect();
         let middle = parts.len() / 2;
@@ -186,7 +200,13 @@ impl Cluster {
             }
             Ok(part)
         });
-        let object = self.storages[0].write(parts.boxed(), Some(content.len() as u64)).await?;
+        let (state, first) = (self.directory.read_local(), &self.storages[0]);
+        let mut ids = std::iter::repeat_with(|| ObjectId::from_uuid(Uuid::now_v7()));
+        let id = ids.find(|id| copies::places(&state, *id).next() == Some(first.node)).expect("there are enough ids");
+        Ok(self.record(first.write_object(id, parts.boxed(), Some(content.len() as u64)).await?).await)
+    }
+
+    async fn record(&self, object: StoredObject) -> StoredObject {
         let (name, media_type) = ("plan.pdf".to_owned(), "application/pdf".to_owned());
         let info = FileInfo { id: file_of(&object), name, media_type, size: object.size };
         let add = FileCommand::Add {
@@ -198,7 +218,7 @@ impl Cluster {
             whiteboard: None,
         };
         self.directory.propose(None, Command::File(add)).await.expect("recorded");
-        Ok(object)
+        object
     }
 
     async fn read(&self, from: usize, object: &StoredObject) -> Result<Vec<u8>, String> {
@@ -387,9 +407,9 @@ async fn a_node_deletes_an_object_whose_record_it_never_saw() {
 #[tokio::test]
 async fn copies_on_a_lost_node_are_missing_at_once() {
     let cluster = Cluster::of_three().await;
-    let mut inventory = Inventory::new(NodeId::new(1));
+    let mut inventory = Inventory::new(NodeId::new(1), 3);
     let mut count = || {
-        let Counts { held, held_bytes, lacking } = inventory.update(cluster.directory.read_local());
+        let Counts { held, held_bytes, lacking, .. } = inventory.update(cluster.directory.read_local());
         (held, held_bytes, lacking)
     };
     assert_eq!(count(), (0, 0, 0));
@@ -411,7 +431,7 @@ async fn the_backlog_follows_the_changes_of_objects_and_nodes() {
     let cluster = Cluster::of_three().await;
     let mut backlog = Backlog::default();
     let mut lacking = |gone: &[NodeId]| {
-        backlog.update(&cluster.directory.read_local(), &gone.iter().copied().collect::<BTreeSet<_>>());
+        backlog.update(&cluster.directory.read_local(), &gone.iter().copied().collect::<BTreeSet<_>>(), 3);
         backlog.duties(NodeId::new(1), &Situation::default()).lacking
     };
     assert_eq!(lacking(&[]), 0);

@@ -1,6 +1,7 @@
 //! Copies objects between nodes, over one stream per object. A stream begins with a request and its response. The
 //! content follows in parts, and an empty part marks the end. A stream that ends without it was interrupted.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
 
@@ -37,6 +38,10 @@ enum Request {
     },
     /// Say whether the bucket has an object.
     FindInBucket { object: ObjectId },
+    /// List the objects that are known to be missing or damaged.
+    Inspect,
+    /// Forget the damage of an object, which was written anew.
+    Resolve { object: ObjectId },
 }
 
 /// The response to a request. A write gets a second response when it is complete.
@@ -115,6 +120,20 @@ pub(super) async fn find_in_bucket(stream: PeerStream, object: ObjectId) -> Resu
     receive::<Answer>(&mut frames).await?
 }
 
+/// Asks another node for [`ObjectStorage::inspect`]. Nodes before release 0.4 close the stream.
+pub(super) async fn inspect(stream: PeerStream) -> Result<BTreeSet<ObjectId>, Fault> {
+    let mut frames = frames(stream);
+    send(&mut frames, &Request::Inspect).await?;
+    receive(&mut frames).await
+}
+
+/// Tells another node that an object is intact again.
+pub(super) async fn resolve(stream: PeerStream, object: ObjectId) -> Result<(), Fault> {
+    let mut frames = frames(stream);
+    send(&mut frames, &Request::Resolve { object }).await?;
+    receive(&mut frames).await
+}
+
 /// Serves another node's request.
 pub(super) async fn serve(storage: &ObjectStorage, stream: PeerStream) {
     let mut frames = frames(stream);
@@ -129,6 +148,11 @@ pub(super) async fn serve(storage: &ObjectStorage, stream: PeerStream) {
                 None => Err(Fault::failed("it has no `storage.bucket.name`")),
             };
             send(&mut frames, &answer).await
+        }
+        Ok(Request::Inspect) => send(&mut frames, &storage.inspect().await).await,
+        Ok(Request::Resolve { object }) => {
+            storage.findings.resolve(object);
+            send(&mut frames, &()).await
         }
         Err(fault) => Err(fault),
     };

@@ -1,15 +1,17 @@
 //! Streams an incoming object to the disks of several nodes simultaneously.
 
+use std::io;
+
 use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::future::join_all;
+use futures_util::stream::BoxStream;
 use plenary_api::ports::storage::{Content, StorageError};
-use plenary_directory::model::{Node, NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
-use plenary_directory::placement;
-use plenary_directory::state::{OBJECT_COPIES, State};
-use uuid::Uuid;
+use plenary_directory::model::{NodeId, ObjectId, ObjectPlace, StoredObject};
+use plenary_directory::state::OBJECT_COPIES;
+use tokio::time::timeout;
 
-use super::ObjectStorage;
+use super::{ObjectStorage, copies};
 use super::backend::{Backend, BackendWriter, Fault, listed};
 use super::summary::Summary;
 use super::throttle::Throttle;
@@ -37,35 +39,28 @@ impl Writer {
     }
 }
 
-/// The nodes that can store an object, in order of preference: this one first, to save traffic, then the usual
-/// placement order.
-fn places(state: &State, this: NodeId, object: ObjectId) -> Vec<NodeId> {
-    let is_up = |node: &&Node| node.status == NodeStatus::Up;
-    let (own, others): (Vec<&Node>, Vec<&Node>) = state.nodes().filter(is_up).partition(|node| node.id == this);
-    let taken: Vec<&str> = own.iter().map(|node| node.zone.as_str()).collect();
-    let others = placement::for_object(object, others, &taken);
-    // If this node is draining, put it last, since it is about to stop.
-    let (own, leaving) = if own.iter().all(|node| node.is_available()) { (own, vec![]) } else { (vec![], own) };
-    own.into_iter().chain(others).chain(leaving).map(|node| node.id).collect()
-}
-
 impl ObjectStorage {
-    /// Stores content with the required number of copies, or on all nodes if there are fewer.
+    /// Stores content with the wanted number of copies. If only two nodes can take one, the third is made later.
     pub(super) async fn write_copies(
         &self,
+        id: ObjectId,
         mut content: Content,
         size: Option<u64>,
     ) -> Result<StoredObject, StorageError> {
-        let id = ObjectId::from_uuid(Uuid::now_v7());
-        let mut places = places(&self.directory.read_local(), self.node, id).into_iter();
-        let wanted = OBJECT_COPIES.min(places.len()).max(1);
+        let state = self.directory.read_local();
+        let mut places = copies::places(&state, id).collect::<Vec<_>>().into_iter();
+        let (wanted, needed) = (copies::wanted(&state, self.max_copies), places.len().clamp(1, OBJECT_COPIES));
+        drop(state);
         let (mut writers, mut faults) = (Vec::new(), Vec::new());
         while writers.len() < wanted {
-            let Some(node) = places.next() else { return Err(explain(&faults)) };
+            let Some(node) = places.next() else { break };
             match self.begin(node, id, size).await {
                 Ok(writer) => writers.push((node, writer)),
                 Err(fault) => faults.push((node, fault)),
             }
+        }
+        if writers.len() < needed {
+            return Err(explain(&faults));
         }
         let mut summary = Summary::default();
         while let Some(part) = content.next().await {
@@ -96,11 +91,14 @@ impl ObjectStorage {
         let mut object = summary.object(id, ObjectPlace::Nodes(nodes.clone()));
         while nodes.len() < wanted {
             // A node was lost during the upload, so copy the complete object to another one.
-            let (Some(from), Some(to)) = (nodes.first().copied(), places.next()) else { return Err(explain(&faults)) };
+            let (Some(from), Some(to)) = (nodes.first().copied(), places.next()) else { break };
             match self.copy(&object, from, to, None).await {
                 Ok(()) => nodes.push(to),
                 Err(fault) => faults.push((to, fault)),
             }
+        }
+        if nodes.len() < needed {
+            return Err(explain(&faults));
         }
         for (node, fault) in &faults {
             tracing::info!(%node, %fault, object = %id, "a node could not store its copy of an object; other nodes have a copy");
@@ -115,7 +113,12 @@ impl ObjectStorage {
             return Ok(Writer::Here(Box::new(self.disk.backend.write(object, size)?)));
         }
         let stream = self.peers.open(node).await.map_err(Fault::failed)?;
-        PeerWriter::begin(stream, object, size).await.map(Writer::There)
+        self.in_time(PeerWriter::begin(stream, object, size)).await?.map(Writer::There)
+    }
+
+    /// Limits the wait for a source that may be silent.
+    pub(super) async fn in_time<T>(&self, answer: impl Future<Output = T>) -> Result<T, Fault> {
+        timeout(self.read_timeout, answer).await.map_err(|_| Fault::silent())
     }
 
     /// Copies an object from one node to another, no faster than the throttle allows.
@@ -126,9 +129,9 @@ impl ObjectStorage {
         to: NodeId,
         throttle: Option<&Throttle>,
     ) -> Result<(), Fault> {
-        let mut content = self.open(from, object.id, None, 0..object.size).await?;
+        let mut content = self.in_time(self.open(from, object.id, None, 0..object.size)).await??;
         let (mut writer, mut summary) = (self.begin(to, object.id, Some(object.size)).await?, Summary::default());
-        while let Some(part) = content.next().await {
+        while let Some(part) = self.in_time(content.next()).await? {
             let part = part.map_err(Fault::failed)?;
             if let Some(throttle) = throttle {
                 throttle.wait(part.len()).await;
@@ -159,7 +162,7 @@ impl From<StorageError> for RewriteError {
 pub(super) async fn rewrite(
     backend: &Backend,
     object: &StoredObject,
-    mut content: Content,
+    mut content: BoxStream<'_, io::Result<Bytes>>,
     throttle: &Throttle,
 ) -> Result<(), RewriteError> {
     let (mut writer, mut summary) = (backend.write(object.id, Some(object.size))?, Summary::default());

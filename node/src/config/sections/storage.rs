@@ -17,6 +17,8 @@ pub struct Storage {
     pub meeting_mb: u32,
     /// The storage quota of a tenant in megabytes; 0: unlimited.
     pub tenant_mb: u32,
+    /// The maximum number of copies of a file on the nodes' disks: 2 or 3.
+    pub max_copies: u32,
     /// The parent of this node's `objects` folder. Defaults to `data_dir`.
     pub folder: PathBuf,
     /// The maximum rate at which this node restores lost copies, repairs damaged ones, or moves files to a bucket.
@@ -35,6 +37,7 @@ impl Default for Storage {
             file_mb: 5_000,
             meeting_mb: 20_000,
             tenant_mb: 0,
+            max_copies: 3,
             folder: PathBuf::new(),
             copy_mb_per_second: 100,
             scrub_mb_per_second: 5,
@@ -47,6 +50,10 @@ impl Default for Storage {
 impl Storage {
     pub(crate) fn max_file_bytes(&self) -> u64 {
         bytes(self.file_mb)
+    }
+
+    pub(crate) const fn copies(&self) -> usize {
+        self.max_copies as usize
     }
 
     pub(crate) fn copy_bytes_per_second(&self) -> u64 {

@@ -79,7 +79,7 @@ impl Recorder {
     }
 
     /// Whether this node joins the next parts of a recording. The task goes to a node that has the first of them, which
-    /// saves traffic and keeps recordings spread over the disks. If two nodes disagree, the second copy is discarded.
+    /// saves traffic and spreads the work. If two nodes disagree, the second copy is discarded.
     fn is_responsible(&self, state: &State, recording: &Recording) -> bool {
         let first = state.parts_to_join(recording).next();
         let Some(object) = first.and_then(|(_, part)| state.object(recording.meeting, part.file)) else {
@@ -206,7 +206,7 @@ mod tests {
             assert_eq!(bytes_of(world.download()).await.expect("it plays"), expected);
 
             world.directory.propose(None, Command::EndMeeting { meeting: MEETING }).await.expect("possible");
-            world.history().seal(MEETING).await.expect("nothing is left to do");
+            world.history().archive(MEETING, crate::clock::now()).await.expect("nothing is left to do");
             assert_eq!(world.directory.read_local().parts(&recording).count(), 0);
             assert_eq!(bytes_of(slow).await.expect("it finds the parts in the archive"), expected);
         };
