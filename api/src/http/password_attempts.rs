@@ -25,7 +25,8 @@ pub(crate) async fn check_password(
     Ok(check_passwords(app, address, limits, password, &[hash]).await?.contains(&true))
 }
 
-/// Verifies a password against several hashes. This counts as one attempt, which succeeds if any hash matches.
+/// Verifies a password against several hashes. This counts as one attempt, which is refunded only if all match.
+/// Otherwise, the owner of one hash could set it to each guess in turn, and try the others without a limit.
 ///
 /// # Errors
 /// Like [`check_password`].
@@ -52,7 +53,7 @@ pub(crate) async fn check_passwords(
         }
         results.push(right.ok_or_else(Problem::internal)?);
     }
-    if let (Some(Ok(began)), true) = (counted, results.contains(&true)) {
+    if let (Some(Ok(began)), false) = (counted, results.contains(&false)) {
         limits.iter().for_each(|(quota, who)| quota.give_back(began, who));
     }
     Ok(results)

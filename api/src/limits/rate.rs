@@ -1,5 +1,8 @@
 //! The configured limits, and the rate limiters of this node. Each caller has a one-minute window that starts with
 //! their first request.
+//!
+//! A limit that a whole school shares also allows a **burst**. Requests beyond the limit are then carried over into the
+//! next windows, so the rate in the long run stays the same.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,6 +16,12 @@ const MINUTE: Duration = Duration::from_mins(1);
 /// The limit for wrong passwords per account is this many times the limit per address, so that an attacker with one
 /// address can't lock out the account's owner.
 const ACCOUNT_FACTOR: u32 = 10;
+
+/// How many people can arrive simultaneously from one address with the default limits.
+pub(crate) const PEOPLE_PER_ADDRESS: u32 = 1_000;
+
+/// An upper bound for the requests without a token that one person makes between opening a link and waiting for a host.
+const REQUESTS_PER_ARRIVAL: u32 = 20;
 
 /// Expired windows are removed when the table has at least this many callers and has doubled since the last cleanup.
 const CLEANUP_THRESHOLD: usize = 10_000;
@@ -77,7 +86,7 @@ impl Limits {
         http_connections: 0,
         viewers: 0,
         hashes: 2,
-        waiting_hashes: 1_000,
+        waiting_hashes: PEOPLE_PER_ADDRESS,
     };
 }
 
@@ -95,7 +104,7 @@ impl Default for Limits {
             joins: 2_000,
             connections: 2_500,
             all_connections: 20_000,
-            unjoined: 1_000,
+            unjoined: PEOPLE_PER_ADDRESS,
             all_unjoined: 2_000,
             http_connections: 10_000,
             viewers: 2_000,
@@ -110,6 +119,8 @@ pub(crate) struct Quota {
     /// The name in responses.
     name: &'static str,
     limit: u32,
+    /// How many requests a caller can be ahead of the limit.
+    burst: u32,
     windows: Mutex<Windows>,
 }
 
@@ -134,7 +145,12 @@ pub(crate) struct QuotaStatus {
 impl Quota {
     pub(crate) const fn new(name: &'static str, limit: u32) -> Self {
         let windows = Windows { by: BTreeMap::new(), cleanup_at: CLEANUP_THRESHOLD };
-        Self { name, limit, windows: Mutex::new(windows) }
+        Self { name, limit, burst: 0, windows: Mutex::new(windows) }
+    }
+
+    /// Allows a burst, unless the limit is below its `default`: an operator who lowers a limit wants it to be strict.
+    pub(crate) fn with_burst(self, burst: u32, default: u32) -> Self {
+        Self { burst: if self.limit < default { 0 } else { burst }, ..self }
     }
 
     pub(crate) const fn name(&self) -> &'static str {
@@ -160,6 +176,14 @@ impl Quota {
         }
     }
 
+    /// What has become of a window at the time `now`. Each full minute takes `limit` off its requests.
+    fn advanced(&self, (began, used): (Timestamp, u32), now: Timestamp) -> (Timestamp, u32) {
+        match u32::try_from(u128::from(now.millis_since(began)) / MINUTE.as_millis()).unwrap_or(u32::MAX) {
+            0 => (began, used),
+            minutes => (now, used.saturating_sub(self.limit.saturating_mul(minutes))),
+        }
+    }
+
     fn update(&self, now: Timestamp, who: &str, counts: u32) -> Option<Result<QuotaStatus, QuotaStatus>> {
         if self.limit == 0 {
             return None;
@@ -167,24 +191,24 @@ impl Quota {
         let since = |began: Timestamp| Duration::from_millis(now.millis_since(began));
         let mut windows = self.windows.lock();
         if windows.by.len() >= windows.cleanup_at && !windows.by.contains_key(who) {
-            windows.by.retain(|_, (began, _)| since(*began) < MINUTE);
+            windows.by.retain(|_, window| self.advanced(*window, now).1 > 0);
             windows.cleanup_at = CLEANUP_THRESHOLD.max(2 * windows.by.len());
         }
-        let (began, used) =
-            windows.by.get(who).copied().filter(|(began, _)| since(*began) < MINUTE).unwrap_or((now, 0));
+        let (began, used) = windows.by.get(who).map_or((now, 0), |window| self.advanced(*window, now));
+        let allowed = self.limit.saturating_add(self.burst);
         let status = |remaining| QuotaStatus {
             name: self.name,
             limit: self.limit,
             remaining,
             resets_in: MINUTE.saturating_sub(since(began)),
         };
-        if used >= self.limit {
+        if used >= allowed {
             return Some(Err(status(0)));
         }
         if counts > 0 {
             windows.by.insert(who.to_owned(), (began, used + counts));
         }
-        Some(Ok(status(self.limit - used - counts)))
+        Some(Ok(status(allowed - used - counts)))
     }
 }
 
@@ -197,6 +221,8 @@ pub(crate) struct Quotas {
     pub(crate) people: Quota,
     pub(crate) messages: Quota,
     pub(crate) passwords: Quota,
+    /// Failed sign-ins with the same password, from one address. Typing mistakes differ, so this needs no burst.
+    pub(crate) repeated_passwords: Quota,
     /// Wrong passwords for one account, from one address.
     pub(crate) account_passwords: Quota,
     /// Wrong passwords for one account, from all addresses.
@@ -216,17 +242,21 @@ impl Quotas {
             (all, 0) => all,
             (all, one) => one.min(all),
         };
+        let defaults = Limits::default();
+        let mistakes = |name| Quota::new(name, limits.passwords).with_burst(PEOPLE_PER_ADDRESS, defaults.passwords);
         Self {
             requests: Quota::new("requests", limits.requests),
-            anonymous_requests: Quota::new("requests without a token", limits.anonymous_requests),
+            anonymous_requests: Quota::new("requests without a token", limits.anonymous_requests)
+                .with_burst(PEOPLE_PER_ADDRESS * REQUESTS_PER_ARRIVAL, defaults.anonymous_requests),
             meetings: Quota::new("meetings", limits.meetings),
             people: Quota::new("people", limits.people),
             messages: Quota::new("messages", limits.messages),
-            passwords: Quota::new("passwords", limits.passwords),
+            passwords: mistakes("passwords"),
+            repeated_passwords: Quota::new("passwords", limits.passwords),
             account_passwords: Quota::new("passwords", account_passwords),
             all_account_passwords: Quota::new("passwords", account_passwords.saturating_mul(ACCOUNT_FACTOR)),
             password_resets: Quota::new("password resets", limits.passwords),
-            failed_sign_ins: Quota::new("failed sign-ins", limits.passwords),
+            failed_sign_ins: mistakes("failed sign-ins"),
             joins: Quota::new("joins", limits.joins),
         }
     }
@@ -235,6 +265,39 @@ impl Quotas {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// How many requests of one caller a quota accepts at this minute.
+    fn accepted(quota: &Quota, minute: i64) -> usize {
+        let take = || quota.take(Timestamp::from_millis(minute * 60_000), "school")?.ok();
+        std::iter::from_fn(take).count()
+    }
+
+    #[test]
+    fn after_a_burst_the_rate_applies_and_only_unused_minutes_restore_the_burst() {
+        let quotas = Quotas::new(Limits::default());
+        for quota in [&quotas.passwords, &quotas.failed_sign_ins] {
+            assert_eq!([0, 1, 2, 5, 600].map(|minute| accepted(quota, minute)), [1_100, 100, 100, 300, 1_100]);
+        }
+        assert_eq!([0, 1].map(|minute| accepted(&quotas.anonymous_requests, minute)), [40_000, 20_000]);
+    }
+
+    #[test]
+    fn guessing_and_lowered_limits_get_no_burst() {
+        let quotas = Quotas::new(Limits::default());
+        let guesses = [&quotas.account_passwords, &quotas.all_account_passwords, &quotas.repeated_passwords];
+        assert_eq!(guesses.map(|quota| accepted(quota, 0)), [10, 100, 100]);
+        assert_eq!(accepted(&Quotas::new(Limits { passwords: 99, ..Limits::default() }).passwords, 0), 99);
+    }
+
+    #[test]
+    fn a_cleanup_does_not_restore_a_burst() {
+        let quota = Quota::new("passwords", 1).with_burst(5, 1);
+        assert_eq!(accepted(&quota, 0), 6);
+        for other in 0..=CLEANUP_THRESHOLD {
+            quota.take(Timestamp::from_millis(60_000), &other.to_string());
+        }
+        assert_eq!(accepted(&quota, 1), 1);
+    }
 
     #[test]
     fn a_quota_limits_each_caller_and_resets_after_a_minute() {

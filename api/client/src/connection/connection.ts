@@ -189,6 +189,12 @@ export class Connection {
   async #startFirst(server: string): Promise<void> {
     try {
       if (await this.#startPrepared()) return;
+      if (this.access === undefined && this.#request?.password !== undefined) {
+        // Checking a password can take longer than a node keeps a connection that has not joined.
+        const generation = this.#generation;
+        await this.#fetchAccess();
+        if (!this.#isIn('joining') || generation !== this.#generation) return;
+      }
       // Reuse the credentials, so that an admitted user doesn't have to wait again.
       const access = this.access ?? this.#fetchAccess();
       return await this.#start(access, this.#dialer.route(server), ATTEMPT_TIMEOUT_MS, true);

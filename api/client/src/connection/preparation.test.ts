@@ -36,6 +36,16 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
+it('an unprepared join waits for a slow password check', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  responses = [new Promise((resolve) => setTimeout(() => resolve(granted()), 2 * ATTEMPT_TIMEOUT_MS))];
+  const joined = meeting.join({ name: 'Me', password: 'right' });
+  await vi.advanceTimersByTimeAsync(2 * ATTEMPT_TIMEOUT_MS - 1);
+  expect(FakeSocket.all).toEqual([]);
+  await vi.waitFor(() => expect(meeting.phase).toBe('live'), 30_000);
+  await joined;
+});
+
 describe('a prepared join', () => {
   it('sends no track before the node has admitted us, and needs no further offer', async () => {
     const track = Object.assign(new EventTarget(), { kind: 'audio' }) as MediaStreamTrack;

@@ -238,6 +238,23 @@ it('sends the room token of guests once their server has refused the cookie that
   expect(tokens).toEqual([null, 'Bearer room-token', 'Bearer room-token']);
 });
 
+describe('a server that responds after 30 seconds', () => {
+  afterEach(() => void vi.useRealTimers());
+
+  it('is waited for only if it has to check a password', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const fetch = (_: string, init?: RequestInit): Promise<Response> =>
+      new Promise((resolve, reject) => {
+        init?.signal?.addEventListener('abort', () => reject(new Error('too late')));
+        setTimeout(() => resolve(Response.json({ data: { name: 'Ada' } })), 30_000);
+      });
+    const api = new Api('http://one/', { fetch });
+    const results = Promise.allSettled([api.signIn('ada@example.org', 'secret', null), api.request('GET', 'api/me')]);
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(await results).toMatchObject([{ value: 'Ada' }, { reason: { code: 'UNREACHABLE' } }]);
+  });
+});
+
 describe('a download', () => {
   afterEach(() => void vi.useRealTimers());
 

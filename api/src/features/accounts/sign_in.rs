@@ -13,12 +13,14 @@ use crate::auth::{AccountToken, DUMMY_HASH};
 use crate::client_address::ClientAddress;
 use crate::http::body::JsonObject;
 use crate::http::caller::Caller;
+use crate::http::envelope::short_hash;
 use crate::http::fields::Fields;
 use crate::http::origin::Site;
 use crate::http::password_attempts;
 use crate::http::problem::{Code, Problem, TenantChoice};
 use crate::http::response::ApiResponse;
 use crate::input::address::{self, MAX_LENGTH};
+use crate::input::text::compatible;
 
 /// The maximum lifetime of a token. A password change or the deletion of the account revokes it earlier.
 const LIFETIME: Duration = Duration::from_hours(7 * 24);
@@ -99,6 +101,9 @@ pub(crate) fn token_response(
     name: &str,
     message: &str,
 ) -> Result<SignInResponse, Problem> {
+    if app.directory().read_local().is_disabled(&account.tenant, &account.id) {
+        return Err(Rejection::AccountDisabled.into());
+    }
     let now = app.services.clock.now();
     let token = app.tokens.issue_account(&account, now, LIFETIME).map_err(|_| Problem::internal())?;
     let cookie = site.token_cookie(&token, LIFETIME);
@@ -117,11 +122,15 @@ struct PasswordAttempt<'a> {
 
 impl PasswordAttempt<'_> {
     /// Returns the accounts that have this password. Verification takes the same time if there is no account. Wrong
-    /// passwords count towards three rate limits: per IP address, per email address, and per combination of the two.
+    /// passwords count towards four rate limits: per IP address, per email address, per combination of the two, and per
+    /// IP address and password.
     async fn matching<'s>(&self, app: &App, accounts: &[&'s Account]) -> Result<Vec<&'s Account>, Problem> {
-        let (quotas, address, email) = (&app.quotas, self.address, self.email.to_lowercase());
+        let (quotas, address, email) = (&app.quotas, self.address, address::canonical(self.email).to_lowercase());
+        // This stays in memory, so it is too short to recover the password from.
+        let fingerprint = short_hash(&[compatible(self.password.trim()).as_bytes()]) & 0xffff;
         let limits = [
             (&quotas.passwords, format!("address {address}")),
+            (&quotas.repeated_passwords, format!("{address} {fingerprint}")),
             (&quotas.account_passwords, format!("{address} {email}")),
             (&quotas.all_account_passwords, email),
         ];

@@ -16,7 +16,7 @@ use plenary_directory::model::Timestamp;
 
 use crate::auth::{MeetingCode, User};
 use crate::client_address::ClientAddress;
-use crate::limits::rate::{Quota, QuotaStatus};
+use crate::limits::rate::{Limits, PEOPLE_PER_ADDRESS, Quota, QuotaStatus};
 
 /// The total limit is this many times the limit per address.
 const TOTAL_FACTOR: u32 = 10;
@@ -55,7 +55,7 @@ impl Guesser {
     }
 }
 
-/// The wrong codes that this node has seen within a minute.
+/// The wrong codes that this node has seen recently.
 #[derive(Debug)]
 pub(crate) struct Guesses {
     callers: Quota,
@@ -68,9 +68,13 @@ pub(crate) struct Guesses {
 impl Guesses {
     /// `limit` is the number of wrong codes per caller and minute; 0 means no limit.
     pub(crate) fn new(limit: u32) -> Self {
+        let quota = |factor: u32| {
+            Quota::new("wrong codes", limit.saturating_mul(factor))
+                .with_burst(PEOPLE_PER_ADDRESS * factor, Limits::default().codes * factor)
+        };
         Self {
-            callers: Quota::new("wrong codes", limit),
-            total: Quota::new("wrong codes", limit.saturating_mul(TOTAL_FACTOR)),
+            callers: quota(1),
+            total: quota(TOTAL_FACTOR),
             networks: Quota::new("wrong codes", NETWORK_LIMIT),
             found: Mutex::default(),
         }
@@ -132,6 +136,15 @@ mod tests {
         assert!(guesses.check(NOW, &from("2001:db8::3"), other).is_err());
         assert!(guesses.check(NOW, &from("2001:db8:0:1::3"), other).is_ok());
         assert!(guesses.check(Timestamp::from_millis(60_000), &from("2001:db8::3"), other).is_ok());
+    }
+
+    #[test]
+    fn everybody_in_several_schools_can_mistype_a_code() {
+        let guesses = Guesses::new(Limits::default().codes);
+        for school in ["192.0.2.1", "192.0.2.2", "192.0.2.3"].map(from) {
+            (0..PEOPLE_PER_ADDRESS).for_each(|_| guesses.count_wrong(NOW, &school));
+            assert!(guesses.check(NOW, &school, code("kfm-trqa-wdx")).is_ok());
+        }
     }
 
     #[test]

@@ -20,8 +20,11 @@ use crate::model::{
 use crate::state::{Applied, EventKind, Rejection, State};
 
 /// The maximum number of participants without an account in one waiting room. Without a limit, one person could join
-/// any number of times.
-pub(crate) const WAITING_GUESTS_MAX: usize = 500;
+/// any number of times. It leaves room for a thousand people who each have the page open twice.
+const WAITING_GUESTS_MAX: usize = 2_000;
+
+/// The same limit before cluster version 4.
+const WAITING_GUESTS_MAX_V3: usize = 500;
 
 /// The maximum number of participants listed in the result of a bulk command. The result must fit into one record.
 pub const LISTED_PARTICIPANTS_MAX: usize = 1000;
@@ -36,7 +39,8 @@ impl State {
     /// is not connected.
     pub(crate) fn reserve_guest_slot(&mut self, meeting: MeetingId) -> Result<(), Rejection> {
         let waiting_guests = || self.index.waiting_guests.range(all_of(meeting)).map(|(_, id)| *id);
-        if waiting_guests().count() < WAITING_GUESTS_MAX {
+        let limit = if self.cluster_version() >= 4 { WAITING_GUESTS_MAX } else { WAITING_GUESTS_MAX_V3 };
+        if waiting_guests().count() < limit {
             return Ok(());
         }
         let is_gone = |id: &ParticipantId| self.participant(meeting, *id).is_none_or(|one| one.wait.is_none());
@@ -86,6 +90,29 @@ impl State {
         }
         for participant in decided {
             self.put_participant(Participant { status: ParticipantStatus::Joining, ..participant });
+        }
+        Ok(Applied::Participants(ids))
+    }
+
+    /// Disconnects participants until a host admits them again. Skips those who never need admission.
+    pub(crate) fn move_to_waiting_room(
+        &mut self,
+        meeting: MeetingId,
+        whom: &[ParticipantId],
+    ) -> Result<Applied, Rejection> {
+        let record = self.unless_ended(meeting)?;
+        let is_selected = |one: &&Participant| {
+            whom.contains(&one.id) && !one.role.can_moderate() && one.user.as_ref() != Some(&record.creator)
+        };
+        let moved: Vec<Participant> = self.visible(meeting).filter(is_selected).cloned().collect();
+        let sent_to_wait_in = Some(record.occurrence);
+        let ids = moved.iter().map(|one| one.id).take(LISTED_PARTICIPANTS_MAX).collect();
+        for participant in moved {
+            let id = participant.id;
+            self.leave(participant);
+            if let Some(left) = self.participant(meeting, id).cloned() {
+                self.put_participant(Participant { status: ParticipantStatus::Waiting, sent_to_wait_in, ..left });
+            }
         }
         Ok(Applied::Participants(ids))
     }

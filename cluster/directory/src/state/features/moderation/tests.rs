@@ -4,7 +4,7 @@ mod hosts;
 mod permissions;
 mod spotlight;
 
-use super::WAITING_GUESTS_MAX;
+use super::WAITING_GUESTS_MAX_V3;
 use crate::model::{MeetingStatus, ParticipantStatus, PublishedTrack, Recurrence, Source};
 use crate::state::MeetingPatch;
 use crate::state::tests::*;
@@ -86,7 +86,7 @@ fn waiting_participant_needs_admission_to_open_a_session() {
 fn waiting_guests_are_limited_and_disconnected_ones_replaced() {
     let mut log = Log::with_node();
     log.live(0);
-    let most = u128::try_from(WAITING_GUESTS_MAX).expect("a small number");
+    let most = u128::try_from(WAITING_GUESTS_MAX_V3).expect("a small number");
     for n in 1..=most {
         log.run(join_as_guest(1, n, true));
         if n != 3 {
@@ -98,7 +98,7 @@ fn waiting_guests_are_limited_and_disconnected_ones_replaced() {
     assert_eq!(log.state.participant(meeting(1), person(3)), None, "the one without a client");
     start_waiting(&mut log, most + 1);
     assert_eq!(log.run(join_as_guest(1, most + 2, true)), refused(Rejection::WaitingRoomFull));
-    assert_eq!(log.state.waiting(meeting(1)).count(), WAITING_GUESTS_MAX);
+    assert_eq!(log.state.waiting(meeting(1)).count(), WAITING_GUESTS_MAX_V3);
     assert!(joined(log.run(with_waits(join(1, most + 2, Some("bob"), Role::Attendee), true))), "Bob has an account");
     log.run(host_command(1, 1, true, 2));
     assert!(joined(log.run(join_as_guest(1, most + 3, true))), "one was admitted");
