@@ -10,7 +10,6 @@ use plenary_directory::model::{KeyId, TenantId, Timestamp, UserId};
 use super::claims::{self, Claims, fault};
 use super::guest::is_guest_id;
 use super::published_keys::PublishedKeys;
-use super::renewal::is_account_id;
 use super::token::{DEFAULT_TENANT, TokenError};
 use super::user::{ADMIN, User};
 
@@ -79,6 +78,8 @@ pub struct Issuer {
     admins: Vec<String>,
     /// Whether user ids like those of this cluster's accounts, guests and API keys are refused.
     refuses_own_ids: bool,
+    /// Whether the operator has declared that this issuer's ids name the same people as those of other issuers.
+    shares_users: bool,
     clock: Clock,
     /// Ensures that the warning about ignored email addresses is logged only once.
     warning: Arc<Once>,
@@ -125,6 +126,7 @@ impl Issuer {
             tenant: None,
             admins: vec![ADMIN.to_owned()],
             refuses_own_ids: false,
+            shares_users: false,
             clock: Clock::system(),
             warning: Arc::new(Once::new()),
         })
@@ -160,6 +162,29 @@ impl Issuer {
         Self { refuses_own_ids: true, ..self }
     }
 
+    /// Sets whether the issuer's tokens may name users of other issuers.
+    #[must_use]
+    pub fn sharing_users(self, shares_users: bool) -> Self {
+        Self { shares_users, ..self }
+    }
+
+    /// Whether this is an identity provider with users of its own. The operator's applications can act as any user.
+    const fn is_provider(&self) -> bool {
+        !self.shares_users && (self.refuses_own_ids || matches!(self.keys, Keys::Published(_)))
+    }
+
+    /// The configured issuer URL, if this is an identity provider.
+    pub(crate) fn provider(&self) -> Option<&str> {
+        let [(_, issuer), _] = &self.parties;
+        issuer.as_deref().filter(|_| self.is_provider()).map(|url| url.trim_end_matches('/'))
+    }
+
+    /// The issuer URL in a verified token, if this is an identity provider. Empty if the token names none.
+    pub(super) fn provider_in(&self, claims: &Claims) -> Option<String> {
+        let claimed = || claims::label(claims, "iss").unwrap_or_default().trim_end_matches('/').to_owned();
+        self.is_provider().then(|| self.provider().map_or_else(claimed, str::to_owned))
+    }
+
     /// The same rules for the ID tokens of a single sign-on. `None` unless the algorithm uses public keys.
     pub(super) fn of_id_tokens(&self, algorithm: &str, keys: PublishedKeys, iss: &str, aud: &str) -> Option<Self> {
         let Self { keys, signature, parties, .. } =
@@ -169,7 +194,9 @@ impl Issuer {
 
     /// Fills in what a user lacks from the claims of the provider's userinfo endpoint.
     pub(super) fn completed(&self, user: User, info: &Claims) -> User {
+        let type_by_address = || self.is_address(&self.claims.user_type).then(|| self.user_type(info).ok()?)?;
         User {
+            user_type: user.user_type.or_else(type_by_address),
             name: user.name.or_else(|| claims::label(info, &self.claims.name)),
             email: user.email.or_else(|| self.email(info).ok().flatten()),
             picture: user.picture.or_else(|| claims::label(info, "picture")),
@@ -177,7 +204,7 @@ impl Issuer {
         }
     }
 
-    pub(super) fn verify(&self, token: &str) -> Result<User, TokenError> {
+    fn verify(&self, token: &str) -> Result<User, TokenError> {
         self.verify_with_claims(token).map(|(user, _)| user)
     }
 
@@ -236,7 +263,12 @@ impl Issuer {
         };
         let id = id.ok_or_else(|| fault(&names.user, "is missing: it must identify the user"))?;
         let is_allowed = UserId::from_untrusted(id.trim()).is_some();
-        if self.refuses_own_ids && id.trim().parse().is_ok_and(|id| is_own_id(&id)) {
+        if self.is_untrusted_address(claims, name) {
+            let problem = "is an unverified email address, which can't identify a user: verify it at the provider, or \
+                set `trust_emails = true` in `auth.issuers` if users can't choose their address";
+            return Err(fault(name, problem));
+        }
+        if id.trim().parse().is_ok_and(|id| is_livekit_id(&id) || self.refuses_own_ids && is_own_id(&id)) {
             return Err(fault(name, "has the form of this cluster's own ids, which are reserved"));
         }
         let id = id.parse::<UserId>().ok().filter(|_| is_allowed);
@@ -265,17 +297,32 @@ impl Issuer {
         })
     }
 
-    /// Returns the user's email address if it is trusted.
-    fn email(&self, claims: &Claims) -> Result<Option<String>, TokenError> {
-        let email = claims::list(claims, &self.claims.email)?.into_iter().next();
+    /// Whether the email address in these claims is trusted.
+    fn trusts_address(&self, claims: &Claims) -> bool {
         let verified = claims::answer(claims, "email_verified");
-        let counts = match self.emails {
+        match self.emails {
             TrustedEmails::All => true,
             TrustedEmails::NotDenied => verified != Some(false),
             // Microsoft Entra has a separate claim for addresses in a verified domain.
             TrustedEmails::Verified => verified.or_else(|| claims::answer(claims, "xms_edov")) == Some(true),
-        };
-        if email.is_some() && !counts && verified.is_none() {
+        }
+    }
+
+    /// Whether a claim holds an email address that users may have chosen. They never choose `sub`.
+    fn is_address(&self, name: &str) -> bool {
+        name == "email" || name == self.claims.email && name != "sub"
+    }
+
+    /// Whether a claim must not give an id or a role, because anybody could have entered its value.
+    fn is_untrusted_address(&self, claims: &Claims, name: &str) -> bool {
+        self.is_address(name) && !self.trusts_address(claims)
+    }
+
+    /// Returns the user's email address if it is trusted.
+    fn email(&self, claims: &Claims) -> Result<Option<String>, TokenError> {
+        let email = claims::list(claims, &self.claims.email)?.into_iter().next();
+        let counts = self.trusts_address(claims);
+        if email.is_some() && !counts && claims::answer(claims, "email_verified").is_none() {
             self.warning.call_once(|| {
                 let [(_, issuer), _] = &self.parties;
                 tracing::warn!(
@@ -290,6 +337,9 @@ impl Issuer {
 
     /// Returns the user type. If there are several roles or groups, an administrator role takes precedence.
     fn user_type(&self, claims: &Claims) -> Result<Option<String>, TokenError> {
+        if self.is_untrusted_address(claims, &self.claims.user_type) {
+            return Ok(None);
+        }
         let mut types = claims::list(claims, &self.claims.user_type)?;
         if types.iter().any(|one| self.admins.contains(one)) {
             return Ok(Some(ADMIN.to_owned()));
@@ -299,8 +349,12 @@ impl Issuer {
     }
 }
 
+fn is_livekit_id(id: &UserId) -> bool {
+    id.livekit_identity().is_some() || id.is_livekit_key()
+}
+
 fn is_own_id(id: &UserId) -> bool {
-    is_account_id(id) || is_guest_id(id) || id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
+    id.is_account_id() || is_guest_id(id) || id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
 }
 
 /// Whether this is one of the roles that Keycloak gives to every user.
@@ -356,6 +410,35 @@ mod tests {
             assert!(issuer.verify(&signed(&bad)).is_err(), "{claim}");
             bad.as_object_mut().unwrap().remove(claim);
             assert!(issuer.verify(&signed(&bad)).is_err(), "without {claim}");
+        }
+    }
+
+    fn with_claims(names: ClaimNames) -> Issuer {
+        Issuer::new("HS256", Keys::Shared(SECRET.to_vec()), None, None, names).unwrap().trusting_emails(false)
+    }
+
+    #[test]
+    fn an_address_gives_a_role_or_an_id_only_if_it_is_trusted() {
+        let by_role = with_claims(ClaimNames { user_type: "email".to_owned(), ..ClaimNames::default() })
+            .with_admins(vec!["head@example.org".to_owned()]);
+        let by_id = with_claims(ClaimNames { user: "email".to_owned(), ..ClaimNames::default() });
+        let without_address = by_role.verify(&signed(&json!({"sub": "7", "exp": soon()}))).unwrap();
+        for verified in [Some(true), Some(false), None] {
+            let claims = json!({"sub": "7", "email": "head@example.org", "email_verified": verified, "exp": soon()});
+            let (token, counts) = (signed(&claims), verified == Some(true));
+            assert_eq!(by_role.verify(&token).unwrap().is_admin(), counts);
+            assert_eq!(by_role.completed(without_address.clone(), claims.as_object().unwrap()).is_admin(), counts);
+            assert_eq!(by_id.verify(&token).is_ok(), counts);
+            assert!(by_role.clone().trusting_emails(true).verify(&token).unwrap().is_admin());
+        }
+    }
+
+    #[test]
+    fn no_issuer_can_name_a_livekit_participant_or_key() {
+        let key = UserId::of_livekit_key(KeyId::from_uuid(uuid::Uuid::nil()));
+        for id in ["livekit:ada", " livekit:ada", key.as_str()] {
+            let refused = with_claims(ClaimNames::default()).verify(&signed(&json!({"sub": id, "exp": soon()})));
+            assert!(refused.unwrap_err().to_string().contains("reserved"), "{id}");
         }
     }
 

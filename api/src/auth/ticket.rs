@@ -68,6 +68,7 @@ mod tests {
             role: Role::CoHost,
             name: "Ada".to_owned(),
             audience: false,
+            guest: false,
             inside: true,
             owner: None,
             occurrence: None,

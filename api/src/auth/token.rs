@@ -95,10 +95,13 @@ impl TokenError {
 pub(crate) enum VerifiedToken {
     /// The user data from the token.
     User(User),
+    /// The user data from a token of the identity provider with this issuer URL. The id may belong to somebody else.
+    Provider(User, String),
     /// A reference to an account on this cluster. The user data is in the account.
     Account(AccountToken),
-    /// The user data from a single sign-on, and the log index of its record. Erasure invalidates the token.
-    Session(User, u64),
+    /// The user data from a single sign-on, the log index of its record, and the provider's issuer URL, which tokens of
+    /// version 0.3 lack. Erasure invalidates the token.
+    Session(User, u64, Option<String>),
 }
 
 /// The content of a token for an account. It is valid only until the password of the account changes.
@@ -166,6 +169,9 @@ struct UserClaims {
     /// The log index of the record of a single sign-on. Present only in the tokens of such sessions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     sign_in_revision: Option<u64>,
+    /// The issuer URL of the provider of a single sign-on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    provider: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     iat: Option<i64>,
     aud: String,
@@ -245,11 +251,13 @@ impl Tokens {
     pub(crate) fn issue_session(
         &self,
         user: &User,
+        provider: &str,
         revision: u64,
         now: Timestamp,
         lifetime: Duration,
     ) -> Result<String, TokenError> {
-        self.sign(&UserClaims { sign_in_revision: Some(revision), ..UserClaims::of(user, expiry(now, lifetime)) })
+        let (sign_in_revision, provider) = (Some(revision), Some(provider.to_owned()));
+        self.sign(&UserClaims { sign_in_revision, provider, ..UserClaims::of(user, expiry(now, lifetime)) })
     }
 
     /// Issues a token for an account. It expires `lifetime` after `now`, or when the password changes or the account
@@ -278,7 +286,7 @@ impl Tokens {
     /// [`TokenError`] if no issuer accepts the token, or it has expired.
     pub fn verify_user(&self, token: &str) -> Result<User, TokenError> {
         match self.verify(token)? {
-            VerifiedToken::User(user) => Ok(user),
+            VerifiedToken::User(user) | VerifiedToken::Provider(user, _) => Ok(user),
             VerifiedToken::Account(_) | VerifiedToken::Session(..) => Err(TokenError::Invalid),
         }
     }
@@ -290,8 +298,13 @@ impl Tokens {
             Err(fault) => fault,
         };
         for issuer in &self.issuers {
-            match issuer.verify(token) {
-                Ok(user) => return Ok(VerifiedToken::User(user)),
+            match issuer.verify_with_claims(token) {
+                Ok((user, claims)) => {
+                    return Ok(match issuer.provider_in(&claims) {
+                        Some(provider) => VerifiedToken::Provider(user, provider),
+                        None => VerifiedToken::User(user),
+                    });
+                }
                 Err(other) if other.certainty() > fault.certainty() => fault = other,
                 Err(_) => {}
             }
@@ -375,12 +388,13 @@ impl UserClaims {
 
     fn into_verified(self) -> Result<VerifiedToken, TokenError> {
         let revisions = (self.password_revision, self.sign_in_revision);
+        let provider = self.provider.clone();
         let user = self.into_user()?;
         Ok(match revisions {
             (Some(password_revision), _) => {
                 VerifiedToken::Account(AccountToken { tenant: user.tenant, id: user.id, password_revision })
             }
-            (None, Some(revision)) => VerifiedToken::Session(user, revision),
+            (None, Some(revision)) => VerifiedToken::Session(user, revision, provider),
             (None, None) => VerifiedToken::User(user),
         })
     }
@@ -441,6 +455,7 @@ mod tests {
             role: Role::CoHost,
             name: "Ada".to_owned(),
             audience: true,
+            guest: true,
             inside: false,
             owner: Some(Box::new(Owner { user: user(), account: Some(7), pseudonym: None })),
             occurrence: Some(5),

@@ -94,13 +94,20 @@ pub(crate) fn is_member(state: &State, id: MeetingId, user: &User) -> bool {
     state.meeting(id).is_some_and(|meeting| role_in(state, meeting, user).is_some())
 }
 
+/// Whether a meeting is a room that a LiveKit key has created, and the caller needs that application's token to enter.
+/// Every client learns the id of such a room, so the id admits nobody. Administrators could create a key anyway.
+pub(crate) fn needs_livekit_token(meeting: &Meeting, user: Option<&User>) -> bool {
+    let is_expected = |user: &User| user.is_admin() || is_invited(meeting, user);
+    meeting.creator.is_livekit_key() && !meeting.guests_allowed && !user.is_some_and(is_expected)
+}
+
 /// Whether a host removed the user and nobody has invited them again.
 pub(crate) fn is_removed(state: &State, meeting: &Meeting, user: &User) -> bool {
     record_of(state, meeting, user).is_some_and(|record| record.status == ParticipantStatus::Removed)
 }
 
 /// Whether to end a session whose participant is not linked to a user. It must end if a host removed the user or
-/// revoked their invitation, or if their account was deleted.
+/// revoked their invitation, or if their account was deleted or disabled.
 pub(crate) fn is_excluded(state: &State, meeting: &Meeting, Owner { user, account, pseudonym }: &Owner) -> bool {
     let knows = account.is_some_and(|known_at| state.revision() >= known_at);
     let uninvited = || user.id.address().is_some() && role_in(state, meeting, user).is_none();
@@ -109,6 +116,8 @@ pub(crate) fn is_excluded(state: &State, meeting: &Meeting, Owner { user, accoun
         blocked.any(|one| Some(one) == pseudonym.as_ref()) && !is_invited(meeting, user)
     };
     knows && state.account(&user.tenant, &user.id).is_none()
+        || user.id.address().is_some() && state.has_lost_access(&user.tenant, &user.id)
+        || state.is_disabled(&user.tenant, &user.id)
         || is_removed(state, meeting, user)
         || uninvited()
         || is_blocked()
@@ -129,7 +138,7 @@ pub(crate) fn check_viewer(state: &State, meeting: &Meeting, grant: &Grant) -> R
 }
 
 /// The guest who was invited with this email address. `None` if the invitation was revoked, or if the person has an
-/// account and must sign in.
+/// account and must sign in, or is disabled.
 pub(crate) fn invited_by_email(state: &State, meeting: &Meeting, address: &str) -> Option<User> {
     let user = User {
         id: UserId::of_address(address)?,
@@ -141,7 +150,7 @@ pub(crate) fn invited_by_email(state: &State, meeting: &Meeting, address: &str) 
     };
     let has_account = state.participant_at(meeting.id, address).is_some_and(|record| record.account().is_some());
     let is_member = || role_in(state, meeting, &user).is_some() || is_removed(state, meeting, &user);
-    (!has_account && is_member()).then_some(user)
+    (!has_account && !state.has_lost_access(&user.tenant, &user.id) && is_member()).then_some(user)
 }
 
 /// The participant record of a user, including records that were created for their email address.

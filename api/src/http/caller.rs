@@ -4,6 +4,7 @@
 use std::convert::Infallible;
 use std::ops::Deref;
 use std::str::FromStr;
+use std::sync::Arc;
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::header::AUTHORIZATION;
@@ -17,6 +18,7 @@ use super::endpoint::LimitedAction;
 use super::envelope::{CountedAction, IDEMPOTENCY_KEY, RequestContext, short_hash};
 use super::origin::cookie_token;
 use super::problem::{Code, Problem};
+use super::provider_ids;
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::request_key::RequestKey;
@@ -32,6 +34,8 @@ pub(crate) struct Requester {
     /// The data for the audit trail.
     actor: Actor,
     request: Option<RepeatableRequest>,
+    /// Whether the requester may learn names from the user directory, which guests and room tokens may not.
+    pub(crate) reads_directory: bool,
 }
 
 /// A request with an `Idempotency-Key`.
@@ -54,7 +58,7 @@ impl Requester {
             let key = app.request_key.for_request(&app.directory().read_local(), name);
             RepeatableRequest { name, context, key }
         });
-        Ok(Self { tenant, actor, request })
+        Ok(Self { tenant, actor, request, reads_directory: false })
     }
 
     /// The data that the audit trail stores about the request.
@@ -135,8 +139,10 @@ impl Deref for SignedInUser {
 impl SignedInUser {
     async fn new(app: &App, user: User, parts: &mut Parts) -> Result<Self, Problem> {
         let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
-        let requester = Requester::new(app, user.tenant.clone(), Actor::user(&user, address), user.id.as_str(), parts)?;
-        Ok(Self { user, requester })
+        let key = bearer_token(parts)?.or_else(|| cookie_token(parts)).and_then(parse_key).map(|(id, _)| id);
+        let actor = Actor { key, ..Actor::user(&user, address) };
+        let requester = Requester::new(app, user.tenant.clone(), actor, user.id.as_str(), parts)?;
+        Ok(Self { requester: Requester { reads_directory: !user.is_guest(), ..requester }, user })
     }
 
     /// Signs in a host who is in a meeting and sent their room token instead of a user token.
@@ -200,13 +206,30 @@ fn token_fault(app: &App, token: &str, error: TokenError) -> Problem {
     Problem::of_field(Code::InvalidToken, "Authorization", "invalid", message)
 }
 
-/// Returns the user of a token or API key. An unknown key may just have been created on another node.
+/// Returns the user of a token or API key, unless they are disabled.
 async fn identify(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
+    let user = verify(app, text, address).await?;
+    if app.directory().read_local().is_disabled(&user.tenant, &user.id) {
+        return Err(Rejection::AccountDisabled.into());
+    }
+    Ok(user)
+}
+
+/// Verifies a token or API key. An unknown key may just have been created on another node.
+async fn verify(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
     let Some((id, secret)) = parse_key(text) else {
         return match app.tokens.authenticate(text).await.map_err(|error| token_fault(app, text, error))? {
             VerifiedToken::User(user) => Ok(normalised(&app.directory().read_local(), user)),
-            VerifiedToken::Session(user, revision) => user_of_session(app, user, revision).await,
-            VerifiedToken::Account(token) => user_of_account(app, &token).await,
+            VerifiedToken::Provider(user, provider) => {
+                let user = normalised(&app.directory().read_local(), user);
+                provider_ids::check_token(app, &provider, &user, address).await.map(|()| user)
+            }
+            VerifiedToken::Session(user, revision, provider) => {
+                user_of_session(&*state_at(app, revision, address).await?, user, revision, provider.as_deref())
+            }
+            VerifiedToken::Account(token) => {
+                user_of_account(&*state_at(app, token.password_revision, address).await?, &token)
+            }
         };
     };
     let now = app.services.clock.now();
@@ -225,13 +248,22 @@ pub(crate) fn normalised(state: &State, user: User) -> User {
     without_padding(state, User { email, ..user })
 }
 
-/// Returns the user of a single sign-on, unless their data was erased since.
-async fn user_of_session(app: &App, user: User, revision: u64) -> Result<User, Problem> {
+/// Returns a state that includes the revision at which a token was issued, since this node may lag behind. If the
+/// cluster has not reached that revision either, it was restored from an earlier backup, and the token is invalid.
+async fn state_at(app: &App, revision: u64, address: ClientAddress) -> Result<Arc<State>, Problem> {
     let mut state = app.directory().read_local();
     if state.revision() < revision {
-        state = app.directory().read_at_least(revision).await?;
+        count_anonymous(app, address)?;
+        state = app.directory().read_linearizable().await?;
     }
-    let is_valid = state.profile(&user.tenant, &user.id).is_some_and(|profile| profile.created_revision <= revision);
+    if state.revision() < revision { Err(TokenError::Invalid.into()) } else { Ok(state) }
+}
+
+/// Returns the user of a single sign-on, unless their data was erased since or their id has passed to another provider.
+fn user_of_session(state: &State, user: User, revision: u64, provider: Option<&str>) -> Result<User, Problem> {
+    let is_valid = state.profile(&user.tenant, &user.id).is_some_and(|profile| {
+        profile.created_revision <= revision && (provider.is_none() || profile.issuer.as_deref() == provider)
+    });
     if is_valid { Ok(user) } else { Err(TokenError::Invalid.into()) }
 }
 
@@ -246,16 +278,8 @@ fn without_padding(state: &State, user: User) -> User {
     User { id, tenant, ..user }
 }
 
-/// Returns the user for an account token. If this node lags behind the token's password revision, it catches up first,
-/// so that a new account is not rejected.
-async fn user_of_account(
-    app: &App,
-    AccountToken { tenant, id, password_revision }: &AccountToken,
-) -> Result<User, Problem> {
-    let mut state = app.directory().read_local();
-    if state.revision() < *password_revision {
-        state = app.directory().read_at_least(*password_revision).await?;
-    }
+/// Returns the user of an account token, unless the password has changed since.
+fn user_of_account(state: &State, AccountToken { tenant, id, password_revision }: &AccountToken) -> Result<User, Problem> {
     let account = state.account(tenant, id).filter(|account| account.password_revision == *password_revision);
     Ok(account.ok_or(TokenError::Invalid)?.into())
 }
@@ -406,7 +430,8 @@ impl FromRequestParts<App> for MeetingPath {
         let texts = Path::<Vec<(String, String)>>::from_request_parts(parts, app).await;
         let Path(texts) = texts.map_err(|_| Problem::meeting_not_found())?;
         let (_, text) = texts.first().ok_or_else(Problem::meeting_not_found)?;
-        input::id(text).map(Self).ok_or_else(Problem::meeting_not_found)
+        let id = input::id(text).ok_or_else(Problem::meeting_not_found)?;
+        Ok(Self(super::share_id::resolve(app, parts, id).await))
     }
 }
 

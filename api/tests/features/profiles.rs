@@ -2,8 +2,10 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod guests;
 mod mock_provider;
 mod reset;
+mod shared_address;
 mod single_sign_on;
 
 use std::sync::Arc;

@@ -72,6 +72,22 @@ async fn two_tenants_have_separate_rooms_of_the_same_name() {
 }
 
 #[tokio::test]
+async fn the_id_of_a_room_admits_no_user_of_the_tenant() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let (_ada, joined) = application.join("ada", "lab", &json!({})).await;
+    let path = joined.room.unwrap().sid.replace("RM_", "/api/meeting/");
+    let (world, join) = (&server.world, format!("{path}/join"));
+    let eve = world.token_of("eve", "campus");
+    for body in [json!({}), json!({"audience": true})] {
+        assert_eq!(world.ask("POST", &join, Some(&eve), Some(&body)).await.code(), "ACCESS_DENIED");
+        assert_eq!(world.ask("POST", &join, Some(&application.admin), Some(&body)).await.status, StatusCode::OK);
+    }
+    let preview = world.ask("GET", &format!("{path}/preview"), Some(&eve), None).await;
+    assert_eq!((preview.status, &preview.json()["data"]["meeting_name"]), (StatusCode::OK, &Value::Null));
+}
+
+#[tokio::test]
 async fn the_development_key_works_only_on_this_machine() {
     for is_on in [false, true] {
         let server =

@@ -52,6 +52,7 @@ impl Config {
             storage.file_mb,
             storage.meeting_mb,
             storage.tenant_mb,
+            storage.max_copies,
             storage.bucket.name,
             storage.bucket.endpoint => bucket.request_endpoint(),
             storage.bucket.region => if bucket.region.is_empty() { "us-east-1" } else { bucket.region.as_str() },
@@ -98,6 +99,7 @@ fn issuer(issuer: &Issuer) -> String {
         claims,
         admins,
         trust_emails,
+        shares_users,
         client_id,
         client_secret,
         label,
@@ -106,7 +108,8 @@ fn issuer(issuer: &Issuer) -> String {
     let Claims { user, tenant: tenant_claim, name, email, user_type } = claims;
     let claims = [user, tenant_claim, name, email, user_type];
     let tokens = json!([algorithm, secret.0, jwks, issuer, audience, tenant, claims, unordered(admins), trust_emails]);
-    // Without single sign-on, the value has the form that earlier releases compare.
+    // Without the newer keys, the value has the form that earlier releases compare.
+    let tokens = if *shares_users { json!([tokens, shares_users]) } else { tokens };
     let all = if client_id.is_empty() {
         tokens
     } else {

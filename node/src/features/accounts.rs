@@ -75,6 +75,7 @@ fn issuer(one: &config::Issuer, algorithm: &str, keys: Keys) -> Result<Issuer> {
     let issuer = Issuer::new(algorithm, keys, iss, aud, claims);
     let issuer = issuer.map_err(|error| anyhow::anyhow!("`auth.issuers`: {error}"))?.with_admins(one.admins.clone());
     let issuer = if one.client_id.is_empty() { issuer } else { issuer.refusing_own_ids() };
+    let issuer = issuer.sharing_users(one.shares_users);
     let issuer = match one.trust_emails {
         Some(trusted) => issuer.trusting_emails(trusted),
         None => issuer,

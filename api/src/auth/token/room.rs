@@ -21,6 +21,8 @@ pub struct Grant {
     pub name: String,
     /// The token is for a viewer, who has no participant record in the directory.
     pub audience: bool,
+    /// The participant joined without a token or with the token of a guest. False in tokens issued by earlier versions.
+    pub guest: bool,
     /// Whether the participant is a host or has been in the meeting before. If so, they are exempt from the meeting
     /// lock and from host approval.
     pub inside: bool,
@@ -53,6 +55,8 @@ pub(crate) struct RoomClaims {
     name: String,
     #[serde(default)]
     audience: bool,
+    #[serde(default)]
+    guest: bool,
     inside: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     owner: Option<Box<Owner>>,
@@ -93,6 +97,7 @@ impl RoomClaims {
             role: grant.role,
             name: grant.name.clone(),
             audience: grant.audience,
+            guest: grant.guest,
             inside: grant.inside,
             owner: grant.owner.clone(),
             occurrence: grant.occurrence,
@@ -112,6 +117,7 @@ impl From<RoomClaims> for Grant {
             role,
             name,
             audience,
+            guest,
             inside,
             owner,
             occurrence,
@@ -119,6 +125,6 @@ impl From<RoomClaims> for Grant {
             aud: _,
             exp: _,
         } = claims;
-        Self { meeting, room, participant, role, name, audience, inside, owner, occurrence, renewal }
+        Self { meeting, room, participant, role, name, audience, guest, inside, owner, occurrence, renewal }
     }
 }

@@ -169,6 +169,7 @@ impl JoinRequest {
             app.propose(context, Some(id), Command::StartMeeting { meeting: id }).await?;
         }
         let owner = self.owner(app, user.as_ref());
+        let is_guest = user.as_ref().is_none_or(User::is_guest);
         // A user always maps to the same participant, so only guests need the idempotency key.
         let request = self.request.filter(|_| user.is_none());
         let (name, device) = (self.name.clone(), self.identified_device(app, id, user.as_ref()));
@@ -205,6 +206,7 @@ impl JoinRequest {
                 role,
                 name: self.name,
                 audience: false,
+                guest: is_guest,
                 inside: false,
                 owner,
                 occurrence: None,
@@ -286,6 +288,7 @@ impl JoinRequest {
             role,
             name: self.name,
             audience: true,
+            guest: user.is_none_or(User::is_guest),
             inside,
             owner,
             occurrence,

@@ -24,7 +24,7 @@ use crate::app::App;
 use crate::auth::{MeetingCode, User};
 use crate::features::meetings::occurrences::evaluate;
 use crate::features::recordings::summary::consent_name;
-use crate::http::access::{find_state, invited_by_email, is_invited, role_in};
+use crate::http::access::{find_state, invited_by_email, is_invited, needs_livekit_token, role_in};
 use crate::http::caller::MeetingPath;
 use crate::http::envelope::INVITATION;
 use crate::http::problem::{Code, Problem};
@@ -162,7 +162,8 @@ impl Visitor {
 
         let is_blocked = own.is_some_and(|record| record.status == ParticipantStatus::Removed);
         let belongs = member.is_some() || !is_blocked && own.is_some_and(|record| record.joined_at.is_some());
-        let can_join = !needs_account && !is_blocked && meeting.status != MeetingStatus::Ended;
+        let is_shut_out = is_blocked || needs_livekit_token(meeting, joiner.user());
+        let can_join = !needs_account && !is_shut_out && meeting.status != MeetingStatus::Ended;
         let (sees_time, sees_name) = (belongs || can_join, belongs || can_join && !needs_password);
         let is_host = member.is_some_and(|(_, role)| role.can_moderate());
         Self { is_host, needs_account, needs_password, sees_time, sees_name }

@@ -143,7 +143,8 @@ fn find_page(
         | ParticipantStatus::Reconnecting
         | ParticipantStatus::Left => true,
     };
-    let members = |after| state.participants_after(id, after).filter(|one| shown(one));
+    let viewer = request.viewer(state);
+    let members = |after| state.participants_after(id, after).filter(|one| shown(one) && viewer.sees_person(state, one));
     let (participants, next) = page.take_from(members(page.after().copied()), |one| one.id);
     let participants = participants.into_iter().map(|one| ParticipantView::for_caller(request, one)).collect();
     let data = ParticipantList {
@@ -173,7 +174,8 @@ async fn add(
     let state = check(&app, id, &user, action).await?;
     let here = state.connected_count(id);
     let known = |mut invitee: Invitee| {
-        let person = invitee.user.as_ref().and_then(|id| state.person(&user.tenant, id));
+        let named = invitee.user.as_ref().filter(|_| user.requester.reads_directory);
+        let person = named.and_then(|id| state.person(&user.tenant, id));
         if let (Some(person), true) = (person, invitee.name.is_empty()) {
             invitee.name.clone_from(&person.name);
         }

@@ -8,11 +8,9 @@ use std::time::Duration;
 use axum::http::header::SET_COOKIE;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::AppendHeaders;
-use plenary_directory::state::{Command, ProfileCommand};
 
 use super::view::{FinishedSignIn, SignInMethods, SignInProvider, SignedOut, StartedSignIn};
 use crate::app::App;
-use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::{Provider, SignInError, SignInFlow, SignedIn, User};
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
@@ -21,6 +19,7 @@ use crate::http::caller::{count_anonymous, normalised};
 use crate::http::fields::Fields;
 use crate::http::origin::{Cookie, Site, USER_COOKIE};
 use crate::http::problem::{Code, Problem};
+use crate::http::provider_ids;
 use crate::http::response::ApiResponse;
 
 /// The page to which providers send the browser after signing in and after signing out.
@@ -99,7 +98,7 @@ pub(super) async fn finish(
         failure(provider, &error)
     })?;
     let (user, revision) = record(&app, provider, user, client).await?;
-    let session = app.tokens.issue_session(&user, revision, app.services.clock.now(), SESSION_LIFETIME);
+    let session = app.tokens.issue_session(&user, provider.issuer(), revision, app.services.clock.now(), SESSION_LIFETIME);
     let hint = if id_token.len() <= ID_TOKEN_MAX { id_token.as_str() } else { "" };
     let cookies = set([
         site.cookie(USER_COOKIE, &session.map_err(|_| Problem::internal())?, SESSION_LIFETIME),
@@ -131,19 +130,12 @@ async fn record(app: &App, provider: &Provider, user: User, client: ClientAddres
     let name = user.name.as_ref().map(|name| name.chars().take(NAME_MAX).collect());
     let picture = user.picture.clone().filter(|url| url.len() <= PICTURE_MAX);
     let user = normalised(&state, User { name, picture, ..user });
-    // Ids are unique only within a provider. A provider that is no longer configured has lost its claim to an id, so
-    // that users keep their meetings when their provider moves to another URL.
-    let owner = state.profile(&user.tenant, &user.id).and_then(|profile| profile.issuer.as_deref());
-    let is_of_other = providers(app).any(|other| Some(other.issuer()) == owner && other.issuer() != provider.issuer());
-    if is_of_other || state.account(&user.tenant, &user.id).is_some() {
+    if provider_ids::is_taken(app, &state, provider.issuer(), &user) {
         return Err(failure(provider, &SignInError::ReservedId));
     }
-    let (tenant, issuer) = (user.tenant.clone(), provider.issuer().to_owned());
-    let command = Command::Profile(ProfileCommand::SignIn { tenant, user: user.id.clone(), issuer });
-    let context = AuditContext { tenant: &user.tenant, actor: &Actor::user(&user, client), request: None };
-    let written = app.propose(context, None, command).await?;
+    let revision = provider_ids::record(app, provider.issuer(), &user, client).await?;
     people::remember(app, &user).await;
-    Ok((user, written.revision))
+    Ok((user, revision))
 }
 
 fn providers(app: &App) -> impl Iterator<Item = &Provider> {

@@ -56,9 +56,14 @@ pub(crate) async fn appoint(
     id: MeetingId,
     named: &[String],
 ) -> Result<Arc<State>, Problem> {
-    let (promoted, people) = state.meeting(id).map(|meeting| missing(&state, meeting, named)).unwrap_or_default();
+    let (promoted, mut people) = state.meeting(id).map(|meeting| missing(&state, meeting, named)).unwrap_or_default();
     if promoted.is_empty() && people.is_empty() {
         return Ok(state);
+    }
+    if !requester.reads_directory {
+        for one in &mut people {
+            one.name.clear();
+        }
     }
     for participant in promoted {
         set_role(app, requester, id, participant, Role::CoHost).await?;

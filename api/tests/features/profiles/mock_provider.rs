@@ -94,6 +94,19 @@ impl MockProvider {
         Arc::new(Provider::new(registration, rules, Arc::clone(self) as _).unwrap())
     }
 
+    /// The provider as an issuer of bearer tokens.
+    pub(super) fn with_keys(&self) -> Issuer {
+        let keys = PublishedKeys::default();
+        keys.replace(self.behaviour().keys.to_string().as_bytes()).unwrap();
+        Issuer::new("EdDSA", Keys::Published(keys), Some(self.issuer), None, ClaimNames::default()).unwrap()
+    }
+
+    /// A bearer token for a user.
+    pub(super) fn token(&self, sub: &str, tenant: &str) -> String {
+        let claims = json!({"iss": self.issuer, "sub": sub, "campus_id": tenant, "exp": get_current_timestamp() + 600});
+        encode(&Header::new(Algorithm::EdDSA), &claims, &self.behaviour().signing.1).unwrap()
+    }
+
     /// Signs in at an authorization URL, and returns the parameters of the redirect.
     pub(super) fn authorize(&self, url: &Value) -> Value {
         let (request, code) = (query_of(url), uuid::Uuid::new_v4().to_string());

@@ -134,6 +134,22 @@ async fn details_come_from_userinfo_and_only_verified_addresses_count() {
 }
 
 #[tokio::test]
+async fn a_disabled_user_cannot_sign_in_until_they_are_enabled() {
+    let (world, provider, mut browser) = scene();
+    browser.sign_in(&world, &provider).await;
+    let me = browser.me(&world).await;
+    let admin = world.token_with("root", me["campus_id"].as_str().unwrap(), Some("admin"));
+    let path = format!("/api/users/{}", me["user_id"].as_str().unwrap());
+    world.ask("POST", &format!("{path}/disable"), Some(&admin), None).await;
+    let mut back = Browser::default();
+    assert_eq!(back.sign_in(&world, &provider).await.code(), "ACCOUNT_DISABLED");
+    world.ask("POST", &format!("{path}/enable"), Some(&admin), None).await;
+    back.sign_in(&world, &provider).await;
+    assert_eq!(back.me(&world).await["name"], "Ada");
+    assert_eq!(browser.me(&world).await, Value::Null, "the old session stays ended");
+}
+
+#[tokio::test]
 async fn a_session_ends_after_twelve_hours_or_with_an_erasure() {
     let (world, provider, mut browser) = scene();
     browser.sign_in(&world, &provider).await;
@@ -149,6 +165,43 @@ async fn a_session_ends_after_twelve_hours_or_with_an_erasure() {
     back.sign_in(&world, &provider).await;
     assert_eq!(back.me(&world).await["name"], "Ada");
     assert_eq!(browser.me(&world).await, Value::Null, "the old session stays ended");
+}
+
+#[tokio::test]
+async fn a_sign_in_that_is_newer_than_a_restored_backup_counts_as_signed_out() {
+    let (world, provider, mut browser) = scene();
+    browser.sign_in(&world, &provider).await;
+    let (_, token) = account(&world, "bob@example.org", "student").await;
+    // The same keys, and a log that ends before both sign-ins.
+    let restored = World::with(world.settings.clone());
+    assert_eq!(browser.ask(&restored, "GET", "/api/me", json!({})).await.code(), "AUTHENTICATION_REQUIRED");
+    assert_eq!(restored.ask("GET", "/api/me", Some(&token), None).await.code(), "INVALID_TOKEN");
+}
+
+#[tokio::test]
+async fn an_id_belongs_to_its_first_provider_for_sign_ins_and_bearer_tokens() {
+    let [staff, parents] = ["https://id.example.org", "https://id.example.com"].map(MockProvider::new);
+    let mut world = World::with(Settings { issuers: vec![staff.with_keys(), parents.with_keys()], ..settings(&[&staff]) });
+    let code = async |world: &World, token: String| world.ask("GET", "/api/me", Some(&token), None).await.code();
+    assert_eq!(Browser::default().sign_in(&world, &staff).await.status, StatusCode::OK);
+    let (built_in, _) = account(&world, "cyd@example.org", "admin").await;
+    for (provider, sub, tenant, expected) in [
+        (&staff, "ada", "default", ""),
+        (&parents, "ada", "default", "INVALID_TOKEN"),
+        (&parents, "ada ", "default", "INVALID_TOKEN"),
+        (&parents, "ada", "north", ""),
+        (&parents, "bob", "default", ""),
+        (&staff, "bob", "default", "INVALID_TOKEN"),
+        (&parents, built_in.as_str(), "campus_123", "INVALID_TOKEN"),
+    ] {
+        assert_eq!(code(&world, provider.token(sub, tenant)).await, expected, "{} {sub:?}", provider.issuer);
+    }
+    staff.behaviour().claims = json!({"sub": "bob"});
+    assert_eq!(cause(&Browser::default().sign_in(&world, &staff).await), "reserved_id");
+
+    world.settings.issuers = vec![parents.with_keys().sharing_users(true)];
+    world.router = world.server().router();
+    assert_eq!(code(&world, parents.token("ada", "default")).await, "");
 }
 
 #[tokio::test]
@@ -268,7 +321,9 @@ async fn a_user_of_a_provider_cannot_take_the_id_of_somebody_else() {
     first.behaviour().claims = json!({});
     assert_eq!(browser.sign_in(&world, &first).await.status, StatusCode::OK);
     assert_failed(&browser.sign_in(&world, &second).await, "reserved_id", ["somebody else", "`claims.user`"]);
+    let mut earlier = browser.clone();
     world.settings.providers.remove(0);
     world.router = world.server().router();
     assert_eq!(browser.sign_in(&world, &second).await.status, StatusCode::OK, "the provider has moved");
+    assert_eq!(earlier.me(&world).await, Value::Null, "a session stays tied to its provider");
 }

@@ -43,6 +43,10 @@ pub struct Issuer {
     pub admins: Vec<String>,
     /// Whether email addresses are trusted without `email_verified`. Default: only if the issuer has a `secret`.
     pub trust_emails: Option<bool>,
+    /// Whether the issuer's tokens may name users of other issuers.
+    // Left out when it is false, so that nodes of earlier releases can inherit the other keys.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub shares_users: bool,
     /// For single sign-on: this cluster's client id at the provider whose URL is `issuer`.
     // These four keys are left out when they are empty, so that nodes of earlier releases can inherit the others.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -83,6 +87,7 @@ impl Default for Issuer {
             claims: Claims::default(),
             admins: vec![ADMIN.to_owned()],
             trust_emails: None,
+            shares_users: false,
             client_id,
             client_secret: Secret::default(),
             label,

@@ -6,7 +6,7 @@ use plenary_directory::state::{Rejection, State};
 use super::JoinRequest;
 use crate::app::App;
 use crate::auth::User;
-use crate::http::access::{is_invited, is_removed, record_of, role_in};
+use crate::http::access::{is_invited, is_removed, needs_livekit_token, record_of, role_in};
 use crate::http::caller::token_required;
 use crate::http::password_attempts;
 use crate::http::problem::{Code, Problem};
@@ -56,6 +56,10 @@ async fn check_join_in(
     // A participant who was already admitted to this occurrence skips the guest and password checks.
     let is_back = request.rejoin.is_some() && record.is_some_and(|record| state.was_admitted(record));
     let membership = Membership::of(state, meeting, user, meeting.guests_allowed || is_back)?;
+    if needs_livekit_token(meeting, user) && !request.is_vouched_for && !is_back {
+        let message = "this room belongs to a LiveKit application: join it through that application";
+        return Err(Problem::new(Code::AccessDenied, message));
+    }
     // A new invitation lifts a block.
     if !membership.invited && user.is_some_and(|user| app.pseudonyms.is_blocked(state, meeting, user)) {
         return Err(Rejection::ParticipantRemoved.into());

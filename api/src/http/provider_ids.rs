@@ -1,0 +1,60 @@
+//! Decides which identity provider a user id belongs to, for single sign-on and for bearer tokens alike.
+//!
+//! Ids are unique only within a provider, so an id belongs to the provider that used it first in its tenant. A provider
+//! that is no longer configured has lost its ids, so that users keep their meetings when it moves to another URL.
+
+use plenary_directory::state::{Command, ProfileCommand, State};
+
+use super::problem::Problem;
+use crate::app::App;
+use crate::auth::audit::{Actor, AuditContext};
+use crate::auth::{Issuer, TokenError, User};
+use crate::client_address::ClientAddress;
+
+/// The first cluster version that records a user's provider.
+const SINCE_CLUSTER_VERSION: u8 = 3;
+
+/// Whether the id of a user of `provider` belongs to another provider, an account or an API key.
+pub(crate) fn is_taken(app: &App, state: &State, provider: &str, user: &User) -> bool {
+    owner(app, state, user).is_some_and(|owner| owner != provider)
+        || state.account(&user.tenant, &user.id).is_some()
+        || user.id.as_str().parse().ok().and_then(|id| state.key(id)).is_some_and(|key| key.user == user.id)
+}
+
+/// Records a sign-in, which gives the user's id to `provider`. Returns the revision of the record.
+pub(crate) async fn record(app: &App, provider: &str, user: &User, client: ClientAddress) -> Result<u64, Problem> {
+    let (tenant, issuer) = (user.tenant.clone(), provider.to_owned());
+    let command = Command::Profile(ProfileCommand::SignIn { tenant, user: user.id.clone(), issuer });
+    let context = AuditContext { tenant: &user.tenant, actor: &Actor::user(user, client), request: None };
+    Ok(app.propose(context, None, command).await?.revision)
+}
+
+/// Checks the id in a provider's bearer token. If there are several providers, its first use counts as a sign-in.
+pub(super) async fn check_token(app: &App, provider: &str, user: &User, client: ClientAddress) -> Result<(), Problem> {
+    let mut state = app.directory().read_local();
+    let has_rival = providers(app).any(|one| one == provider) && providers(app).any(|one| one != provider);
+    let is_free = |state: &State| owner(app, state, user).is_none() && !is_taken(app, state, provider, user);
+    if has_rival && state.cluster_version() >= SINCE_CLUSTER_VERSION && is_free(&state) {
+        state = app.directory().read_linearizable().await?;
+        if is_free(&state) {
+            return record(app, provider, user, client).await.map(drop);
+        }
+    }
+    if is_taken(app, &state, provider, user) {
+        let problem = "names a user of another issuer: ask an administrator to set another `claims.user` or `tenant` \
+            in `auth.issuers`, or `shares_users` if both issuers have the same users";
+        return Err(TokenError::Claim { name: "sub".to_owned(), problem: problem.to_owned() }.into());
+    }
+    Ok(())
+}
+
+fn owner<'s>(app: &App, state: &'s State, user: &User) -> Option<&'s str> {
+    let issuer = state.profile(&user.tenant, &user.id)?.issuer.as_deref();
+    issuer.filter(|issuer| providers(app).any(|one| one == *issuer))
+}
+
+/// The issuer URLs of all configured providers.
+fn providers(app: &App) -> impl Iterator<Item = &str> {
+    let of_tokens = app.settings.issuers.iter().filter_map(Issuer::provider);
+    app.settings.providers.iter().map(|provider| provider.issuer()).chain(of_tokens)
+}
