@@ -1,5 +1,6 @@
 // The client library for Plenary meetings.
 export { Invitations, invitedPerson, type ImportOptions, type NewInvitation } from './features/accounts/invitations';
+export { UnattributedSecrets } from './features/accounts/unattributed-secrets';
 export { Users } from './features/accounts/users';
 export {
   changeBranding,
@@ -150,6 +151,7 @@ export type {
   StoredRecording,
   TenantUser,
   TranscriptLine,
+  UnattributedSecret,
   UserImport,
   WebhookDelivery,
 } from './rest/generated';
@@ -195,6 +197,7 @@ export type { Page } from './paged-list';
 export type { PageQuery } from './rest/lists';
 export { exportTrends, trends, type TrendsExport, type TrendsQuery } from './features/analytics/trends';
 export type { TrendFigures, TrendInterval, TrendOrganiser, TrendPeriod, Trends } from './rest/generated';
+export type { RehearsalOptions } from './rest/rehearsal';
 export type { TableOptions } from './tables';
 export { Whiteboards, type WhiteboardsEvents } from './features/whiteboards/whiteboards';
 export { isNewer, type WhiteboardElement } from './features/whiteboards/elements';

@@ -49,7 +49,7 @@ pub enum MeetingStatus {
     /// Not started.
     Scheduled,
     Live,
-    /// Over. It can't be started again.
+    /// Over. It can't start again unless a host reopens it.
     Ended,
     /// In progress, but no media is forwarded.
     Paused,
@@ -216,6 +216,8 @@ pub struct Meeting {
     pub revision: u64,
     /// Whether the texts are too long for version 1 of the record format, which repeats the domain of each address.
     pub long: bool,
+    /// Whether the meeting is a visit to its creator's personal room.
+    pub is_personal: bool,
 }
 
 impl Meeting {
@@ -235,6 +237,12 @@ impl Meeting {
     #[must_use]
     pub fn can_become_series(&self) -> bool {
         self.meeting_type == MeetingType::Scheduled && self.status != MeetingStatus::Ended
+    }
+
+    /// Whether this is a series, or a single meeting that was scheduled again after it had been held.
+    #[must_use]
+    pub fn has_several_occurrences(&self) -> bool {
+        self.meeting_type == MeetingType::Recurring || self.occurrence > u32::from(self.status == MeetingStatus::Ended)
     }
 
     /// Whether hosts may record the meeting.

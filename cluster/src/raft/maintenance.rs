@@ -14,6 +14,7 @@ use openraft::{ChangeMembers, Instant as _};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, NodeId, NodeStatus, Timestamp};
 use plenary_directory::state::{
+    PersonalRoomCommand, ScheduleCommand,
     BreakoutCommand, Command, FileCommand, LiveKitCommand, PollCommand, State, UNSENT_FILES_KEPT_MS,
 };
 
@@ -186,6 +187,14 @@ impl RaftNode {
         for meeting in idle {
             self.propose_or_log(Command::LiveKit(LiveKitCommand::EndIdleRoom { meeting })).await;
         }
+        let abandoned: Vec<MeetingId> = state.abandoned_rehearsals(self.time()).take(MAX_ABANDONED_PER_TICK).collect();
+        for meeting in abandoned {
+            self.propose_or_log(Command::Schedule(ScheduleCommand::EndAbandoned { meeting })).await;
+        }
+        let over: Vec<MeetingId> = state.finished_visits(self.time()).take(MAX_ABANDONED_PER_TICK).collect();
+        for meeting in over {
+            self.propose_or_log(Command::PersonalRoom(PersonalRoomCommand::EndVisit { meeting })).await;
+        }
         let due: Vec<MeetingId> = state.due_breakouts(self.time()).collect();
         for meeting in due {
             self.propose_or_log(Command::Breakout(BreakoutCommand::CloseDue { meeting })).await;
@@ -193,8 +202,9 @@ impl RaftNode {
         if state.has_votes_to_unlink() {
             self.propose_or_log(Command::Poll(PollCommand::UnlinkVotes)).await;
         }
-        let before = Timestamp::from_millis(self.time().millis().saturating_sub(UNSENT_FILES_KEPT_MS));
-        if state.has_unsent_files(before) {
+        let time = self.time();
+        let before = Timestamp::from_millis(time.millis().saturating_sub(UNSENT_FILES_KEPT_MS));
+        if state.has_unsent_files(before) && state.trusts_time(time) {
             self.propose_or_log(Command::File(FileCommand::DeleteUnsent { before })).await;
         }
         let version = state.supported_version();

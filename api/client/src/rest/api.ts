@@ -2,6 +2,7 @@
 import { ApiError } from '../errors';
 import type { ConsentName, FileInfo, IceServer } from '../protocol/messages';
 import type * as Rest from './generated';
+import { lifecyclePath, type RehearsalOptions } from './rehearsal';
 import { asObject, errorOf, iceServers, object, type Received, text } from './responses';
 import { fetchWithProgress, type UploadOptions } from './upload';
 
@@ -85,6 +86,8 @@ export interface JoinRequest {
 const TIMEOUT_MS = 10_000;
 /** How long a download may take to start, as the server may have to generate the file. The transfer is untimed. */
 const FILE_TIMEOUT_MS = 60_000;
+/** The timeout for a request with a password, which may be queued behind those of a whole school. */
+const PASSWORD_TIMEOUT_MS = 60_000;
 /** The HTTP statuses that mean that a request needs other credentials. */
 const REFUSED = [401, 403];
 /** The error codes for an expired or revoked token. */
@@ -110,6 +113,8 @@ interface SendOptions extends RequestOptions {
   invitation?: string | undefined;
   /** The response is a file of any size. */
   isFile?: boolean;
+  /** The server has to hash a password. */
+  hasPassword?: boolean;
   /** The options for uploading a file of any size. */
   upload?: { fetch: Fetch; signal: AbortSignal | undefined };
 }
@@ -206,8 +211,13 @@ export class Api {
     };
   }
 
-  async startMeeting(id: string): Promise<void> {
-    await this.inMeeting(id, 'POST', 'start');
+  async startMeeting(id: string, options?: RehearsalOptions): Promise<void> {
+    await this.inMeeting(id, 'POST', lifecyclePath('start', options));
+  }
+
+  /** Ends a meeting for everyone. */
+  async endMeeting(id: string, options?: RehearsalOptions): Promise<void> {
+    await this.inMeeting(id, 'POST', lifecyclePath('end', options));
   }
 
   /**
@@ -224,9 +234,10 @@ export class Api {
   }
 
   async #request(method: Method, path: string, body: object, options: SendOptions): Promise<Record<string, unknown>> {
+    const hasPassword = Object.keys(body).some((field) => field.endsWith('password'));
     const response = await (body instanceof Blob
       ? this.#ask(method, path, body, { ...options, upload: { fetch: this.#fetch, signal: undefined } })
-      : this.#ask(method, path, method === 'GET' ? undefined : JSON.stringify(body), options));
+      : this.#ask(method, path, method === 'GET' ? undefined : JSON.stringify(body), { ...options, hasPassword }));
     const reply = asObject(await response.json().catch(() => undefined));
     const next = text(reply, 'next_cursor');
     return Object.assign(object(reply, 'data'), next !== undefined && { next_cursor: next });
@@ -380,9 +391,11 @@ export class Api {
     method: Method,
     path: string,
     body: string | Blob | undefined,
-    { idempotencyKey, atLeast, isFile = false, upload, credentials, invitation }: SendOptions,
+    { idempotencyKey, atLeast, isFile = false, hasPassword, upload, credentials, invitation }: SendOptions,
   ): Promise<Response> {
     const [first, second] = this.#servers();
+    // In a call, a silent server has probably failed, so the other one is tried soon.
+    const timeout = hasPassword === true && second === undefined ? PASSWORD_TIMEOUT_MS : TIMEOUT_MS;
     // A retry may carry different credentials. Its idempotency key still applies, as keys are scoped to the person.
     const headers = {
       'content-type': body instanceof Blob ? body.type || 'application/octet-stream' : 'application/json',
@@ -402,7 +415,7 @@ export class Api {
       };
       // Uploads have no timeout here.
       if (upload !== undefined) return upload.fetch(`${server}${path}`, init).catch(() => undefined);
-      const timer = setTimeout(() => limit.abort(), isFile ? FILE_TIMEOUT_MS : TIMEOUT_MS);
+      const timer = setTimeout(() => limit.abort(), isFile ? FILE_TIMEOUT_MS : timeout);
       const response = await this.#fetch(`${server}${path}`, init).catch(() => undefined);
       if (isFile) clearTimeout(timer);
       return response;

@@ -1,9 +1,9 @@
-//! `POST …/start`, `…/pause`, `…/resume`, `…/leave` and `…/end`. All of them are idempotent. Also `DELETE`.
+//! `POST …/start`, `…/pause`, `…/resume`, `…/leave`, `…/end` and `…/reopen`. All are idempotent. Also `DELETE`.
 //!
 //! An administrator can end and delete any meeting of their tenant, but learns nothing about its content that way.
 
 use plenary_directory::model::ParticipantStatus;
-use plenary_directory::state::{Command, Rejection, State};
+use plenary_directory::state::{Command, Rejection, ScheduleCommand, State};
 
 use super::view::{
     Departure, EndedMeeting, FinalStatistics, MeetingActivity, MeetingStatusChange, StartWebrtcConfig, StartedMeeting,
@@ -16,15 +16,33 @@ use crate::features::participants::webrtc::view::WebrtcConfig;
 use crate::features::recordings::view::latest_page_url;
 use crate::http::access::{check_permission, find_state};
 use crate::http::caller::{Caller, MeetingPath};
+use crate::http::fields::Fields;
 use crate::http::origin::Site;
 use crate::http::participation::ParticipantRequest;
 use crate::http::problem::Problem;
+use crate::http::query::{Parameters, parameters};
 use crate::http::response::{ApiResponse, MessageResponse};
 use crate::http::revision::{Consistency, write};
 
-pub(crate) async fn start(request: ParticipantRequest) -> Result<ApiResponse<StartedMeeting>, Problem> {
+pub(super) fn read_keep_scheduled(fields: &mut Fields<'_>) -> bool {
+    fields.about("keep_scheduled", "Treats a single meeting as a rehearsal until its start time. Default: `false`.");
+    fields.boolean("keep_scheduled").unwrap_or(false)
+}
+
+/// Older nodes ignore the parameter, so all nodes do until the cluster is upgraded.
+fn keeps_scheduled(app: &App, query: Parameters) -> Result<bool, Problem> {
+    let is_asked = parameters(query, |fields| Some(read_keep_scheduled(fields)))?;
+    Ok(is_asked && app.directory().read_local().cluster_version() >= 4)
+}
+
+pub(crate) async fn start(request: ParticipantRequest, query: Parameters) -> Result<ApiResponse<StartedMeeting>, Problem> {
     let ParticipantRequest { app, id, .. } = &request;
-    let (state, written) = request.write(Action::StartMeeting, Command::StartMeeting { meeting: *id }).await?;
+    let command = if keeps_scheduled(app, query)? {
+        Command::Schedule(ScheduleCommand::Start { meeting: *id })
+    } else {
+        Command::StartMeeting { meeting: *id }
+    };
+    let (state, written) = request.write(Action::StartMeeting, command).await?;
     let meeting = state.meeting(*id).ok_or_else(Problem::meeting_not_found)?;
     let config = WebrtcConfig::new(meeting.room, app.ice_servers(&request.credentials_name()));
     let data = StartedMeeting {
@@ -81,14 +99,19 @@ pub(crate) async fn leave(request: ParticipantRequest) -> Result<ApiResponse<Dep
 }
 
 /// Ends the meeting for everyone.
-pub(crate) async fn end(request: ParticipantRequest, site: Site) -> Result<ApiResponse<EndedMeeting>, Problem> {
+pub(crate) async fn end(request: ParticipantRequest, site: Site, query: Parameters) -> Result<ApiResponse<EndedMeeting>, Problem> {
     let ParticipantRequest { app, id, requester, .. } = &request;
     let may_end = |state: &State| match state.meeting(*id) {
         Some(meeting) if request.is_admin_of(meeting) => Ok(()),
         Some(_) | None => request.check_in(state, Action::EndMeeting),
     };
     let before = find_state(app, Consistency::Local, may_end).await?;
-    let (state, written) = write(app, requester, &before, *id, Command::EndMeeting { meeting: *id }).await?;
+    let command = if keeps_scheduled(app, query)? {
+        Command::Schedule(ScheduleCommand::End { meeting: *id })
+    } else {
+        Command::EndMeeting { meeting: *id }
+    };
+    let (state, written) = write(app, requester, &before, *id, command).await?;
     let meeting = state.meeting(*id).ok_or_else(Problem::meeting_not_found)?;
     let now = app.services.clock.now();
     let final_stats = request.may(&before, Action::EndMeeting).then(|| FinalStatistics {
@@ -100,6 +123,16 @@ pub(crate) async fn end(request: ParticipantRequest, site: Site) -> Result<ApiRe
     let data =
         EndedMeeting { id: *id, status: meeting_state(meeting.status), final_stats: final_stats.unwrap_or_default() };
     Ok(ApiResponse::new(written.revision, data).with_message("Meeting ended successfully"))
+}
+
+/// Makes an ended meeting scheduled again.
+pub(crate) async fn reopen(request: ParticipantRequest) -> Result<ApiResponse<MeetingStatusChange>, Problem> {
+    let id = request.id;
+    let command = Command::Schedule(ScheduleCommand::Reopen { meeting: id });
+    let (state, written) = request.write(Action::UpdateMeeting, command).await?;
+    let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
+    let data = MeetingStatusChange { id, status: meeting_state(meeting.status) };
+    Ok(ApiResponse::new(written.revision, data).with_message("Meeting reopened"))
 }
 
 /// Deletes the meeting permanently. A live meeting must be ended first.

@@ -62,17 +62,28 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             "Start a meeting",
             Access::Member(Action::StartMeeting),
             lifecycle::start,
-        ),
+        )
+        .query(lifecycle::read_keep_scheduled)
+        .description("A rehearsal (`keep_scheduled`) that is empty for two minutes becomes `scheduled` again."),
         Endpoint::post(
             "/api/meeting/{meeting_id}/end",
             "End a meeting",
             Access::Member(Action::EndMeeting),
             lifecycle::end,
         )
+        .query(lifecycle::read_keep_scheduled)
         .description(
             "Administrators can end any meeting of their tenant. Unless they are its host or co-host, their \
-            `final_stats` are empty: all numbers are 0, and there is no `recording_url`.",
+            `final_stats` are empty: all numbers are 0, and there is no `recording_url`. With `keep_scheduled`, a \
+            meeting that ends before its start time stays `scheduled`.",
         ),
+        Endpoint::post(
+            "/api/meeting/{meeting_id}/reopen",
+            "Reopen an ended meeting",
+            Access::Member(Action::UpdateMeeting),
+            lifecycle::reopen,
+        )
+        .description("The meeting becomes `scheduled`, with the same link. A visit to a personal room stays ended."),
         Endpoint::post(
             "/api/meeting/{meeting_id}/pause",
             "Pause a meeting",

@@ -182,7 +182,7 @@ export class Call {
     // Set this first, because the call can end before the response arrives.
     this.hasEndedIt = true;
     try {
-      await this.meeting.hostControls.endMeeting();
+      await this.meeting.hostControls.endMeeting({ keepScheduled: true });
     } catch (error) {
       this.hasEndedIt = false;
       throw error;

@@ -81,7 +81,7 @@
   }
 
   async function endMeeting(left: Call): Promise<void> {
-    await api.inMeeting(meeting, 'POST', 'end');
+    await api.endMeeting(meeting, { keepScheduled: true });
     left.hasEndedIt = true;
   }
 

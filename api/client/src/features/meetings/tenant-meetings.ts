@@ -3,6 +3,7 @@ import type { Page } from '../../paged-list';
 import type { Api } from '../../rest/api';
 import type { ListedMeeting } from '../../rest/generated';
 import { type PageQuery, readPage } from '../../rest/lists';
+import type { RehearsalOptions } from '../../rest/rehearsal';
 
 export interface TenantMeetingsQuery extends PageQuery {
   /** A text in the name or description. */
@@ -28,8 +29,8 @@ export class TenantMeetings {
   }
 
   /** Ends a live meeting for everyone. Of a recurring meeting, it ends the current occurrence. */
-  async end(meeting: string): Promise<void> {
-    await this.api.inMeeting(meeting, 'POST', 'end');
+  async end(meeting: string, options?: RehearsalOptions): Promise<void> {
+    await this.api.endMeeting(meeting, options);
   }
 
   /** Deletes a meeting that is not live, with all its content. */

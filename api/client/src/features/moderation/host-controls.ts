@@ -2,6 +2,7 @@
 import type { PermissionName, SourceName } from '../../protocol/messages';
 import type { Method } from '../../rest/api';
 import type { InviteeList, RoleName } from '../../rest/generated';
+import { lifecyclePath, type RehearsalOptions } from '../../rest/rehearsal';
 
 type Rest = (method: Method, path: string, body?: object) => Promise<unknown>;
 
@@ -71,6 +72,11 @@ export class HostControls {
     await this.rest('POST', 'waiting-room/deny', { participant_ids: participants });
   }
 
+  /** Takes participants out of the call until a host admits them again. */
+  async moveToWaitingRoom(participants: string[]): Promise<void> {
+    await this.rest('POST', 'waiting-room/move', { participant_ids: participants });
+  }
+
   /** Sets the message shown in the waiting room. An empty text removes it. */
   async writeToWaitingRoom(message: string): Promise<void> {
     if (message === '') await this.rest('DELETE', 'waiting-room/message');
@@ -93,7 +99,7 @@ export class HostControls {
   }
 
   /** Ends the meeting for everyone. */
-  async endMeeting(): Promise<void> {
-    await this.rest('POST', 'end');
+  async endMeeting(options?: RehearsalOptions): Promise<void> {
+    await this.rest('POST', lifecyclePath('end', options));
   }
 }

@@ -55,6 +55,11 @@ export class Scheduling {
     return this.#ask(meeting, 'PATCH', '', { ...plan, ...(plan.recurrence && { meeting_type: 'recurring' }) });
   }
 
+  /** Makes an ended meeting scheduled again, with the same link. */
+  async reopen(meeting: string): Promise<void> {
+    await this.#ask(meeting, 'POST', 'reopen');
+  }
+
   /** Deletes a meeting with its chat, files and recordings. People who were invited by email get a cancellation. */
   async delete(meeting: string): Promise<void> {
     await this.#ask(meeting, 'DELETE', '');

@@ -23,7 +23,7 @@
   let view: { refresh: () => Promise<void> } | undefined = $state();
 
   async function end(): Promise<void> {
-    await meetings.end(meeting);
+    await meetings.end(meeting, { keepScheduled: true });
     await view?.refresh();
   }
 

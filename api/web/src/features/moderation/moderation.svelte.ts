@@ -56,7 +56,7 @@ export class Moderation {
   }
 
   async startMeeting(): Promise<void> {
-    await this.meeting.rest('POST', 'start');
+    await this.meeting.rest('POST', 'start?keep_scheduled=true');
   }
 
   /** Admits the listed people by id, to exclude last-moment arrivals. If the list is truncated, admits everyone. */

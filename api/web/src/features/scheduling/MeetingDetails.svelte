@@ -48,11 +48,12 @@
   const requests = new Requests(schedulingError);
 
   async function startMeeting(): Promise<void> {
-    await api.startMeeting(meeting.id);
+    await api.startMeeting(meeting.id, { keepScheduled: true });
     location.assign(path);
   }
 
-  const endMeeting = (): Promise<void> => details.change(api.inMeeting(meeting.id, 'POST', 'end'));
+  const endMeeting = (): Promise<void> => details.change(api.endMeeting(meeting.id, { keepScheduled: true }));
+  const reopen = (): Promise<void> => details.change(details.scheduling.reopen(meeting.id));
 </script>
 
 {#snippet fact(name: string, value: string | undefined, testid?: string)}
@@ -77,6 +78,16 @@
   {/if}
   {#if meeting.started_at !== null}
     <a class="button small" class:plain={!hasEnded} href="{path}/recap" data-testid="details-recap">{words.recap}</a>
+  {/if}
+  {#if details.canEdit && hasEnded}
+    <button
+      type="button"
+      class="button plain small"
+      data-testid="details-reopen"
+      onclick={() => void requests.create(reopen)}
+    >
+      {words.reopen}
+    </button>
   {/if}
   {#if details.canEdit}
     <a class="button plain small" href="{path}/edit" data-testid="details-edit">

@@ -56,6 +56,9 @@
     const current = $state.snapshot(form);
     const changes = stored && changesOf(current, stored.form);
     const id = stored?.id ?? (await scheduling.create(planOf(current))).id;
+    // Reopen first, because invitees get no email about changes to an ended meeting.
+    const isMovedAhead = Date.parse(changes?.meeting_start_time ?? '') > Date.now();
+    if (meeting?.status === 'ended' && isMovedAhead) await scheduling.reopen(id);
     if (changes && Object.keys(changes).length > 0) await scheduling.update(id, changes);
     if (current.e2ee && !initial.e2ee) saveSecret(id, secretOf(secretChoice));
     else if (!current.e2ee && stored?.form.e2ee) forgetSecret(id);

@@ -174,6 +174,7 @@ export const scheduling = {
     join: 'Join',
     edit: 'Edit',
     editSeries: 'Edit series',
+    reopen: 'Reopen',
     recap: 'Recap',
     live: 'Live now',
     ended: 'Ended',

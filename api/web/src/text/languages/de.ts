@@ -514,6 +514,7 @@ export const call: CallTexts = {
       attendee: 'Zum Teilnehmer machen',
     },
     remove: 'Entfernen',
+    toWaitingRoom: 'In den Warteraum verschieben',
     removeQuestion: (name) => `${name} aus dem Meeting entfernen?`,
     canReturn: 'Die Person kann erneut teilnehmen. Ist der Warteraum aktiv, muss sie wieder eingelassen werden.',
     block: 'Entfernen und blockieren',
@@ -1389,7 +1390,8 @@ export const call: CallTexts = {
     INSUFFICIENT_STORAGE: 'Der Speicherplatz des Servers ist voll. Wenden Sie sich an Ihren Administrator.',
     INTERNAL:
       'Auf dem Server ist ein Fehler aufgetreten. Versuchen Sie es erneut. Hilft das nicht, wenden Sie sich an Ihren Administrator.',
-    INVALID_CREDENTIALS: 'E-Mail-Adresse oder Passwort ist falsch. Versuchen Sie es erneut.',
+    ACCOUNT_DISABLED: "Ihr Konto ist deaktiviert. Wenden Sie sich an Ihren Administrator.",
+INVALID_CREDENTIALS: 'E-Mail-Adresse oder Passwort ist falsch. Versuchen Sie es erneut.',
     INVALID_FIELD: 'Der Server hat das nicht akzeptiert. Prüfen Sie Ihre Eingaben.',
     INVALID_MEETING_PASSWORD: 'Das Meetingpasswort ist falsch. Versuchen Sie es erneut.',
     INVALID_RESET_LINK:
@@ -1602,6 +1604,7 @@ export const portal: PortalTexts = {
       'meeting.pause': 'Meeting pausiert',
       'meeting.resume': 'Meeting fortgesetzt',
       'meeting.end': 'Meeting beendet',
+      'meeting.reopen': 'Meeting wieder geöffnet',
       'meeting.delete': 'Meeting gelöscht',
       'meeting.join': 'Meeting beigetreten',
       'meeting.leave': 'Meeting verlassen',
@@ -1617,6 +1620,7 @@ export const portal: PortalTexts = {
       'participants.end_spotlight': 'Spotlight beendet',
       'participant.rename': 'Teilnehmer umbenannt',
       'participant.set_role': 'Rolle eines Teilnehmers geändert',
+      'waiting_room.move': 'Personen in den Warteraum verschoben',
       'waiting_room.write': 'Nachricht im Warteraum geändert',
       'recording.start': 'Aufzeichnung gestartet',
       'recording.pause': 'Aufzeichnung pausiert',
@@ -1664,7 +1668,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Rolle eines Benutzers geändert',
       'account.create_reset_link': 'Link zum Zurücksetzen eines Passworts erstellt',
       'account.set_password': 'Passwort geändert',
-      'account.remove': 'Konto entfernt',
+      'account.disable': "Konto deaktiviert",
+'account.enable': "Konto aktiviert",
+'account.remove': 'Konto entfernt',
       'person.forget': 'Daten einer Person gelöscht',
       'calendar_feed.create': 'Kalenderabo erstellt oder erneuert',
       'calendar_feed.delete': 'Kalenderabo deaktiviert',
@@ -1684,6 +1690,9 @@ export const portal: PortalTexts = {
       'mail.retry': 'E-Mail-Versand erneut versucht',
       'node.drain': 'Knoten geleert',
       'node.undrain': 'Leeren eines Knotens beendet',
+      'cluster.confirm_time': 'Uhrzeit des Clusters bestätigt',
+      'meeting.expire_occurrences': 'Alte Termine gelöscht',
+      'meeting.give_up_archive': 'Verlorenes Archiv aufgegeben',
       'cluster.replace_keys': 'Schlüssel des Clusters ersetzt',
     },
   },
@@ -1713,6 +1722,12 @@ export const portal: PortalTexts = {
       week: 'Woche',
       empty: 'Keine anstehenden Meetings',
       emptyHint: 'Hier erscheinen Meetings, die Sie planen oder zu denen Sie eingeladen sind.',
+      hideNamed: (name) => `${name} aus Ihrer Terminübersicht entfernen`,
+      hide: 'Entfernen',
+      keep: 'Behalten',
+      hideHint: 'Alle Termine dieses Meetings verschwinden aus Ihrer Übersicht und Ihrem Kalenderabo. Sie können weiterhin teilnehmen, und niemand wird benachrichtigt.',
+      hidden: 'Aus Ihrer Terminübersicht entfernt',
+      restore: 'Wiederherstellen',
       scheduleOne: 'Meeting planen',
     },
     week: {
@@ -1930,7 +1945,9 @@ export const portal: PortalTexts = {
       'Kopieren Sie diesen Schlüssel jetzt. Er wird nicht erneut angezeigt. Ihre Anwendung sendet ihn als Bearer-Token.',
     revoke: 'Widerrufen',
     revokeQuestion: (name) => `${name} verliert sofort den Zugriff.`,
-    livekit: {
+  review: {
+title: "Zugänge unbekannter Herkunft", intro: "Diese Zugänge sind gültig und bleiben es womöglich auch, wenn ihr Ersteller entfernt wird. Widerrufen Sie alle, die Sie nicht kennen.", kind: "Art", kinds: { api_key: "API-Schlüssel", livekit_key: "LiveKit-Schlüssel", invitation: "Einladung", webhook: "Webhook", recording_share: "Aufzeichnungslink" }, revokeQuestion: "Das lässt sich nicht rückgängig machen." },
+  livekit: {
       title: 'LiveKit-Schlüssel',
       intro:
         'Mit einem LiveKit-Schlüssel kann eine Anwendung, die die SDKs von LiveKit nutzt, jedem Meeting der Organisation beitreten und es verwalten.',
@@ -2384,6 +2401,7 @@ export const portal: PortalTexts = {
       join: 'Teilnehmen',
       edit: 'Bearbeiten',
       editSeries: 'Serie bearbeiten',
+      reopen: 'Wieder öffnen',
       recap: 'Zusammenfassung',
       live: 'Jetzt live',
       ended: 'Beendet',
@@ -2483,7 +2501,7 @@ export const portal: PortalTexts = {
     share: 'Teilen',
     shared: 'Geteilt',
     title: 'Aufzeichnung teilen',
-    intro: 'Wer im Meeting war, kann diese Aufzeichnung immer abspielen.',
+    intro: 'Wer dabei war, kann diese Aufzeichnung abspielen. Gäste, die früher gegangen sind, brauchen einen Link.',
     who: 'Wer sie außerdem abspielen darf',
     audiences: {
       invitees: {
@@ -2642,14 +2660,18 @@ export const portal: PortalTexts = {
       hint: (until) => `Senden Sie der Person diesen Link. Er gilt einmalig bis ${until}.`,
     },
     export: { action: 'Daten exportieren', done: (name) => `Die Daten von ${name} wurden exportiert.` },
-    remove: {
+    disable: {
+action: "Konto deaktivieren", title: (name) => `Konto von ${name} deaktivieren?`, effects: ["Die Person wird abgemeldet, verlässt ihre Meetings und kann sich erst wieder anmelden, wenn Sie das Konto aktivieren.", "Von ihr erstellte Schlüssel, Einladungen und öffentliche Aufzeichnungslinks werden endgültig widerrufen, ihre Webhooks deaktiviert.", "Ihre Meetings, Rollen und Daten behält die Person."], done: (name) => `Das Konto von ${name} wurde deaktiviert.`, badge: "Deaktiviert" },
+enable: { action: "Konto aktivieren", done: (name) => `Das Konto von ${name} wurde aktiviert.` },
+remove: {
       action: 'Konto entfernen',
       title: (name) => `Konto von ${name} entfernen?`,
       effects: [
         'Die Person wird abgemeldet, verlässt ihre Meetings und kann sich nicht mehr anmelden.',
         'Von ihr erstellte API-Schlüssel und Einladungen werden widerrufen, ihre Webhooks deaktiviert.',
         'Meetings, Nachrichten und Aufzeichnungen der Person bleiben erhalten. Sie können diese Daten weiterhin exportieren oder löschen.',
-      ],
+      "Die Einladungen der Person zu Meetings und ihre öffentlichen Aufzeichnungslinks werden zurückgezogen.",
+],
       done: (name) => `Das Konto von ${name} wurde entfernt.`,
     },
     erase: {

@@ -495,6 +495,7 @@ export const call: CallTexts = {
       attendee: 'Hacer asistente',
     },
     remove: 'Expulsar',
+    toWaitingRoom: 'Mover a la sala de espera',
     removeQuestion: (name) => `¿Expulsar a ${name} de la reunión?`,
     canReturn: 'Podrá volver a unirse. Si la sala de espera está activada, tendrá que pasar de nuevo por ella.',
     block: 'Expulsar y bloquear',
@@ -1374,7 +1375,8 @@ export const call: CallTexts = {
     INSUFFICIENT_STORAGE: 'El servidor no tiene espacio de almacenamiento. Consulte a su administrador.',
     INTERNAL:
       'Se produjo un error en el servidor. Vuelva a intentarlo. Si el problema continúa, consulte a su administrador.',
-    INVALID_CREDENTIALS: 'El correo o la contraseña son incorrectos. Vuelva a intentarlo.',
+    ACCOUNT_DISABLED: "Su cuenta está desactivada. Contacte con su administrador.",
+INVALID_CREDENTIALS: 'El correo o la contraseña son incorrectos. Vuelva a intentarlo.',
     INVALID_FIELD: 'El servidor no aceptó los datos. Revise lo que escribió.',
     INVALID_MEETING_PASSWORD: 'La contraseña de la reunión es incorrecta. Vuelva a intentarlo.',
     INVALID_RESET_LINK: 'Este enlace ha caducado, ya se usó o está incompleto. Solicite uno nuevo.',
@@ -1610,6 +1612,7 @@ export const portal: PortalTexts = {
       'meeting.pause': 'Pausó una reunión',
       'meeting.resume': 'Reanudó una reunión',
       'meeting.end': 'Finalizó una reunión',
+      'meeting.reopen': 'Reabrió una reunión',
       'meeting.delete': 'Eliminó una reunión',
       'meeting.join': 'Se unió a una reunión',
       'meeting.leave': 'Salió de una reunión',
@@ -1625,6 +1628,7 @@ export const portal: PortalTexts = {
       'participants.end_spotlight': 'Dejó de destacar a un participante',
       'participant.rename': 'Cambió el nombre de un participante',
       'participant.set_role': 'Cambió el rol de un participante',
+      'waiting_room.move': 'Movió a personas a la sala de espera',
       'waiting_room.write': 'Cambió el mensaje de la sala de espera',
       'recording.start': 'Inició una grabación',
       'recording.pause': 'Pausó una grabación',
@@ -1672,7 +1676,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Cambió el rol de un usuario',
       'account.create_reset_link': 'Creó un enlace para restablecer una contraseña',
       'account.set_password': 'Cambió una contraseña',
-      'account.remove': 'Eliminó una cuenta',
+      'account.disable': "Desactivó una cuenta",
+'account.enable': "Activó una cuenta",
+'account.remove': 'Eliminó una cuenta',
       'person.forget': 'Borró los datos de una persona',
       'calendar_feed.create': 'Creó o renovó una suscripción de calendario',
       'calendar_feed.delete': 'Desactivó una suscripción de calendario',
@@ -1692,6 +1698,9 @@ export const portal: PortalTexts = {
       'mail.retry': 'Reintentó el envío de correos',
       'node.drain': 'Vació un nodo',
       'node.undrain': 'Detuvo el vaciado de un nodo',
+      'cluster.confirm_time': 'Confirmó la hora del clúster',
+      'meeting.expire_occurrences': 'Eliminó sesiones antiguas',
+      'meeting.give_up_archive': 'Descartó un historial archivado perdido',
       'cluster.replace_keys': 'Reemplazó las claves del clúster',
     },
   },
@@ -1726,6 +1735,12 @@ export const portal: PortalTexts = {
       week: 'Semana',
       empty: 'No hay reuniones próximas',
       emptyHint: 'Aquí aparecen las reuniones que programe y aquellas para las que reciba una invitación.',
+      hideNamed: (name) => `Quitar ${name} de su agenda`,
+      hide: 'Quitar',
+      keep: 'Conservar',
+      hideHint: 'Todas las fechas de esta reunión desaparecen de su agenda y de su suscripción de calendario. Podrá seguir uniéndose y no se avisará a nadie.',
+      hidden: 'Quitadas de su agenda',
+      restore: 'Restaurar',
       scheduleOne: 'Programar una reunión',
     },
     week: {
@@ -1937,7 +1952,9 @@ export const portal: PortalTexts = {
       'Copie esta clave ahora: no se volverá a mostrar. Su aplicación la envía como token de portador (bearer).',
     revoke: 'Revocar',
     revokeQuestion: (name) => `${name} perderá el acceso de inmediato.`,
-    livekit: {
+  review: {
+title: "Accesos de origen desconocido", intro: "Siguen funcionando, y podrían hacerlo aunque se elimine a quien los creó. Revoque los que no reconozca.", kind: "Tipo", kinds: { api_key: "Clave de API", livekit_key: "Clave de LiveKit", invitation: "Invitación", webhook: "Webhook", recording_share: "Enlace de grabación" }, revokeQuestion: "Esto no se puede deshacer." },
+  livekit: {
       title: 'Claves de LiveKit',
       intro:
         'Una clave de LiveKit permite a una aplicación creada con los SDK de LiveKit unirse a todas las reuniones de la organización y administrarlas.',
@@ -2385,6 +2402,7 @@ export const portal: PortalTexts = {
       join: 'Unirse',
       edit: 'Editar',
       editSeries: 'Editar serie',
+      reopen: 'Reabrir',
       recap: 'Resumen',
       live: 'En curso',
       ended: 'Finalizada',
@@ -2479,7 +2497,7 @@ export const portal: PortalTexts = {
     share: 'Compartir',
     shared: 'Compartida',
     title: 'Compartir grabación',
-    intro: 'Quienes estuvieron en la reunión siempre pueden reproducir esta grabación.',
+    intro: 'Quienes asistieron pueden reproducir esta grabación. Los visitantes que salieron antes necesitan un enlace.',
     who: 'Quién más puede reproducirla',
     audiences: {
       invitees: {
@@ -2638,14 +2656,18 @@ export const portal: PortalTexts = {
       hint: (until) => `Envíele este enlace. Hasta el ${until} podrá usarlo una sola vez.`,
     },
     export: { action: 'Exportar datos', done: (name) => `Se exportaron los datos de ${name}.` },
-    remove: {
+    disable: {
+action: "Desactivar cuenta", title: (name) => `¿Desactivar la cuenta de ${name}?`, effects: ["Se cierra su sesión, sale de sus llamadas y no puede iniciar sesión hasta que usted active la cuenta.", "Las claves, invitaciones y enlaces públicos de grabaciones que creó se revocan definitivamente, y sus webhooks se desactivan.", "Se conservan sus reuniones, roles y datos."], done: (name) => `Se desactivó la cuenta de ${name}.`, badge: "Desactivada" },
+enable: { action: "Activar cuenta", done: (name) => `Se activó la cuenta de ${name}.` },
+remove: {
       action: 'Eliminar cuenta',
       title: (name) => `¿Eliminar la cuenta de ${name}?`,
       effects: [
         'Se cierra la sesión de esta persona, que sale de sus reuniones y no puede volver a acceder.',
         'Se revocan las claves de API y las invitaciones que creó, y se desactivan sus webhooks.',
         'Se conservan sus reuniones, mensajes y grabaciones. Usted aún podrá exportar o borrar esos datos.',
-      ],
+      "Se retiran sus invitaciones a reuniones y sus enlaces públicos de grabaciones.",
+],
       done: (name) => `Se eliminó la cuenta de ${name}.`,
     },
     erase: {

@@ -540,6 +540,7 @@ export const call: CallTexts = {
       attendee: 'Définir comme participant',
     },
     remove: 'Exclure',
+    toWaitingRoom: 'Placer en salle d’attente',
     removeQuestion: (name) => `Exclure ${name} de la réunion\u202f?`,
     canReturn: 'Cette personne pourra revenir. Si la salle d’attente est activée, il faudra l’admettre à nouveau.',
     block: 'Exclure et bloquer',
@@ -1431,7 +1432,8 @@ export const call: CallTexts = {
     INSUFFICIENT_STORAGE: 'Le serveur n’a plus d’espace de stockage. Contactez votre administrateur.',
     INTERNAL:
       'Une erreur s’est produite sur le serveur. Réessayez. Si le problème persiste, contactez votre administrateur.',
-    INVALID_CREDENTIALS: 'Adresse e-mail ou mot de passe incorrect. Réessayez.',
+    ACCOUNT_DISABLED: "Votre compte est désactivé. Contactez votre administrateur.",
+INVALID_CREDENTIALS: 'Adresse e-mail ou mot de passe incorrect. Réessayez.',
     INVALID_FIELD: 'Le serveur a refusé ces données. Vérifiez votre saisie.',
     INVALID_MEETING_PASSWORD: 'Le mot de passe de la réunion est incorrect. Réessayez.',
     INVALID_RESET_LINK: 'Ce lien a expiré, a déjà été utilisé ou est incomplet. Demandez-en un nouveau.',
@@ -1640,6 +1642,7 @@ export const portal: PortalTexts = {
       'meeting.pause': 'A mis une réunion en pause',
       'meeting.resume': 'A repris une réunion',
       'meeting.end': 'A mis fin à une réunion',
+      'meeting.reopen': 'A rouvert une réunion',
       'meeting.delete': 'A supprimé une réunion',
       'meeting.join': 'A rejoint une réunion',
       'meeting.leave': 'A quitté une réunion',
@@ -1655,6 +1658,7 @@ export const portal: PortalTexts = {
       'participants.end_spotlight': 'A arrêté une mise en avant',
       'participant.rename': 'A renommé un participant',
       'participant.set_role': 'A modifié le rôle d’un participant',
+      'waiting_room.move': 'A placé des personnes en salle d’attente',
       'waiting_room.write': 'A modifié le message de la salle d’attente',
       'recording.start': 'A démarré un enregistrement',
       'recording.pause': 'A mis un enregistrement en pause',
@@ -1702,7 +1706,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'A modifié le rôle d’un utilisateur',
       'account.create_reset_link': 'A créé un lien de réinitialisation de mot de passe',
       'account.set_password': 'A modifié un mot de passe',
-      'account.remove': 'A supprimé un compte',
+      'account.disable': "A désactivé un compte",
+'account.enable': "A réactivé un compte",
+'account.remove': 'A supprimé un compte',
       'person.forget': 'A effacé les données d’une personne',
       'calendar_feed.create': 'A créé ou renouvelé un flux d’agenda',
       'calendar_feed.delete': 'A désactivé un flux d’agenda',
@@ -1722,6 +1728,9 @@ export const portal: PortalTexts = {
       'mail.retry': 'A relancé l’envoi d’e-mails',
       'node.drain': 'A drainé un nœud',
       'node.undrain': 'A arrêté le drainage d’un nœud',
+      'cluster.confirm_time': 'A confirmé l’heure du cluster',
+      'meeting.expire_occurrences': 'A supprimé d’anciennes occurrences',
+      'meeting.give_up_archive': 'A abandonné une archive perdue',
       'cluster.replace_keys': 'A remplacé les clés du cluster',
     },
   },
@@ -1756,6 +1765,12 @@ export const portal: PortalTexts = {
       week: 'Semaine',
       empty: 'Aucune réunion à venir',
       emptyHint: 'Les réunions que vous planifiez ou auxquelles on vous invite s’affichent ici.',
+      hideNamed: (name) => `Retirer ${name} de votre agenda`,
+      hide: 'Retirer',
+      keep: 'Conserver',
+      hideHint: 'Toutes les dates de cette réunion disparaissent de votre agenda et de votre abonnement au calendrier. Vous pouvez toujours la rejoindre, et personne n’est averti.',
+      hidden: 'Retirées de votre agenda',
+      restore: 'Rétablir',
       scheduleOne: 'Planifier une réunion',
     },
     week: {
@@ -1971,7 +1986,9 @@ export const portal: PortalTexts = {
       'Copiez cette clé maintenant\u00a0: elle ne sera plus affichée. Votre application l’envoie comme jeton Bearer.',
     revoke: 'Révoquer',
     revokeQuestion: (name) => `${name} perdra immédiatement son accès.`,
-    livekit: {
+  review: {
+title: "Accès d’origine inconnue", intro: "Ces accès sont valides et peuvent le rester après la suppression de leur auteur. Révoquez ceux que vous ne reconnaissez pas.", kind: "Type", kinds: { api_key: "Clé API", livekit_key: "Clé LiveKit", invitation: "Invitation", webhook: "Webhook", recording_share: "Lien d’enregistrement" }, revokeQuestion: "Cette action est irréversible." },
+  livekit: {
       title: 'Clés LiveKit',
       intro:
         'Une clé LiveKit permet à une application conçue avec les SDK de LiveKit de rejoindre et d’administrer toutes les réunions de l’organisation.',
@@ -2428,6 +2445,7 @@ export const portal: PortalTexts = {
       join: 'Rejoindre',
       edit: 'Modifier',
       editSeries: 'Modifier la série',
+      reopen: 'Rouvrir',
       recap: 'Récapitulatif',
       live: 'En cours',
       ended: 'Terminée',
@@ -2522,7 +2540,7 @@ export const portal: PortalTexts = {
     share: 'Partager',
     shared: 'Partagé',
     title: 'Partager l’enregistrement',
-    intro: 'Les personnes qui ont participé à la réunion peuvent toujours lire cet enregistrement.',
+    intro: 'Les personnes présentes peuvent lire cet enregistrement. Les invités partis plus tôt ont besoin d’un lien.',
     who: 'Qui d’autre peut le lire',
     audiences: {
       invitees: {
@@ -2684,14 +2702,18 @@ export const portal: PortalTexts = {
       hint: (until) => `Envoyez-lui ce lien. Il est valable une seule fois, jusqu’au ${until}.`,
     },
     export: { action: 'Exporter les données', done: (name) => `Les données ${de(name)} ont été exportées.` },
-    remove: {
+    disable: {
+action: "Désactiver le compte", title: (name) => `Désactiver le compte ${de(name)}\u202f?`, effects: ["Cette personne sera déconnectée, quittera ses appels et ne pourra plus se connecter avant la réactivation du compte.", "Les clés, invitations et liens publics d’enregistrement qu’elle a créés seront révoqués définitivement, et ses webhooks désactivés.", "Ses réunions, ses rôles et ses données seront conservés."], done: (name) => `Le compte ${de(name)} a été désactivé.`, badge: "Désactivé" },
+enable: { action: "Réactiver le compte", done: (name) => `Le compte ${de(name)} a été réactivé.` },
+remove: {
       action: 'Supprimer le compte',
       title: (name) => `Supprimer le compte ${de(name)}\u202f?`,
       effects: [
         'Cette personne sera déconnectée, quittera ses réunions et ne pourra plus se connecter.',
         'Les clés API et les invitations qu’elle a créées seront révoquées, et ses webhooks désactivés.',
         'Ses réunions, messages et enregistrements seront conservés. Vous pourrez toujours exporter ou effacer ses données.',
-      ],
+      "Ses invitations aux réunions et ses liens publics d’enregistrement seront retirés.",
+],
       done: (name) => `Le compte ${de(name)} a été supprimé.`,
     },
     erase: {

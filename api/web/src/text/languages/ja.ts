@@ -471,6 +471,7 @@ export const call: CallTexts = {
       attendee: '一般参加者にする',
     },
     remove: '退出させる',
+    toWaitingRoom: '待機室に移動',
     removeQuestion: (name) => `${name}さんを会議から退出させますか？`,
     canReturn: '退出後も再参加できます。待機室がオンの場合は、改めて入室許可が必要です。',
     block: '退出させてブロック',
@@ -1312,7 +1313,8 @@ export const call: CallTexts = {
     INSUFFICIENT_STORAGE: 'サーバーの空き容量が不足しています。管理者にお問い合わせください。',
     INTERNAL:
       'サーバーでエラーが発生しました。もう一度お試しください。解決しない場合は、管理者にお問い合わせください。',
-    INVALID_CREDENTIALS: 'メールアドレスまたはパスワードが正しくありません。もう一度お試しください。',
+    ACCOUNT_DISABLED: "アカウントが無効になっています。管理者にお問い合わせください。",
+INVALID_CREDENTIALS: 'メールアドレスまたはパスワードが正しくありません。もう一度お試しください。',
     INVALID_FIELD: 'サーバーで受け付けられませんでした。入力内容を確認してください。',
     INVALID_MEETING_PASSWORD: '会議のパスワードが正しくありません。もう一度お試しください。',
     INVALID_RESET_LINK: 'このリンクは期限切れか、使用済みか、不完全です。新しいリンクをリクエストしてください。',
@@ -1514,6 +1516,7 @@ export const portal: PortalTexts = {
       'meeting.pause': '会議を一時停止',
       'meeting.resume': '会議を再開',
       'meeting.end': '会議を終了',
+      'meeting.reopen': '会議を再度開く',
       'meeting.delete': '会議を削除',
       'meeting.join': '会議に参加',
       'meeting.leave': '会議から退出',
@@ -1529,6 +1532,7 @@ export const portal: PortalTexts = {
       'participants.end_spotlight': 'スポットライトを解除',
       'participant.rename': '参加者の名前を変更',
       'participant.set_role': '参加者の役割を変更',
+      'waiting_room.move': '参加者を待機室に移動',
       'waiting_room.write': '待機室へのメッセージを変更',
       'recording.start': '録画を開始',
       'recording.pause': '録画を一時停止',
@@ -1576,7 +1580,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'ユーザーの役割を変更',
       'account.create_reset_link': 'パスワード再設定リンクを作成',
       'account.set_password': 'パスワードを変更',
-      'account.remove': 'アカウントを削除',
+      'account.disable': "アカウントを無効化",
+'account.enable': "アカウントを有効化",
+'account.remove': 'アカウントを削除',
       'person.forget': '個人データを消去',
       'calendar_feed.create': 'カレンダーフィードを作成または再発行',
       'calendar_feed.delete': 'カレンダーフィードをオフ',
@@ -1596,6 +1602,9 @@ export const portal: PortalTexts = {
       'mail.retry': 'メールの送信を再試行',
       'node.drain': 'ノードをドレイン',
       'node.undrain': 'ノードのドレインを解除',
+      'cluster.confirm_time': 'クラスターの時刻を確認',
+      'meeting.expire_occurrences': '過去の開催分を削除',
+      'meeting.give_up_archive': '失われたアーカイブを破棄',
       'cluster.replace_keys': 'クラスターの鍵を交換',
     },
   },
@@ -1625,6 +1634,12 @@ export const portal: PortalTexts = {
       week: '週',
       empty: '予定されている会議はありません',
       emptyHint: '予約した会議や招待された会議がここに表示されます。',
+      hideNamed: (name) => `「${name}」を予定から外す`,
+      hide: '外す',
+      keep: '残す',
+      hideHint: 'この会議のすべての日程が、予定とカレンダーフィードに表示されなくなります。引き続き参加でき、ホストには通知されません。',
+      hidden: '予定から外した会議',
+      restore: '元に戻す',
       scheduleOne: '会議を予約',
     },
     week: {
@@ -1828,7 +1843,9 @@ export const portal: PortalTexts = {
       'このキーは再表示できません。今すぐコピーしてください。アプリケーションからBearerトークンとして送信します。',
     revoke: '取り消す',
     revokeQuestion: (name) => `${name}は直ちにアクセスできなくなります。`,
-    livekit: {
+  review: {
+title: "作成者が不明なアクセス情報", intro: "これらは現在も有効で、作成者を削除した後も使える可能性があります。心当たりのないものは取り消してください。", kind: "種類", kinds: { api_key: "APIキー", livekit_key: "LiveKitキー", invitation: "招待", webhook: "Webhook", recording_share: "録画のリンク" }, revokeQuestion: "この操作は元に戻せません。" },
+  livekit: {
       title: 'LiveKitキー',
       intro: 'LiveKitキーを使うと、LiveKitのSDKで作られたアプリケーションが組織のすべての会議に参加し、管理できます。',
       none: 'まだLiveKitキーはありません',
@@ -2264,6 +2281,7 @@ export const portal: PortalTexts = {
       join: '参加',
       edit: '編集',
       editSeries: '定期会議を編集',
+      reopen: '再度開く',
       recap: 'まとめ',
       live: '開催中',
       ended: '終了',
@@ -2363,7 +2381,7 @@ export const portal: PortalTexts = {
     share: '共有',
     shared: '共有中',
     title: '録画を共有',
-    intro: '会議に参加していた人は、いつでもこの録画を再生できます。',
+    intro: '参加した人はこの録画を再生できます。途中で退出したゲストにはリンクが必要です。',
     who: '他に再生できる人',
     audiences: {
       invitees: {
@@ -2512,14 +2530,18 @@ export const portal: PortalTexts = {
       hint: (until) => `このリンクを本人に送ってください。${until}まで1回だけ使えます。`,
     },
     export: { action: 'データをエクスポート', done: (name) => `${name}さんのデータをエクスポートしました。` },
-    remove: {
+    disable: {
+action: "アカウントを無効化", title: (name) => `${name}さんのアカウントを無効にしますか？`, effects: ["ログアウトされて通話から退出し、アカウントを有効にするまでログインできなくなります。", "このユーザーが作成したキー、招待、録画の公開リンクは完全に取り消され、Webhookは無効になります。", "会議、役割、データは保持されます。"], done: (name) => `${name}さんのアカウントを無効にしました。`, badge: "無効" },
+enable: { action: "アカウントを有効化", done: (name) => `${name}さんのアカウントを有効にしました。` },
+remove: {
       action: 'アカウントを削除',
       title: (name) => `${name}さんのアカウントを削除しますか？`,
       effects: [
         'このユーザーはログアウトされて会議からも退出し、ログインできなくなります。',
         'このユーザーが作成したAPIキーと招待は取り消され、Webhookは無効になります。',
         '会議、メッセージ、録画は残ります。データのエクスポートや消去は引き続き行えます。',
-      ],
+      "会議への招待と録画の公開リンクは取り消されます。",
+],
       done: (name) => `${name}さんのアカウントを削除しました。`,
     },
     erase: {

@@ -490,6 +490,7 @@ export const call: CallTexts = {
       attendee: 'Tornar participante',
     },
     remove: 'Remover',
+    toWaitingRoom: 'Mover para a sala de espera',
     removeQuestion: (name) => `Remover ${name} da reunião?`,
     canReturn: 'A pessoa poderá voltar. Se a sala de espera estiver ativada, terá que ser admitida de novo.',
     block: 'Remover e bloquear',
@@ -1366,7 +1367,8 @@ export const call: CallTexts = {
     FILE_NOT_FOUND: 'Este arquivo não está mais disponível.',
     INSUFFICIENT_STORAGE: 'O servidor está sem espaço de armazenamento. Fale com o administrador.',
     INTERNAL: 'Ocorreu um erro no servidor. Tente novamente. Se não resolver, fale com o administrador.',
-    INVALID_CREDENTIALS: 'E-mail ou senha incorretos. Tente novamente.',
+    ACCOUNT_DISABLED: "Sua conta está desativada. Fale com seu administrador.",
+INVALID_CREDENTIALS: 'E-mail ou senha incorretos. Tente novamente.',
     INVALID_FIELD: 'O servidor não aceitou os dados. Verifique o que você inseriu.',
     INVALID_MEETING_PASSWORD: 'Senha da reunião incorreta. Tente novamente.',
     INVALID_RESET_LINK: 'Este link expirou, já foi usado ou está incompleto. Peça um novo.',
@@ -1602,6 +1604,7 @@ export const portal: PortalTexts = {
       'meeting.pause': 'Pausou uma reunião',
       'meeting.resume': 'Retomou uma reunião',
       'meeting.end': 'Encerrou uma reunião',
+      'meeting.reopen': 'Reabriu uma reunião',
       'meeting.delete': 'Excluiu uma reunião',
       'meeting.join': 'Entrou em uma reunião',
       'meeting.leave': 'Saiu de uma reunião',
@@ -1617,6 +1620,7 @@ export const portal: PortalTexts = {
       'participants.end_spotlight': 'Removeu um destaque',
       'participant.rename': 'Renomeou um participante',
       'participant.set_role': 'Alterou a função de um participante',
+      'waiting_room.move': 'Moveu pessoas para a sala de espera',
       'waiting_room.write': 'Alterou a mensagem da sala de espera',
       'recording.start': 'Iniciou uma gravação',
       'recording.pause': 'Pausou uma gravação',
@@ -1664,7 +1668,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Alterou a função de um usuário',
       'account.create_reset_link': 'Criou um link de redefinição de senha',
       'account.set_password': 'Alterou uma senha',
-      'account.remove': 'Removeu uma conta',
+      'account.disable': "Desativou uma conta",
+'account.enable': "Ativou uma conta",
+'account.remove': 'Removeu uma conta',
       'person.forget': 'Apagou os dados de uma pessoa',
       'calendar_feed.create': 'Criou ou renovou um feed de calendário',
       'calendar_feed.delete': 'Desativou um feed de calendário',
@@ -1684,6 +1690,9 @@ export const portal: PortalTexts = {
       'mail.retry': 'Tentou reenviar e-mails',
       'node.drain': 'Esvaziou um nó',
       'node.undrain': 'Parou de esvaziar um nó',
+      'cluster.confirm_time': 'Confirmou a hora do cluster',
+      'meeting.expire_occurrences': 'Excluiu ocorrências antigas',
+      'meeting.give_up_archive': 'Descartou um histórico arquivado perdido',
       'cluster.replace_keys': 'Substituiu as chaves do cluster',
     },
   },
@@ -1718,6 +1727,12 @@ export const portal: PortalTexts = {
       week: 'Semana',
       empty: 'Nenhuma reunião agendada',
       emptyHint: 'As reuniões que você agendar ou para as quais receber convite aparecem aqui.',
+      hideNamed: (name) => `Remover ${name} da sua agenda`,
+      hide: 'Remover',
+      keep: 'Manter',
+      hideHint: 'Todas as datas desta reunião saem da sua agenda e da sua assinatura de calendário. Você ainda pode participar, e ninguém é avisado.',
+      hidden: 'Removidas da sua agenda',
+      restore: 'Restaurar',
       scheduleOne: 'Agendar uma reunião',
     },
     week: {
@@ -1927,7 +1942,9 @@ export const portal: PortalTexts = {
       'Copie esta chave agora. Ela não será mostrada de novo. Seu aplicativo deve enviá-la como token Bearer.',
     revoke: 'Revogar',
     revokeQuestion: (name) => `${name} perderá o acesso imediatamente.`,
-    livekit: {
+  review: {
+title: "Acessos de origem desconhecida", intro: "Eles ainda funcionam e podem continuar funcionando após a remoção de quem os criou. Revogue os que você não reconhece.", kind: "Tipo", kinds: { api_key: "Chave de API", livekit_key: "Chave do LiveKit", invitation: "Convite", webhook: "Webhook", recording_share: "Link de gravação" }, revokeQuestion: "Isso não pode ser desfeito." },
+  livekit: {
       title: 'Chaves do LiveKit',
       intro:
         'Uma chave do LiveKit permite que um aplicativo criado com os SDKs do LiveKit entre em todas as reuniões da organização e as administre.',
@@ -2373,6 +2390,7 @@ export const portal: PortalTexts = {
       join: 'Entrar',
       edit: 'Editar',
       editSeries: 'Editar série',
+      reopen: 'Reabrir',
       recap: 'Resumo',
       live: 'Ao vivo',
       ended: 'Encerrada',
@@ -2468,7 +2486,7 @@ export const portal: PortalTexts = {
     share: 'Compartilhar',
     shared: 'Compartilhada',
     title: 'Compartilhar gravação',
-    intro: 'Quem esteve na reunião sempre pode reproduzir esta gravação.',
+    intro: 'Quem participou pode reproduzir esta gravação. Visitantes que saíram antes precisam de um link.',
     who: 'Quem mais pode reproduzi-la',
     audiences: {
       invitees: {
@@ -2625,14 +2643,18 @@ export const portal: PortalTexts = {
       hint: (until) => `Envie este link à pessoa. Ele funciona uma única vez, até ${until}.`,
     },
     export: { action: 'Exportar dados', done: (name) => `Os dados de ${name} foram exportados.` },
-    remove: {
+    disable: {
+action: "Desativar conta", title: (name) => `Desativar a conta de ${name}?`, effects: ["A pessoa é desconectada, sai das chamadas e não pode entrar até que você ative a conta.", "As chaves, os convites e os links públicos de gravações que ela criou são revogados de vez, e seus webhooks, desativados.", "As reuniões, as funções e os dados dela são mantidos."], done: (name) => `A conta de ${name} foi desativada.`, badge: "Desativada" },
+enable: { action: "Ativar conta", done: (name) => `A conta de ${name} foi ativada.` },
+remove: {
       action: 'Remover conta',
       title: (name) => `Remover a conta de ${name}?`,
       effects: [
         'A pessoa terá a sessão encerrada, sairá das reuniões e não poderá mais fazer login.',
         'As chaves de API e os convites que ela criou serão revogados, e os webhooks dela, desativados.',
         'As reuniões, mensagens e gravações dela serão mantidas. Você ainda poderá exportar ou apagar os dados dela.',
-      ],
+      "Os convites da pessoa para reuniões e seus links públicos de gravações são cancelados.",
+],
       done: (name) => `A conta de ${name} foi removida.`,
     },
     erase: {

@@ -2,6 +2,7 @@
 
 pub(crate) mod invitations;
 mod layouts;
+pub(crate) mod schedule;
 pub(crate) mod settings;
 
 #[cfg(test)]
@@ -94,6 +95,7 @@ impl State {
             peak_participants: 0,
             revision: self.revision,
             long: false,
+            is_personal: false,
         }
     }
 
@@ -203,17 +205,21 @@ impl State {
     }
 
     pub(crate) fn end_meeting(&mut self, id: MeetingId) -> Result<Applied, Rejection> {
+        let is_series = self.meeting(id).is_some_and(|meeting| meeting.meeting_type == MeetingType::Recurring);
+        self.end_occurrence(id, if is_series { MeetingStatus::Scheduled } else { MeetingStatus::Ended })
+    }
+
+    /// Ends a live meeting, and gives it this status.
+    fn end_occurrence(&mut self, id: MeetingId, status: MeetingStatus) -> Result<Applied, Rejection> {
         let meeting = self.meetings.get(&id).ok_or(Rejection::MeetingNotFound)?;
         match meeting.status {
             MeetingStatus::Ended => return Ok(Applied::Done),
-            // A recurring meeting whose occurrence has already ended: nothing to do.
+            // The latest occurrence has already ended: nothing to do.
             MeetingStatus::Scheduled if meeting.ended_at.is_some() => return Ok(Applied::Done),
             MeetingStatus::Scheduled => return Err(Rejection::MeetingNotLive),
             MeetingStatus::Live | MeetingStatus::Paused => {}
         }
         let room = meeting.room;
-        let again = meeting.meeting_type == MeetingType::Recurring;
-        let status = if again { MeetingStatus::Scheduled } else { MeetingStatus::Ended };
         // Version 1 does not store the occurrence number.
         let occurrence = meeting.occurrence + u32::from(self.cluster_version() >= 2);
         let ended_at = Some(self.now);
@@ -227,6 +233,7 @@ impl State {
         self.end_whiteboards(id);
         self.close_breakouts(id);
         self.close_livekit_room(id, &meeting.tenant);
+        self.rehearsals.remove(&id);
         self.put_meeting(meeting.clone());
         self.put_room(Room { id: room, meeting: id, home: None, home_epoch: self.revision }, false);
         self.record_occurrence(&meeting);
@@ -280,6 +287,7 @@ impl State {
         ensure(is_live(meeting) || connected == 0, || {
             format!("{id} has connected participants only while it is live")
         })?;
+        ensure(is_live(meeting) || !self.rehearsals.contains_key(&id), || format!("{id} is live during a rehearsal"))?;
         ensure(meeting.updated_at <= self.now, || format!("{id} has a modification time in the past"))?;
         ensure(meeting.revision <= self.revision, || format!("{id} has the revision of an applied entry"))
     }

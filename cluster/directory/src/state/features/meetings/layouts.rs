@@ -58,4 +58,4 @@ struct_layout!(Meeting {
     ended_at,
     peak_participants,
     revision,
-} since 2 { long, occurrence, denied } since 3 { e2ee, last_removal_at });
+} since 2 { long, occurrence, denied } since 3 { e2ee, last_removal_at } since 4 { is_personal });

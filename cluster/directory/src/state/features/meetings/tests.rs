@@ -1,6 +1,7 @@
 //! The lifecycle and the settings of meetings.
 
 pub(crate) mod invitations;
+mod schedule;
 
 use std::sync::Arc;
 

@@ -90,7 +90,8 @@ impl State {
     /// participants with an account are eligible, since others can't use the permissions of a host.
     pub(crate) fn ensure_host(&mut self, meeting: MeetingId) {
         let here = || self.visible(meeting).filter(|one| can_host(one));
-        if here().any(leads) {
+        // A visitor of a personal room must not admit the next ones.
+        if here().any(leads) || self.keeps_visitors_apart(meeting) {
             return;
         }
         let next = here().min_by_key(|one| (one.role != Role::CoHost, one.joined_at, one.id)).cloned();
@@ -122,12 +123,16 @@ impl State {
         }
         let is_series = self.meeting(meeting).is_some_and(|one| one.meeting_type == MeetingType::Recurring);
         if is_series && self.cluster_version() >= 3 {
-            let is_guest_co_host =
-                |one: &&Participant| one.role == Role::CoHost && one.user.is_none() && one.email.is_none();
-            let guests: Vec<Participant> = self.participants(meeting).filter(is_guest_co_host).cloned().collect();
-            for guest in guests {
-                self.put_participant(Participant { role: Role::Attendee, ..guest });
-            }
+            self.demote_guest_co_hosts(meeting);
+        }
+    }
+
+    pub(crate) fn demote_guest_co_hosts(&mut self, meeting: MeetingId) {
+        let is_guest_co_host =
+            |one: &&Participant| one.role == Role::CoHost && one.user.is_none() && one.email.is_none();
+        let guests: Vec<Participant> = self.participants(meeting).filter(is_guest_co_host).cloned().collect();
+        for guest in guests {
+            self.put_participant(Participant { role: Role::Attendee, ..guest });
         }
     }
 

@@ -1,0 +1,112 @@
+//! Returns a single meeting to the status `Scheduled`: after a rehearsal, or when a host reopens it.
+//!
+//! What took place until then becomes an earlier occurrence, as in a series.
+
+use crate::format::enum_layout;
+use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Participant, Timestamp};
+use crate::state::features::participants::is_present;
+use crate::state::index::is_live;
+use crate::state::{Applied, Properties, Rejection, State};
+
+/// A rehearsal ends when it has been empty for this many milliseconds. A host may need that long to set up devices.
+const ABANDONED_MS: u64 = 120_000;
+
+/// A command that keeps a meeting's link working.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ScheduleCommand {
+    /// Starts a meeting. Until its start time, it is a rehearsal, which ends when everyone has left.
+    Start { meeting: MeetingId },
+    /// Ends a meeting. Before its start time, it stays scheduled.
+    End { meeting: MeetingId },
+    /// Ends a meeting, if it is still one of [`State::abandoned_rehearsals`].
+    EndAbandoned { meeting: MeetingId },
+    /// Lets an ended meeting start again. Succeeds without effect if it has not ended.
+    Reopen { meeting: MeetingId },
+}
+
+enum_layout!(ScheduleCommand {
+    0 since 4: Start { meeting },
+    1 since 4: End { meeting },
+    2 since 4: EndAbandoned { meeting },
+    3 since 4: Reopen { meeting },
+});
+
+impl ScheduleCommand {
+    pub(crate) const fn meeting(&self) -> MeetingId {
+        let (Self::Start { meeting } | Self::End { meeting } | Self::EndAbandoned { meeting } | Self::Reopen { meeting }) =
+            self;
+        *meeting
+    }
+
+    pub(crate) fn properties(&self) -> Properties<'_> {
+        match self {
+            Self::Start { meeting } => Properties::audited_in("meeting.start", *meeting),
+            Self::End { meeting } => Properties::audited_in("meeting.end", *meeting).frees_space(),
+            Self::EndAbandoned { .. } => Properties::default().frees_space(),
+            Self::Reopen { meeting } => Properties::audited_in("meeting.reopen", *meeting),
+        }
+    }
+}
+
+/// Whether this is a single meeting whose start time is still to come.
+fn is_early(meeting: &Meeting, now: Timestamp) -> bool {
+    meeting.meeting_type != MeetingType::Recurring && meeting.start_time.is_some_and(|start| now < start)
+}
+
+impl State {
+    /// The rehearsals that everyone has left.
+    pub fn abandoned_rehearsals(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
+        self.rehearsals.keys().copied().filter(move |id| self.is_abandoned_rehearsal(*id, now))
+    }
+
+    fn is_abandoned_rehearsal(&self, id: MeetingId, now: Timestamp) -> bool {
+        let is_long_ago = |at: Timestamp| now.millis_since(at) >= ABANDONED_MS;
+        let is_gone = |one: &Participant| !is_present(one) && one.left_at.is_none_or(is_long_ago);
+        self.rehearsals.get(&id).copied().is_some_and(is_long_ago)
+            && self.meeting(id).is_some_and(|meeting| is_early(meeting, now))
+            && self.audience(id) == 0
+            && self.participants(id).all(is_gone)
+    }
+
+    pub(crate) fn execute_schedule_command(&mut self, command: &ScheduleCommand) -> Result<Applied, Rejection> {
+        let id = command.meeting();
+        let meeting = self.meeting(id).ok_or(Rejection::MeetingNotFound)?;
+        let (is_early, was_live) = (is_early(meeting, self.now), is_live(meeting));
+        match command {
+            ScheduleCommand::Start { .. } => {
+                self.start_meeting(id)?;
+                if is_early && !was_live {
+                    self.rehearsals.insert(id, self.now);
+                }
+                Ok(Applied::Done)
+            }
+            ScheduleCommand::End { .. } if !is_early => self.end_meeting(id),
+            ScheduleCommand::EndAbandoned { .. } if !self.is_abandoned_rehearsal(id, self.now) => Ok(Applied::Done),
+            ScheduleCommand::End { .. } | ScheduleCommand::EndAbandoned { .. } => {
+                self.end_occurrence(id, MeetingStatus::Scheduled)?;
+                if was_live {
+                    self.demote_guest_co_hosts(id);
+                }
+                Ok(Applied::Done)
+            }
+            ScheduleCommand::Reopen { .. } => self.reopen(meeting.clone()),
+        }
+    }
+
+    fn reopen(&mut self, mut meeting: Meeting) -> Result<Applied, Rejection> {
+        if meeting.status != MeetingStatus::Ended {
+            return Ok(Applied::Done);
+        }
+        // The room's link leads to a new meeting for each visit.
+        if self.is_personal(&meeting) {
+            return Err(Rejection::MeetingEnded);
+        }
+        meeting.status = MeetingStatus::Scheduled;
+        // Retention never reaches a scheduled meeting without a time. Responses already show this one.
+        meeting.start_time = meeting.start_time.or_else(|| meeting.end_time.is_none().then_some(meeting.created_at));
+        self.demote_guest_co_hosts(meeting.id);
+        self.put_meeting(meeting.clone());
+        self.record_occurrence(&meeting);
+        Ok(Applied::Done)
+    }
+}
