@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
 use chrono_tz::Tz;
-use icalendar::{Attendee, Calendar, CalendarDateTime, Component, Event, EventLike, EventStatus, PartStat, Property};
+use icalendar::{Attendee, CalendarDateTime, Component, Event, EventLike, EventStatus, PartStat, Property};
 use plenary_model::{Meeting, MovedOccurrence, Recurrence, Timestamp};
 
+use crate::content_lines::{write_event, write_property};
 use crate::occurrences::{first, resolve, zone};
 use crate::rule::{Rule, Until};
 use crate::time_zone::component;
@@ -19,6 +20,9 @@ const PRODUCT: &str = "-//Plenary//Plenary//EN";
 
 /// How often calendar applications should fetch a feed: every hour.
 const REFRESH: &str = "PT1H";
+
+/// Each rescheduled occurrence repeats the description. The copies are shortened to this many bytes in total.
+const MAX_REPEATED_BYTES: usize = 256 * 1024;
 
 /// The email addresses of the sender and the recipient of an iTIP message.
 #[derive(Debug, Clone, Copy)]
@@ -68,7 +72,14 @@ pub fn feed(name: &str, meetings: &[(Meeting, String)]) -> String {
         Property::new("X-WR-CALNAME", name),
         Property::new("X-PUBLISHED-TTL", REFRESH),
     ];
-    file(properties, events.collect(), &zones)
+    file(properties, events, &zones)
+}
+
+/// About how many bytes a meeting adds to a feed. Finding out takes as long as writing them.
+#[must_use]
+pub fn size_in_feed(meeting: &Meeting, link: &str) -> usize {
+    let zones = TimeZones::new();
+    events(meeting, Some(link), None, &zones).map_or(0, |events| file(None, events, &zones).len())
 }
 
 /// `VTIMEZONE` components, by the name of their zone.
@@ -98,35 +109,42 @@ fn events(
     // A recurrence rule starts at DTSTART (§3.8.5.3), which must be the first occurrence. `start_time` can be earlier.
     let start = meeting.recurrence.as_ref().and_then(|recurrence| first(recurrence, given)).unwrap_or(given);
     let times = Times::of(meeting, given, zones);
-    let mut event = event(meeting, link);
-    if let Some(scheduling) = scheduling {
-        scheduling.add_to(&mut event);
-    }
-    let mut events = vec![times.add_to(event.clone(), start)];
+    let event = |description_bytes| {
+        let mut event = event(meeting, link, description_bytes);
+        if let Some(scheduling) = scheduling {
+            scheduling.add_to(&mut event);
+        }
+        event
+    };
+    let mut events = vec![times.add_to(event(usize::MAX), start)];
     if let Some(recurrence) = &meeting.recurrence {
         times.add_recurrence(
             &mut events,
             recurrence,
             scheduling.is_none_or(|one| one.method == Method::Request),
-            event,
+            event(MAX_REPEATED_BYTES / recurrence.moved.len().max(1)),
         );
     }
     Some(events)
 }
 
-fn file(properties: impl IntoIterator<Item = Property>, events: Vec<Event>, zones: &TimeZones) -> String {
-    let mut calendar = Calendar::empty();
+fn file(
+    properties: impl IntoIterator<Item = Property>,
+    events: impl IntoIterator<Item = Event>,
+    zones: &TimeZones,
+) -> String {
+    let mut text = "BEGIN:VCALENDAR\r\n".to_owned();
     let common = [("VERSION", "2.0"), ("PRODID", PRODUCT), ("CALSCALE", "GREGORIAN")];
     for property in common.map(|(name, value)| Property::new(name, value)).into_iter().chain(properties) {
-        calendar.append_property(property);
+        write_property(&mut text, &property);
     }
-    calendar.extend(events);
-    let components: String = zones.values().map(String::as_str).collect();
-    calendar.to_string().replacen("BEGIN:VEVENT", &format!("{components}BEGIN:VEVENT"), 1)
+    text.extend(zones.values().map(String::as_str));
+    events.into_iter().for_each(|event| write_event(&mut text, &event));
+    text + "END:VCALENDAR\r\n"
 }
 
-/// The properties that all occurrences share.
-fn event(meeting: &Meeting, link: Option<&str>) -> Event {
+/// The properties that all occurrences share, with at most `description_bytes` of the meeting's description.
+fn event(meeting: &Meeting, link: Option<&str>, description_bytes: usize) -> Event {
     let mut event = Event::new();
     event
         .uid(&format!("{}@plenary", meeting.id))
@@ -135,6 +153,9 @@ fn event(meeting: &Meeting, link: Option<&str>) -> Event {
         .timestamp(utc(meeting.updated_at))
         .summary(&text(&meeting.name));
     let (mut description, mut location) = (text(&meeting.description), text(&meeting.location));
+    if description.len() > description_bytes {
+        description.replace_range(description.floor_char_boundary(description_bytes).., "…");
+    }
     if let Some(link) = link {
         event.url(link);
         // Google Calendar and Outlook don't show the `URL` property, so add the link to the description.
@@ -220,7 +241,7 @@ impl Times {
     }
 }
 
-/// Normalises line breaks for the `icalendar` crate.
+/// Normalises line breaks.
 fn text(text: &str) -> String {
     text.replace("\r\n", "\n").replace('\r', "\n")
 }

@@ -8,6 +8,9 @@ use std::fmt::Write;
 use chrono::{DateTime, Datelike, Days, NaiveDateTime, Offset, TimeDelta, TimeZone, Utc};
 use chrono_tz::{OffsetComponents, OffsetName, Tz};
 
+/// The time zone database has no transitions before this year.
+const START_YEAR: i32 = 1800;
+
 /// The time zone database has no transitions from this year on.
 const END_YEAR: i32 = 2100;
 
@@ -81,6 +84,7 @@ impl Change {
 /// All transitions after `begin`, in chronological order.
 fn changes(zone: Tz, begin: DateTime<Utc>) -> Vec<Change> {
     let mut changes = Vec::new();
+    let begin = Utc.with_ymd_and_hms(START_YEAR, 1, 1, 0, 0, 0).single().map_or(begin, |start| start.max(begin));
     let (mut at, mut before) = (begin, Observance::of(zone, begin));
     while at.year() < END_YEAR {
         let next = at + STEP;

@@ -1,9 +1,12 @@
 //! `/api/agenda` and `/api/recordings`.
 
-use super::{past, recordings, upcoming};
+use super::{hidden, past, recordings, upcoming};
 use crate::http::endpoint::{Access, Endpoint};
 
-pub(crate) fn endpoints() -> [Endpoint; 4] {
+/// A parameter called `meeting_id` would load the meeting's archive, which these routes don't need.
+const HIDDEN: &str = "/api/agenda/hidden/{meeting}";
+
+pub(crate) fn endpoints() -> [Endpoint; 7] {
     [
         Endpoint::get("/api/agenda", "List my planned occurrences", Access::User, upcoming::list)
             .query(upcoming::Query::read)
@@ -19,6 +22,12 @@ pub(crate) fn endpoints() -> [Endpoint; 4] {
                 "One entry for each occurrence that has ended, newest first. Of a series to which the caller is not \
                  invited, only those that they attended are listed.",
             ),
+        Endpoint::get("/api/agenda/hidden", "List the meetings that I removed", Access::User, hidden::list),
+        Endpoint::put(HIDDEN, "Remove a meeting from my agenda", Access::User, hidden::hide).description(
+            "The meeting or series leaves the caller's planned and live meetings and their calendar feed. The caller \
+             keeps their access, and nobody is told.",
+        ),
+        Endpoint::delete(HIDDEN, "Restore a meeting to my agenda", Access::User, hidden::show),
         Endpoint::get("/api/recordings", "List my recordings", Access::User, recordings::list)
             .query(recordings::Query::read)
             .description("The recordings that the caller may see, including those shared with them, newest first."),

@@ -6,16 +6,18 @@ use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
 use plenary_calendar::occurrences::times;
-use plenary_directory::model::{Meeting, MeetingStatus, MeetingType, Timestamp};
+use plenary_directory::model::{Meeting, MeetingStatus, MeetingType, Timestamp, UserId};
 use plenary_directory::state::{HeldOccurrence, State};
+use plenary_protocol::FieldError;
 
-use super::budget::{Budget, evaluate_for};
+use super::budget::{evaluate_for, visit_meetings};
 use super::listing::{DEFAULT_LIMIT, Position, part_in};
 use super::view::{AgendaEntry, AgendaMeeting, AgendaStatus, LiveMeeting};
 use crate::app::App;
 use crate::auth::{Action, User};
-use crate::http::access::{check_permission, has_role_in, meetings_of};
+use crate::http::access::{check_permission, has_role_in};
 use crate::http::caller::Caller;
+use crate::http::envelope::RequestContext;
 use crate::http::fields::Fields;
 use crate::http::page::Page;
 use crate::http::problem::{Code, Problem};
@@ -49,13 +51,14 @@ pub(super) async fn list(
     consistency: Consistency,
     query: Parameters,
 ) -> Result<Paged<Vec<AgendaEntry>>, Problem> {
+    let context = query.context();
     let query = parameters(query, |fields| Some(Query::read(fields)))?;
     let (state, (user, _), now) = (consistency.state(&app).await?, user.into_parts(), app.services.clock.now());
     if query.from.is_some_and(|from| from > shifted(now, MAX_AHEAD_MS)) {
         let message = "`from` must be at most 100 years in the future";
         return Err(Problem::of_field(Code::ValidationFailed, "from", "too_large", message));
     }
-    evaluate_for(user, move |user, budget| query.list(&state, user, now, budget)).await
+    evaluate_for(user, move |user| query.list(&state, user, now, &context)).await
 }
 
 pub(super) async fn live(
@@ -70,6 +73,8 @@ pub(super) async fn live(
 fn live_meetings(state: &State, user: &User) -> Vec<LiveMeeting> {
     let statuses = [MeetingStatus::Live, MeetingStatus::Paused];
     let all = statuses.into_iter().flat_map(|status| state.meetings_in(&user.tenant, Some(status), None));
+    let hidden = state.hidden_meetings(&user.tenant, &user.id);
+    let all = all.filter(|one| hidden.binary_search(&one.id).is_err());
     let view = |meeting: Cow<'_, Meeting>| {
         let part = part_in(state, &meeting, user);
         // One visit to a series without a schedule must not reveal whenever it is in use.
@@ -105,9 +110,9 @@ impl Query {
         state: &State,
         user: &User,
         now: Timestamp,
-        budget: Budget,
+        context: &RequestContext,
     ) -> Result<Paged<Vec<AgendaEntry>>, Problem> {
-        let found = self.earliest(state, user, self.from.unwrap_or(now), budget)?;
+        let found = self.earliest(state, user, self.from.unwrap_or(now), context)?;
         let (page, next) = self.page.take_from(found.into_iter(), |(position, _)| *position);
         let mut parts = HashMap::new();
         let entry = |(Position(start_time, _), meeting): (Position, Rc<Cow<'_, Meeting>>)| {
@@ -131,12 +136,14 @@ impl Query {
         state: &'s State,
         user: &User,
         from: Timestamp,
-        budget: Budget,
+        context: &RequestContext,
     ) -> Result<BTreeMap<Position, Rc<Cow<'s, Meeting>>>, Problem> {
         let (wanted, after) = (self.page.limit() + 1, self.page.after().copied());
         let (mut found, mut to) = (BTreeMap::new(), self.to);
-        for meeting in meetings_of(state, user, None).filter(|one| one.meeting_type != MeetingType::Instant) {
-            budget.check()?;
+        let incomplete = visit_meetings(state, user, |meeting| {
+            if meeting.meeting_type == MeetingType::Instant {
+                return 0;
+            }
             let first = shifted(from, 1 - length_ms(&meeting));
             let first = after.map_or(first, |Position(time, _)| first.max(time));
             // One more is needed, because the first may be the last entry of the previous page.
@@ -148,9 +155,20 @@ impl Query {
                 // Later occurrences can't be on the page, so the remaining rules are not evaluated that far.
                 to = found.last_key_value().map(|(Position(last, _), _)| shifted(*last, 1));
             }
-        }
+            // The page bounds the output.
+            0
+        })?;
+        context.add_unknown_fields(incomplete.iter().map(omission).collect());
         Ok(found)
     }
+}
+
+fn omission(creator: &UserId) -> FieldError {
+    let message = format!(
+        "some meetings of `{creator}` are left out, because your agenda takes too long to evaluate: remove series \
+         that you don't need with PUT /api/agenda/hidden/:id"
+    );
+    FieldError { path: "data".to_owned(), code: "incomplete".to_owned(), message }
 }
 
 fn shifted(time: Timestamp, millis: i64) -> Timestamp {
@@ -174,6 +192,10 @@ fn progress(
     let is_current = meeting.started_at.is_some_and(|at| at < end) && shifted(start, -EARLY_START_MS) <= now;
     if is_live && (is_single || is_current) {
         return (AgendaStatus::Live, meeting.started_at);
+    }
+    // It was rehearsed or reopened, and can still take place.
+    if is_single && meeting.status == MeetingStatus::Scheduled {
+        return (AgendaStatus::Scheduled, None);
     }
     // A series that is tried out before its time has not taken place yet.
     match held.iter().rfind(|one| is_single || one.started_at < end && one.ended_at > start) {

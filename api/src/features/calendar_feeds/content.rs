@@ -1,21 +1,23 @@
 //! Selects the meetings in a feed.
 
-use plenary_calendar::ical::feed;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use plenary_calendar::ical::{feed, size_in_feed};
 use plenary_calendar::occurrences::next_start;
-use plenary_directory::model::{Meeting, TenantId, Timestamp, UserId};
+use plenary_directory::model::{TenantId, Timestamp, UserId};
 use plenary_directory::state::State;
 
 use crate::auth::User;
-use crate::features::agenda::budget::Budget;
+use crate::features::agenda::budget::visit_meetings;
 use crate::features::agenda::listing::awaits_admission;
 use crate::features::mail::content::link;
-use crate::http::access::meetings_of;
 use crate::http::problem::Problem;
 
 /// How long a meeting stays in the feed after its last occurrence has started, in milliseconds: 90 days.
 const PAST_MS: i64 = 90 * 24 * 3600 * 1000;
 
-/// The maximum number of meetings in a feed. A series counts once. The most recently created meetings are kept.
+/// The maximum number of meetings in a feed. A series counts once. Creators with the most meetings lose their oldest.
 const MAX_MEETINGS: usize = 2000;
 
 /// The owner of a feed, with their current address, since meetings may invite them by address.
@@ -26,23 +28,23 @@ pub(super) fn owner(state: &State, tenant: &TenantId, id: &UserId) -> User {
 }
 
 /// The iCalendar file with a user's meetings. `site` is the URL of the web client.
-pub(super) fn calendar(
-    state: &State,
-    user: &User,
-    site: &str,
-    now: Timestamp,
-    budget: Budget,
-) -> Result<String, Problem> {
+pub(super) fn calendar(state: &State, user: &User, site: &str, now: Timestamp) -> Result<String, Problem> {
     let since = Timestamp::from_millis(now.millis() - PAST_MS);
-    let mut meetings = Vec::new();
-    for meeting in meetings_of(state, user, None) {
-        budget.check()?;
-        if next_start(&meeting, since).is_some() && !awaits_admission(state, &meeting, user) {
-            meetings.push((Meeting::clone(&meeting), link(site, meeting.id)));
+    let (mut found, mut counts) = (Vec::new(), BTreeMap::new());
+    visit_meetings(state, user, |meeting| {
+        let count = counts.entry(meeting.creator.clone()).or_insert(0);
+        if *count == MAX_MEETINGS || next_start(&meeting, since).is_none() || awaits_admission(state, &meeting, user) {
+            return 0;
         }
-        if meetings.len() == MAX_MEETINGS {
-            break;
-        }
-    }
+        *count += 1;
+        let link = link(site, meeting.id);
+        let bytes = size_in_feed(&meeting, &link);
+        found.push((*count, meeting, link));
+        bytes
+    })?;
+    found.sort_by_key(|(rank, ..)| *rank);
+    found.truncate(MAX_MEETINGS);
+    found.sort_by_key(|(_, meeting, _)| Reverse(meeting.id));
+    let meetings: Vec<_> = found.into_iter().map(|(_, meeting, link)| (meeting.into_owned(), link)).collect();
     Ok(feed("Meetings", &meetings))
 }

@@ -1,6 +1,7 @@
 //! One module per feature, with its commands, queries, binary layouts and tests.
 
 pub(crate) mod accounts;
+pub(crate) mod agenda;
 pub(crate) mod analytics;
 pub(crate) mod attendance;
 pub(crate) mod audit;

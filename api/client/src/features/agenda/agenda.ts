@@ -1,7 +1,7 @@
 // The signed-in user's meetings and recordings, across meetings.
 import type { Page } from '../../paged-list';
 import type { Api } from '../../rest/api';
-import type { AgendaEntry, ListedRecording, LiveMeeting, PastOccurrence } from '../../rest/generated';
+import type { AgendaEntry, AgendaMeeting, ListedRecording, LiveMeeting, PastOccurrence } from '../../rest/generated';
 import { type PageQuery, readPage } from '../../rest/lists';
 
 export interface PlannedOptions extends PageQuery {
@@ -31,6 +31,21 @@ export class Agenda {
   /** The planned occurrences, earliest first. */
   planned(options: PlannedOptions = {}): Promise<Page<AgendaEntry>> {
     return readPage(this.api, 'api/agenda', { ...options });
+  }
+
+  /** Removes a meeting or series from the user's planned and live meetings and calendar feed. They keep their access. */
+  async hide(meeting: string): Promise<void> {
+    await this.api.request('PUT', `api/agenda/hidden/${encodeURIComponent(meeting)}`);
+  }
+
+  /** Undoes `hide`. */
+  async show(meeting: string): Promise<void> {
+    await this.api.request('DELETE', `api/agenda/hidden/${encodeURIComponent(meeting)}`);
+  }
+
+  /** The meetings that the user has hidden, newest first. */
+  async hidden(): Promise<readonly AgendaMeeting[]> {
+    return (await readPage<AgendaMeeting>(this.api, 'api/agenda/hidden', {})).items;
   }
 
   /** The occurrences that were held, newest first. */

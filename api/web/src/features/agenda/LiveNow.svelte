@@ -1,15 +1,24 @@
 <script lang="ts">
   // The user's meetings that are live.
-  import type { LiveMeeting } from '@plenary/client';
+  import type { AgendaMeeting, LiveMeeting } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
   import { time } from '../../portal/time';
   import { portalText } from '../../text/portal';
+  import HideButton from './HideButton.svelte';
   import { dayAndTime, hostOf, today } from './labels';
   import { detailsLink, joinLink } from './links';
   import Row from './Row.svelte';
 
-  let { meetings, now }: { meetings: readonly LiveMeeting[]; now: number } = $props();
+  interface Props {
+    meetings: readonly LiveMeeting[];
+    now: number;
+    /** The user's id. They cancel their own meetings instead of hiding them. */
+    me: string;
+    onhide: (meeting: AgendaMeeting) => void;
+  }
+
+  let { meetings, now, me, onhide }: Props = $props();
 
   const words = portalText.agenda;
 </script>
@@ -36,6 +45,7 @@
         >
           {words.join}
         </a>
+        {#if meeting.creator_id !== me}<HideButton {meeting} {onhide} />{/if}
       </Row>
     {/each}
   </ul>

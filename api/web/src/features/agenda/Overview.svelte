@@ -1,6 +1,6 @@
 <script lang="ts">
   // The content of the home page.
-  import { Agenda } from '@plenary/client';
+  import { Agenda, type AgendaMeeting } from '@plenary/client';
   import { onMount, untrack } from 'svelte';
 
   import Card from '../../portal/Card.svelte';
@@ -16,6 +16,7 @@
   import Icon from '../../ui/Icon.svelte';
   import JoinField from '../codes/JoinField.svelte';
   import PersonalRoom from '../codes/PersonalRoom.svelte';
+  import HiddenMeetings from './HiddenMeetings.svelte';
   import { HomeLists } from './home.svelte';
   import { dayAndTime } from './labels';
   import LiveNow from './LiveNow.svelte';
@@ -37,6 +38,8 @@
   const query = new Query();
   const showsWeek = $derived(query.get('view') === 'week');
   let week: { reload: () => Promise<void> } | undefined = $state();
+  let toHide: AgendaMeeting | undefined = $state.raw();
+  const hiding = $derived({ me: session.me.user_id, onhide: (meeting: AgendaMeeting) => (toHide = meeting) });
 
   onMount(() => {
     const timer = setInterval(() => void refresh(), REFRESH_MS);
@@ -70,7 +73,7 @@
   <div class="join"><JoinField /></div>
 </div>
 
-{#if lists.live.items.length > 0}<LiveNow meetings={lists.live.items} {now} />{/if}
+{#if lists.live.items.length > 0}<LiveNow meetings={lists.live.items} {now} {...hiding} />{/if}
 {#if lists.live.error !== undefined}<Failure error={lists.live.error} onretry={() => void refresh()} />{/if}
 
 <div class="columns" class:wide={showsWeek}>
@@ -85,7 +88,12 @@
         </button>
       </div>
     {/snippet}
-    {#if showsWeek}<Week {agenda} {now} bind:this={week} />{:else}<UpcomingList list={lists.upcoming} {now} />{/if}
+    {#if showsWeek}<Week {agenda} {now} bind:this={week} />{:else}<UpcomingList list={lists.upcoming} {now} {...hiding} />{/if}
+    <HiddenMeetings
+      {agenda}
+      bind:asked={toHide}
+      onchange={() => Promise.all([lists.live.reload(), lists.upcoming.reload(), week?.reload()])}
+    />
   </Card>
 
   <div class="side">

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The next occurrences, by day.
-  import type { AgendaEntry } from '@plenary/client';
+  import type { AgendaEntry, AgendaMeeting } from '@plenary/client';
 
   import Empty from '../../portal/Empty.svelte';
   import type { Paged } from '../../portal/paged.svelte';
@@ -8,12 +8,21 @@
   import { ROOT } from '../../rest/link';
   import { portalText } from '../../text/portal';
   import DayGroups from './DayGroups.svelte';
+  import HideButton from './HideButton.svelte';
   import { hostOf, today } from './labels';
   import { detailsLink, joinLink } from './links';
   import Row from './Row.svelte';
   import Times from './Times.svelte';
 
-  let { list, now }: { list: Paged<AgendaEntry>; now: number } = $props();
+  interface Props {
+    list: Paged<AgendaEntry>;
+    now: number;
+    /** The user's id. They cancel their own meetings instead of hiding them. */
+    me: string;
+    onhide: (meeting: AgendaMeeting) => void;
+  }
+
+  let { list, now, me, onhide }: Props = $props();
 
   /** The button to join stands out from this many milliseconds before the start. */
   const SOON_MS = 15 * 60_000;
@@ -49,7 +58,8 @@
               {meeting.is_host ? words.start : words.join}
             </a>
           {/if}
-        </Row>
+          {#if meeting.creator_id !== me}<HideButton {meeting} {onhide} />{/if}
+      </Row>
       {/snippet}
     </DayGroups>
   {/snippet}

@@ -39,6 +39,12 @@ export const agenda = {
     week: 'Week',
     empty: 'No upcoming meetings',
     emptyHint: 'Meetings that you schedule or are invited to appear here.',
+    hideNamed: (name: string) => `Remove ${name} from your agenda`,
+    hide: 'Remove',
+    keep: 'Keep',
+    hideHint: 'All dates of this meeting leave your agenda and your calendar feed. You can still join, and the host is not told.',
+    hidden: 'Removed from your agenda',
+    restore: 'Restore',
     scheduleOne: 'Schedule a meeting',
   },
   week: {

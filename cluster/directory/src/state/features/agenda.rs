@@ -1,0 +1,103 @@
+//! The meetings that users have removed from their own agendas. This changes nobody's access, and hosts don't see it.
+//!
+//! The rows belong to the user: they stay in memory while a meeting is archived, and are deleted with the account or the
+//! personal data. The row of a deleted meeting is ignored, and dropped with the user's next change.
+
+use crate::format::enum_layout;
+use crate::model::{MeetingId, TenantId, UserId};
+use crate::state::{Applied, Properties, Rejection, State};
+
+/// The maximum number of meetings that a user can hide.
+pub const HIDDEN_MEETINGS_MAX: usize = 1000;
+
+/// A command about a user's agenda.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum AgendaCommand {
+    Hide { tenant: TenantId, user: UserId, meeting: MeetingId },
+    Show { tenant: TenantId, user: UserId, meeting: MeetingId },
+}
+
+enum_layout!(AgendaCommand {
+    0 since 4: Hide { tenant, user, meeting },
+    1 since 4: Show { tenant, user, meeting },
+});
+
+impl AgendaCommand {
+    /// A private preference does not belong in the audit trail.
+    pub(crate) fn properties(&self) -> Properties<'_> {
+        Properties { frees_space: matches!(self, Self::Show { .. }), ..Properties::default() }
+    }
+}
+
+impl State {
+    /// The meetings that a user has hidden, oldest first.
+    #[must_use]
+    pub fn hidden_meetings(&self, tenant: &TenantId, user: &UserId) -> Vec<MeetingId> {
+        let rows = self.hidden_meetings.prefixed(&(tenant.clone(), user.clone()), None);
+        rows.map(|((_, meeting), ())| *meeting).filter(|meeting| self.has_meeting(*meeting)).collect()
+    }
+
+    pub(crate) fn execute_agenda_command(&mut self, command: &AgendaCommand) -> Result<Applied, Rejection> {
+        let (AgendaCommand::Hide { tenant, user, meeting } | AgendaCommand::Show { tenant, user, meeting }) = command;
+        let mut kept = self.hidden_meetings(tenant, user);
+        match command {
+            AgendaCommand::Show { .. } => kept.retain(|one| one != meeting),
+            AgendaCommand::Hide { .. } => {
+                // An erasure finds only known users, so nobody else may have rows.
+                if self.person(tenant, user).is_none() && self.account(tenant, user).is_none() {
+                    return Err(Rejection::PersonNotFound);
+                }
+                if !self.has_meeting(*meeting) {
+                    return Err(Rejection::MeetingNotFound);
+                }
+                if let Err(position) = kept.binary_search(meeting) {
+                    if kept.len() >= HIDDEN_MEETINGS_MAX {
+                        return Err(Rejection::TooLarge);
+                    }
+                    kept.insert(position, *meeting);
+                    self.hidden_meetings.insert(((tenant.clone(), user.clone()), *meeting), ());
+                }
+            }
+        }
+        self.retain_hidden_meetings(tenant, user, &kept);
+        Ok(Applied::Done)
+    }
+
+    /// Deletes a user's rows, except for the meetings in the sorted list `kept`.
+    pub(crate) fn retain_hidden_meetings(&mut self, tenant: &TenantId, user: &UserId, kept: &[MeetingId]) {
+        let keys = self.hidden_meetings.prefixed(&(tenant.clone(), user.clone()), None).map(|(key, ())| key);
+        let dropped: Vec<_> = keys.filter(|(_, meeting)| kept.binary_search(meeting).is_err()).cloned().collect();
+        for key in dropped {
+            self.hidden_meetings.remove(&key);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::Person;
+    use crate::state::tests::{Arc, Command, Log, Timestamp, campus, meeting, new_meeting, user};
+
+    #[test]
+    fn the_list_is_bounded_and_deleted_meetings_make_room() {
+        let mut log = Log::with_node();
+        let (tenant, id, name, seen_at) = (campus(), user("bob"), String::new(), Timestamp::default());
+        let bob = Person { tenant, id, name, email: None, user_type: None, image: None, seen_at };
+        log.run(Command::UpdatePerson(Arc::new(bob)));
+        log.run(Command::CreateMeeting(Arc::new(new_meeting(0))));
+        let (mut state, last) = (log.state, HIDDEN_MEETINGS_MAX as u128);
+        let record = state.meetings.get(&meeting(0)).cloned().unwrap();
+        for n in 1..=last {
+            state.meetings.insert(meeting(n), Arc::clone(&record));
+            state.hidden_meetings.insert(((campus(), user("bob")), meeting(n)), ());
+        }
+        let hide = |who, n| AgendaCommand::Hide { tenant: campus(), user: user(who), meeting: meeting(n) };
+        assert_eq!(state.execute_agenda_command(&hide("eve", 0)), Err(Rejection::PersonNotFound));
+        assert_eq!(state.execute_agenda_command(&hide("bob", 0)), Err(Rejection::TooLarge));
+        assert_eq!(state.execute_agenda_command(&hide("bob", last)), Ok(Applied::Done));
+        state.meetings.remove(&meeting(last));
+        assert_eq!(state.execute_agenda_command(&hide("bob", 0)), Ok(Applied::Done));
+        assert_eq!(state.hidden_meetings.len(), HIDDEN_MEETINGS_MAX);
+    }
+}
