@@ -1,6 +1,6 @@
 //! Assembles the endpoints of all features, the probes and the OpenAPI document into one router.
 
-use axum::Router;
+use axum::{Json, Router};
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::{Method, Uri};
 use axum::middleware::{from_fn, from_fn_with_state};
@@ -22,6 +22,7 @@ pub(crate) fn probe_routes() -> Router<App> {
 /// The routes under `/api` and the probes.
 pub(crate) fn routes(app: &App) -> Router<App> {
     let probes = probe_routes().route("/openapi.json", get(openapi::read));
+    let probes = probes.route("/signalling.json", get(async || Json(plenary_protocol::request_schema())));
     let mut endpoints = endpoint::serve(features::endpoints(app.settings.guest_tokens));
     if !app.settings.guest_tokens {
         endpoints = endpoints.route(guest::PATH, any(async || guest::disabled()));

@@ -4,6 +4,7 @@
 
 mod admission;
 mod grants;
+mod sizes;
 
 use futures_util::{SinkExt, StreamExt};
 use jsonwebtoken::{EncodingKey, Header};

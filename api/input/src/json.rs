@@ -11,6 +11,12 @@ use serde_json::{Map, Number, Value};
 /// How deep arrays and objects can be nested: the limit of `serde_json`, which protects the stack.
 const MAX_DEPTH: usize = 127;
 
+/// The maximum number of objects in a document. Each takes over 600 bytes of memory, however short its text is.
+const MAX_OBJECTS: usize = 20_000;
+
+/// The maximum number of values in a document. It is more than a signalling frame can hold.
+const MAX_VALUES: usize = 150_000;
+
 /// A parsed JSON document.
 #[derive(Debug, Default)]
 pub struct Document {
@@ -25,12 +31,37 @@ pub struct Document {
 /// # Errors
 /// A message with the problem, its position and how to fix it.
 pub fn parse(text: &str) -> Result<Document, String> {
+    check_size(text.as_bytes(), MAX_VALUES)?;
     let Some((plain, exact)) = rewrite_numbers(text) else {
         return Ok(Document { value: parse_plain(text)?, written: None });
     };
     // Error positions refer to the original text, which differs only by leading zeros.
     let value = parse_plain(&plain).map_err(|error| parse_plain(text).err().unwrap_or(error))?;
     Ok(Document { value, written: parse_plain(&exact).ok() })
+}
+
+/// Counts the objects and values of a JSON text without parsing it. An empty array or object counts as two values.
+///
+/// # Errors
+/// A message with the limit that the text exceeds.
+pub fn check_size(bytes: &[u8], max_values: usize) -> Result<(), String> {
+    let (mut objects, mut values, mut at) = (0, 1, 0);
+    while at < bytes.len() {
+        match bytes[at] {
+            b'"' => at = end_of_string(bytes, at) - 1,
+            b'{' => (objects, values) = (objects + 1, values + 1),
+            b'[' | b',' => values += 1,
+            _ => {}
+        }
+        if objects > MAX_OBJECTS {
+            return Err(format!("has more than {MAX_OBJECTS} objects: send fewer at a time"));
+        }
+        if values > max_values {
+            return Err(format!("has more than {max_values} values: send fewer at a time"));
+        }
+        at += 1;
+    }
+    Ok(())
 }
 
 fn parse_plain(text: &str) -> Result<Value, String> {
@@ -121,8 +152,8 @@ fn rewrite_numbers(text: &str) -> Option<(String, String)> {
 /// The position after a string that begins at `start`.
 fn end_of_string(bytes: &[u8], start: usize) -> usize {
     let mut at = start + 1;
-    while let Some(byte) = bytes.get(at) {
-        match byte {
+    while at < bytes.len() {
+        match bytes[at] {
             b'"' => return at + 1,
             b'\\' => at += 2,
             _ => at += 1,
@@ -232,6 +263,8 @@ impl<'de> Visitor<'de> for Node<'_> {
         while let Some(item) = items.next_element_seed(Node(Some(&JsonPath { name: &list.len(), parent: self.0 })))? {
             list.push(item);
         }
+        // A vector reserves room for four items, which multiplies the memory of many short arrays.
+        list.shrink_to_fit();
         Ok(Value::Array(list))
     }
 

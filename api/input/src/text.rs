@@ -2,6 +2,12 @@
 
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
+/// The length in bytes above which a text is no number, time, id or option name.
+pub const MAX_SYMBOL_BYTES: usize = 1024;
+
+/// The maximum length of the path or the message of an error, in bytes. Both can quote the request.
+const MAX_MESSAGE_BYTES: usize = 2000;
+
 /// Invisible characters that are often pasted along with text: soft hyphens, zero-width spaces and text direction
 /// controls. Joiners are excluded, because emoji and some scripts need them.
 const fn is_invisible(letter: char) -> bool {
@@ -33,8 +39,11 @@ pub fn line(text: &str) -> String {
 }
 
 /// Normalises a machine-readable value such as a number, a time or an option name. Typographic variants of its
-/// characters are replaced (NFKC).
+/// characters are replaced (NFKC), unless the text is too long for such a value: one character can become 18.
 pub fn symbol(text: &str) -> String {
+    if text.len() > MAX_SYMBOL_BYTES {
+        return text.to_owned();
+    }
     let text: String = text.chars().filter(|letter| !is_mark(*letter)).collect();
     compatible(&line(&text)).trim().to_owned()
 }
@@ -59,6 +68,15 @@ pub fn forms(text: &str) -> Vec<String> {
         }
     }
     forms
+}
+
+/// Leaves out the middle of a long text, because a message begins with the field and ends with the fix.
+pub fn shortened(text: String) -> String {
+    if text.len() <= MAX_MESSAGE_BYTES {
+        return text;
+    }
+    let [head, tail] = [MAX_MESSAGE_BYTES / 2, text.len() - MAX_MESSAGE_BYTES / 2].map(|at| text.floor_char_boundary(at));
+    format!("{}…{}", &text[..head], &text[tail..])
 }
 
 #[cfg(test)]

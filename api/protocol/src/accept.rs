@@ -13,6 +13,15 @@ static SCHEMA: LazyLock<Value> = LazyLock::new(|| schema_for!(Request).to_value(
 /// The maximum number of fields in a request object. Field names in larger objects are not normalised.
 const MAX_FIELDS: usize = 32;
 
+/// The length in bytes above which a text is not compared with the names of fields and variants.
+const MAX_NAME_BYTES: usize = 128;
+
+/// The JSON Schema of all requests, without their `v` and `id`.
+#[must_use]
+pub fn request_schema() -> &'static Value {
+    &SCHEMA
+}
+
 /// Converts the fields of a request to their documented types.
 ///
 /// # Errors
@@ -136,7 +145,7 @@ fn is_same(given: &str, name: &str) -> bool {
     let letters = |text: &str| -> String {
         text.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
     };
-    letters(given) == letters(name)
+    given.len() <= MAX_NAME_BYTES && letters(given) == letters(name)
 }
 
 fn scalar(value: &Value, wanted: &str) -> Option<Value> {

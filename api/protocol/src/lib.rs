@@ -23,7 +23,7 @@ mod reply;
 mod request;
 mod whiteboards;
 
-pub use accept::accept;
+pub use accept::{accept, request_schema};
 pub use breakouts::*;
 pub use captions::*;
 pub use chat::*;

@@ -5,14 +5,16 @@
 
 mod ids;
 mod people;
+mod protective;
 mod schema;
 mod values;
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use plenary_input::json::Document;
 use plenary_input::spelling::nearest_name;
+use plenary_input::text::shortened;
 use plenary_protocol::FieldError;
 use serde_json::{Map, Value};
 
@@ -22,6 +24,9 @@ use values::{is_blank, text_schema};
 
 /// The maximum number of unknown fields that get a suggestion, since comparing names is slow.
 const MAX_SUGGESTIONS: usize = 10;
+
+/// The maximum number of unknown fields that get a warning.
+const MAX_WARNINGS: usize = 100;
 
 /// A JSON object that is being read.
 #[derive(Debug)]
@@ -37,6 +42,10 @@ pub(crate) struct Fields<'a> {
     known: RefCell<BTreeSet<String>>,
     /// Warnings about unknown fields in nested objects, and about known fields that have no effect.
     unknown: Vec<FieldError>,
+    /// The names under which misspelt [`protective`] fields were sent.
+    aliases: BTreeMap<&'static str, &'a str>,
+    /// The number of at signs in the lists of people that were read.
+    at_signs: usize,
     /// If set, no values are read. The calls only build a JSON Schema.
     builder: Option<SchemaBuilder>,
 }
@@ -52,6 +61,8 @@ impl<'a> Fields<'a> {
             errors: Vec::new(),
             known: RefCell::new(BTreeSet::new()),
             unknown: Vec::new(),
+            aliases: BTreeMap::new(),
+            at_signs: 0,
             builder: None,
         }
     }
@@ -72,7 +83,7 @@ impl<'a> Fields<'a> {
     pub(crate) fn unknown(&mut self) -> Vec<FieldError> {
         let known = self.known.borrow();
         let unknown = self.object.keys().filter(|name| !known.contains(*name));
-        for (number, name) in unknown.enumerate() {
+        for (number, name) in unknown.take(MAX_WARNINGS.saturating_sub(self.unknown.len())).enumerate() {
             let path = format!("{}{name}", self.prefix);
             let absent = known.iter().map(String::as_str).filter(|one| !self.object.contains_key(*one));
             let meant = if number < MAX_SUGGESTIONS { nearest_name(name, absent) } else { None };
@@ -84,7 +95,7 @@ impl<'a> Fields<'a> {
             let hint =
                 meant.map_or_else(|| "check the spelling".to_owned(), |meant| format!("did you mean `{meant}`?"));
             let message = format!("`{path}` is not a known field and was ignored: {hint}");
-            self.unknown.push(FieldError { path, code: "unknown_field".to_owned(), message });
+            self.unknown.push(field_error(path, "unknown_field", message));
         }
         drop(known);
         std::mem::take(&mut self.unknown)
@@ -111,29 +122,34 @@ impl<'a> Fields<'a> {
     /// Adds an error for a field.
     pub(crate) fn add_error(&mut self, name: &str, code: &str, message: impl Into<String>) {
         let path = format!("{}{name}", self.prefix);
-        self.errors.push(FieldError { path, code: code.to_owned(), message: message.into() });
+        self.errors.push(field_error(path, code, message.into()));
     }
 
     /// Adds a warning about a field that was ignored.
     pub(crate) fn add_warning(&mut self, name: &str, message: impl Into<String>) {
         let path = format!("{}{name}", self.prefix);
-        self.unknown.push(FieldError { path, code: "ignored".to_owned(), message: message.into() });
+        self.unknown.push(field_error(path, "ignored", message.into()));
     }
 
     /// Whether the field is present, even if it is `null`.
     pub(crate) fn present(&self, name: &str) -> bool {
         self.known.borrow_mut().insert(name.to_owned());
-        self.object.contains_key(name)
+        self.object.contains_key(self.sent_as(name))
+    }
+
+    /// The name under which a field was sent.
+    fn sent_as<'n>(&'n self, name: &'n str) -> &'n str {
+        self.aliases.get(name).copied().unwrap_or(name)
     }
 
     /// Whether the field is `null` or an empty string.
     fn is_empty(&self, name: &str) -> bool {
-        self.present(name) && (self.object[name].is_null() || self.object[name] == "")
+        self.present(name) && self.object.get(name).is_some_and(|value| value.is_null() || value == "")
     }
 
     fn value(&mut self, name: &str) -> Option<&'a Value> {
         self.known.borrow_mut().insert(name.to_owned());
-        let value = self.object.get(name)?;
+        let value = self.object.get(self.sent_as(name))?;
         if value.is_null() && self.updates {
             let message = format!("`{name}` can't be removed: send a value, or omit it to keep the current one");
             self.add_error(name, "required", message);
@@ -191,7 +207,7 @@ impl<'a> Fields<'a> {
 
     /// The value at a path in [`Self::written`].
     fn written_at(&self, path: &str) -> Option<&'a Value> {
-        let path = format!("{}{path}", self.prefix);
+        let path = format!("{}{}", self.prefix, self.sent_as(path));
         path.split('.').try_fold(self.written?, |value, name| match value {
             Value::Object(object) => object.get(name),
             Value::Array(items) => items.get(name.parse::<usize>().ok()?),
@@ -222,10 +238,16 @@ impl<'a> Fields<'a> {
         let (written, updates) = (self.written, self.updates);
         let mut inner = Fields { prefix: format!("{}{path}.", self.prefix), written, updates, ..Fields::new(object) };
         let result = read(&mut inner);
-        self.unknown.append(&mut inner.unknown());
+        if self.unknown.len() < MAX_WARNINGS {
+            self.unknown.append(&mut inner.unknown());
+        }
         self.errors.append(&mut inner.errors);
         Some(result)
     }
+}
+
+fn field_error(path: String, code: &str, message: String) -> FieldError {
+    FieldError { path: shortened(path), code: code.to_owned(), message: shortened(message) }
 }
 
 /// Describes a value in an error message: verbatim if it is short, and otherwise by its type.

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use axum::response::{IntoResponse, Response};
 use plenary_directory::model::TenantId;
+use plenary_input::text::shortened;
 use plenary_protocol::{ErrorCode, FieldError};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -43,7 +44,7 @@ impl Problem {
         Self {
             code,
             signalling_code: ErrorCode::Internal,
-            message: message.into(),
+            message: shortened(message.into()),
             errors: Vec::new(),
             retry_after: None,
             choices: Vec::new(),
@@ -56,7 +57,7 @@ impl Problem {
 
     /// An error that one field caused. `fault` is the stable code for that field.
     pub(crate) fn of_field(code: Code, path: &str, fault: &str, message: impl Into<String>) -> Self {
-        let message = message.into();
+        let message = shortened(message.into());
         let field = FieldError { path: path.to_owned(), code: fault.to_owned(), message: message.clone() };
         Self { errors: vec![field], ..Self::new(code, message) }
     }

@@ -12,6 +12,9 @@ use super::envelope::RequestContext;
 use super::fields::Fields;
 use super::problem::Problem;
 
+/// The maximum number of parameters in a query or a form, including repeated ones.
+const MAX_PARAMETERS: usize = 5000;
+
 /// The query parameters of a request.
 #[derive(Debug)]
 pub(crate) struct Parameters {
@@ -29,6 +32,16 @@ impl<S: Send + Sync> FromRequestParts<S> for Parameters {
 }
 
 impl Parameters {
+    /// The parameters of a query, for a reader whose unknown fields cause no warning.
+    pub(super) fn of(query: &str) -> Self {
+        Self { pairs: decode(query), context: RequestContext::default() }
+    }
+
+    /// The context of the request, which collects the warnings for its response.
+    pub(crate) fn context(&self) -> RequestContext {
+        self.context.clone()
+    }
+
     /// Whether there are no parameters at all. A parameter without a value still counts.
     pub(crate) fn is_empty(&self) -> bool {
         self.pairs.as_ref().is_ok_and(Vec::is_empty)
@@ -89,6 +102,10 @@ pub(crate) fn form(text: &str) -> Result<Value, Problem> {
 
 /// Decodes `application/x-www-form-urlencoded`.
 fn decode(text: &str) -> Result<Vec<(String, String)>, FieldError> {
+    if text.split('&').nth(MAX_PARAMETERS).is_some() {
+        let message = format!("the request has more than {MAX_PARAMETERS} parameters: send fewer at a time");
+        return Err(FieldError { path: "parameters".to_owned(), code: "too_large".to_owned(), message });
+    }
     let plain = |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8().map(String::from);
     let pairs = text.split('&').filter(|pair| !pair.is_empty()).map(|pair| {
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));

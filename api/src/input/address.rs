@@ -8,6 +8,10 @@ use super::text;
 /// The maximum length of an address in characters (RFC 5321 §4.5.3.1.3, without the angle brackets).
 pub(crate) const MAX_LENGTH: usize = 254;
 
+/// The maximum size of one address as it is written, with its name and encoding. Longer text is never decoded, since
+/// the decoders of domains and names need more than linear time.
+const MAX_WRITTEN_BYTES: usize = 2048;
+
 /// A person's email address, and their name if one was given.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Mailbox {
@@ -24,12 +28,11 @@ pub(crate) fn read(text: &str) -> Result<Vec<Mailbox>, String> {
     let mut pending = String::new();
     for part in split(text, &[',', ';', '\n', '\r', '\t']) {
         // `Lovelace, Ada <ada@example.org>`: the comma belongs to the name.
-        let whole = if pending.is_empty() { part } else { format!("{pending}, {part}") };
-        pending.clear();
-        if whole.contains('@') {
-            found.extend(mailboxes(&whole)?);
-        } else {
-            pending = whole;
+        pending.extend([if pending.is_empty() { "" } else { ", " }, &part]);
+        if part.contains('@') {
+            found.extend(mailboxes(&std::mem::take(&mut pending))?);
+        } else if pending.len() > MAX_WRITTEN_BYTES {
+            break;
         }
     }
     if pending.is_empty() { Ok(found) } else { Err(pending) }
@@ -37,12 +40,15 @@ pub(crate) fn read(text: &str) -> Result<Vec<Mailbox>, String> {
 
 /// Reads one address. `None` if there is none, or more than one.
 pub(crate) fn read_one(text: &str) -> Option<Mailbox> {
+    if text.len() > MAX_WRITTEN_BYTES {
+        return None;
+    }
     let mut found = read(text).ok()?;
     found.pop().filter(|_| found.is_empty())
 }
 
 /// Splits a text at separators that are not in quotes or angle brackets. Empty parts are left out.
-pub(super) fn split(text: &str, separators: &[char]) -> Vec<String> {
+pub(super) fn split(text: &str, separators: &[char]) -> impl Iterator<Item = String> {
     let (mut quoted, mut bracketed, mut escaped) = (false, false, false);
     let parts = text.split(move |letter: char| {
         let is_escaped = escaped;
@@ -56,7 +62,7 @@ pub(super) fn split(text: &str, separators: &[char]) -> Vec<String> {
         // A closing angle bracket ends an address, whether or not a separator follows.
         !quoted && (letter == '>' || !bracketed && separators.contains(&letter))
     });
-    parts.map(text::line).filter(|part| !part.is_empty()).collect()
+    parts.filter(|part| !text::is_blank(part)).map(text::line)
 }
 
 /// Reads a part that has an `@`.
@@ -95,13 +101,13 @@ fn display_name(written: &str) -> String {
         }
     };
     let is_encoded = written.starts_with('"') || written.contains("=?");
-    let decoded = if is_encoded { decode() } else { None };
+    let decoded = if is_encoded && written.len() <= MAX_WRITTEN_BYTES { decode() } else { None };
     text::line(decoded.as_deref().unwrap_or(written).trim_matches('\''))
 }
 
 /// Reads an address without a name, or its `mailto:` link.
 fn plain(text: &str) -> Option<String> {
-    let text = text.trim();
+    let text = Some(text.trim()).filter(|text| text.len() <= MAX_WRITTEN_BYTES)?;
     let is_link = text.get(..7).is_some_and(|scheme| scheme.eq_ignore_ascii_case("mailto:"));
     let address = if is_link {
         let address = text[7..].split('?').next().unwrap_or_default();
@@ -126,6 +132,9 @@ fn is_plain(text: &str) -> bool {
 /// The canonical form of an address. The letter case of the local part is preserved, and international domains are
 /// decoded: `xn--mnchen-3ya.example` becomes `münchen.example` (UTS #46).
 pub(crate) fn canonical(address: &str) -> String {
+    if address.len() > MAX_WRITTEN_BYTES {
+        return address.to_owned();
+    }
     let address = text::line(address);
     let Some((user, domain)) = address.rsplit_once('@') else { return address };
     let domain = domain.trim_end_matches('.');
@@ -136,7 +145,7 @@ pub(crate) fn canonical(address: &str) -> String {
 /// The forms of an address that older versions may have stored: the canonical one first, then the Punycode one.
 pub(crate) fn forms(address: &str) -> Vec<String> {
     let canonical = canonical(address);
-    let in_dns = canonical.rsplit_once('@').and_then(|(user, domain)| {
+    let in_dns = canonical.rsplit_once('@').filter(|_| canonical.len() <= MAX_WRITTEN_BYTES).and_then(|(user, domain)| {
         let domain = idna::domain_to_ascii(domain).ok().filter(|ascii| ascii != domain)?;
         Some(format!("{user}@{domain}"))
     });

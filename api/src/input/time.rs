@@ -51,6 +51,7 @@ pub(crate) fn read(value: &Value) -> Result<Timestamp, TimeError> {
 /// Reads an instant or a whole day.
 pub(crate) fn read_moment(value: &Value) -> Result<Moment, TimeError> {
     let text = match value {
+        Value::String(text) if text.len() > text::MAX_SYMBOL_BYTES => return Err(TimeError::Unknown),
         Value::String(text) => text::symbol(text).to_uppercase(),
         Value::Number(number) => number.to_string(),
         Value::Null | Value::Bool(_) | Value::Array(_) | Value::Object(_) => return Err(TimeError::Unknown),

@@ -11,6 +11,7 @@ mod access;
 mod agent;
 mod client;
 mod entry;
+mod protobuf;
 mod resume;
 mod rooms;
 mod sdp;

@@ -26,6 +26,7 @@ mod quality;
 mod questions;
 mod recording_shares;
 mod recordings;
+mod sdp;
 mod time;
 mod tracks;
 pub mod versions;
@@ -69,6 +70,7 @@ pub use recordings::{
     Assignment, Completeness, Composition, Consent, ConsentAnswer, ConsentSource, FormerComposition, Pause,
     ProofOfConsent, RecordedPart, Recording, RecordingStatus,
 };
+pub use sdp::check_sdp_size;
 pub use time::Timestamp;
 pub use tracks::{MediaKind, PublishedTrack, Source, TrackId};
 pub use whiteboards::{ElementVersion, Whiteboard, WhiteboardElement};

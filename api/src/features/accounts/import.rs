@@ -206,6 +206,7 @@ fn refusal(faults: Vec<Fault>) -> Problem {
 }
 
 fn read_options(fields: &mut Fields<'_>) -> Options {
+    fields.protect(&["dry_run"]);
     fields.about("dry_run", "Whether to only report what the import would do. Default: `false`.");
     Options { is_dry_run: fields.boolean("dry_run").unwrap_or(false), sends_email: read_send_email(fields) }
 }

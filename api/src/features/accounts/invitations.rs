@@ -157,6 +157,7 @@ fn email_of(invitation: &Invitation, given: Option<String>) -> Result<String, Pr
 
 pub(crate) fn read_body(fields: &mut Fields<'_>) -> Option<NewInvitation> {
     fields.about("email", "The email address of the invited person.");
+    fields.protect(&["expires_at"]);
     fields.about("expires_at", "When the invitation expires.");
     // The administrator must set the address, because the account gains access to every meeting that invites this
     // address.

@@ -44,6 +44,9 @@ impl<'a> Fields<'a> {
             return None;
         }
         let value = self.value(name)?;
+        if value.is_string() {
+            return self.text_at(name, value, &length);
+        }
         let id = self.foreign_id_at(name, value)?;
         if let Some(fault) = text_error(name, &id, &length) {
             self.add_error(name, "out_of_range", fault);

@@ -1,5 +1,7 @@
 //! Reads fields that identify people, by user id or email address.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use super::Fields;
@@ -8,6 +10,9 @@ use crate::input::text;
 
 /// The hint in error messages.
 const EXAMPLE: &str = "send a plain email address, such as ada@example.org";
+
+/// The maximum number of at signs in the lists of one request. Pasted lists have duplicates, and addresses as names.
+const MAX_AT_SIGNS: usize = 5000;
 
 /// Reads a person from an object with `email` or `user_id`.
 fn person(fields: &mut Fields<'_>) -> Option<Mailbox> {
@@ -46,11 +51,11 @@ impl<'a> Fields<'a> {
             }
             fields.people_in(path, item)
         })?;
-        let mut all: Vec<String> = Vec::new();
+        let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
         for person in people.into_iter().flatten() {
             let named = if person.address.is_empty() { person.name } else { person.address };
             // Duplicates in a pasted list are invited only once.
-            if !all.contains(&named) {
+            if seen.insert(named.clone()) {
                 all.push(named);
             }
         }
@@ -68,8 +73,17 @@ impl<'a> Fields<'a> {
             let name = self.foreign_id_at(path, item)?;
             return Some(vec![Mailbox { name, address: String::new() }]);
         };
+        self.at_signs += written.matches('@').take(MAX_AT_SIGNS + 1).count();
+        if self.at_signs > MAX_AT_SIGNS {
+            self.add_error(path, "out_of_range", format!("`{path}` has too many addresses: send fewer at a time"));
+            return None;
+        }
+        if !written.contains('@') {
+            let name = self.text_at(path, item, &(1..=MAX_LENGTH))?;
+            return Some(vec![Mailbox { name, address: String::new() }]);
+        }
         let id = text::line(written);
-        let is_id = !id.contains('@') || id.starts_with('@') && !id.contains([' ', '<', ',', ';']);
+        let is_id = id.starts_with('@') && !id.contains([' ', '<', ',', ';']);
         let people =
             if is_id { Ok(vec![Mailbox { name: id.clone(), address: String::new() }]) } else { address::read(written) };
         let people = match people {

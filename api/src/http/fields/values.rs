@@ -14,6 +14,12 @@ use crate::input::time::{self, Moment, TimeError};
 /// The maximum number of items in an array of choices, including duplicates.
 const MAX_CHOICES: usize = 100;
 
+/// The most bytes that normalisation turns into one character: a letter and three combining marks.
+const MAX_CHARACTER_BYTES: usize = 16;
+
+/// The number of bytes of white space and invisible characters that a text can have in addition.
+const MAX_PADDING_BYTES: usize = 4096;
+
 impl<'a> Fields<'a> {
     /// Returns a string as it is, or a number or boolean in its original notation.
     pub(super) fn as_text(&mut self, path: &str, value: &'a Value) -> Option<Cow<'a, str>> {
@@ -64,7 +70,12 @@ impl<'a> Fields<'a> {
         length: &RangeInclusive<usize>,
         clean: impl FnOnce(&str) -> String,
     ) -> Option<String> {
-        let text = clean(&self.as_text(path, value)?);
+        let written = self.as_text(path, value)?;
+        if written.len().saturating_sub(MAX_PADDING_BYTES) / MAX_CHARACTER_BYTES > *length.end() {
+            self.add_error(path, "out_of_range", length_error(path, length));
+            return None;
+        }
+        let text = clean(&written);
         if let Some(fault) = text_error(path, &text, length) {
             self.add_error(path, "out_of_range", fault);
             return None;
@@ -129,8 +140,9 @@ impl<'a> Fields<'a> {
     }
 
     fn chosen<T: Copy>(&mut self, path: &str, value: &'a Value, choices: &[(&str, T)]) -> Option<T> {
-        let given = label(&self.as_text(path, value)?);
-        let chosen = choices.iter().find(|(known, _)| label(known) == given).map(|(_, choice)| *choice);
+        let given = self.as_text(path, value)?;
+        let given = (given.len() <= text::MAX_SYMBOL_BYTES).then(|| label(&given));
+        let chosen = choices.iter().find(|(known, _)| Some(label(known)) == given).map(|(_, choice)| *choice);
         if chosen.is_none() {
             let allowed = choices.iter().map(|(label, _)| format!("`{label}`")).collect::<Vec<_>>().join(", ");
             self.add_error(path, "unknown_value", format!("`{path}` must be one of {allowed}"));
@@ -301,7 +313,7 @@ pub(super) fn is_blank(value: &Value) -> bool {
     value.as_str().is_some_and(text::is_blank)
 }
 
-fn as_boolean(value: &Value) -> Option<bool> {
+pub(super) fn as_boolean(value: &Value) -> Option<bool> {
     let text = match value {
         Value::Bool(truth) => return Some(*truth),
         Value::Number(number) => number.to_string(),
@@ -343,11 +355,14 @@ fn time_schema() -> Value {
 
 /// Returns a message if the string is invalid.
 pub(crate) fn text_error(name: &str, text: &str, length: &RangeInclusive<usize>) -> Option<String> {
-    let (low, high) = (length.start(), length.end());
     if text.chars().any(|c| c.is_control() && !c.is_whitespace()) {
         return Some(format!("`{name}` must not contain control characters"));
     }
     // A string without visible characters counts as empty.
-    let counted = if *low > 0 && text::is_blank(text) { 0 } else { text.chars().count() };
-    (!length.contains(&counted)).then(|| format!("`{name}` must be {low} to {high} characters long"))
+    let counted = if *length.start() > 0 && text::is_blank(text) { 0 } else { text.chars().count() };
+    (!length.contains(&counted)).then(|| length_error(name, length))
+}
+
+fn length_error(name: &str, length: &RangeInclusive<usize>) -> String {
+    format!("`{name}` must be {} to {} characters long", length.start(), length.end())
 }

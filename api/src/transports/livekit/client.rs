@@ -248,6 +248,8 @@ impl Client {
                 request = self.socket.receive::<SignalRequest>(), if self.resume_by.is_none() => match request {
                     Ok(SignalRequest { message: Some(request) }) => self.handle_request(request).await?,
                     Ok(SignalRequest { message: None }) => {}
+                    // The session must not resume without the message, which may have restricted who subscribes.
+                    Err(Closed) if self.socket.has_refused => return Err(End::reconnect(DisconnectReason::StateMismatch)),
                     Err(Closed) => self.resume_by = Some(Instant::now() + RESUME_TIME),
                 },
                 () = sleep_until(self.resume_by.unwrap_or_else(Instant::now)), if self.resume_by.is_some() => {

@@ -14,12 +14,14 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use plenary_directory::model::{MeetingId, MeetingStatus};
 use plenary_directory::state::State;
+use plenary_input::json::check_size;
 use prost::Message;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use super::access::{Access, Credentials};
+use super::protobuf;
 use crate::app::App;
 use crate::http::problem::{Code, Problem};
 use crate::input::encoding::media_type;
@@ -80,8 +82,8 @@ impl Call {
         R: Message + Serialize,
     {
         let request = match self.is_protobuf {
-            true => Q::decode(&*self.body).map_err(|fault| fault.to_string()),
-            false => serde_json::from_slice(&self.body).map_err(|fault| fault.to_string()),
+            true => protobuf::decode(&self.body),
+            false => check_size(&self.body, protobuf::MAX_FIELDS).map_err(|fault| format!("it {fault}")).and_then(|()| serde_json::from_slice(&self.body).map_err(|fault| fault.to_string())),
         };
         let request = match request {
             Ok(request) => request,

@@ -7,6 +7,7 @@ use axum::response::{IntoResponse, Response};
 use prost::Message;
 use tokio::time::{Instant, sleep_until, timeout};
 
+use super::protobuf;
 use crate::http::problem::Problem;
 use crate::transports::websocket::Pace;
 
@@ -22,6 +23,8 @@ const SILENCE: Duration = Duration::from_secs(15);
 pub(super) struct Socket {
     socket: WebSocket,
     pub(super) pace: Pace,
+    /// Whether a message was invalid or too large.
+    pub(super) has_refused: bool,
     /// When the silence is over, and whether the peer has been pinged.
     silence: (Instant, bool),
 }
@@ -39,7 +42,7 @@ impl Socket {
         let upgrade = upgrade.max_message_size(MAX_MESSAGE_BYTES).read_buffer_size(4 * 1024).write_buffer_size(0);
         upgrade.on_upgrade(|socket| {
             let now = Instant::now();
-            serve(Self { socket, pace: Pace::new(now), silence: (now + SILENCE, false) })
+            serve(Self { socket, pace: Pace::new(now), has_refused: false, silence: (now + SILENCE, false) })
         })
     }
 
@@ -66,7 +69,7 @@ impl Socket {
             match frame {
                 Frame::Binary(bytes) => {
                     self.pace.count(1, bytes.len(), now);
-                    return M::decode(bytes).map_err(|_| Closed);
+                    return protobuf::decode(&bytes).inspect_err(|_| self.has_refused = true).map_err(|_| Closed);
                 }
                 Frame::Ping(_) | Frame::Pong(_) => self.pace.count(1, 0, now),
                 Frame::Text(_) | Frame::Close(_) => return Err(Closed),

@@ -2,6 +2,7 @@
 
 use plenary_directory::model::ParticipantId;
 use plenary_input::spelling::nearest_name;
+use plenary_input::text::shortened;
 use serde_json::{Value, json};
 
 use super::arguments::{Fields, fields_of};
@@ -108,7 +109,7 @@ pub(super) fn unknown_event(event: &str, message: &str) -> String {
         Some(meant) => format!("did you mean `{meant}`?"),
         None => message.rsplit(": ").next().unwrap_or_default().to_owned(),
     };
-    format!("{event:?} is not a known event: {hint}")
+    shortened(format!("{event:?} is not a known event: {hint}"))
 }
 
 fn invalid(field: &str, fault: &str) -> Value {

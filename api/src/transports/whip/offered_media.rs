@@ -1,5 +1,7 @@
 //! Maps the m-lines of a standard SDP offer to sources and slots, since WHIP and WHEP clients know nothing of these.
 
+use std::collections::BTreeSet;
+
 use plenary_protocol::{OfferedTrack, SourceName};
 
 use super::Protocol;
@@ -55,8 +57,8 @@ impl<'a> MediaSection<'a> {
     /// Whether the client has disabled the m-line. Port 0 alone does not mean that: with a `max-bundle` policy, all
     /// m-lines except the first have port 0 (RFC 8843 §6, RFC 9429 §4.1.1). `bundled` has the mids of the BUNDLE
     /// group.
-    fn is_disabled(&self, bundled: &[&str]) -> bool {
-        let is_bundled = || self.attributes("mid:").any(|mid| bundled.contains(&mid)) || self.has("bundle-only");
+    fn is_disabled(&self, bundled: &BTreeSet<&str>) -> bool {
+        let is_bundled = || self.attributes("mid:").any(|mid| bundled.contains(mid)) || self.has("bundle-only");
         self.text.split(' ').nth(1) == Some("0") && !is_bundled()
     }
 
@@ -82,12 +84,13 @@ pub(super) fn read(sdp: &str, protocol: Protocol, codecs: &Codecs) -> Result<Off
     );
     let mut sections = sdp.split("\nm=");
     let session = sections.next().unwrap_or_default();
-    let bundled: Vec<&str> = attributes(session, "group:BUNDLE").flat_map(str::split_ascii_whitespace).collect();
+    let bundled: BTreeSet<&str> = attributes(session, "group:BUNDLE").flat_map(str::split_ascii_whitespace).collect();
+    let names = ["sendonly", "recvonly", "inactive", "sendrecv"];
+    let of = |section| names.into_iter().find(|name| attributes(section, name).next().is_some());
+    let of_session = of(session);
     for (index, line) in sections.enumerate().filter_map(|(index, text)| Some((index, MediaSection::read(text)?))) {
         // Session-level attributes apply to m-lines without their own (RFC 8866 §6.7).
-        let names = ["sendonly", "recvonly", "inactive", "sendrecv"];
-        let of = |section| names.into_iter().find(|name| attributes(section, name).next().is_some());
-        let direction = of(line.text).or_else(|| of(session)).unwrap_or("sendrecv");
+        let direction = of(line.text).or(of_session).unwrap_or("sendrecv");
         let (Some(mid), false) =
             (line.attributes("mid:").next(), line.is_disabled(&bundled) || direction == "inactive")
         else {

@@ -16,6 +16,9 @@ const LAST_NAME: &str = "lastname surname familyname last nachname familienname 
 const NAME_BESIDE_FIRST_NAME: &str = "name nom";
 const ROLE: &str = "role rolle userrole benutzerrolle roles rollen role1 usertype benutzertyp accounttype type typ rol";
 
+/// The number of bytes of a heading that are compared.
+const MAX_HEADING_BYTES: usize = 200;
+
 /// The positions of the columns that an import uses.
 #[derive(Debug, Default)]
 pub(super) struct Columns {
@@ -43,7 +46,7 @@ impl Columns {
         };
         let role = find(ROLE);
         let is_known = role.is_some() || !name.is_empty();
-        let by_content = || (0..header.cells.len()).find(has_addresses).filter(|_| is_known);
+        let by_content = || (0..header.cells().len()).find(has_addresses).filter(|_| is_known);
         let address =
             columns_named(header, ADDRESS).find(has_addresses).or_else(by_content).or_else(|| find(ADDRESS))?;
         Some(Self { address, name, other_name, role })
@@ -55,7 +58,7 @@ impl Columns {
     /// # Errors
     /// Why the columns are ambiguous.
     pub(super) fn of_content(rows: &[Row]) -> Result<Self, String> {
-        let width = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+        let width = rows.iter().map(|row| row.cells().len()).max().unwrap_or(0);
         let used: Vec<usize> =
             (0..width).filter(|column| rows.iter().any(|row| !row.cell(*column).is_empty())).collect();
         let addresses = |column: &usize| rows.iter().filter(|row| row.cell(*column).contains('@')).count();
@@ -88,11 +91,12 @@ fn ambiguous() -> String {
 
 /// The columns that have one of these headings, in the order of the headings.
 fn columns_named(header: &Row, headings: &'static str) -> impl Iterator<Item = usize> {
-    let spellings: Vec<Vec<String>> = header.cells.iter().map(|cell| spellings(cell)).collect();
+    let spellings: Vec<Vec<String>> = header.cells().map(spellings).collect();
     headings.split(' ').filter_map(move |heading| spellings.iter().position(|all| all.iter().any(|one| one == heading)))
 }
 
 /// The folded parts of a heading. Google and Microsoft add remarks in brackets: `Name [displayName] Required`.
 fn spellings(heading: &str) -> Vec<String> {
+    let heading = &heading[..heading.floor_char_boundary(MAX_HEADING_BYTES)];
     heading.split(['[', ']', '(', ')']).take(2).map(|part| words(part).concat()).collect()
 }

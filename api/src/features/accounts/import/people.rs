@@ -38,7 +38,7 @@ pub(super) fn read(bytes: &[u8], charset: Option<&str>) -> Result<PeopleFile, Ve
     let rows = rows::read(bytes, charset).map_err(of_file)?;
     let (header, columns, rows) = split(&rows).map_err(of_file)?;
     // Lists that were joined from several files repeat the header.
-    let rows: Vec<&Row> = rows.iter().filter(|row| header.is_none_or(|header| header.cells != row.cells)).collect();
+    let rows: Vec<&Row> = rows.iter().filter(|row| header.is_none_or(|header| header.cells().ne(row.cells()))).collect();
     if rows.len() > IMPORT_MAX {
         let count = rows.len();
         return Err(of_file(format!(
@@ -54,9 +54,9 @@ pub(super) fn read(bytes: &[u8], charset: Option<&str>) -> Result<PeopleFile, Ve
     }
     faults.extend(conflicts(&people));
     faults.sort_by_key(|fault| fault.row);
-    let headings = header.into_iter().flat_map(|header| header.cells.iter().enumerate());
+    let headings = header.into_iter().flat_map(|header| header.cells().enumerate());
     let ignored = headings.filter(|(column, heading)| !columns.uses(*column) && !heading.is_empty());
-    let ignored_columns = ignored.map(|(_, heading)| heading.clone()).collect();
+    let ignored_columns = ignored.map(|(_, heading)| heading.to_owned()).collect();
     if faults.is_empty() { Ok(PeopleFile { people, ignored_columns }) } else { Err(faults) }
 }
 
@@ -70,15 +70,15 @@ fn split(rows: &[Row]) -> Result<(Option<&Row>, Columns, &[Row]), String> {
     let headers =
         candidates.filter_map(|(at, row)| Some((row, Columns::of_header(row, &rows[at + 1..])?, &rows[at + 1..])));
     // A title may contain an address, but a row of people above the header would be lost.
-    let is_title = |row: &Row| row.cells.iter().all(|cell| address::read_one(cell).is_none());
+    let is_title = |row: &Row| row.cells().all(|cell| address::read_one(cell).is_none());
     let headers = headers.filter(|(header, ..)| rows.iter().take_while(|row| row.number < header.number).all(is_title));
     let known =
-        |header: &Row, columns: &Columns| (0..header.cells.len()).filter(|column| columns.uses(*column)).count();
+        |header: &Row, columns: &Columns| (0..header.cells().len()).filter(|column| columns.uses(*column)).count();
     if let Some((header, columns, rows)) = headers.rev().max_by_key(|(header, columns, _)| known(header, columns)) {
         return Ok((Some(header), columns, rows));
     }
     // Rows with one cell above the first address are titles. Other rows are people whose address is missing.
-    let is_title = |row: &&Row| row.cells.iter().filter(|cell| !cell.is_empty()).count() == 1;
+    let is_title = |row: &&Row| row.cells().filter(|cell| !cell.is_empty()).count() == 1;
     let rows = &rows[rows[..first].iter().take_while(is_title).count()..];
     Ok((None, Columns::of_content(rows)?, rows))
 }
@@ -87,7 +87,7 @@ fn person(row: &Row, columns: &Columns, header: Option<&Row>) -> Result<InvitedP
     if row.swallows_rows {
         return Err("a quotation mark is not closed: add the second one, or delete it".to_owned());
     }
-    if header.is_some_and(|header| row.cells.iter().skip(header.cells.len()).any(|cell| !cell.is_empty())) {
+    if header.is_some_and(|header| row.cells().skip(header.cells().len()).any(|cell| !cell.is_empty())) {
         let fix = "put quotation marks around a name that contains a comma, or add the missing heading";
         return Err(format!("it has more cells than the header: {fix}"));
     }
@@ -123,6 +123,9 @@ fn mailbox(cell: &str) -> Result<Mailbox, String> {
 
 /// The user type for a role. It is in lower case, so that `Teacher` and `teacher` are the same type.
 fn user_type(role: &str) -> String {
+    if role.len() > text::MAX_SYMBOL_BYTES {
+        return role.to_owned();
+    }
     let is_admin = matches!(&*words(role).concat(), "admin" | "administrator" | "administratorin");
     if is_admin { ADMIN.to_owned() } else { text::symbol(role).trim_end_matches('.').to_lowercase() }
 }

@@ -100,3 +100,11 @@ fn only_rows_and_cells_with_content_count_towards_the_limits() {
     assert!(faults(format!("{wide}x"))[0].contains("row 1 has more than 500 cells"));
     assert!(faults("a\n".repeat(11_000))[0].contains("more than 10000 rows"));
 }
+
+#[test]
+fn a_file_is_never_cut_short_at_a_long_row() {
+    for filler in [",", "\n", "語"] {
+        let file = format!("ada@example.org\n{}\nbob@example.org", filler.repeat(300_000));
+        assert!(faults(file)[0].contains("is longer than 262144 bytes"), "{filler:?}");
+    }
+}

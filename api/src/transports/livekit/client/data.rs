@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::{Client, End};
 use crate::ports::media::MediaCommand;
-use crate::transports::livekit::view;
+use crate::transports::livekit::{protobuf, view};
 
 /// The cost of a packet. A client can send 500 kB or 500 short packets a second, and a fifth of that at once.
 const BYTE: Duration = Duration::from_micros(2);
@@ -70,7 +70,7 @@ fn size(packet: &Packet) -> usize {
 /// Writes the sender into a packet, whatever the client has claimed. `None` for a packet that is not for other clients.
 #[expect(deprecated, reason = "older SDKs use only these fields")]
 fn stamp(bytes: &[u8], sender: &ParticipantInfo) -> Option<DataPacket> {
-    let mut packet = DataPacket::decode(bytes).ok()?;
+    let mut packet: DataPacket = protobuf::decode(bytes).ok()?;
     let is_hidden = sender.permission.as_ref().is_some_and(|permissions| permissions.hidden);
     // Agents send transcriptions in the name of the participant who spoke.
     if sender.kind() != Kind::Agent || packet.participant_identity.is_empty() {

@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use livekit_protocol::signal_response::Message as Response;
 use livekit_protocol::{DisconnectReason, MediaSectionsRequirement, SessionDescription};
-use plenary_directory::model::{Binding, LiveKitEvent, LiveKitRequest, MediaKind, SessionId};
+use plenary_directory::model::{Binding, LiveKitEvent, LiveKitRequest, MediaKind, SessionId, check_sdp_size};
 use plenary_protocol::SourceName;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -206,7 +206,7 @@ impl Client {
         self.socket.pace.charge(COST_OF_OFFER, Instant::now());
         self.update_subscriptions()?;
         let Self { negotiation, publications, subscriptions, entry, .. } = self;
-        if negotiation.unanswered.len() == MAX_UNANSWERED {
+        if negotiation.unanswered.len() == MAX_UNANSWERED || check_sdp_size(&offer.sdp).is_err() {
             return Err(End::MEDIA_FAILED);
         }
         let mut missing = Vec::new();
@@ -279,6 +279,7 @@ impl Client {
     /// Passes on the client's answer to the node's offer.
     pub(super) fn handle_answer(&mut self, answer: SessionDescription) -> Result<(), End> {
         let Some(session) = self.negotiation.second.as_ref().map(|second| second.session) else { return Ok(()) };
+        check_sdp_size(&answer.sdp).map_err(|_| End::MEDIA_FAILED)?;
         self.negotiation.is_waiting = false;
         self.complete_negotiation();
         self.command(session, MediaCommand::LiveKit(LiveKitRequest::Answer(answer.sdp)))

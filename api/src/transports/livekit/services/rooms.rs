@@ -1,6 +1,6 @@
 //! The calls of the room service that are about whole rooms.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use livekit_protocol::{
     CreateRoomRequest, DeleteRoomRequest, DeleteRoomResponse, ListRoomsRequest, ListRoomsResponse, Room,
@@ -30,9 +30,11 @@ pub(super) async fn create(call: &Call, request: CreateRoomRequest) -> Result<Ro
 pub(super) async fn list(call: &Call, request: ListRoomsRequest) -> Result<ListRoomsResponse, Problem> {
     call.access.require(call.access.claims.video.room_list, "roomList")?;
     let state = call.app.directory().read_linearizable().await?;
+    // Each repetition of a name would add the room's metadata to the response.
+    let mut seen = BTreeSet::new();
     let ids: Vec<MeetingId> = match request.names.as_slice() {
         [] => state.livekit_rooms().map(|(meeting, _)| meeting).collect(),
-        names => names.iter().filter_map(|name| running(&state, &call.access, name)).collect(),
+        names => names.iter().filter_map(|name| running(&state, &call.access, name)).filter(|id| seen.insert(*id)).collect(),
     };
     let meetings =
         ids.into_iter().filter_map(|id| state.meeting(id)).filter(|one| one.tenant == call.access.key.tenant);

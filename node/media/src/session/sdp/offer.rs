@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use plenary_model::{MediaKind, Source};
+use plenary_model::{MediaKind, Source, check_sdp_size};
 use str0m::Rtc;
 use str0m::change::SdpOffer;
 use str0m::media::{Mid, Rid};
@@ -69,6 +69,7 @@ pub(crate) fn check(
     if sdp.len() > limits.bytes {
         return Err(OfferError::Malformed(format!("it is longer than {} bytes", limits.bytes)));
     }
+    check_sdp_size(sdp).map_err(OfferError::Unsupported)?;
     let purpose = |mid: &str| {
         let published = tracks.iter().any(|(track, _)| track == mid);
         let received = slots.iter().any(|slot| slot == mid);
