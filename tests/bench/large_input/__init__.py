@@ -1,0 +1,1 @@
+"""The inputs that `sizes.py` sends to a node."""
