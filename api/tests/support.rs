@@ -36,7 +36,7 @@ use plenary_directory::directory::{Directory, Written};
 use plenary_directory::local::Local;
 use plenary_directory::model::versions::FORMAT;
 use plenary_directory::model::{Node, NodeAddresses, NodeId, RoomId, SessionId, Timestamp};
-use plenary_directory::state::{Applied, Command};
+use plenary_directory::state::{Need, Applied, Command};
 use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -365,15 +365,17 @@ impl World {
         epoch
     }
 
-    /// Archives all meetings that can be archived, as the leader does. Returns the number of archived meetings.
+    /// Archives all meetings that can be archived, as the leader does. Returns the number of meetings with archives.
     pub(crate) async fn archive(&self) -> usize {
         let history = History::new(Arc::clone(&self.directory) as _, Arc::clone(&self.storage) as _);
         recorder::join_parts(self).await;
         let state = self.directory.read_local();
-        for meeting in state.meetings().filter(|meeting| state.can_archive(meeting, state.now())) {
-            history.seal(meeting.id).await.expect("an archive");
+        for meeting in state.meetings() {
+            history.archive(meeting.id, state.now()).await.expect("an archive");
         }
-        self.directory.read_local().meeting_counts().1
+        let state = self.directory.read_local();
+        let series = state.meetings().filter(|one| !state.archives_for(one.id, Need::Everything).is_empty());
+        state.meeting_counts().1 + series.count()
     }
 
     /// Opens a session for a participant, as signalling does.

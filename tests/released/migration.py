@@ -8,10 +8,12 @@ All responses must be the same before, during and after the migration, and while
 
 from __future__ import annotations
 
+import contextlib
 import json
 import signal
 import subprocess
 import sys
+from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -58,8 +60,6 @@ def hold_meetings(node: Node, token: str) -> list[str]:
 def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
     teacher = nodes[0].token("teacher")
     added = hold_meetings(nodes[0], teacher)
-    # The call is in a tenant of its own, so that it changes none of the responses.
-    caller = nodes[0].command("token", "user", "--user", "caller", "--tenant", "elsewhere")
 
     def responses(node: Node) -> dict[str, Any]:
         chats = {one: node.call("GET", f"/api/meeting/{one}/chat", teacher) for one in added[::10]}
@@ -74,11 +74,7 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
         print(f"{step}: {len(before)} responses of {len(asked)} nodes, 0 differences")
 
     before = responses(nodes[0])
-    load: list[str | Path] = [new, "load", "--url", ",".join(node.url for node in nodes), "--user-token", caller]
-    load += ["--publishers", "3", "--kbps", "100", "--fps", "10", "--seconds", "600"]
-    call = subprocess.Popen(load, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    try:
-        until("the call has begun", lambda: in_call(nodes[0], caller) == 3)
+    with running_call(nodes, new):
         for node in nodes:
             restart(node, new, {"storage.archive_seconds": 0})
             # The migration can begin before the last node is ready.
@@ -98,7 +94,20 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
         leader.until_ready()
         until("all ended meetings are archived", lambda: all(node.archived() == MEETINGS + 2 for node in nodes))
         compare("after the migration", nodes)
-        until("everyone is still in the call", lambda: in_call(leader, caller) == 3)
+
+
+@contextlib.contextmanager
+def running_call(nodes: list[Node], binary: Path) -> Iterator[None]:
+    """Holds a call with three participants, who must all be in it at the end."""
+    # The call is in a tenant of its own, so that it changes none of the responses.
+    caller = nodes[0].command("token", "user", "--user", "caller", "--tenant", "elsewhere")
+    load: list[str | Path] = [binary, "load", "--url", ",".join(node.url for node in nodes), "--user-token", caller]
+    load += ["--publishers", "3", "--kbps", "100", "--fps", "10", "--seconds", "600"]
+    call = subprocess.Popen(load, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    try:
+        until("the call has begun", lambda: in_call(nodes[0], caller) == 3)
+        yield
+        until("everyone is still in the call", lambda: in_call(nodes[0], caller) == 3)
         print("all 3 participants are still in the call")
     finally:
         call.send_signal(signal.SIGINT)

@@ -28,12 +28,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use plenary_directory::directory::Directory;
+use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, ParticipantId, WhiteboardId};
-use plenary_directory::state::State;
+use plenary_directory::state::{ContentKind, Need, State};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use crate::history::History;
 use crate::limits::background::Background;
 use crate::room_bus::{Element, NoticeContent, RoomBus, RoomNotice};
 use budget::{Budget, Owner};
@@ -106,8 +107,10 @@ pub(crate) struct Held {
 }
 
 /// Why a whiteboard can't be used.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) enum OpenError {
+    /// It is from an earlier occurrence, and could not be restored.
+    Archived(ProposeError),
     NotFound,
     /// This node does not know the whiteboard, and without a quorum it can't check whether it exists.
     NoQuorum,
@@ -138,11 +141,12 @@ impl Whiteboards {
     /// `queue`.
     pub(crate) async fn hold(
         &self,
-        directory: &dyn Directory,
+        directory: &History,
         queue: &Background,
         meeting: MeetingId,
         id: WhiteboardId,
     ) -> Result<Held, OpenError> {
+        directory.restore_for(meeting, Need::All(ContentKind::Drawing(id))).await.map_err(OpenError::Archived)?;
         let mut state = directory.read_local();
         if state.whiteboard(meeting, id).is_none() {
             // Retry with a linearizable read, because another node may have just created the whiteboard.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use plenary_directory::model::{ObjectId, StoredObject};
-use plenary_directory::state::Content;
+use plenary_directory::model::ObjectId;
+use plenary_directory::state::{ArchiveObject, Content};
 use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
@@ -21,7 +21,8 @@ const MIN_BYTES: u32 = 16 * 1024;
 const KEPT: Duration = Duration::from_secs(20);
 
 struct Entry {
-    object: ObjectId,
+    /// One archive, or the segments that are combined in the content.
+    objects: Vec<ObjectId>,
     weight: u32,
     used_at: Instant,
     /// Concurrent requests share one load.
@@ -49,43 +50,43 @@ impl Default for Cache {
     }
 }
 
-fn weight(object: &StoredObject) -> u32 {
-    u32::try_from(object.size).unwrap_or(u32::MAX).clamp(MIN_BYTES, BYTES)
+fn weight(size: u64) -> u32 {
+    u32::try_from(size).unwrap_or(u32::MAX).clamp(MIN_BYTES, BYTES)
 }
 
 impl Cache {
     /// Waits until there is room for the bytes of an archive.
-    pub(super) async fn permit(&self, object: &StoredObject) -> SemaphorePermit<'_> {
+    pub(super) async fn permit(&self, size: u64) -> SemaphorePermit<'_> {
         let (loads, permits) =
-            if weight(object) > BYTES / 8 { (&self.large_loads, 1) } else { (&self.loads, weight(object)) };
+            if weight(size) > BYTES / 8 { (&self.large_loads, 1) } else { (&self.loads, weight(size)) };
         loads.acquire_many(permits).await.expect("the semaphore is never closed")
     }
 
     pub(super) async fn get_or_load(
         &self,
-        object: &StoredObject,
+        archives: &[ArchiveObject],
+        size: u64,
         load: impl Future<Output = Option<Content>>,
     ) -> Option<Arc<Content>> {
-        let cell = self.cell(object);
+        let cell = self.cell(archives.iter().map(|one| one.object.id).collect(), weight(size));
         let load = async || {
-            let _permit = self.permit(object).await;
+            let _permit = self.permit(size).await;
             load.await.map(Arc::new).ok_or(())
         };
         cell.get_or_try_init(load).await.ok().cloned()
     }
 
-    fn cell(&self, object: &StoredObject) -> Arc<OnceCell<Arc<Content>>> {
+    fn cell(&self, objects: Vec<ObjectId>, weight: u32) -> Arc<OnceCell<Arc<Content>>> {
         let mut entries = self.entries.lock();
-        let known = entries.iter().position(|entry| entry.object == object.id).and_then(|at| entries.remove(at));
+        let known = entries.iter().position(|entry| entry.objects == objects).and_then(|at| entries.remove(at));
         let content = known.map(|entry| entry.content).unwrap_or_default();
-        let mut total = weight(object) + entries.iter().map(|entry| entry.weight).sum::<u32>();
+        let mut total = weight + entries.iter().map(|entry| entry.weight).sum::<u32>();
         entries.retain(|entry| {
             let is_evicted = total > BYTES && !entry.is_in_use();
             total -= if is_evicted { entry.weight } else { 0 };
             !is_evicted
         });
-        let (weight, used_at) = (weight(object), Instant::now());
-        entries.push_back(Entry { object: object.id, weight, used_at, content: Arc::clone(&content) });
+        entries.push_back(Entry { objects, weight, used_at: Instant::now(), content: Arc::clone(&content) });
         content
     }
 

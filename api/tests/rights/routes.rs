@@ -384,6 +384,7 @@ fn body(scene: &Scene, target: &Target, method: &str, path: &str) -> (&'static s
         ("post", "assign") => json!({"participant_ids": [scene.participant("attendee")], "room_id": target.id}),
         ("post", "enter") => json!({"room_id": null}),
         ("put", "message") => json!({"message": "Two more minutes"}),
+        ("post", "move") => json!({"participant_ids": [scene.participant("attendee")]}),
         ("post", "admit" | "deny") => json!({"participant_ids": [scene.participant("lobby")]}),
         ("patch", "{occurrence_id}") => json!({"start_time": "2030-01-01T10:00:00Z"}),
         ("patch", "{participant_id}") => json!({"name": "Somebody else"}),

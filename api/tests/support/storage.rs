@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::io;
 use std::ops::Range;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use axum::body::Bytes;
@@ -21,6 +21,9 @@ pub(crate) struct FakeStorage {
     objects: Mutex<HashMap<ObjectId, Bytes>>,
     /// Whether the storage is full and rejects writes.
     pub(crate) is_full: AtomicBool,
+    /// Whether reads never get a response.
+    pub(crate) is_silent: AtomicBool,
+    pub(crate) reads: AtomicUsize,
 }
 
 impl FakeStorage {
@@ -47,6 +50,10 @@ impl Storage for FakeStorage {
 
     fn read(&self, object: StoredObject, range: Range<u64>) -> BoxFuture<'_, Result<Content, StorageError>> {
         async move {
+            self.reads.fetch_add(1, Ordering::Relaxed);
+            if self.is_silent.load(Ordering::Relaxed) {
+                std::future::pending::<()>().await;
+            }
             let content = self.objects.lock().get(&object.id).cloned();
             let content = content.ok_or_else(|| StorageError::Unavailable("no node has this file".to_owned()))?;
             let [start, end] = [range.start, range.end].map(|at| usize::try_from(at).expect("small"));

@@ -22,6 +22,7 @@ mod rejection;
 mod restore;
 mod tables;
 mod time_correction;
+mod time_jump;
 
 #[cfg(test)]
 mod tests;
@@ -37,7 +38,9 @@ pub use deduplication::{OUTCOMES_CAP, Outcome};
 pub use event::{Ballot, Event, EventKind, MeetingList};
 pub use event_log::OUTBOX_CAP;
 pub use features::accounts::import::{IMPORT_MAX, Import, InvitedPerson};
+pub use features::accounts::makers::Secret;
 pub use features::accounts::{AccountCommand, INVITATIONS_CAP, NewAccount};
+pub use features::agenda::{AgendaCommand, HIDDEN_MEETINGS_MAX};
 pub use features::analytics::engagement::{Attendance, can_contribute, engagement_level};
 pub use features::attendance::{Absentee, Attendee, HeldOccurrence, Visit};
 pub use features::branding::LOGO_BYTES_MAX;
@@ -56,6 +59,7 @@ pub use features::livekit::{
 };
 pub use features::mail::MAILS_CAP;
 pub use features::meetings::invitations::Invitee;
+pub use features::meetings::schedule::ScheduleCommand;
 pub use features::meetings::settings::{MeetingPatch, NewMeeting, OptionalField};
 pub use features::moderation::LISTED_PARTICIPANTS_MAX;
 pub use features::moderation::spotlight::SPOTLIGHTS_MAX;
@@ -63,6 +67,7 @@ pub use features::moderation::waiting_room::WaitingRoomMessage;
 pub use features::nodes::MembershipStatus;
 pub use features::nodes::settings::{RECORDING_RETENTION_KEY, SettingDifferences, is_retention_key};
 pub use features::participants::attributes::ATTRIBUTES_BYTES_MAX;
+pub use features::participants::periods::Periods;
 pub use features::participants::presence::Stay;
 pub use features::participants::roster::RosterEntry;
 pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
@@ -88,7 +93,9 @@ pub use features::whiteboards::{
 pub use history::content::Content;
 pub use history::participation::Participation;
 pub use history::people::Standing;
-pub use history::{ARCHIVE_FILE, Archive, ArchiveCommand, UNSENT_FILES_KEPT_MS};
+pub use history::segments::needs::Need;
+pub use history::segments::{ContentKind, is_archive_file};
+pub use history::{ARCHIVE_FILE, Archive, ArchiveCommand, ArchiveObject, UNSENT_FILES_KEPT_MS};
 pub use idempotency::REQUESTS_CAP;
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
 pub use rejection::Rejection;
@@ -109,6 +116,8 @@ use features::audit::SubjectLink;
 use features::quotas::StoredQuota;
 use features::quotas::ledger::Ledger;
 use history::deferred::Deferred;
+use history::segments::Segment;
+use history::segments::erasure::SegmentErasure;
 use idempotency::CompletedRequest;
 use index::Index;
 use tables::Table;
@@ -264,6 +273,25 @@ macro_rules! for_each_table {
             /// The rows of these two tables are deleted when their meeting ends.
             135 since 3: livekit_rooms: Table<MeetingId, Arc<crate::model::LiveKitRoom>> => kept,
             136 since 3: livekit_room_names: Table<(TenantId, String), MeetingId> => kept,
+            /// The archived content of series, by the log index at which it was sealed.
+            200 since 4: segments: Table<(MeetingId, u64), Segment> => deleted_by(delete_segments),
+            /// The chunks that have arrived of segments that are being restored.
+            201 since 4: segment_chunks: Table<((MeetingId, u64), u32), Arc<[u8]>> => deleted_with(segments),
+            /// The erasures that have not reached all segments of a series, by their log index.
+            202 since 4: segment_erasures: Table<((MeetingId, u64), u32), SegmentErasure> => deleted_with(segments),
+            /// The meetings that each user has removed from their agenda.
+            210 since 4: hidden_meetings: Table<((TenantId, UserId), MeetingId), ()> => kept,
+            /// The cluster time before a jump that is not confirmed; at most one row. See [`State::time_jump`].
+            215 since 4: time_jumps: Table<u32, Timestamp> => kept,
+            /// The user or API key that made each secret. A row is removed with its secret.
+            220 since 4: makers: Table<crate::state::features::accounts::makers::SecretKey, (TenantId, UserId)> => kept,
+            /// The rows of `makers`, by maker.
+            221 since 4: made_secrets: Table<((TenantId, UserId), crate::state::features::accounts::makers::SecretKey), Secret> => kept,
+            222 since 4: disablings: Table<(TenantId, UserId), crate::state::features::accounts::access::Disabling> => kept,
+            /// See [`State::former_names`]; never empty.
+            223 since 4: former_names: Table<(TenantId, UserId), Vec<String>> => kept,
+            /// When each rehearsal began. A row is deleted when its meeting ends.
+            240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
         }
     };
 }

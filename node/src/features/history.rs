@@ -1,4 +1,4 @@
-//! The leader moves meetings that are over into archives, and restores those in which work is due.
+//! The leader moves meetings that are over and past occurrences of series into archives, and restores those in which work is due.
 //!
 //! Each pass looks only at the state, so a new leader continues where the old one stopped. After an upgrade, the same
 //! passes migrate the existing meetings.
@@ -11,8 +11,9 @@ use futures_util::{StreamExt, stream};
 use plenary_api::History;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{MeetingId, Timestamp};
+use plenary_directory::model::{Meeting, MeetingId, Timestamp};
 use plenary_directory::state::State;
+use tokio::sync::{Mutex, MutexGuard};
 use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -41,6 +42,9 @@ const CONCURRENCY: usize = 8;
 /// The maximum number of meetings that are restored in one pass.
 const RESTORES_MAX: usize = 1_000;
 
+/// Meetings of more bytes are worked on one at a time, because that work can bring all of them into memory.
+const LARGE_BYTES: u64 = 1_000_000;
+
 pub(crate) struct Archiver {
     history: Arc<History>,
     clock: Clock,
@@ -51,11 +55,13 @@ pub(crate) struct Archiver {
     next_scan: Instant,
     /// When to try again to restore each meeting whose archive could not be read.
     unreadable: HashMap<MeetingId, Instant>,
+    /// Held while a large meeting is worked on.
+    large: Mutex<()>,
 }
 
 impl Archiver {
     pub(crate) fn new(history: Arc<History>, clock: Clock, delay: Duration) -> Self {
-        Self { history, clock, delay, due: BTreeMap::new(), next_scan: Instant::now(), unreadable: HashMap::new() }
+        Self { history, clock, delay, due: BTreeMap::new(), next_scan: Instant::now(), unreadable: HashMap::new(), large: Mutex::new(()) }
     }
 
     /// Runs until cancelled.
@@ -84,29 +90,39 @@ impl Archiver {
         self.seal_due().await;
     }
 
+    /// The time by which archives expire. It does not follow a clock that has jumped.
+    fn now(&self) -> Timestamp {
+        let now = self.clock.now();
+        self.history.read_local().time_jump(now).unwrap_or(now)
+    }
+
+    /// Waits until a meeting may be worked on.
+    async fn turn(&self, meeting: MeetingId) -> Option<MutexGuard<'_, ()>> {
+        let is_large = self.history.read_local().meeting_usage(meeting).bytes > LARGE_BYTES;
+        if is_large { Some(self.large.lock().await) } else { None }
+    }
+
     fn report(&self) {
         let state = self.history.read_local();
         let (resident, archived) = state.meeting_counts();
         metrics::gauge!("plenary_meetings_resident").set(resident as f64);
         metrics::gauge!("plenary_meetings_archived").set(archived as f64);
+        metrics::gauge!("plenary_history_segments").set(state.segment_count() as f64);
+        metrics::gauge!("plenary_history_series_to_migrate").set(state.series_to_migrate().count() as f64);
         metrics::gauge!("plenary_history_pending_erasures").set(state.deferred_work_count() as f64);
     }
 
     /// Restores meetings, which carries out their deferred erasures and lets their files and recordings expire.
     async fn restore_due(&mut self) {
-        let (state, now, started) = (self.history.read_local(), self.clock.now(), Instant::now());
+        let (state, now, started) = (self.history.read_local(), self.now(), Instant::now());
         self.unreadable.retain(|_, retry_at| *retry_at > started);
         let due = state.archives_to_restore(now).filter(|id| !self.unreadable.contains_key(id));
         let due: BTreeSet<MeetingId> = due.take(RESTORES_MAX).collect();
         drop(state);
-        let history = &*self.history;
+        let this = &*self;
         let restore = |meeting| async move {
-            if history.restore(meeting).await.is_err() {
-                return Some(meeting);
-            }
-            // Seal it without the usual delay, because one erasure can restore years of meetings.
-            seal(history, meeting, now).await;
-            None
+            let _turn = this.turn(meeting).await;
+            (!restore(&this.history, meeting, now).await).then_some(meeting)
         };
         let due = due.into_iter().take_while(|_| started.elapsed() < PASS_MAX);
         let failed: Vec<Option<MeetingId>> =
@@ -116,8 +132,8 @@ impl Archiver {
 
     /// Looks through the resident meetings for those that can be archived.
     async fn scan(&mut self) {
-        let (state, now, started) = (self.history.read_local(), self.clock.now(), Instant::now());
-        let find = move || state.meetings().filter(|one| state.can_archive(one, now)).map(|one| one.id).collect();
+        let (state, now, started) = (self.history.read_local(), self.now(), Instant::now());
+        let find = move || state.meetings().filter(|one| has_work(&state, one, now)).map(|one| one.id).collect();
         let Ok(archivable): Result<Vec<MeetingId>, _> = spawn_blocking(find).await else { return };
         let due_at = |id: MeetingId| (id, self.due.get(&id).copied().unwrap_or(started + self.delay));
         self.due = archivable.into_iter().map(due_at).collect();
@@ -125,12 +141,15 @@ impl Archiver {
     }
 
     async fn seal_due(&mut self) {
-        let (now, started) = (self.clock.now(), Instant::now());
+        let (now, started) = (self.now(), Instant::now());
         // Begin with the newest meetings, so that they don't wait for a migration.
         let due: Vec<MeetingId> = self.due.iter().rev().filter(|(_, at)| **at <= started).map(|(id, _)| *id).collect();
         let due = due.into_iter().take_while(|_| started.elapsed() < PASS_MAX);
-        let history = &*self.history;
-        let tried = stream::iter(due).map(|meeting| async move { (meeting, seal(history, meeting, now).await) });
+        let this = &*self;
+        let tried = stream::iter(due).map(|meeting| async move {
+            let _turn = this.turn(meeting).await;
+            (meeting, seal(&this.history, meeting, now).await)
+        });
         for (meeting, is_done) in tried.buffer_unordered(CONCURRENCY).collect::<Vec<_>>().await {
             if is_done {
                 self.due.remove(&meeting);
@@ -141,13 +160,34 @@ impl Archiver {
     }
 }
 
-/// Seals a meeting if it can be archived. Returns `false` if that failed.
-async fn seal(history: &History, meeting: MeetingId, now: Timestamp) -> bool {
-    let can_archive = |state: &State| state.meeting(meeting).is_some_and(|record| state.can_archive(record, now));
-    if !can_archive(&history.read_local()) {
-        return true;
+/// Restores what is due of a meeting. Returns `false` if an archive could not be restored.
+async fn restore(history: &History, meeting: MeetingId, now: Timestamp) -> bool {
+    let state = history.read_local();
+    let due = state.archives_due(meeting, now);
+    // One erasure or migration can restore years of meetings, so those are sealed without the usual delay.
+    let is_bulk = state.archive(meeting).is_some() || due.iter().any(|one| state.is_outdated(one));
+    drop(state);
+    let (mut is_complete, started) = (true, Instant::now());
+    // A lost segment must not keep an erasure from the others, and a silent bucket must not be awaited for each.
+    for archive in due {
+        if is_complete || started.elapsed() < PASS_MAX {
+            is_complete &= history.restore(&[archive]).await.is_ok();
+        }
     }
-    let Err(error) = history.seal(meeting).await else { return true };
+    if is_bulk {
+        seal(history, meeting, now).await;
+    }
+    is_complete
+}
+
+/// Whether a resident meeting has anything to archive.
+fn has_work(state: &State, meeting: &Meeting, now: Timestamp) -> bool {
+    state.can_archive(meeting, now) || !state.kinds_to_seal(meeting, now).is_empty() || state.has_leftover_segments(meeting)
+}
+
+/// Archives what can be archived of a meeting. Returns `false` if that failed.
+async fn seal(history: &History, meeting: MeetingId, now: Timestamp) -> bool {
+    let Err(error) = history.archive(meeting, now).await else { return true };
     metrics::counter!("plenary_history_write_failures_total").increment(1);
     tracing::debug!(%meeting, %error, "could not archive a meeting; it stays in memory and is tried again");
     false

@@ -27,7 +27,7 @@ use plenary_calendar::occurrences::next_start;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Mail, MailKind, MailPause, Meeting, MeetingStatus, RESET_MAIL_LIFETIME, Timestamp};
-use plenary_directory::state::{Applied, Command, State};
+use plenary_directory::state::{Need, Applied, Command, State};
 use tokio::task::spawn_blocking;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
@@ -232,7 +232,7 @@ impl Mailer {
             let Ok(state) = self.directory.read_linearizable().await else { return RETRY_INTERVAL };
             let Ok(mail) = self.is_due(&state) else { continue };
             let attempt = async {
-                let outcome = match self.directory.with_meeting(Arc::clone(&state), mail.meeting).await {
+                let outcome = match self.directory.with_meeting(Arc::clone(&state), mail.meeting, Need::Nothing).await {
                     Ok(state) => self.send(&state, mail).await,
                     Err(_) => Outcome::Postponed("the archive of the meeting could not be read".to_owned()),
                 };

@@ -8,6 +8,7 @@ mod bucket;
 
 pub use bucket::Bucket;
 use plenary_cluster::simulation::Payload;
+use plenary_directory::model::Meeting;
 use plenary_directory::state::{Applied, ArchiveCommand, Command, Rejection, State};
 
 use crate::reference_log::ReferenceLog;
@@ -37,8 +38,8 @@ impl ArchiveCounts {
         let mut counts = Self::default();
         for (before, after) in log.committed_entries().iter().zip(log.committed_entries().iter().skip(1)) {
             let Payload::Proposal(proposal) = &after.entry.payload else { continue };
-            let (old, new) = (before.state.meeting_counts().1, after.state.meeting_counts().1);
-            let is_seal = matches!(proposal.command, Command::Archive(ArchiveCommand::Seal { .. }));
+            let [old, new] = [before, after].map(|one| one.state.meeting_counts().1 + one.state.segment_count());
+            let is_seal = matches!(proposal.command, Command::Archive(ArchiveCommand::Seal { .. } | ArchiveCommand::SealSegment { .. }));
             let is_deletion = matches!(proposal.command, Command::DeleteMeeting { .. });
             counts.add(Self {
                 sealed: (new > old).into(),
@@ -74,12 +75,19 @@ impl std::fmt::Display for ArchiveCounts {
     }
 }
 
+/// Whether a meeting is a series that stays resident, and whose latest occurrence has ended.
+pub(crate) fn is_between_occurrences(state: &State, meeting: &Meeting) -> bool {
+    state.uses_segments(meeting) && meeting.ended_at.is_some()
+}
+
 /// Describes what the archiver has left undone in a state. The list is empty once all meetings are archived.
 pub(crate) fn unfinished_work(state: &State) -> Vec<String> {
     let empty = State::default();
     let chunks = state.changes_since(&empty).flatten().filter(|row| row.key.first() == Some(&RESTORED_CHUNKS)).count();
+    let is_at_rest = |one| is_between_occurrences(state, one) && state.kinds_to_seal(one, state.now()).is_empty();
     let counts = [
-        (state.meeting_counts().0, "resident meetings"),
+        (state.meetings().filter(|one| !is_at_rest(one)).count(), "meetings with resident content"),
+(state.archives_to_restore(state.now()).count(), "archives to restore"),
         (state.deferred_work_count(), "deferred erasures"),
         (chunks, "chunks of unfinished restores"),
     ];

@@ -94,6 +94,10 @@ pub(crate) struct MessageList {
     pub(crate) messages: Vec<MessageView>,
     /// The number of messages that the caller can read.
     pub(crate) total_messages: usize,
+    /// Present if earlier occurrences could not be read, and are missing from the messages and their total. That takes
+    /// `partial`, or a `since` or `from` that is later than those occurrences.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) is_partial: Option<bool>,
     /// The current revision. Pass it as `since` to get later changes.
     pub(crate) revision: u64,
 }

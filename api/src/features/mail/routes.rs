@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{Mail, MailId, MailStatus, Timestamp};
-use plenary_directory::state::{Applied, Command};
+use plenary_directory::state::{Need, Applied, Command};
 
 use super::view::{OutboxEntry, QueuedEmails};
 use crate::app::App;
@@ -73,7 +73,7 @@ async fn list(
     let mut data = Vec::new();
     for mails in page.chunk_by(|one, other| one.meeting == other.meeting).map(<[Mail]>::to_vec).collect::<Vec<_>>() {
         // If the meeting's archive can't be read, its emails are listed without their text.
-        let with_meeting = app.directory().with_meeting(Arc::clone(&state), mails[0].meeting).await;
+        let with_meeting = app.directory().with_meeting(Arc::clone(&state), mails[0].meeting, Need::Nothing).await;
         let state = with_meeting.unwrap_or_else(|_| Arc::clone(&state));
         let (shared, address) = (app.clone(), site.link(&app, ""));
         let render = move || Vec::from_iter(mails.iter().map(|mail| OutboxEntry::new(&shared, &state, mail, &address)));

@@ -13,7 +13,7 @@ use axum::body::Bytes;
 use futures_util::{StreamExt, stream};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, RecordedPart, Recording, RecordingId, StoredObject};
-use plenary_directory::state::State;
+use plenary_directory::state::{Need, State};
 use plenary_recording::{Piece, Track, TrackFile};
 
 use super::media::deleted;
@@ -144,7 +144,7 @@ impl Download {
         // Another node may have deleted the object before this node has learnt why.
         let state = self.directory.read_linearizable().await.unwrap_or_else(|_| self.directory.read_local());
         // The meeting is archived soon after its parts are joined.
-        let Ok(state) = self.directory.with_meeting(state, self.meeting).await else { return false };
+        let Ok(state) = self.directory.with_meeting(state, self.meeting, Need::Nothing).await else { return false };
         let Some(recording) = state.recording(self.meeting, self.recording) else { return false };
         let mut has_moved = None;
         for source in &mut self.sources {

@@ -8,7 +8,7 @@ use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
     Meeting, MeetingId, MeetingStatus, NodeId, ParticipantId, ParticipantStatus, PublishedTrack, SessionId, Source,
 };
-use plenary_directory::state::{Command, Event, EventKind, Rejection, State};
+use plenary_directory::state::{Need, Command, Event, EventKind, Rejection, State};
 use plenary_protocol::{ErrorCode, Joined, MeetingInfo, PoolSize, ProtocolError, WaitingFor};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
@@ -19,6 +19,7 @@ use super::prepared::PreparedSession;
 use super::resume::{ResumedSession, resumption};
 use super::session::Admission;
 use super::wire::{error, field_error, propose_error, published_tracks, rejected};
+use crate::history::IfUnreadable;
 use crate::app::App;
 use crate::auth::{Grant, Ticket, TokenError};
 use crate::client_address::ClientAddress;
@@ -145,7 +146,7 @@ impl WaitingClient {
 /// Opens a session for the holder of a room token or ticket, unless they have to wait.
 pub(super) async fn admit(app: &App, entry: Entry, address: ClientAddress) -> Result<Decision, ProtocolError> {
     let (meeting, started) = (entry.grant.meeting, Instant::now());
-    let decision = app.history.about(meeting, true, decide(app, entry, address)).await;
+    let decision = app.history.about(meeting, Need::Nothing, IfUnreadable::Fail, decide(app, entry, address)).await;
     if matches!(decision, Ok(Ok(Decision::Opened(_)))) {
         metrics::histogram!("plenary_join_phase_seconds", "phase" => "admission").record(started.elapsed());
     }

@@ -12,6 +12,7 @@ impl State {
     /// [`Command::SetTimeBack`] corrects a time that is ahead.
     pub fn apply(&mut self, index: u64, proposal: &Proposal) -> Applied {
         self.advance(index);
+        self.record_time_jump(proposal);
         self.now = if planted!(TimeGoesBack) { proposal.time } else { self.now.max(proposal.time) };
         if self.totals.created_at == Timestamp::default() {
             self.totals.created_at = self.now;
@@ -35,7 +36,7 @@ impl State {
     /// Executes a proposal. If it succeeds, records it in the audit trail and stores the result for its idempotency
     /// key.
     fn execute_and_record(&mut self, proposal: &Proposal) -> Applied {
-        let result = self.check_quotas(&proposal.command).and_then(|()| self.execute(proposal));
+        let result = self.check_quotas(&proposal.command).and_then(|()| self.execute_for_author(proposal));
         let applied = result.unwrap_or_else(Applied::Rejected);
         if let (Some(author), false) = (&proposal.author, matches!(applied, Applied::Rejected(_))) {
             self.append_audit_entry(author, &proposal.command, &applied);
@@ -53,7 +54,7 @@ impl State {
     }
 
     pub(crate) fn execute(&mut self, proposal: &Proposal) -> Result<Applied, Rejection> {
-        self.check_resident(proposal.command.meeting())?;
+        self.check_resident(&proposal.command)?;
         match &proposal.command {
             Command::Archive(command) => self.execute_archive_command(command),
             Command::AdmitNode { token, expires, control } => self.admit_node(*token, *expires, *control),
@@ -74,6 +75,7 @@ impl State {
             Command::DeleteMeeting { meeting } => self.delete_meeting(*meeting),
             Command::StartMeeting { meeting } => self.start_meeting(*meeting),
             Command::EndMeeting { meeting } => self.end_meeting(*meeting),
+            Command::Schedule(command) => self.execute_schedule_command(command),
             Command::JoinMeeting { meeting, participant, user, email, name, role, device, waits } => {
                 let request = JoinRequest { name, device, waits: *waits };
                 self.join_meeting(*meeting, *participant, user.as_ref(), email.as_deref(), *role, request)
@@ -113,6 +115,7 @@ impl State {
             Command::RemoveParticipants { meeting, participants, invited, reason, may_return } => {
                 self.remove_participants(*meeting, participants, invited, reason, *may_return, proposal.user())
             }
+            Command::MoveToWaitingRoom { meeting, participants } => self.move_to_waiting_room(*meeting, participants),
             Command::UnblockParticipants { meeting, participants } => self.unblock_participants(*meeting, participants),
             Command::SetRole { meeting, participant, role } => {
                 self.set_role(*meeting, *participant, *role, proposal.user())
@@ -166,7 +169,7 @@ impl State {
             Command::ForgetPerson { tenant, user, alias, pseudonyms } => {
                 self.forget_person(tenant, user, alias, pseudonyms)
             }
-            Command::Account(command) => self.execute_account_command(command, proposal.user()),
+            Command::Account(command) => self.execute_account_command(command, proposal.author.as_deref()),
             Command::Profile(command) => self.execute_profile_command(command),
             Command::InviteByMail { meeting, people, notify, from, message, quota } => {
                 self.invite_by_mail(*meeting, people, *notify, from, *quota, message)
@@ -189,12 +192,14 @@ impl State {
             Command::SetClusterVersion { version } => Ok(self.set_cluster_version(*version)),
             Command::UndoJoins { before } => Ok(self.undo_joins(*before)),
             Command::PromoteSuccessor { meeting, participant } => self.promote_successor(*meeting, *participant),
+            Command::ConfirmTime { time } => self.confirm_time(*time),
             Command::SetTimeBack { to } => Ok(self.set_time_back(*to)),
             Command::Quota(command) => self.execute_quota_command(command),
             Command::ExpireOccurrences { meeting, before } => self.expire_occurrences(*meeting, *before),
             Command::Certificate(command) => self.execute_certificate_command(command),
             Command::RecordQuality { node, reports } => Ok(self.record_quality(*node, reports)),
             Command::Poll(command) => self.execute_poll_command(command, proposal.user()),
+            Command::Agenda(command) => self.execute_agenda_command(command),
             Command::CalendarFeed(command) => self.execute_calendar_feed_command(command),
             Command::Question(command) => self.execute_question_command(command),
             Command::PersonalRoom(command) => self.execute_personal_room_command(command),

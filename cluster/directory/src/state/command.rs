@@ -416,6 +416,11 @@ pub enum Command {
         meeting: MeetingId,
         participant: ParticipantId,
     },
+    /// Disconnects participants until a host admits them again.
+    MoveToWaitingRoom {
+        meeting: MeetingId,
+        participants: Vec<ParticipantId>,
+    },
     /// Lets blocked people join again.
     UnblockParticipants {
         meeting: MeetingId,
@@ -434,6 +439,11 @@ pub enum Command {
     SetTimeBack {
         to: Timestamp,
     },
+    /// Confirms that it really is `time`, which lets retention continue after a jump of the clock. Rejected if the
+    /// cluster time is much later.
+    ConfirmTime {
+        time: Timestamp,
+    },
     Quota(QuotaCommand),
     /// Deletes the content of the occurrences of a series that ended before the given time. Rejected while the series is
     /// live, and while nodes disagree about retention.
@@ -450,6 +460,7 @@ pub enum Command {
     Certificate(super::CertificateCommand),
     Question(QuestionCommand),
     PersonalRoom(super::PersonalRoomCommand),
+    Schedule(super::ScheduleCommand),
     LiveKit(super::LiveKitCommand),
     /// Replaces the branding of a tenant.
     SetBranding {
@@ -457,6 +468,8 @@ pub enum Command {
         branding: Arc<crate::model::Branding>,
     },
     CalendarFeed(super::CalendarFeedCommand),
+    /// Changes a user's own agenda.
+    Agenda(super::AgendaCommand),
     File(FileCommand),
     Object(ObjectCommand),
     Whiteboard(WhiteboardCommand),
@@ -521,6 +534,7 @@ enum_layout!(Command {
     47 since 2: ReactToMessage { meeting, message, participant, emoji, is_added },
     48 since 2: SetSpotlight { meeting, participant, spotlighted },
     49 since 2: UnblockParticipants { meeting, participants },
+    235 since 4: MoveToWaitingRoom { meeting, participants },
     50 since 2: WriteToWaitingRoom { meeting, name, text },
     51 since 2: Poll(command),
     52 since 2: Question(command),
@@ -542,9 +556,12 @@ enum_layout!(Command {
     86 since 3: Certificate(command),
     89 since 3: RecordQuality { node, reports },
     94 since 3: CalendarFeed(command),
+    210 since 4: Agenda(command),
     96 since 3: PersonalRoom(command),
     97 since 3: SetBranding { tenant, branding },
     101 since 3: Share(command),
     105 since 3: Profile(command),
     106 since 3: LiveKit(command),
+    215 since 4: ConfirmTime { time },
+    240 since 4: Schedule(command),
 });

@@ -7,6 +7,8 @@
 //! An archived meeting keeps one [`Archive`] row, its recordings and the records of its objects. [`State::meeting`]
 //! doesn't find it, and commands about it are rejected with [`Rejection::Archived`] until it is restored. Readers don't
 //! restore it: they combine the archive's content with the state ([`State::with_content`]).
+//!
+//! A series stays resident, and archives only its content ([`segments`]).
 
 mod command;
 pub(crate) mod content;
@@ -14,11 +16,13 @@ pub(crate) mod deferred;
 pub(crate) mod lists;
 pub(crate) mod participation;
 pub(crate) mod people;
+pub(crate) mod segments;
 
 #[cfg(test)]
 pub(crate) mod tests;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 pub use command::ArchiveCommand;
 use uuid::Uuid;
@@ -26,9 +30,9 @@ use uuid::Uuid;
 use super::features::participants::is_present;
 use super::index::is_live;
 use super::invariant::ensure;
-use super::{Rejection, State};
+use super::{Command, MemoryPressure, Rejection, State};
 use crate::format::struct_layout;
-use crate::model::{FileId, Meeting, MeetingId, MeetingType, Recording, StoredObject, TenantId, Timestamp, UserId};
+use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, Recording, StoredObject, TenantId, Timestamp, UserId};
 use crate::record::{decode, decode_start};
 
 /// The file id under which [`State::object`] finds the archive of a meeting.
@@ -78,6 +82,15 @@ struct_layout!(Archive {
     bytes,
 });
 
+/// The object of an archive or of a segment.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ArchiveObject {
+    pub meeting: MeetingId,
+    /// The log index of the entry that sealed it, which identifies it.
+    pub sealed: u64,
+    pub object: StoredObject,
+}
+
 impl Archive {
     /// The record of the meeting when it was sealed.
     pub(crate) fn meeting(&self) -> Meeting {
@@ -98,6 +111,26 @@ impl State {
         self.archives.get(&id)
     }
 
+    /// Whether a stored object is an archive or a segment.
+    #[must_use]
+    pub fn is_archive(&self, meeting: MeetingId, file: FileId) -> bool {
+        segments::is_archive_file(file) && self.object(meeting, file).is_some()
+    }
+
+    /// Whether the archive or segment that was sealed at this log index still exists.
+    #[must_use]
+    pub fn has_archive(&self, meeting: MeetingId, sealed: u64) -> bool {
+        self.archive(meeting).is_some_and(|one| one.sealed == sealed) || self.segments.contains_key(&(meeting, sealed))
+    }
+
+    /// Whether an erasure or removal has not reached an archive or segment, which must therefore be restored instead of
+    /// read.
+    #[must_use]
+    pub fn is_outdated(&self, archive: &ArchiveObject) -> bool {
+        self.archive(archive.meeting).is_some_and(|whole| self.has_deferred_work(whole))
+            || self.erasures_since((archive.meeting, archive.sealed)).next().is_some()
+    }
+
     /// The numbers of resident and of archived meetings.
     #[must_use]
     pub fn meeting_counts(&self) -> (usize, usize) {
@@ -107,7 +140,9 @@ impl State {
     /// The number of erasures and deleted accounts that have not reached all archives yet.
     #[must_use]
     pub fn deferred_work_count(&self) -> usize {
-        self.deferred.len()
+        let in_segments: BTreeSet<u64> = self.segment_erasures.keys().map(|((_, cause), _)| *cause).collect();
+        let is_counted = |cause: &u64| self.deferred.prefixed(cause, None).next().is_some();
+        self.deferred.len() + in_segments.iter().filter(|cause| !is_counted(cause)).count()
     }
 
     /// The record of a meeting, resident or archived.
@@ -132,13 +167,17 @@ impl State {
             meeting.meeting_type != MeetingType::Recurring && now.millis_since(since) > UNSTARTED_MS
         };
         let has_work = |one: &Recording| {
-            let is_expired = !one.is_held && one.delete_at.is_some_and(|at| at <= now);
             let is_incomplete = self.missing_parts(one).any(|(_, part)| !self.is_lost(one, part));
-            one.needs_processing() || one.needs_joining() || one.needs_composition() || is_incomplete || is_expired
+            one.needs_processing() || one.needs_joining() || one.needs_composition() || is_incomplete
         };
+        // Cluster version 3 also archives meetings that can start again.
+        let has_ended =
+            if self.cluster_version() >= 4 { meeting.status == MeetingStatus::Ended } else { meeting.ended_at.is_some() };
         self.cluster_version() >= 3
             && !is_live(meeting)
-            && (meeting.ended_at.is_some() || is_abandoned())
+            && (has_ended || is_abandoned())
+&& self.segments(id).next().is_none()
+&& !self.has_expired_recording(id, now)
             && !self.participants(id).any(|one| is_present(one) || one.wait.is_some())
             && !self.nodes.keys().any(|node| self.audiences.contains_key(&(*node, id)))
             && !self.recordings(id).any(has_work)
@@ -146,7 +185,11 @@ impl State {
             && !self.unsent_since(id).is_some_and(|since| is_unsent_too_long(since, now))
     }
 
-    /// The archived meetings that have to be restored at `now`, because work on their content is due. A meeting can
+    fn has_expired_recording(&self, meeting: MeetingId, now: Timestamp) -> bool {
+        self.recordings(meeting).any(|one| !one.is_held && one.delete_at.is_some_and(|at| at <= now))
+    }
+
+    /// The meetings with archives that have to be restored at `now`, because work on their content is due. A meeting can
     /// appear more than once.
     pub fn archives_to_restore(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
         let interrupted = self.restored_chunks.keys().map(|(meeting, _)| *meeting);
@@ -154,8 +197,27 @@ impl State {
         let unsent = self.index.archived.with_unsent_files().filter(move |id| {
             self.archive(*id).and_then(|archive| archive.unsent_since).is_some_and(|at| is_unsent_too_long(at, now))
         });
-        let all = interrupted.chain(self.archives_with_deferred_work()).chain(expired).chain(unsent);
-        all.filter(|id| self.archives.contains_key(id))
+        let series = self.segment_chunks.keys().chain(self.segment_erasures.keys()).map(|((series, _), _)| *series);
+        let can_migrate = self.cluster_version() >= 4 && self.memory_pressure() != MemoryPressure::Critical;
+        let old = self.series_to_migrate().take_while(move |_| can_migrate);
+        let all = interrupted.chain(self.archives_with_deferred_work()).chain(series).chain(expired).chain(unsent);
+        all.chain(old).filter(move |id| !self.archives_due(*id, now).is_empty())
+    }
+
+    /// What to restore of a meeting from [`Self::archives_to_restore`].
+    #[must_use]
+    pub fn archives_due(&self, meeting: MeetingId, now: Timestamp) -> Vec<ArchiveObject> {
+        match self.archive(meeting) {
+            Some(_) => self.archives_with(meeting, &[]),
+            None => self.segments_to_restore(meeting, now),
+        }
+    }
+
+    /// Whether a meeting has segments although it is no longer a series that can start again. They are restored, so
+    /// that it moves into one archive like any ended meeting.
+    #[must_use]
+    pub fn has_leftover_segments(&self, meeting: &Meeting) -> bool {
+        !self.uses_segments(meeting) && self.segments(meeting.id).next().is_some()
     }
 
     /// The archived meetings that were over before `time`, with the time since when, in no particular order.
@@ -168,13 +230,14 @@ impl State {
         self.files(meeting).filter(|file| file.is_unsent()).map(|file| file.uploaded_at).min()
     }
 
-    /// Rejects a command about an archived meeting.
-    pub(super) fn check_resident(&self, meeting: Option<MeetingId>) -> Result<(), Rejection> {
-        let is_archived = meeting.is_some_and(|id| self.archives.contains_key(&id));
+    /// Rejects a command about an archived meeting, or about content in a segment.
+    pub(super) fn check_resident(&self, command: &Command) -> Result<(), Rejection> {
+        let is_archived = command.meeting().is_some_and(|id| !self.archives_for(id, command.need()).is_empty());
         if is_archived && !planted!(LateWriteToArchive) { Err(Rejection::Archived) } else { Ok(()) }
     }
 
     pub(crate) fn check_archives(&self) -> Result<(), String> {
+        self.check_segments()?;
         let is_both = self.meetings.keys().any(|id| self.archives.contains_key(id));
         ensure(!is_both, || "a meeting is either resident or archived".to_owned())?;
         let mut parts = self.restored_chunks.keys().chain(self.archived_people.keys());

@@ -19,6 +19,7 @@ use super::features::privacy::holds::Coverage;
 use super::features::webhooks::{StoredDeliveries, WebhookEvent};
 use super::features::whiteboards::WhiteboardSize;
 use super::history::lists::Lists;
+use super::history::segments::is_archive_file;
 use super::objects::{ContentOf, StorageUse};
 use super::tables::{Set, SortKey, Table};
 use crate::model::{
@@ -428,7 +429,7 @@ impl State {
         for file in self.files.values() {
             index.change_file(None, Some(file));
         }
-        for ((meeting, file), object) in self.objects.iter() {
+        for ((meeting, file), object) in self.objects.iter().filter(|((_, file), _)| !is_archive_file(*file)) {
             if let Some(record) = self.meetings.get(meeting) {
                 let is_file = self.files.contains_key(&(*meeting, *file));
                 let of = if is_file { ContentOf::File } else { ContentOf::Recording };

@@ -96,6 +96,8 @@ pub enum Rejection {
     /// The invitation doesn't exist, has expired, or was used or revoked.
     #[error("invitation not found")]
     InvitationNotFound,
+    #[error("account is disabled")]
+    AccountDisabled,
     /// The tenant would have no account of an administrator left.
     #[error("account is the last administrator")]
     LastAdministrator,
@@ -365,6 +367,7 @@ enum_layout!(Rejection {
     147 since 3: TooManyGuests { limit },
     210 since 3: RecordingNotShareable,
     211 since 3: LastAdministrator,
+    220 since 4: AccountDisabled,
     212 since 3: ImportInterrupted,
     230 since 3: MeetingEncrypted,
     231 since 3: TooManyToEncrypt,

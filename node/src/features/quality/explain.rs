@@ -16,7 +16,7 @@ use futures_util::future::join_all;
 use plenary_api::History;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, Node, NodeId, NodeStatus, Timestamp};
-use plenary_directory::state::State;
+use plenary_directory::state::{ContentKind, Need, State};
 use tokio::time::timeout;
 
 use super::survey::{self, Measurements, Survey};
@@ -39,7 +39,9 @@ pub(crate) async fn explain(
     id: Option<MeetingId>,
 ) -> Result<Explanation, String> {
     let mut state = nodes.directory.read_local();
-    if let Some(id) = id.filter(|id| state.archive(*id).is_some()) {
+    let is_over = |id: &MeetingId| state.meeting(*id).is_none_or(|meeting| meeting.ended_at.is_some());
+    let archived = id.filter(|id| is_over(id) && !state.archives_with(*id, &[ContentKind::Quality]).is_empty());
+    if let Some(id) = archived {
         state = with_archive(nodes, storage.ok_or("this node is starting")?, id).await?;
     }
     let id = id.filter(|id| state.meeting(*id).is_some());
@@ -50,7 +52,7 @@ pub(crate) async fn explain(
     let surveys = ask_all(nodes, measurements, asked, id).await;
     // Read the state again, because periods that were written in the meantime are in no survey.
     let newer = nodes.directory.read_local();
-    let state = if id.is_none_or(|id| newer.meeting(id).is_some()) { newer } else { state };
+    let state = if archived.is_none() && id.is_none_or(|id| newer.meeting(id).is_some()) { newer } else { state };
     let has_quorum = nodes.directory.status().quorum;
     let report = move || report::explanation(&state, has_quorum, &surveys, now, id);
     tokio::task::spawn_blocking(report).await.map_err(|error| error.to_string())
@@ -66,10 +68,10 @@ async fn ask_all(nodes: &OtherNodes, measurements: &Measurements, asked: Vec<&No
 
 async fn with_archive(nodes: &OtherNodes, storage: &ObjectStorage, id: MeetingId) -> Result<Arc<State>, String> {
     let history = History::new(Arc::clone(&nodes.directory), Arc::new(storage.clone()));
-    let state = timeout(ARCHIVE_TIMEOUT, history.with_meeting(nodes.directory.read_local(), id)).await;
+    let state = timeout(ARCHIVE_TIMEOUT, history.with_meeting(nodes.directory.read_local(), id, Need::All(ContentKind::Quality))).await;
     state.ok().and_then(Result::ok).ok_or_else(|| {
         format!(
-            "{id} has ended, and its archive can't be read: start the nodes that are down, or check the bucket \
+            "{id} is not live, and its archive can't be read: start the nodes that are down, or check the bucket \
              (`plenary doctor`)"
         )
     })

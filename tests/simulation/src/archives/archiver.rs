@@ -9,8 +9,8 @@ use parking_lot::Mutex;
 use plenary_cluster::raft::RaftNode;
 use plenary_cluster::simulation::sleep;
 use plenary_directory::directory::{Directory, ProposeError, Written};
-use plenary_directory::model::MeetingId;
-use plenary_directory::state::{ArchiveCommand, Command, Rejection};
+use plenary_directory::model::{Meeting, MeetingId, Timestamp};
+use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, ContentKind, Need, Rejection, State};
 
 use super::Bucket;
 
@@ -37,20 +37,29 @@ pub(crate) async fn run(node: Arc<RaftNode>, bucket: Bucket) {
         if !status.quorum || status.leader != Some(status.node) {
             continue;
         }
-        let due: BTreeSet<MeetingId> = node.read_local().archives_to_restore(node.time()).collect();
-        join_all(due.into_iter().map(|meeting| restore(&node, &bucket, meeting))).await;
         let (state, now) = (node.read_local(), node.time());
-        let due: Vec<MeetingId> =
-            state.meetings().filter(|one| state.can_archive(one, now)).map(|one| one.id).collect();
+        let due: BTreeSet<MeetingId> = state.archives_to_restore(now).collect();
+        let leftover = state.meetings().filter(|one| state.has_leftover_segments(one));
+        let due = due.into_iter().flat_map(|meeting| state.archives_due(meeting, now));
+        let due: Vec<_> = due.chain(leftover.flat_map(|one| state.archives_for(one.id, Need::Everything))).collect();
+        join_all(due.iter().map(|archive| restore(&node, &bucket, archive))).await;
+        let (state, now) = (node.read_local(), node.time());
+        let due: Vec<MeetingId> = state.meetings().filter(|one| has_work(&state, one, now)).map(|one| one.id).collect();
         join_all(due.into_iter().map(|meeting| seal(&node, &bucket, meeting))).await;
     }
+}
+
+fn has_work(state: &State, meeting: &Meeting, now: Timestamp) -> bool {
+    state.can_archive(meeting, now) || !state.kinds_to_seal(meeting, now).is_empty()
 }
 
 /// Proposes a command, and first restores its meeting if that is archived.
 pub(crate) async fn propose(node: &RaftNode, bucket: &Bucket, command: Command) -> Result<Written, ProposeError> {
     let Some(meeting) = command.meeting() else { return node.propose(None, command).await };
     for _ in 0..ATTEMPTS {
-        restore(node, bucket, meeting).await?;
+        for archive in node.read_local().archives_for(meeting, command.need()) {
+            restore(node, bucket, &archive).await?;
+        }
         match node.propose(None, command.clone()).await {
             // Catch up, because this node may not have applied the seal yet.
             Err(ProposeError::Rejected(Rejection::Archived)) => drop(node.read_linearizable().await),
@@ -62,24 +71,34 @@ pub(crate) async fn propose(node: &RaftNode, bucket: &Bucket, command: Command) 
 
 /// Writes the archive of a meeting and proposes the seal. If that fails, the next pass tries again.
 async fn seal(node: &RaftNode, bucket: &Bucket, meeting: MeetingId) {
-    let Some(bytes) = node.read_local().archive_bytes(meeting) else { return };
+    let state = node.read_local();
+    if let Some(series) = state.meeting(meeting).filter(|one| state.uses_segments(one)) {
+        for kind in state.kinds_to_seal(series, node.time()) {
+            seal_segment(node, bucket, meeting, kind).await;
+        }
+        return;
+    }
+    let Some(bytes) = state.archive_bytes(meeting) else { return };
     let Some(object) = bucket.write(bytes, node.time()).await else { return };
     drop(node.propose(None, Command::Archive(ArchiveCommand::Seal { meeting, object: Arc::new(object) })).await);
 }
 
-/// Proposes all chunks of a meeting's archive, if this node knows that the meeting is archived.
-async fn restore(node: &RaftNode, bucket: &Bucket, meeting: MeetingId) -> Result<(), ProposeError> {
-    let Some(archive) = node.read_local().archive(meeting).cloned() else { return Ok(()) };
-    let object = archive.object.id;
-    let Some(bytes) = bucket.read(object).await else {
-        // The object is deleted as soon as another node has restored the meeting.
+async fn seal_segment(node: &RaftNode, bucket: &Bucket, meeting: MeetingId, kind: ContentKind) {
+    for small in node.read_local().segments_to_merge(meeting, kind) {
+        drop(restore(node, bucket, &small).await);
+    }
+    let Some(bytes) = node.read_local().segment_bytes(meeting, kind) else { return };
+    let Some(object) = bucket.write(bytes, node.time()).await.map(Arc::new) else { return };
+    drop(node.propose(None, Command::Archive(ArchiveCommand::SealSegment { meeting, kind, object })).await);
+}
+
+/// Proposes all chunks of an archive or segment.
+async fn restore(node: &RaftNode, bucket: &Bucket, archive: &ArchiveObject) -> Result<(), ProposeError> {
+    let (meeting, sealed) = (archive.meeting, archive.sealed);
+    let Some(bytes) = bucket.read(archive.object.id).await else {
+        // The object is deleted as soon as another node has restored it.
         let state = node.read_linearizable().await.map_err(|_| NOT_RESTORED)?;
-        let is_current = state.archive(meeting).is_some_and(|archive| archive.object.id == object);
-        return if is_current { Err(NOT_RESTORED) } else { Ok(()) };
-    };
-    // Take the archive's identity from the product's first chunk, and split the bytes into smaller chunks.
-    let Some(ArchiveCommand::Restore { sealed, .. }) = ArchiveCommand::restore(meeting, &archive, &bytes).next() else {
-        return Err(NOT_RESTORED);
+        return if state.has_archive(meeting, sealed) { Err(NOT_RESTORED) } else { Ok(()) };
     };
     let chunk =
         |(number, bytes): (u32, &[u8])| ArchiveCommand::Restore { meeting, sealed, number, bytes: bytes.into() };

@@ -3,9 +3,9 @@
 
 use plenary_cluster::simulation::Payload;
 use plenary_directory::model::{MeetingId, Timestamp};
-use plenary_directory::state::{Applied, ArchiveCommand, Command, Proposal, Rejection, State};
+use plenary_directory::state::{Applied, ArchiveCommand, Command, Need, Proposal, Rejection, State};
 
-use super::archives_exist::with_archive;
+use super::archives_exist::with_archives;
 use super::{ClusterView, Observation};
 use crate::check::Invariant;
 
@@ -43,14 +43,10 @@ impl Invariant for ArchivesAreInvisible {
             }
         }
         let Some(meeting) = subject(command) else { return Ok(()) };
-        let is_seal = matches!(command, Command::Archive(ArchiveCommand::Seal { .. }));
-        let actual = match state.archive(meeting) {
-            None => content(state, meeting),
-            Some(archive) if is_seal && !state.has_deferred_work(archive) => {
-                content(&*with_archive(state, meeting, archive, view)?, meeting)
-            }
-            Some(_) => return Ok(()),
-        };
+        if state.archives_for(meeting, Need::Everything).iter().any(|one| state.is_outdated(one)) {
+            return Ok(());
+        }
+        let actual = content(&*with_archives(state, meeting, view)?, meeting);
         let expected = content(&self.plain, meeting);
         if actual == expected {
             return Ok(());
@@ -62,7 +58,7 @@ impl Invariant for ArchivesAreInvisible {
 /// The meeting that a command is about, including the commands that don't need it to be resident.
 fn subject(command: &Command) -> Option<MeetingId> {
     if let Command::DeleteMeeting { meeting }
-    | Command::Archive(ArchiveCommand::Seal { meeting, .. } | ArchiveCommand::Restore { meeting, .. }) = command
+    | Command::Archive(ArchiveCommand::Seal { meeting, .. } | ArchiveCommand::SealSegment { meeting, .. } | ArchiveCommand::Restore { meeting, .. }) = command
     {
         return Some(*meeting);
     }
@@ -76,6 +72,7 @@ fn content(state: &State, meeting: MeetingId) -> Vec<String> {
         state.meeting(meeting).map(|one| format!("{:?}", (&one.name, &one.creator, one.status, one.occurrence)));
     let participants =
         state.participants(meeting).map(|one| format!("{:?}", (one.id, &one.user, &one.name, one.status)));
-    let messages = state.messages(meeting).map(|(sequence, one)| format!("{:?}", (sequence, &one.name, &one.text)));
+    // An erasure leaves tombstones only if the meeting is live when it reaches the messages.
+    let messages = state.messages(meeting).filter(|(_, one)| one.deleted_by.is_none()).map(|(sequence, one)| format!("{:?}", (sequence, &one.name, &one.text)));
     record.into_iter().chain(participants).chain(messages).collect()
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use plenary_cluster::simulation::Payload;
 use plenary_directory::model::MeetingId;
-use plenary_directory::state::{Archive, ArchiveCommand, Command, Content, State};
+use plenary_directory::state::{ArchiveCommand, Command, Content, Need, State};
 
 use super::{ClusterView, Observation};
 use crate::check::Invariant;
@@ -31,8 +31,8 @@ impl Invariant for ArchivesExist {
         // Objects never change, so it is enough to decode each one when it is sealed.
         if let Payload::Proposal(proposal) = &committed.entry.payload
             && let Command::Archive(ArchiveCommand::Seal { meeting, .. }) = &proposal.command
-            && let Some(archive) = state.archive(*meeting)
-            && with_archive(state, *meeting, archive, view)?.meeting(*meeting).is_none()
+            && state.archive(*meeting).is_some()
+            && with_archives(state, *meeting, view)?.meeting(*meeting).is_none()
         {
             return Err(format!("the archive of {meeting} does not contain that meeting"));
         }
@@ -40,15 +40,13 @@ impl Invariant for ArchivesExist {
     }
 }
 
-/// Loads an archive as a reader does, and returns a state with its content.
-pub(super) fn with_archive(
-    state: &State,
-    meeting: MeetingId,
-    archive: &Archive,
-    view: &ClusterView<'_>,
-) -> Result<Arc<State>, String> {
-    let bytes = view.bucket.and_then(|bucket| bucket.content(archive.object.id));
-    let content = bytes.and_then(|bytes| Content::decode(&archive.object, &bytes));
-    let content = content.ok_or_else(|| format!("the archive of {meeting} can't be read"))?;
-    Ok(Arc::new(state.clone()).with_content(&content))
+/// Loads the archives of a meeting as a reader does, and returns a state with their content.
+pub(super) fn with_archives(state: &State, meeting: MeetingId, view: &ClusterView<'_>) -> Result<Arc<State>, String> {
+    state.archives_for(meeting, Need::Everything).iter().try_fold(Arc::new(state.clone()), |state, archive| {
+        let bytes = view.bucket.and_then(|bucket| bucket.content(archive.object.id));
+        let content = bytes.and_then(|bytes| Content::decode(&archive.object, &bytes));
+        let content = content.ok_or_else(|| format!("an archive of {meeting} can't be read"))?;
+        let is_whole = state.archive(meeting).is_some();
+        Ok(if is_whole { state.with_content(&content) } else { state.with_segments(meeting, &content) })
+    })
 }

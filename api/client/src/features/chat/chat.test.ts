@@ -38,6 +38,15 @@ it('loads the newest messages, and older ones on demand', async () => {
   expect([texts()[0], texts().length, chat.hasOlder]).toEqual(['1', 120, false]);
 });
 
+it('works without the archives of earlier occurrences, and loads them later', async () => {
+  server.say('ada', 'last week');
+  server.unreadable = 1;
+  await join();
+  expect([texts(), chat.hasOlder]).toEqual([[], true]);
+  await chat.loadOlder();
+  expect([texts(), chat.hasOlder]).toEqual([['last week'], false]);
+});
+
 /** Moves us into a breakout room, or back to the main room. */
 function enter(room: string | undefined): void {
   const member: Member = {

@@ -130,12 +130,11 @@ export class Chat extends Emitter<ChatEvents> {
   /** Loads older messages into `messages`. Throws a `PlenaryError`. */
   async loadOlder(): Promise<void> {
     const [first] = this.messages;
-    if (first === undefined || !this.hasOlder) return;
-    const entries = await this.#fetchMissing(() =>
-      this.#fetch(`limit=${String(PAGE)}&before=${first.id}`, this.#revision),
-    );
+    if (!this.hasOlder) return;
+    const before = first === undefined ? '' : `&before=${first.id}`;
+    const entries = await this.#fetchMissing(() => this.#fetch(`limit=${String(PAGE)}${before}`, this.#revision));
     // The messages may have been reloaded in the meantime.
-    if (this.messages[0]?.id !== first.id) return;
+    if (this.messages[0]?.id !== first?.id) return;
     this.messages = withEntries(entries, this.messages);
     this.hasOlder = entries.length === PAGE;
     this.emit('changed', this);
@@ -292,7 +291,8 @@ export class Chat extends Emitter<ChatEvents> {
   async #tryToLoad(turn: number, atLeast: number): Promise<boolean> {
     const since = this.#revision;
     const query = since === undefined ? `limit=${String(PAGE)}` : `limit=${String(MAX_MISSED)}&since=${String(since)}`;
-    const { entries, total, revision } = await this.#fetch(query, atLeast);
+    // The live chat must not wait for the archives of earlier occurrences. `loadOlder` reports it if they are unreadable.
+    const { entries, total, revision } = await this.#fetch(`${query}&partial=true`, atLeast);
     // Nodes running Plenary 0.1 send no revision.
     if (turn !== this.#synchronisations || revision === undefined) return false;
     // Match only new messages against the outbox: an old message with a new reaction may equal an unsent one.
@@ -329,11 +329,12 @@ export class Chat extends Emitter<ChatEvents> {
     const {
       messages,
       total_messages: total,
+      is_partial: isPartial,
       revision,
     } = await this.meeting.rest('GET', `chat?${query}`, undefined, { atLeast });
     return {
       entries: await this.#read(messages as unknown[]),
-      total: total as number,
+      total: isPartial === true ? Infinity : (total as number),
       revision: revision as number | undefined,
     };
   }

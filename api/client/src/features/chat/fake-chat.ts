@@ -5,6 +5,8 @@ import { fakeFetch, FakeSocket } from '../../testing/fake-socket';
 export class FakeChat {
   messages: Required<Pick<ChatMessage, 'id' | 'participant_id' | 'message' | 'sequence' | 'revision'>>[] = [];
   revision = 1;
+  /** The number of oldest messages that a request with `partial` does not get. */
+  unreadable = 0;
   /** The room in which the server has put the client. */
   room = 'main';
   /** The failures of the next requests. An `unheard` request is processed, but its response is lost. */
@@ -68,10 +70,12 @@ export class FakeChat {
       this.messages.findIndex(({ id }) => id === query.get('before')),
       Number(query.get('since') ?? 0),
     ];
-    const wanted = this.messages.slice(0, before < 0 ? undefined : before).filter(({ revision }) => revision > since);
+    const missing = query.has('partial') ? this.unreadable : 0;
+    const wanted = this.messages.slice(missing, before < 0 ? undefined : before).filter(({ revision }) => revision > since);
     return {
       messages: wanted.slice(-Number(query.get('limit'))),
-      total_messages: this.messages.length,
+      total_messages: this.messages.length - missing,
+      ...(missing > 0 && { is_partial: true }),
       revision: this.revision,
     };
   }

@@ -94,6 +94,7 @@ impl Command {
                 let name = if *may_return { "participants.dismiss" } else { "participants.remove" };
                 Properties::audited_in(name, *meeting).frees_space()
             }
+            Self::MoveToWaitingRoom { meeting, .. } => Properties::audited_in("waiting_room.move", *meeting),
             Self::UnblockParticipants { meeting, .. } => Properties::audited_in("participants.unblock", *meeting),
             Self::WriteToWaitingRoom { meeting, .. } => Properties::audited_in("waiting_room.write", *meeting),
             Self::AdmitParticipants { meeting, admitted, .. } => {
@@ -125,14 +126,20 @@ impl Command {
             Self::DrainNode { .. } => Properties::audited("node.drain").frees_space(),
             Self::UndrainNode { .. } => Properties::audited("node.undrain").frees_space(),
             Self::RecordKeyReplacement => Properties::audited("cluster.replace_keys").frees_space(),
+            Self::ConfirmTime { .. } => Properties::audited("cluster.confirm_time").frees_space(),
+            Self::ExpireOccurrences { meeting, .. } => {
+                Properties::audited_in("meeting.expire_occurrences", *meeting).frees_space()
+            }
             Self::RetryMails { .. } => Properties::audited("mail.retry"),
             Self::Account(command) => command.properties(),
             Self::Profile(command) => command.properties(),
             Self::Quota(command) => command.properties(),
             Self::Poll(command) => command.properties(),
+            Self::Agenda(command) => command.properties(),
             Self::CalendarFeed(command) => command.properties(),
             Self::Question(command) => command.properties(),
             Self::PersonalRoom(command) => command.properties(),
+            Self::Schedule(command) => command.properties(),
             Self::LiveKit(command) => command.properties(),
             Self::SetBranding { .. } => Properties::audited("branding.update"),
             Self::File(command) => command.properties(),
@@ -140,6 +147,7 @@ impl Command {
             Self::Whiteboard(command) => command.properties(),
             Self::Breakout(command) => command.properties(),
             Self::Recording(command) => command.properties(),
+            Self::Archive(command) => command.properties(),
             Self::Share(command) => command.properties(),
             Self::Consent(command) => command.properties(),
             Self::Caption(command) => command.properties(),
@@ -155,9 +163,7 @@ impl Command {
             | Self::CloseSession { .. }
             | Self::SetClusterVersion { .. }
             | Self::SetTimeBack { .. }
-            | Self::Archive(_)
             | Self::Certificate(_)
-            | Self::ExpireOccurrences { .. }
             | Self::UndoJoins { .. } => Properties::default().frees_space(),
             Self::AdmitNode { .. }
             | Self::PublishTracks { .. }

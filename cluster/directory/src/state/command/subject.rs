@@ -24,6 +24,7 @@ impl Command {
     pub fn meeting(&self) -> Option<MeetingId> {
         match self {
             Self::CreateMeeting(new) => Some(new.id),
+            Self::Schedule(one) => Some(one.meeting()),
             Self::UpdateMeeting { meeting, .. }
             | Self::StartMeeting { meeting }
             | Self::EndMeeting { meeting }
@@ -54,6 +55,7 @@ impl Command {
             | Self::SetAttributes { meeting, .. }
             | Self::React { meeting, .. }
             | Self::PromoteSuccessor { meeting, .. }
+            | Self::MoveToWaitingRoom { meeting, .. }
             | Self::UnblockParticipants { meeting, .. }
             | Self::ExpireOccurrences { meeting, .. }
             | Self::WriteToWaitingRoom { meeting, .. } => Some(*meeting),
@@ -88,10 +90,12 @@ impl Command {
             | Self::Certificate(_)
             | Self::RecordMailAttempt { .. }
             | Self::RetryMails { .. }
+            | Self::Agenda(_)
             | Self::CalendarFeed(_)
             | Self::SetClusterVersion { .. }
             | Self::UndoJoins { .. }
             | Self::SetTimeBack { .. }
+            | Self::ConfirmTime { .. }
             | Self::Quota(_)
             | Self::PersonalRoom(_)
             | Self::LiveKit(_)

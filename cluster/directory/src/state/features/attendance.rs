@@ -27,7 +27,7 @@ pub(crate) const OCCURRENCES_MAX: usize = if cfg!(test) { 5 } else { 1_000 };
 
 /// The maximum number of attendees in all stored occurrences of a series: enough for 1,000 occurrences with 50 people.
 /// The oldest occurrences lose their attendees first, and the latest one always keeps them.
-const ATTENDEES_MAX: usize = if cfg!(test) { 8 } else { 50_000 };
+pub(crate) const ATTENDEES_MAX: usize = if cfg!(test) { 8 } else { 50_000 };
 
 /// The number of attendees in a row. The row still fits into a stored value if each of them has all possible visits.
 const ATTENDEES_PER_ROW: usize = if cfg!(test) { 2 } else { 10 };
@@ -207,7 +207,7 @@ impl State {
         self.evict_occurrences(series.id);
     }
 
-    fn evict_occurrences(&mut self, series: MeetingId) {
+    pub(crate) fn evict_occurrences(&mut self, series: MeetingId) {
         let newest_first: Vec<_> = self.occurrences.prefixed(&series, None).rev().map(|(key, _)| *key).collect();
         let mut attendees = 0;
         for (place, key) in newest_first.into_iter().enumerate() {

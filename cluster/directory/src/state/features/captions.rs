@@ -263,7 +263,7 @@ impl State {
         Ok(Applied::Done)
     }
 
-    fn trim_captions(&mut self, meeting: MeetingId) {
+    pub(crate) fn trim_captions(&mut self, meeting: MeetingId) {
         while let Some(entry) = self.surplus_captions(meeting) {
             self.put_captions((meeting, entry), None);
         }

@@ -34,7 +34,7 @@ pub const MENTIONS_MAX: usize = 50;
 
 /// The limits for each of a meeting's message lists: message count and total text bytes. They suffice for a busy day.
 pub const MESSAGES_CAP: usize = 10_000;
-const BYTES_CAP: usize = 4 * 1024 * 1024;
+pub(crate) const BYTES_CAP: usize = 4 * 1024 * 1024;
 
 /// The number and total size of a meeting's stored messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -56,6 +56,15 @@ impl ChatSize {
         self.count += 1;
         self.part_of(message).into_iter().for_each(|part| *part += 1);
         self.bytes += text_size(message);
+    }
+
+    pub(crate) const fn add_all(&mut self, other: Self) {
+        self.count += other.count;
+        self.private += other.private;
+        self.in_breakout_rooms += other.in_breakout_rooms;
+        self.in_all_rooms += other.in_all_rooms;
+        self.reactions += other.reactions;
+        self.bytes += other.bytes;
     }
 
     fn remove(&mut self, message: &Message) {

@@ -15,7 +15,7 @@ use crate::model::{
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
 use crate::state::objects::ContentOf;
-use crate::state::{Applied, Properties, Rejection, State};
+use crate::state::{Applied, ContentKind, Properties, Rejection, State, is_archive_file};
 
 /// The maximum number of files in a message. Even with the longest file names, the record fits into one stored value.
 pub const MESSAGE_FILES_MAX: usize = 10;
@@ -263,7 +263,7 @@ impl State {
         self.files.insert(key, Arc::new(file));
     }
 
-    fn remove_file(&mut self, meeting: MeetingId, id: FileId) {
+    pub(crate) fn remove_file(&mut self, meeting: MeetingId, id: FileId) {
         if let Some(file) = self.files.remove(&(meeting, id)) {
             self.index.change_file(Some(&file), None);
             self.remove_object(meeting, id, ContentOf::File);
@@ -320,7 +320,7 @@ impl State {
     pub(crate) fn check_files(&self) -> Result<(), String> {
         let recorded: BTreeSet<(MeetingId, FileId)> = self.recorded_files().collect();
         let is_used = |file: &(MeetingId, FileId)| {
-            self.files.contains_key(file) || recorded.contains(file) || self.archive(file.0).is_some()
+            self.files.contains_key(file) || recorded.contains(file) || self.archive(file.0).is_some() || is_archive_file(file.1)
         };
         let are_used = self.objects.keys().all(is_used) && recorded.iter().all(|file| self.objects.contains_key(file));
         ensure(are_used && self.files.keys().all(|(meeting, _)| self.meetings.contains_key(meeting)), || {
@@ -330,7 +330,8 @@ impl State {
             let id = file.info.id;
             let message = file.message.map(|message| self.message_at(file.meeting, message));
             let is_sent = |message: &Message| message.files.iter().any(|sent| sent.id == id);
-            let is_bound = message.is_none_or(|message| message.is_some_and(is_sent));
+            let may_be_archived = || self.has_archived(file.meeting, ContentKind::Chat);
+            let is_bound = message.is_none_or(|message| message.map_or_else(may_be_archived, is_sent));
             ensure(is_bound && self.object(file.meeting, id).is_some(), || {
                 format!("{id} has a content, and belongs to the message that it was sent with")
             })?;

@@ -20,7 +20,7 @@ use crate::model::{
     MeetingId, ParticipantId, Poll, PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor, Tally, UserId,
 };
 use crate::state::invariant::ensure;
-use crate::state::{Applied, Ballot, EventContent, EventKind, Properties, Rejection, State, WebhookEvent};
+use crate::state::{Applied, Ballot, ContentKind, EventContent, EventKind, Properties, Rejection, State, WebhookEvent};
 
 /// The maximum number of polls in a meeting, across all its occurrences.
 pub const POLLS_MAX: usize = 500;
@@ -219,7 +219,7 @@ impl State {
         if self.polls.contains_key(&(meeting, id)) {
             return Err(Rejection::AlreadyExists);
         }
-        if self.polls(meeting).count() >= POLLS_MAX {
+        if self.polls(meeting).count() + self.archived_entries(meeting, ContentKind::Polls) >= POLLS_MAX {
             return Err(Rejection::TooManyPolls);
         }
         check_content(content)?;

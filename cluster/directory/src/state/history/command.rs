@@ -6,11 +6,12 @@ use sha2::{Digest, Sha256};
 
 use super::content::Content;
 use super::people::INLINE_PEOPLE;
-use super::{ARCHIVE_FILE, Archive};
+use super::segments::ContentKind;
+use super::{ARCHIVE_FILE, Archive, ArchiveObject};
 use crate::format::enum_layout;
-use crate::model::{FileId, MeetingId, StoredObject};
+use crate::model::{FileId, Meeting, MeetingId, Room, StoredObject};
 use crate::record::encode;
-use crate::state::{Applied, Command, EventKind, Rejection, State};
+use crate::state::{Applied, Command, EventKind, Properties, Rejection, State};
 
 /// The size of a chunk of a restored archive in bytes. A chunk must fit into one log entry and one row.
 const CHUNK_BYTES: usize = if cfg!(test) { 512 } else { 24 * 1024 };
@@ -24,7 +25,7 @@ pub enum ArchiveCommand {
     /// Replaces the rows of a meeting with an object that holds them. If the meeting has changed since the object was
     /// written, the command succeeds without archiving it, and the nodes delete the object.
     Seal { meeting: MeetingId, object: Arc<StoredObject> },
-    /// Carries one chunk of an archive. The last missing chunk restores the meeting. Several nodes may send the same
+    /// Carries one chunk of an archive or segment. The last missing chunk restores it. Several nodes may send the same
     /// chunks; a chunk of an archive that no longer exists is ignored.
     Restore {
         meeting: MeetingId,
@@ -33,18 +34,31 @@ pub enum ArchiveCommand {
         number: u32,
         bytes: Arc<[u8]>,
     },
+    /// Like `Seal`, for one kind of content of the past occurrences of a series.
+    SealSegment { meeting: MeetingId, kind: ContentKind, object: Arc<StoredObject> },
+    /// Drops a lost archive or segment, and keeps its meeting without that content.
+    GiveUp { meeting: MeetingId, file: FileId },
 }
 
 enum_layout!(ArchiveCommand {
     0 since 3: Seal { meeting, object },
     1 since 3: Restore { meeting, sealed, number, bytes },
+    2 since 4: SealSegment { meeting, kind, object },
+    3 since 4: GiveUp { meeting, file },
 });
 
 impl ArchiveCommand {
     /// The commands that restore a meeting from the bytes of its archive.
-    pub fn restore<'b>(meeting: MeetingId, archive: &Archive, bytes: &'b [u8]) -> impl Iterator<Item = Self> + use<'b> {
-        let (chunks, sealed) = ((0..).zip(bytes.chunks(CHUNK_BYTES)), archive.sealed);
+    pub fn restore<'b>(archive: &ArchiveObject, bytes: &'b [u8]) -> impl Iterator<Item = Self> + use<'b> {
+        let (chunks, meeting, sealed) = ((0..).zip(bytes.chunks(CHUNK_BYTES)), archive.meeting, archive.sealed);
         chunks.map(move |(number, bytes)| Self::Restore { meeting, sealed, number, bytes: bytes.into() })
+    }
+
+    pub(crate) fn properties(&self) -> Properties<'_> {
+        match self {
+            Self::GiveUp { meeting, .. } => Properties::audited_in("meeting.give_up_archive", *meeting).frees_space(),
+            Self::Seal { .. } | Self::SealSegment { .. } | Self::Restore { .. } => Properties::default().frees_space(),
+        }
     }
 }
 
@@ -60,6 +74,8 @@ impl State {
             ArchiveCommand::Restore { meeting, sealed, number, bytes } => {
                 self.add_chunk(*meeting, *sealed, *number, bytes)?;
             }
+            ArchiveCommand::SealSegment { meeting, kind, object } => self.seal_segment(*meeting, *kind, object),
+            ArchiveCommand::GiveUp { meeting, file } => self.give_up(*meeting, *file)?,
         }
         Ok(Applied::Done)
     }
@@ -69,7 +85,7 @@ impl State {
     pub(crate) fn purge_late_chunk(&mut self, command: &Command) {
         if let Command::Archive(ArchiveCommand::Restore { meeting, sealed, .. }) = command
             && self.forgot_at > *sealed
-            && self.archive(*meeting).is_none_or(|archive| archive.sealed != *sealed)
+            && !self.has_archive(*meeting, *sealed)
         {
             self.forgot_at = self.revision;
         }
@@ -115,7 +131,7 @@ impl State {
 
     fn add_chunk(&mut self, id: MeetingId, sealed: u64, number: u32, bytes: &Arc<[u8]>) -> Result<(), Rejection> {
         let Some(object) = self.archive(id).filter(|one| one.sealed == sealed).map(|one| one.object.clone()) else {
-            return Ok(());
+            return self.add_segment_chunk((id, sealed), number, bytes);
         };
         self.restored_chunks.insert((id, number), Arc::clone(bytes));
         let chunks = || self.restored_chunks.prefixed(&id, None).map(|(_, chunk)| &**chunk);
@@ -146,8 +162,33 @@ impl State {
         self.announce_deletion(id, ARCHIVE_FILE, &archive.object);
     }
 
+    fn give_up(&mut self, id: MeetingId, file: FileId) -> Result<(), Rejection> {
+        if !self.is_archive(id, file) {
+            return Err(Rejection::ObjectNotFound);
+        }
+        let Some(archive) = self.archive(id) else {
+            self.remove_segment((id, file.uuid().as_u64_pair().1));
+            return Ok(());
+        };
+        let (room, had_blocked) = (archive.meeting().room, self.has_archived_removals(id, archive));
+        self.drop_archive(id)?;
+        let Some(meeting) = self.meeting(id).cloned() else { return Ok(()) };
+        self.put_room(Room { id: room, meeting: id, home: None, home_epoch: self.revision }, false);
+        // The archive had the list of their parts.
+        self.delete_recordings(id);
+        // It also said who is blocked, so from now on a host decides.
+        self.put_meeting(Meeting { require_host_approval: meeting.require_host_approval || had_blocked, ..meeting });
+        Ok(())
+    }
+
     /// Deletes a meeting without reading its archive, so that this also works if the archive is lost.
     pub(crate) fn delete_archived_meeting(&mut self, id: MeetingId) -> Result<Applied, Rejection> {
+        self.drop_archive(id)?;
+        if self.meetings.contains_key(&id) { self.delete_meeting(id) } else { Ok(Applied::Done) }
+    }
+
+    /// Deletes the archive and the files of a meeting, and makes its record resident.
+    fn drop_archive(&mut self, id: MeetingId) -> Result<(), Rejection> {
         let archive = self.archive(id).ok_or(Rejection::MeetingNotFound)?;
         let (meeting, due) = (archive.meeting(), self.deferred_work(archive));
         if self.recordings(id).any(|recording| recording.is_held) {
@@ -162,6 +203,6 @@ impl State {
         self.meetings.insert(id, Arc::new(meeting));
         // The meeting's events, emails and webhook deliveries may outlive it.
         self.do_deferred_work(id, &due);
-        if self.meetings.contains_key(&id) { self.delete_meeting(id) } else { Ok(Applied::Done) }
+        Ok(())
     }
 }

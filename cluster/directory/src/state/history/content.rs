@@ -11,9 +11,9 @@ use crate::record::{decode, encode};
 use crate::state::tables::Merge;
 use crate::state::{Row, RowError, State};
 
-/// The rows of one meeting, with their index.
+/// The rows of one meeting or of segments, with their index.
 #[derive(Debug)]
-pub struct Content(State);
+pub struct Content(pub(super) State);
 
 impl Content {
     /// Decodes an archive. Returns `None` if the bytes don't match the object's hash.
@@ -70,8 +70,12 @@ impl State {
     #[must_use]
     pub fn archive_bytes(&self, meeting: MeetingId) -> Option<Vec<u8>> {
         self.meeting(meeting)?;
-        let (rows, empty) = (self.rows_of(meeting), Self::default());
-        let rows = rows.changes_since(&empty).map(|change| change.ok().and_then(|one| Some((one.key, one.after?))));
+        self.rows_of(meeting).encoded_rows()
+    }
+
+    pub(super) fn encoded_rows(&self) -> Option<Vec<u8>> {
+        let empty = Self::default();
+        let rows = self.changes_since(&empty).map(|change| change.ok().and_then(|one| Some((one.key, one.after?))));
         Some(encode(&rows.collect::<Option<Vec<Row>>>()?))
     }
 

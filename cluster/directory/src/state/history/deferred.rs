@@ -106,7 +106,7 @@ impl State {
                 Work::Erase { alias, pseudonyms, subjects } => {
                     self.erase_in_meeting(meeting, identity, alias, pseudonyms, subjects);
                 }
-                Work::Remove => self.remove_from_meeting(meeting, identity.tenant(), identity.user()),
+                Work::Remove => self.remove_from_meeting(meeting, identity),
             }
         }
         if !due.is_empty() {

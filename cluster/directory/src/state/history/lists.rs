@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::Archive;
 use super::people::{list_of_entry, list_of_name};
-use crate::model::{Meeting, MeetingId, MeetingStatus, TenantId};
+use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, TenantId};
 use crate::state::State;
 use crate::state::tables::Table;
 
@@ -22,6 +22,9 @@ const SERIES: u32 = 1 << 30;
 
 /// The list of meetings with files that were never sent.
 const UNSENT_FILES: u32 = SERIES + 1;
+
+/// The list of series that cluster version 3 has archived as a whole, with or without a recurrence rule.
+const WHOLE_SERIES: u32 = SERIES + 2;
 
 /// The lowest id, at which the first chunk of a list begins.
 const FIRST: MeetingId = MeetingId::from_uuid(Uuid::nil());
@@ -92,14 +95,21 @@ impl State {
         self.index.archived.newest(SERIES, None).filter_map(|id| Some(self.listed_meeting(id)?.into_owned()))
     }
 
+    /// The series that are archived as a whole, and therefore need the storage to start.
+    pub fn series_to_migrate(&self) -> impl Iterator<Item = MeetingId> {
+        self.index.archived.newest(WHOLE_SERIES, None)
+    }
+
     /// The lists that an archive is in.
     pub(super) fn lists_of(&self, id: MeetingId, archive: &Archive) -> BTreeSet<u32> {
-        let Meeting { tenant, creator, invited, status, recurrence, .. } = archive.meeting();
+        let Meeting { tenant, creator, invited, status, recurrence, meeting_type, .. } = archive.meeting();
         let named = invited.iter().map(String::as_str).chain([creator.as_str()]);
         let mut lists: BTreeSet<u32> = named.map(|name| list_of_name(&tenant, name)).collect();
         lists.extend(self.archived_people(id, archive).map(list_of_entry));
         lists.insert(list_of_status(&tenant, status));
         lists.extend((status == MeetingStatus::Scheduled && recurrence.is_some()).then_some(SERIES));
+        let is_series = status == MeetingStatus::Scheduled && meeting_type == MeetingType::Recurring;
+        lists.extend(is_series.then_some(WHOLE_SERIES));
         lists.extend(archive.unsent_since.map(|_| UNSENT_FILES));
         lists
     }

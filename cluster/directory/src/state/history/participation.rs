@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use super::Archive;
 use super::people::{Found, entry_of_address, entry_of_user};
 use crate::model::{Meeting, MeetingType, Participant, ParticipantStatus, Recording, RecordingStatus, UserId};
-use crate::state::{HeldOccurrence, State, Stay};
+use crate::state::{HeldOccurrence, Periods, State, Stay};
 
 /// The maximum size of a bitmap in bytes, so that it fits into one row.
 const BITMAP_MAX: usize = 30_000;
@@ -37,8 +37,9 @@ pub(super) fn is_host(one: &Participant) -> bool {
     is_member(one) && one.assigned_role().can_moderate()
 }
 
-fn witnessed(stays: &[Stay], recording: &Recording) -> bool {
+fn witnessed(stays: &[Stay], periods: Option<&Periods>, recording: &Recording) -> bool {
     recording.status == RecordingStatus::Ready
+&& periods.is_none_or(|periods| periods.cover(recording.started_at, recording.ended_at))
         && stays.iter().any(|stay| stay.overlaps(recording.room, recording.started_at, recording.ended_at))
 }
 
@@ -65,7 +66,7 @@ impl State {
         email: Option<&str>,
         is_invited: bool,
     ) -> Participation<'_> {
-        let follows_all = is_invited || meeting.meeting_type != MeetingType::Recurring;
+        let follows_all = is_invited || !meeting.has_several_occurrences();
         match self.archive(meeting.id) {
             Some(archive) => self.archived_participation(meeting, archive, user, email, follows_all),
             None => self.resident_participation(meeting, user, email, follows_all),
@@ -91,10 +92,11 @@ impl State {
         occurrences.retain(|held| follows_all || attended(&own_stays, held) || attended(&other_stays, held));
         let is_current =
             |stay: &Stay| meeting.started_at.is_some_and(|at| stay.overlaps(stay.room, at, meeting.ended_at));
+        let periods = own.filter(|_| !sees_all).map(|one| self.periods_of(one));
         Participation {
             is_host,
             occurrences,
-            recordings: self.recordings(meeting.id).filter(|one| sees_all || witnessed(&own_stays, one)).collect(),
+            recordings: self.recordings(meeting.id).filter(|one| sees_all || witnessed(&own_stays, periods.as_ref(), one)).collect(),
             is_outsider: !follows_all && !own_stays.iter().chain(&other_stays).any(is_current),
         }
     }
@@ -130,7 +132,9 @@ impl State {
 
     /// Stores the bitmaps of a resident meeting that is being sealed. `people` are its sorted entries.
     pub(super) fn keep_participation(&mut self, meeting: &Meeting, people: &[u64]) {
-        let (id, is_series) = (meeting.id, meeting.meeting_type == MeetingType::Recurring);
+        // Cluster version 3 goes by the type alone.
+let was_reopened = self.cluster_version() >= 4 && meeting.has_several_occurrences();
+let (id, is_series) = (meeting.id, was_reopened || meeting.meeting_type == MeetingType::Recurring);
         let occurrences = if is_series { self.held_occurrences(id) } else { Vec::new() };
         let recordings: Vec<&Recording> = self.recordings(id).collect();
         if occurrences.is_empty() && recordings.is_empty() {
@@ -142,7 +146,9 @@ impl State {
             let stays = self.stays_of(one);
             let [own, by_address] = [entry_of_user(meeting, one), entry_of_address(meeting, one)].map(position);
             if let Some(position) = own {
-                for recording in recordings.iter().filter(|recording| witnessed(&stays, recording)) {
+// Cluster version 3 knows no periods.
+let periods = (self.cluster_version() >= 4).then(|| self.periods_of(one));
+                for recording in recordings.iter().filter(|recording| witnessed(&stays, periods.as_ref(), recording)) {
                     set_bit(witnesses.entry(recording.id).or_default(), position);
                 }
             }

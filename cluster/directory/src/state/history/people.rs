@@ -159,6 +159,12 @@ impl State {
         archive.people.iter().chain(more.flat_map(|(_, row)| row.iter())).copied()
     }
 
+    /// Whether anyone was removed from an archived meeting.
+    pub(super) fn has_archived_removals(&self, id: MeetingId, archive: &Archive) -> bool {
+        let removed = [USER, ADDRESS].map(|first| first + Standing::Removed as u64);
+        self.archived_people(id, archive).any(|entry| removed.contains(&(entry & RELATION)))
+    }
+
     /// The relations of a name to an archived meeting.
     fn relations(&self, meeting: &Meeting, name: &str) -> impl Iterator<Item = u64> {
         let (wanted, id) = (entry(meeting, name), meeting.id);

@@ -20,22 +20,27 @@ impl Objects {
     /// Writes the archive of a meeting, and returns the command that seals it.
     pub(crate) fn write(&mut self, state: &State, meeting: MeetingId) -> ArchiveCommand {
         let bytes = state.archive_bytes(meeting).expect("the meeting is resident");
+        ArchiveCommand::Seal { meeting, object: self.put(bytes) }
+    }
+
+    pub(super) fn put(&mut self, bytes: Vec<u8>) -> Arc<StoredObject> {
         let id = ObjectId::from_uuid(Uuid::from_u128(self.0.len() as u128));
         let (size, sha256) = (bytes.len() as u64, Sha256::digest(&bytes).into());
         self.0.push(bytes);
-        let object = StoredObject { id, size, sha256, place: ObjectPlace::Nodes(vec![NodeId::new(1)]) };
-        ArchiveCommand::Seal { meeting, object: Arc::new(object) }
+        Arc::new(StoredObject { id, size, sha256, place: ObjectPlace::Nodes(vec![NodeId::new(1)]) })
+    }
+
+    pub(super) fn get(&self, object: &StoredObject) -> &[u8] {
+        &self.0[usize::try_from(object.id.uuid().as_u128()).expect("small")]
     }
 
     fn read(&self, state: &State, meeting: MeetingId) -> (StoredObject, &[u8]) {
         let object = state.archive(meeting).expect("the meeting is archived").object.clone();
-        let number = usize::try_from(object.id.uuid().as_u128()).expect("small");
-        (object, &self.0[number])
+        (object.clone(), self.get(&object))
     }
 
     fn chunks(&self, state: &State, meeting: MeetingId) -> Vec<ArchiveCommand> {
-        let archive = state.archive(meeting).expect("the meeting is archived");
-        ArchiveCommand::restore(meeting, archive, self.read(state, meeting).1).collect()
+        ArchiveCommand::restore(&state.archives_with(meeting, &[])[0], self.read(state, meeting).1).collect()
     }
 
     /// Restores a meeting without a log entry, so that the revisions of two states stay comparable.
@@ -78,11 +83,11 @@ fn ended() -> Log {
     log
 }
 
-fn forget(who: &str) -> Command {
+pub(super) fn forget(who: &str) -> Command {
     Command::ForgetPerson { tenant: campus(), user: user(who), alias: user("somebody_1"), pseudonyms: Vec::new() }
 }
 
-fn has_text(state: &State, text: &str) -> bool {
+pub(super) fn has_text(state: &State, text: &str) -> bool {
     let rows = state.changes_since(&State::default()).filter_map(|change| change.unwrap().after).collect::<Vec<_>>();
     rows.iter().any(|row| row.windows(text.len()).any(|part| part == text.as_bytes()))
 }
@@ -189,6 +194,17 @@ fn an_archived_meeting_is_deleted_without_its_archive_which_also_completes_an_er
 }
 
 #[test]
+fn a_meeting_whose_archive_is_given_up_keeps_its_record() {
+    let (mut log, mut objects) = (ended(), Objects::default());
+    log.seal(&mut objects, 1);
+    log.run(Command::SetClusterVersion { version: 4 });
+    let give_up = || Command::Archive(ArchiveCommand::GiveUp { meeting: meeting(1), file: ARCHIVE_FILE });
+    assert_eq!(log.run(give_up()), Applied::Done);
+    assert_eq!((log.state.meeting(meeting(1)).unwrap().name.as_str(), log.state.objects().count()), ("Standup", 0));
+    assert_eq!(log.run(give_up()), refused(Rejection::ObjectNotFound));
+}
+
+#[test]
 fn the_copies_of_an_archive_are_recorded_like_those_of_a_file() {
     let (mut log, mut objects) = (ended(), Objects::default());
     log.seal(&mut objects, 1);
@@ -204,7 +220,7 @@ fn the_copies_of_an_archive_are_recorded_like_those_of_a_file() {
 }
 
 /// Commands that end, restart and erase, which the general strategy produces too rarely.
-fn lifecycle() -> impl Strategy<Value = Command> {
+pub(super) fn lifecycle() -> impl Strategy<Value = Command> {
     prop_oneof![
         4 => (0..3_u128).prop_map(|n| Command::EndMeeting { meeting: meeting(n) }),
         2 => (0..3_u128).prop_map(|n| Command::StartMeeting { meeting: meeting(n) }),

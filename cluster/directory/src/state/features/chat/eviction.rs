@@ -75,6 +75,17 @@ impl State {
         }
     }
 
+    /// After a segment was restored, evicts messages without files until their lists are within the limits.
+    pub(crate) fn trim_chat(&mut self, meeting: MeetingId) {
+        for list in [List::PublicMessages, List::PrivateMessages].map(|list| (meeting, list)) {
+            while is_over(self.index.shares.total(&list), 1)
+                && let Some(sequence) = self.index.shares.victim(&list).and_then(|one| u64::try_from(one.entry).ok())
+            {
+                self.remove_message(meeting, sequence);
+            }
+        }
+    }
+
     fn surplus_message(&self, meeting: MeetingId, written: &Message) -> Option<u64> {
         if !self.evicts_fairly() {
             let ChatSize { count, bytes, .. } = self.chat_size(meeting);

@@ -16,7 +16,7 @@ use crate::model::{
     Timestamp, WhiteboardId,
 };
 use crate::state::index::is_live;
-use crate::state::{Applied, EventKind, Rejection, State};
+use crate::state::{Applied, ContentKind, EventKind, Rejection, State};
 use ends::{Ends, NEVER};
 
 /// Something that expires with an occurrence.
@@ -76,7 +76,24 @@ impl State {
         if meeting.meeting_type != MeetingType::Recurring || is_live(meeting) {
             return None;
         }
-        self.inventory(meeting, &Ends::of(self, meeting)).into_iter().map(|(end, _)| end).min()
+        self.oldest_to_expire(meeting)
+    }
+
+    /// Like [`Self::oldest_expirable`], also while the series is live. With segments, the result can be too early once,
+    /// until the expiry has restored them.
+    pub(crate) fn oldest_to_expire(&self, series: &Meeting) -> Option<Timestamp> {
+        let latest = self.segments(series.id).next_back();
+        // The ends of these items depend on archived rows, so they were counted when those rows were sealed.
+        let is_counted = |(end, item): &(Timestamp, Item)| {
+            if let Item::Whiteboard(id) = item {
+                return self.has_archived(series.id, ContentKind::Drawing(*id));
+            }
+            matches!(item, Item::Participant(_))
+                && latest.is_some_and(|(sealed, segment)| *end <= segment.until && series.revision < sealed)
+        };
+        let resident = self.inventory(series, &Ends::of(self, series)).into_iter().filter(|one| !is_counted(one));
+        let archived = self.segments(series.id).filter_map(|(_, segment)| segment.oldest_expirable);
+        resident.map(|(end, _)| end).chain(archived).min()
     }
 
     pub(crate) fn expire_occurrences(&mut self, meeting: MeetingId, before: Timestamp) -> Result<Applied, Rejection> {

@@ -173,8 +173,11 @@ impl State {
             one.revision == self.revision && brief.contains(&(*meeting, departure(one), *participant))
         });
         let kept = self.brief_visits_max(*meeting).filter(|_| has_just_left);
-        let is_full = kept.is_some_and(|kept| brief.prefixed(meeting).nth(kept as usize).is_some());
-        let oldest = brief.prefixed(meeting).next().filter(|_| is_full).map(|(_, _, id)| *id);
+        // Rows in segments can refer to the guests of their occurrences.
+        let archived = self.segments(*meeting).next_back().map(|(_, segment)| segment.until);
+        let visits = || brief.prefixed(meeting).rev().take_while(|(_, left_at, _)| Some(*left_at) > archived);
+        let is_full = kept.is_some_and(|kept| visits().nth(kept as usize).is_some());
+        let oldest = is_full.then(|| visits().last()).flatten().map(|(_, _, id)| *id);
         oldest.inspect(|id| self.remove_participant(*meeting, *id)).is_some()
     }
 }

@@ -26,7 +26,7 @@ pub(crate) struct Ledger {
     pub(super) counted: Counted,
     /// The meeting of each poll, question and whiteboard, because votes and elements don't name their meeting.
     parents: Table<Parent, MeetingId>,
-    /// The size of each meeting's rows in memory, and of its files.
+    /// The size of each meeting's rows in memory and in segments, and of its files.
     sizes: Table<MeetingId, Size>,
     pub(super) users: Table<Payer, Usage>,
     /// The users by [`Usage::memory_bytes`].
@@ -40,6 +40,7 @@ pub(crate) struct Ledger {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 struct Size {
     rows: i64,
+    segments: i64,
     files: i64,
 }
 
@@ -176,9 +177,9 @@ impl Ledger {
 
     /// The usage of a meeting without its archive. The records of its objects and recordings are never archived.
     fn resident_usage(&self, meeting: MeetingId) -> Usage {
-        let Size { rows, files } = self.sizes.get(&meeting).copied().unwrap_or_default();
-        let (bytes, meetings) = (rows.cast_unsigned(), self.counted.meetings.contains_key(&meeting).into());
-        Usage { meetings, bytes, memory_bytes: bytes, file_bytes: files.cast_unsigned() }
+        let Size { rows, segments, files } = self.sizes.get(&meeting).copied().unwrap_or_default();
+        let (bytes, meetings) = ((rows + segments).cast_unsigned(), self.counted.meetings.contains_key(&meeting).into());
+        Usage { meetings, bytes, memory_bytes: rows.cast_unsigned(), file_bytes: files.cast_unsigned() }
     }
 
     /// The highest [`Usage::memory_bytes`] of any user.
@@ -221,7 +222,8 @@ impl Ledger {
         self.counted = new;
         for (meeting, change) in changes {
             let old = self.sizes.get(&meeting).copied().unwrap_or_default();
-            set(&mut self.sizes, meeting, Size { rows: old.rows + change.rows, files: old.files + change.files });
+            let (rows, segments) = (old.rows + change.rows, old.segments + change.segments);
+            set(&mut self.sizes, meeting, Size { rows, segments, files: old.files + change.files });
             self.add_resident(&mut bookings, meeting, 1);
         }
         bookings.into_iter().for_each(|(payer, [old, new])| self.book(payer, old, new));
@@ -251,7 +253,12 @@ impl Ledger {
     fn changed_sizes(&self, new: &Counted) -> BTreeMap<MeetingId, Size> {
         let mut changes = BTreeMap::new();
         self.add_changed_rows(new, &mut changes);
-        for ((meeting, _), before, now) in new.objects.changes(&self.counted.objects) {
+        for ((meeting, _), before, now) in new.segments.changes(&self.counted.segments) {
+            let [before, now] = [before, now].map(|segment| segment.map_or(0, |segment| segment.bytes.cast_signed()));
+            changes.entry(*meeting).or_default().segments += now - before;
+        }
+        let objects = new.objects.changes(&self.counted.objects);
+        for ((meeting, _), before, now) in objects.filter(|((_, file), ..)| !is_archive_file(*file)) {
             let [before, now] = [before, now].map(|object| object.map_or(0, |object| object.size.cast_signed()));
             changes.entry(*meeting).or_default().files += now - before;
         }

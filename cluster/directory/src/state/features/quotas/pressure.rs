@@ -3,7 +3,7 @@
 use super::Usage;
 use crate::format::enum_layout;
 use crate::model::{MeetingId, NodeId};
-use crate::state::{Applied, Rejection, State};
+use crate::state::{Applied, ArchiveObject, Need, Rejection, State};
 
 /// A user whose meetings take fewer bytes of memory than this is never a heavy user. It is enough for a meeting of a
 /// hundred people with two thousand messages.
@@ -69,14 +69,18 @@ impl State {
         if is_refused { Err(Rejection::MemoryLow { level }) } else { Ok(()) }
     }
 
-    /// Checks that a client's request may bring an archived meeting back into memory. Without this check, one user
+    /// Checks that a client's request may bring archived content back into memory. Without this check, one user
     /// could fill the memory by touching many large meetings.
     ///
     /// # Errors
-    /// [`Rejection::MemoryLow`] under pressure, if the meeting is large and its creator is already a heavy user.
-    pub fn check_restore(&self, meeting: MeetingId) -> Result<(), Rejection> {
+    /// [`Rejection::MemoryLow`] under pressure, if the content is large and the creator is already a heavy user.
+    pub fn check_restore(&self, meeting: MeetingId, need: Need) -> Result<(), Rejection> {
+        let bytes_of = |one: &ArchiveObject| match self.archive(meeting) {
+            Some(whole) => Some(whole.bytes),
+            None => self.segments.get(&(meeting, one.sealed)).map(|segment| segment.bytes),
+        };
         let is_refused = self.memory_pressure() != MemoryPressure::Normal
-            && self.archive(meeting).is_some_and(|archive| archive.bytes >= HEAVY_BYTES_MIN)
+            && self.archives_for(meeting, need).iter().filter_map(bytes_of).sum::<u64>() >= HEAVY_BYTES_MIN
             && self.ledger.payer(meeting).is_some_and(|(tenant, user)| self.is_heavy(self.user_usage(&tenant, &user)));
         if is_refused { Err(Rejection::MemoryLow { level: MemoryPressure::High }) } else { Ok(()) }
     }

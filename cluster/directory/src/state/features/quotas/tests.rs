@@ -165,12 +165,12 @@ fn under_pressure_a_heavy_user_restores_no_large_meeting() {
     log.accept(Command::EndMeeting { meeting: meeting(1) });
     log.seal(&mut objects, 1);
     log.report_pressure(MemoryPressure::Critical);
-    assert_eq!(log.state.check_restore(meeting(1)), Ok(()));
+    assert_eq!(log.state.check_restore(meeting(1), crate::state::Need::Nothing), Ok(()));
     log.report_pressure(MemoryPressure::Normal);
     log.accept(create(2, "campus", "ada", 12_000));
-    assert_eq!(log.state.check_restore(meeting(1)), Ok(()));
+    assert_eq!(log.state.check_restore(meeting(1), crate::state::Need::Nothing), Ok(()));
     log.report_pressure(MemoryPressure::High);
-    assert_eq!(log.state.check_restore(meeting(1)), Err(Rejection::MemoryLow { level: MemoryPressure::High }));
+    assert_eq!(log.state.check_restore(meeting(1), crate::state::Need::Nothing), Err(Rejection::MemoryLow { level: MemoryPressure::High }));
 }
 
 #[test]
