@@ -198,7 +198,12 @@ impl History {
     }
 
     /// Returns `state` or a newer one, with the content that is archived in that state.
-    async fn find(&self, mut state: Arc<State>, meeting: MeetingId, kinds: &[ContentKind]) -> Result<Found, ProposeError> {
+    async fn find(
+        &self,
+        mut state: Arc<State>,
+        meeting: MeetingId,
+        kinds: &[ContentKind],
+    ) -> Result<Found, ProposeError> {
         for _ in 0..ATTEMPTS {
             let archives = state.archives_with(meeting, kinds);
             if archives.is_empty() {
@@ -310,7 +315,12 @@ impl Directory for History {
         Box::pin(async move { Ok(self.with_current_subject(self.directory.read_linearizable().await?).await) })
     }
 
-    fn with_meeting(&self, state: Arc<State>, meeting: MeetingId, need: Need) -> BoxFuture<'_, Result<Arc<State>, ProposeError>> {
+    fn with_meeting(
+        &self,
+        state: Arc<State>,
+        meeting: MeetingId,
+        need: Need,
+    ) -> BoxFuture<'_, Result<Arc<State>, ProposeError>> {
         Box::pin(async move {
             let state = state.whole();
             Ok(self.find(Arc::clone(state), meeting, &state.kinds_for(meeting, need)).await?.view(meeting))

@@ -1,10 +1,10 @@
 //! Assembles the endpoints of all features, the probes and the OpenAPI document into one router.
 
-use axum::{Json, Router};
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::{Method, Uri};
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::routing::{any, get};
+use axum::{Json, Router};
 
 use crate::app::App;
 use crate::features::accounts::guest;

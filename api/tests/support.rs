@@ -36,7 +36,7 @@ use plenary_directory::directory::{Directory, Written};
 use plenary_directory::local::Local;
 use plenary_directory::model::versions::FORMAT;
 use plenary_directory::model::{Node, NodeAddresses, NodeId, RoomId, SessionId, Timestamp};
-use plenary_directory::state::{Need, Applied, Command};
+use plenary_directory::state::{Applied, Command, Need};
 use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;

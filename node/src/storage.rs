@@ -130,7 +130,18 @@ impl ObjectStorage {
     ) -> Self {
         let (disk, bucket) = (Verifier::new(disk, node), bucket.map(|bucket| Verifier::new(bucket, node)));
         let forwarded = Arc::new(Semaphore::new(MAX_FORWARDED));
-        Self { node, directory, peers, disk, bucket, max_copies, read_timeout: READ_TIMEOUT, forwarded, findings: Arc::default(), jobs: Arc::default() }
+        Self {
+            node,
+            directory,
+            peers,
+            disk,
+            bucket,
+            max_copies,
+            read_timeout: READ_TIMEOUT,
+            forwarded,
+            findings: Arc::default(),
+            jobs: Arc::default(),
+        }
     }
 
     /// Serves another node's request to read or write an object.
@@ -143,7 +154,12 @@ impl ObjectStorage {
         self.jobs.handle(request)
     }
 
-    async fn write_object(&self, id: ObjectId, content: Content, size: Option<u64>) -> Result<StoredObject, StorageError> {
+    async fn write_object(
+        &self,
+        id: ObjectId,
+        content: Content,
+        size: Option<u64>,
+    ) -> Result<StoredObject, StorageError> {
         match &self.bucket {
             Some(bucket) => self.write_to_bucket(&bucket.backend, id, content, size).await,
             None => self.write_copies(id, content, size).await,

@@ -30,7 +30,8 @@ async fn an_account_is_valid_on_all_nodes_until_removed() -> Result<()> {
     assert_eq!(client_of(1)?.send(Method::DELETE, &path, None).await?.code(), "CONFLICT", "the last administrator");
     let new = json!({"invitation": again["link"], "name": "Bob", "email": "bob@example.org", "password": "forgotten"});
     cluster.node(2).rest()?.post("/api/auth/accept", new).await?.success()?;
-    let reset: Value = serde_json::from_str(&cluster.node(3).command(&["reset-link", "Bob@example.org", "--json"]).await?)?;
+    let reset: Value =
+        serde_json::from_str(&cluster.node(3).command(&["reset-link", "Bob@example.org", "--json"]).await?)?;
     let reset = json!({"token": reset["link"], "new_password": "battery staple"});
     cluster.node(1).rest()?.post("/api/auth/reset", reset).await?.success()?;
 

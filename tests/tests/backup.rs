@@ -308,7 +308,8 @@ async fn lost_archives_are_named_and_can_be_fetched_or_given_up() -> Result<()> 
     host.post(&format!("{path}/end"), json!({})).await?.success()?;
     until("it is archived", async || Ok(has_metric(&host, "plenary_meetings_archived 1").await?.then_some(()))).await?;
     let (configs, folders) = ([1, 2, 3].map(|n| config_of(&cluster, n)), [1, 2, 3].map(|n| cluster.node(n).data_dir()));
-    let on = async |number: usize, command: &[&str]| run(&[command, &["--config", &configs[number - 1]]].concat()).await;
+    let on =
+        async |number: usize, command: &[&str]| run(&[command, &["--config", &configs[number - 1]]].concat()).await;
     let (holders, others): (Vec<usize>, Vec<usize>) =
         (1..=3).partition(|n| objects_in(&folders[n - 1]).is_ok_and(|all| !all.is_empty()));
     let (holder, survivor) = (holders[0], others[0]);
@@ -326,7 +327,8 @@ async fn lost_archives_are_named_and_can_be_fetched_or_given_up() -> Result<()> 
     on(1, &["storage", "check"]).await?.expect(1, "can't be read")?;
     let fetched = on(holder, &["storage", "fetch", &place, "--meeting", id, "--json"]).await?.json()?;
     ensure!(fetched["fetched"].as_array().map(Vec::len) == Some(1), "{fetched}");
-    let is_whole = async || Ok((on(survivor, &["storage", "check", "--json"]).await?.json()? == json!({})).then_some(()));
+    let is_whole =
+        async || Ok((on(survivor, &["storage", "check", "--json"]).await?.json()? == json!({})).then_some(()));
     until("both copies are recorded", is_whole).await?;
     ensure!(cluster.host(survivor)?.text(&chat).await?.contains("minutes"));
 

@@ -75,7 +75,8 @@ pub fn shortened(text: String) -> String {
     if text.len() <= MAX_MESSAGE_BYTES {
         return text;
     }
-    let [head, tail] = [MAX_MESSAGE_BYTES / 2, text.len() - MAX_MESSAGE_BYTES / 2].map(|at| text.floor_char_boundary(at));
+    let [head, tail] =
+        [MAX_MESSAGE_BYTES / 2, text.len() - MAX_MESSAGE_BYTES / 2].map(|at| text.floor_char_boundary(at));
     format!("{}…{}", &text[..head], &text[tail..])
 }
 

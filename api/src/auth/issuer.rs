@@ -354,7 +354,9 @@ fn is_livekit_id(id: &UserId) -> bool {
 }
 
 fn is_own_id(id: &UserId) -> bool {
-    id.is_account_id() || is_guest_id(id) || id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
+    id.is_account_id()
+        || is_guest_id(id)
+        || id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
 }
 
 /// Whether this is one of the roles that Keycloak gives to every user.

@@ -35,7 +35,10 @@ impl Watcher {
         let Some(record) = state.meeting(meeting) else { return false };
         match self {
             Self::Participant(id) => member(state, meeting, id).is_some_and(|one| one.assigned_role().can_moderate()),
-            Self::Creator => state.participant_of(meeting, &record.creator).is_none() && !state.is_disabled(&record.tenant, &record.creator),
+            Self::Creator => {
+                state.participant_of(meeting, &record.creator).is_none()
+                    && !state.is_disabled(&record.tenant, &record.creator)
+            }
             Self::CreatorWithAccount(revision) => {
                 let account = state.account(&record.tenant, &record.creator);
                 account.is_some_and(|one| one.password_revision == revision) && Self::Creator.sees_all(state, meeting)

@@ -50,7 +50,11 @@ impl Tokens {
     ///
     /// # Errors
     /// [`TokenError::Invalid`] if signing fails, which only happens if the crypto library is broken.
-    pub fn issue_operator_reset_link(&self, account: &Account, now: Timestamp) -> Result<(String, Timestamp), TokenError> {
+    pub fn issue_operator_reset_link(
+        &self,
+        account: &Account,
+        now: Timestamp,
+    ) -> Result<(String, Timestamp), TokenError> {
         self.issue_reset_link(ResetLink::new(account), now, HANDED_LINK_LIFETIME)
     }
 

@@ -279,7 +279,10 @@ fn without_padding(state: &State, user: User) -> User {
 }
 
 /// Returns the user of an account token, unless the password has changed since.
-fn user_of_account(state: &State, AccountToken { tenant, id, password_revision }: &AccountToken) -> Result<User, Problem> {
+fn user_of_account(
+    state: &State,
+    AccountToken { tenant, id, password_revision }: &AccountToken,
+) -> Result<User, Problem> {
     let account = state.account(tenant, id).filter(|account| account.password_revision == *password_revision);
     Ok(account.ok_or(TokenError::Invalid)?.into())
 }

@@ -70,7 +70,13 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
 }
 
 /// Whether a list can be returned without its segments: it asks only for newer items, or accepts a partial result.
-fn is_optional(state: &plenary_directory::state::State, series: MeetingId, need: Need, path: &[&str], query: &str) -> bool {
+fn is_optional(
+    state: &plenary_directory::state::State,
+    series: MeetingId,
+    need: Need,
+    path: &[&str],
+    query: &str,
+) -> bool {
     let Need::All(kind @ (Chat | Captions | Polls | Questions)) = need else { return false };
     let is_caught_up = |since| state.archives_for(series, need).iter().all(|one| one.sealed <= since);
     let is_live_chat = || {

@@ -145,9 +145,10 @@ pub(crate) fn canonical(address: &str) -> String {
 /// The forms of an address that older versions may have stored: the canonical one first, then the Punycode one.
 pub(crate) fn forms(address: &str) -> Vec<String> {
     let canonical = canonical(address);
-    let in_dns = canonical.rsplit_once('@').filter(|_| canonical.len() <= MAX_WRITTEN_BYTES).and_then(|(user, domain)| {
-        let domain = idna::domain_to_ascii(domain).ok().filter(|ascii| ascii != domain)?;
-        Some(format!("{user}@{domain}"))
-    });
+    let in_dns =
+        canonical.rsplit_once('@').filter(|_| canonical.len() <= MAX_WRITTEN_BYTES).and_then(|(user, domain)| {
+            let domain = idna::domain_to_ascii(domain).ok().filter(|ascii| ascii != domain)?;
+            Some(format!("{user}@{domain}"))
+        });
     std::iter::once(canonical).chain(in_dns).collect()
 }

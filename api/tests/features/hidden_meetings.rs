@@ -14,7 +14,8 @@ async fn a_hidden_meeting_leaves_only_the_callers_agenda_and_feed() {
         assert!(answer.status.is_success(), "{method} {path}: {}", answer.text);
         answer
     };
-    let new = json!({"meeting_name": "M", "meeting_start_time": "2090-01-01T09:00:00Z", "participants": ["ada@example.org"]});
+    let new =
+        json!({"meeting_name": "M", "meeting_start_time": "2090-01-01T09:00:00Z", "participants": ["ada@example.org"]});
     let id = world.meeting(&world.token("host"), &new).await;
     let (meeting, hidden) = (format!("/api/meeting/{id}"), format!("/api/agenda/hidden/{id}"));
     ask("host", "POST", &format!("{meeting}/start")).await;

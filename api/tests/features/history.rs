@@ -16,7 +16,8 @@ async fn archived_series(world: &World) -> String {
 }
 
 async fn archived(world: &World, recurrence: Value) -> String {
-    let new = json!({"meeting_name": "Algebra", "meeting_start_time": "2030-01-01T09:00:00Z", "recurrence": recurrence});
+    let new =
+        json!({"meeting_name": "Algebra", "meeting_start_time": "2030-01-01T09:00:00Z", "recurrence": recurrence});
     let id = world.meeting(&world.token("host"), &new).await;
     begin(world, &id, "Hello").await;
     end(world, &id).await;
@@ -72,16 +73,20 @@ async fn reading_needs_no_quorum_and_the_next_occurrence_restores_nothing() {
 
 #[tokio::test]
 async fn an_erased_person_is_gone_from_the_next_response() {
-for recurrence in [Value::Null, json!({"rrule": "FREQ=DAILY", "timezone": "UTC"})] {
-    let world = World::new();
-    let id = archived(&world, recurrence).await;
-    let chat = format!("/api/meeting/{id}/chat");
-    assert_eq!(get(&world, "bob", "/api/me/export").await["messages"][0]["message"], "Hello");
-    assert_eq!(get(&world, "host", &chat).await["messages"][0]["message"], "Hello", "the archive is now in the cache");
-    assert_eq!(world.ask("DELETE", "/api/me", Some(&world.token("bob")), None).await.status, StatusCode::OK);
-    assert_eq!(get(&world, "bob", "/api/meeting").await, json!([]));
-    assert_eq!(get(&world, "host", &chat).await["messages"], json!([]));
-}
+    for recurrence in [Value::Null, json!({"rrule": "FREQ=DAILY", "timezone": "UTC"})] {
+        let world = World::new();
+        let id = archived(&world, recurrence).await;
+        let chat = format!("/api/meeting/{id}/chat");
+        assert_eq!(get(&world, "bob", "/api/me/export").await["messages"][0]["message"], "Hello");
+        assert_eq!(
+            get(&world, "host", &chat).await["messages"][0]["message"],
+            "Hello",
+            "the archive is now in the cache"
+        );
+        assert_eq!(world.ask("DELETE", "/api/me", Some(&world.token("bob")), None).await.status, StatusCode::OK);
+        assert_eq!(get(&world, "bob", "/api/meeting").await, json!([]));
+        assert_eq!(get(&world, "host", &chat).await["messages"], json!([]));
+    }
 }
 
 #[tokio::test]

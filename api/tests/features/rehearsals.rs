@@ -54,5 +54,8 @@ async fn a_visit_to_a_personal_room_cannot_be_reopened() {
     let id = room["data"]["meeting_id"].as_str().expect("an id");
     status_after(&world, id, "start").await;
     status_after(&world, id, "end").await;
-    assert_eq!(world.ask("POST", &format!("/api/meeting/{id}/reopen"), Some(&host), None).await.code(), "MEETING_ENDED");
+    assert_eq!(
+        world.ask("POST", &format!("/api/meeting/{id}/reopen"), Some(&host), None).await.code(),
+        "MEETING_ENDED"
+    );
 }

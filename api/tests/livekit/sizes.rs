@@ -21,7 +21,8 @@ async fn a_join_request_with_too_many_tracks_is_refused() {
     for (count, refusal) in [(2, None), (500_000, Some(400))] {
         let mut packed = GzEncoder::new(Vec::new(), flate2::Compression::default());
         packed.write_all(&track.repeat(count)).unwrap();
-        let wrapped = WrappedJoinRequest { compression: Compression::Gzip.into(), join_request: packed.finish().unwrap() };
+        let wrapped =
+            WrappedJoinRequest { compression: Compression::Gzip.into(), join_request: packed.finish().unwrap() };
         let path = format!("/rtc/v1?join_request={}", URL_SAFE_NO_PAD.encode(wrapped.encode_to_vec()));
         assert_eq!(connect(&server, &path, &token).await.err(), refusal);
     }
@@ -30,9 +31,11 @@ async fn a_join_request_with_too_many_tracks_is_refused() {
 #[tokio::test]
 async fn a_room_is_listed_once_however_often_it_is_named() {
     let server = LiveServer::new().await;
-    let (application, grants) = (Application::of(&server, "campus_123").await, json!({"roomCreate": true, "roomList": true}));
+    let (application, grants) =
+        (Application::of(&server, "campus_123").await, json!({"roomCreate": true, "roomList": true}));
     application.call("RoomService/CreateRoom", &grants, &json!({"name": "class"})).await;
-    let list = async |count| application.call("RoomService/ListRooms", &grants, &json!({"names": vec!["class"; count]})).await;
+    let list =
+        async |count| application.call("RoomService/ListRooms", &grants, &json!({"names": vec!["class"; count]})).await;
     assert_eq!(list(100).await.json()["rooms"].as_array().unwrap().len(), 1);
     assert_eq!(list(20_000).await.code(), "malformed");
 }

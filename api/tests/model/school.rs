@@ -111,7 +111,8 @@ impl School {
 
     /// Returns the data of the response, or the refusal. For speed, the response is not validated against its schema.
     pub(super) async fn ask(&self, method: &str, path: &str, token: &str, body: Value) -> Outcome<Value> {
-        let (token, body) = (Some(token).filter(|token| !token.is_empty()), (!body.is_null()).then(|| body.to_string()));
+        let (token, body) =
+            (Some(token).filter(|token| !token.is_empty()), (!body.is_null()).then(|| body.to_string()));
         let response = self.world.router.clone().oneshot(request(method, &format!("/api/{path}"), token, body));
         let (head, body) = response.await.unwrap().into_parts();
         let mut body: Value = serde_json::from_slice(&to_bytes(body, usize::MAX).await.unwrap()).unwrap();

@@ -91,9 +91,7 @@ impl Step {
                 has_address && is_welcome(who) && !is_room && !has_ended && !meeting.invited.contains(&who)
             }
             // An invitation doesn't change the role of someone who has attended.
-            Self::InviteCoHost(who) => {
-                Self::Invite(who).is_possible(facts) && !meeting.has_seen(who)
-            }
+            Self::InviteCoHost(who) => Self::Invite(who).is_possible(facts) && !meeting.has_seen(who),
             Self::Rename => !meeting.invited.is_empty() || !is_room && !facts.gone.is_empty(),
             Self::Start => !is_live && (is_room || !has_ended),
             Self::Join(who) => {
@@ -194,7 +192,11 @@ impl School {
         for mail in outbox.as_array().unwrap().iter().map(|entry| &entry["mail"]) {
             if let Some((_, rest)) = mail["text"].as_str().and_then(|text| text.split_once("#invitation=")) {
                 let owner = people().find(|who| mail["to"] == who.address()).unwrap();
-                self.facts.issue(owner, Secret::MailLink(self.facts.current()), rest.split_whitespace().next().unwrap());
+                self.facts.issue(
+                    owner,
+                    Secret::MailLink(self.facts.current()),
+                    rest.split_whitespace().next().unwrap(),
+                );
             }
         }
         Ok(())
@@ -294,7 +296,8 @@ impl School {
             let path = format!("accounts/{}/reset-link", self.user_ids[&Person::Host]);
             let reset = self.post(&path, &token, json!({})).await?;
             self.facts.issue(who, Secret::ResetLink, text(&reset["link"]));
-            let invited = self.post("auth/invitations", &token, json!({"email": format!("{name}@example.org")})).await?;
+            let invited =
+                self.post("auth/invitations", &token, json!({"email": format!("{name}@example.org")})).await?;
             self.facts.issue(who, Secret::AccountInvitation, text(&invited["link"]));
             let key = self.post("keys", &token, json!({"name": name, "user_id": name, "user_type": "admin"})).await?;
             text(&key["key"]).clone_into(&mut token);

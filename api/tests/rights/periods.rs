@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{ElementVersion, NodeId, Timestamp};
-use plenary_directory::state::{Command, DrawnElement, PersonalRoomCommand, Proposal, ProposalId, State, WhiteboardCommand};
+use plenary_directory::state::{
+    Command, DrawnElement, PersonalRoomCommand, Proposal, ProposalId, State, WhiteboardCommand,
+};
 use serde_json::{Value, json};
 
 use super::scene::{OCCURRENCE, pass_a_moment};
@@ -105,7 +107,8 @@ impl Call {
         let passer_by = self.enter("", mark).await;
         self.leave(&passer_by).await;
         let path = format!("/api/meeting/{}/files?name={mark}.txt", self.meeting);
-        let file = self.server.world.ask_as("POST", &path, Some(&self.user("host")), "text/plain", mark.to_owned()).await;
+        let file =
+            self.server.world.ask_as("POST", &path, Some(&self.user("host")), "text/plain", mark.to_owned()).await;
         let create = async |what, body| format!("{what}/{}", text(&self.host("POST", what, body).await["id"]));
         let poll = create("polls", json!({"question": mark, "options": ["a", "b"]})).await;
         self.host("PATCH", &poll, json!({"status": "closed"})).await;
@@ -183,7 +186,8 @@ async fn a_guest_gets_nothing_from_after_they_left() {
     let (meeting, drawn) = (call.meeting.parse().unwrap(), whiteboard.trim_start_matches("whiteboards/"));
     let draw = WhiteboardCommand::Draw { meeting, whiteboard: drawn.parse().unwrap(), elements };
     call.server.world.directory.propose(Some(meeting), Command::Whiteboard(draw)).await.unwrap();
-    for (list, mark) in [("recordings", &*recording), ("hands", "Host"), ("spotlights", "Host"), ("whiteboards", drawn)] {
+    for (list, mark) in [("recordings", &*recording), ("hands", "Host"), ("spotlights", "Host"), ("whiteboards", drawn)]
+    {
         assert!(!call.read(&guest.token, list).await.contains(mark), "{list}");
         assert!(call.read(&user.token, list).await.contains(mark), "{list}");
     }
@@ -259,7 +263,8 @@ async fn a_participant_who_is_moved_to_the_waiting_room_needs_a_new_admission() 
     let call = Call::series().await;
     let host = call.start().await;
     let guest = call.enter("", "Guest").await;
-    let moved = call.host("POST", "waiting-room/move", json!({"participant_ids": [guest.id, host.id]})).await.to_string();
+    let moved =
+        call.host("POST", "waiting-room/move", json!({"participant_ids": [guest.id, host.id]})).await.to_string();
     assert!(moved.contains(&guest.id) && !moved.contains(&host.id), "{moved}");
     assert!(call.read(&guest.token, "chat").await.contains("ADMISSION_REQUIRED"));
     call.leave(&guest).await;

@@ -83,7 +83,8 @@ pub(crate) async fn actual() -> Table {
                     assert_eq!(world.archive().await, 1);
                     let again = send(&world, scene, &target, &method, &path, who).await;
                     if data(&again) != data(&answer) {
-                        differences.insert(format!("series: {path}"), format!("{who}: {}\n{}", answer.text, again.text));
+                        differences
+                            .insert(format!("series: {path}"), format!("{who}: {}\n{}", answer.text, again.text));
                     }
                 }
                 *stopped_at.lock().unwrap() = None;

@@ -10,7 +10,7 @@ use futures_util::future::BoxFuture;
 use tokio::sync::watch;
 
 use crate::model::{Author, MeetingId, NodeId};
-use crate::state::{Need, Applied, Command, Rejection, State};
+use crate::state::{Applied, Command, Need, Rejection, State};
 
 /// A committed proposal that this node has applied.
 #[derive(Debug, Clone, PartialEq)]
@@ -92,7 +92,12 @@ pub trait Directory: Send + Sync + 'static {
 
     /// Returns `state`, or a newer state, with the needed content of a meeting that may be archived. The result can lack the
     /// content of other meetings. A directory without access to the object storage returns `state` unchanged.
-    fn with_meeting(&self, state: Arc<State>, _meeting: MeetingId, _need: Need) -> BoxFuture<'_, Result<Arc<State>, ProposeError>> {
+    fn with_meeting(
+        &self,
+        state: Arc<State>,
+        _meeting: MeetingId,
+        _need: Need,
+    ) -> BoxFuture<'_, Result<Arc<State>, ProposeError>> {
         Box::pin(std::future::ready(Ok(state)))
     }
 

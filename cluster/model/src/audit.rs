@@ -57,7 +57,15 @@ impl Author {
     /// The author of the deletions by retention. They all count as one writer, so they can't evict people's entries.
     #[must_use]
     pub const fn retention(tenant: TenantId) -> Self {
-        Self { tenant, user: None, subject: SubjectId::RETENTION, sealed: String::new(), request: None, network: None, key: None }
+        Self {
+            tenant,
+            user: None,
+            subject: SubjectId::RETENTION,
+            sealed: String::new(),
+            request: None,
+            network: None,
+            key: None,
+        }
     }
 }
 

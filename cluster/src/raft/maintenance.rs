@@ -14,8 +14,8 @@ use openraft::{ChangeMembers, Instant as _};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, NodeId, NodeStatus, Timestamp};
 use plenary_directory::state::{
-    PersonalRoomCommand, ScheduleCommand,
-    BreakoutCommand, Command, FileCommand, LiveKitCommand, PollCommand, State, UNSENT_FILES_KEPT_MS,
+    BreakoutCommand, Command, FileCommand, LiveKitCommand, PersonalRoomCommand, PollCommand, ScheduleCommand, State,
+    UNSENT_FILES_KEPT_MS,
 };
 
 use super::config::{ENTRIES_KEPT, log_is_large, snapshot_is_due};

@@ -19,7 +19,8 @@ impl AdminServer {
         let author = Arc::new(Author { tenant: tenant.clone(), ..operator });
         let command = Command::Profile(ProfileCommand::RecordResetLink { tenant, user });
         self.directory.propose_for(Some(author), None, command).await.map_err(|error| error.to_string())?;
-        let issued = Tokens::with_keys(&self.identity.token_keys()).issue_operator_reset_link(account, self.directory.time());
+        let issued =
+            Tokens::with_keys(&self.identity.token_keys()).issue_operator_reset_link(account, self.directory.time());
         let (path, expires) = issued.map_err(|error| error.to_string())?;
         Ok(ResetLink { link: self.link(&path)?, expires })
     }
@@ -28,10 +29,15 @@ impl AdminServer {
 fn find_account<'s>(state: &'s State, email: &str, tenant: Option<&TenantId>) -> Result<&'s Account, String> {
     let mut found = state.accounts_at(email).filter(|one| tenant.is_none_or(|tenant| one.tenant == *tenant));
     let account = found.next().ok_or_else(|| {
-        format!("no account has the address {email}; check it and --tenant, or create an administrator with `plenary init`")
+        format!(
+            "no account has the address {email}; check it and --tenant, or create an administrator with `plenary init`"
+        )
     })?;
     if let Some(other) = found.next() {
-        return Err(format!("{email} has several accounts; add --tenant, such as {} or {}", account.tenant, other.tenant));
+        return Err(format!(
+            "{email} has several accounts; add --tenant, such as {} or {}",
+            account.tenant, other.tenant
+        ));
     }
     if state.is_disabled(&account.tenant, &account.id) {
         return Err(format!("{email} is disabled; an administrator can enable it, and `plenary init` creates one"));

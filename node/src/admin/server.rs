@@ -22,8 +22,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Confirmed, Drained, Failure, Invited, Leader, Leaving, Minted, NodeLoad, REQUEST_TIMEOUT, Removed, Renewed, Request, Status,
-    Worker, WrongClock, warnings,
+    Confirmed, Drained, Failure, Invited, Leader, Leaving, Minted, NodeLoad, REQUEST_TIMEOUT, Removed, Renewed,
+    Request, Status, Worker, WrongClock, warnings,
 };
 use crate::certificates::{self, Certificates};
 use crate::data_folder;
@@ -222,7 +222,8 @@ impl AdminServer {
         if !state.can_confirm_time(time) {
             return Err(format!("this clock shows {time}, and the cluster {}: wait until it is set back", state.now()));
         }
-        let proposed = self.directory.propose_for(Some(Arc::new(self.operator()?)), None, Command::ConfirmTime { time });
+        let proposed =
+            self.directory.propose_for(Some(Arc::new(self.operator()?)), None, Command::ConfirmTime { time });
         proposed.await.map(|_| Confirmed { confirmed: Some(time) }).map_err(|error| error.to_string())
     }
 

@@ -30,10 +30,12 @@ pub(crate) async fn fetch(
     let mut result = Fetched::default();
     for entry in entries {
         match repository.read_object(&entry).await {
-            Ok(content) => match Connection::open(data_dir).await?.put_back(entry.clone(), progress.count(content)).await {
-                Ok(()) => result.fetched.push(entry.to_string()),
-                Err(error) => result.faults.push(format!("{entry}: {error}")),
-            },
+            Ok(content) => {
+                match Connection::open(data_dir).await?.put_back(entry.clone(), progress.count(content)).await {
+                    Ok(()) => result.fetched.push(entry.to_string()),
+                    Err(error) => result.faults.push(format!("{entry}: {error}")),
+                }
+            }
             Err(error) => result.faults.push(repository.object_fault(&entry, &error)),
         }
         progress.finish_object();

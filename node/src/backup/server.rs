@@ -84,7 +84,12 @@ impl BackupServer {
         Ok(())
     }
 
-    async fn answer(&self, request: &[u8], frames: &mut Frames, kept: &mut Option<Arc<State>>) -> anyhow::Result<Content> {
+    async fn answer(
+        &self,
+        request: &[u8],
+        frames: &mut Frames,
+        kept: &mut Option<Arc<State>>,
+    ) -> anyhow::Result<Content> {
         match decode(request)? {
             Request::Manifest => {
                 let state = self.directory.read_linearizable().await?;
@@ -137,7 +142,8 @@ impl BackupServer {
 
 /// The content that follows a request.
 fn upload(frames: &mut Frames) -> BoxStream<'_, io::Result<Bytes>> {
-    stream::try_unfold(frames, |frames| async move { Ok(socket::next_part(frames).await?.map(|part| (part, frames))) }).boxed()
+    stream::try_unfold(frames, |frames| async move { Ok(socket::next_part(frames).await?.map(|part| (part, frames))) })
+        .boxed()
 }
 
 fn listen(path: &Path) -> io::Result<UnixListener> {

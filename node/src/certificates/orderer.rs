@@ -223,7 +223,8 @@ impl Orderer {
         attempt.stage = Stage::Order;
         // The account's key may have been replaced since the backup. Authorities call such a request malformed.
         let restored_at = self.directory.read_local().restored_at();
-        let is_restored = previous.as_ref().is_some_and(|old| schedule::is_from_backup(old, restored_at, self.clock.now()));
+        let is_restored =
+            previous.as_ref().is_some_and(|old| schedule::is_from_backup(old, restored_at, self.clock.now()));
         let mut order = match authority::new_order(&account, name, previous.as_ref().map(|old| &*old.chain)).await {
             Err(failure) if failure.is_about_account() || (is_restored && failure.is_refusal()) => {
                 account = self.create_account(authority).await?;

@@ -144,7 +144,11 @@ impl Cluster {
         let mut status: Status = admin::ask(&self.folder.path()?, &Request::Status)?;
         if !links {
             let (node, files) = (status.node, self.optional_survey(Vec::new()));
-            status.warnings.extend(files.warnings().map(|message| NodeWarning { node, kind: WarningKind::Files, message }));
+            status.warnings.extend(files.warnings().map(|message| NodeWarning {
+                node,
+                kind: WarningKind::Files,
+                message,
+            }));
         }
         let text = match (self.json, links) {
             (true, _) => serde_json::to_string_pretty(&status)?,

@@ -24,7 +24,8 @@ pub(super) struct CreateResetLink {
 
 impl CreateResetLink {
     pub(super) fn run(self) -> anyhow::Result<()> {
-        let reset: ResetLink = admin::ask(&self.folder.path()?, &Request::ResetLink { email: self.email, tenant: self.tenant })?;
+        let reset: ResetLink =
+            admin::ask(&self.folder.path()?, &Request::ResetLink { email: self.email, tenant: self.tenant })?;
         if self.json {
             return say(&serde_json::to_string_pretty(&reset)?);
         }

@@ -75,7 +75,9 @@ fn warnings(warnings: &[NodeWarning]) -> Vec<Finding> {
             WarningKind::Memory => (MEMORY, Level::Problem, "people who write chat, captions or whiteboards"),
             WarningKind::Settings => (SETTINGS, Level::Problem, "requests succeed on some nodes and fail on others"),
             WarningKind::Keys => ("keys", Level::Warning, "the old keys of the cluster may still be valid"),
-            WarningKind::TimeJump => ("retention", Level::Problem, "old data is kept for now; a wrong clock would delete new data too"),
+            WarningKind::TimeJump => {
+                ("retention", Level::Problem, "old data is kept for now; a wrong clock would delete new data too")
+            }
             // These have checks of their own, which say more.
             WarningKind::Certificate | WarningKind::Files => return None,
         };

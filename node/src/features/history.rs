@@ -61,7 +61,15 @@ pub(crate) struct Archiver {
 
 impl Archiver {
     pub(crate) fn new(history: Arc<History>, clock: Clock, delay: Duration) -> Self {
-        Self { history, clock, delay, due: BTreeMap::new(), next_scan: Instant::now(), unreadable: HashMap::new(), large: Mutex::new(()) }
+        Self {
+            history,
+            clock,
+            delay,
+            due: BTreeMap::new(),
+            next_scan: Instant::now(),
+            unreadable: HashMap::new(),
+            large: Mutex::new(()),
+        }
     }
 
     /// Runs until cancelled.
@@ -182,7 +190,9 @@ async fn restore(history: &History, meeting: MeetingId, now: Timestamp) -> bool 
 
 /// Whether a resident meeting has anything to archive.
 fn has_work(state: &State, meeting: &Meeting, now: Timestamp) -> bool {
-    state.can_archive(meeting, now) || !state.kinds_to_seal(meeting, now).is_empty() || state.has_leftover_segments(meeting)
+    state.can_archive(meeting, now)
+        || !state.kinds_to_seal(meeting, now).is_empty()
+        || state.has_leftover_segments(meeting)
 }
 
 /// Archives what can be archived of a meeting. Returns `false` if that failed.

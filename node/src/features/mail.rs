@@ -27,7 +27,7 @@ use plenary_calendar::occurrences::next_start;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Mail, MailKind, MailPause, Meeting, MeetingStatus, RESET_MAIL_LIFETIME, Timestamp};
-use plenary_directory::state::{Need, Applied, Command, State};
+use plenary_directory::state::{Applied, Command, Need, State};
 use tokio::task::spawn_blocking;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;

@@ -28,7 +28,11 @@ pub(super) fn places(state: &State, object: ObjectId) -> impl Iterator<Item = No
 }
 
 /// Ranks nodes so that each is in another zone than those before it, if possible. `zones` already have a copy.
-pub(super) fn ranked<'n>(object: ObjectId, mut nodes: Vec<&'n Node>, mut zones: Vec<&'n str>) -> impl Iterator<Item = NodeId> {
+pub(super) fn ranked<'n>(
+    object: ObjectId,
+    mut nodes: Vec<&'n Node>,
+    mut zones: Vec<&'n str>,
+) -> impl Iterator<Item = NodeId> {
     std::iter::from_fn(move || {
         let next = placement::for_object(object, nodes.iter().copied(), &zones).first().copied()?;
         nodes.retain(|node| node.id != next.id);

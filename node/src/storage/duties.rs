@@ -109,7 +109,9 @@ impl Backlog {
 
     /// The first node on which an object belongs and that has no copy.
     fn next_place(&self, object: &StoredObject) -> Option<NodeId> {
-        copies::places(&self.state, object.id).take(self.layout.wanted).find(|node| !object.place.nodes().contains(node))
+        copies::places(&self.state, object.id)
+            .take(self.layout.wanted)
+            .find(|node| !object.place.nodes().contains(node))
     }
 
     /// The duties of `this` node.
@@ -131,8 +133,8 @@ impl Backlog {
             let others = copies::ranked(object.id, present.values().copied().filter(is_free).collect(), taken);
             others.take(candidates).any(|node| node == this)
         });
-        let take_over =
-            self.select(&self.misplaced, |object| !postponed.contains(&object.id) && self.next_place(object) == Some(this));
+        let take_over = self
+            .select(&self.misplaced, |object| !postponed.contains(&object.id) && self.next_place(object) == Some(this));
         let release = self.select(&self.surplus, |object| {
             let holders = holders(object);
             let are_up = holders.iter().all(|node| node.status == NodeStatus::Up);

@@ -31,7 +31,8 @@ impl ObjectStorage {
         let up = state.nodes().filter(|node| node.status == NodeStatus::Up && node.id != self.node);
         let others: Vec<NodeId> = up.map(|node| node.id).collect();
         let answers = join_all(others.iter().map(|node| self.inspect_other(*node)));
-        let (mut own, answers, absent) = join!(self.inspect(), answers, timeout(ASK_TIMEOUT, self.absent_from_bucket()));
+        let (mut own, answers, absent) =
+            join!(self.inspect(), answers, timeout(ASK_TIMEOUT, self.absent_from_bucket()));
         own.extend(absent.ok().flatten().unwrap_or_default());
         let mut observed = Observed { unreadable: BTreeMap::from([(self.node, own)]), silent: Vec::new(), without };
         for (node, answer) in others.into_iter().zip(answers) {
@@ -83,5 +84,8 @@ impl ObjectStorage {
 
 /// The objects that the bucket should have.
 pub(super) async fn in_bucket(state: Arc<State>) -> BTreeSet<ObjectId> {
-    compute(move || state.objects().filter(|(.., one)| one.place == ObjectPlace::Bucket).map(|(.., one)| one.id).collect()).await
+    compute(move || {
+        state.objects().filter(|(.., one)| one.place == ObjectPlace::Bucket).map(|(.., one)| one.id).collect()
+    })
+    .await
 }

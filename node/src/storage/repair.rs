@@ -34,7 +34,9 @@ impl Replicator {
             // A copy may have arrived since it was missed.
             let disk = self.storage.disk.backend.clone();
             let lost = records::compute(move || {
-                lost.retain(|task| task.object.place != ObjectPlace::Bucket && disk.lacks(task.object.id, task.object.size));
+                lost.retain(|task| {
+                    task.object.place != ObjectPlace::Bucket && disk.lacks(task.object.id, task.object.size)
+                });
                 lost
             })
             .await;
@@ -130,7 +132,9 @@ impl Replicator {
     /// The records of those objects that this node or the bucket should have.
     async fn held(&self, objects: BTreeSet<ObjectId>) -> Vec<Task> {
         let mut tasks = records::find(self.storage.directory.read_local(), objects).await;
-        tasks.retain(|Task { object, .. }| object.place == ObjectPlace::Bucket || object.place.nodes().contains(&self.storage.node));
+        tasks.retain(|Task { object, .. }| {
+            object.place == ObjectPlace::Bucket || object.place.nodes().contains(&self.storage.node)
+        });
         tasks
     }
 }

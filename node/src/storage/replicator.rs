@@ -185,7 +185,8 @@ impl Replicator {
     /// Deletes the copy on this node if the directory does not list it and enough other copies exist.
     pub(super) async fn delete_unneeded(&self, task: &Task) {
         let max_copies = self.storage.max_copies;
-        self.delete_copy(task.meeting, task.file, task.object.id, |state, now| lacks_copies(state, now, max_copies)).await;
+        self.delete_copy(task.meeting, task.file, task.object.id, |state, now| lacks_copies(state, now, max_copies))
+            .await;
     }
 
     async fn delete_copy(
@@ -212,7 +213,8 @@ impl Replicator {
 
     /// Keeps the metrics up to date, even during heavy copying.
     async fn count(&self) {
-        let (mut inventory, mut counts) = (Inventory::new(self.storage.node, self.storage.max_copies), Counts::default());
+        let (mut inventory, mut counts) =
+            (Inventory::new(self.storage.node, self.storage.max_copies), Counts::default());
         let mut ticks = ticks::interval(self.timing.tick);
         loop {
             ticks.tick().await;

@@ -85,7 +85,10 @@ impl ObjectStorage {
                 ),
             }
         }
-        ensure!(!lost.is_empty(), "no archive of {meeting} is known to be lost; `plenary storage check` lists those that are");
+        ensure!(
+            !lost.is_empty(),
+            "no archive of {meeting} is known to be lost; `plenary storage check` lists those that are"
+        );
         let author = Arc::new(Author { tenant, ..operator });
         for &file in &lost {
             let command = Command::Archive(ArchiveCommand::GiveUp { meeting, file });

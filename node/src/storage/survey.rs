@@ -122,7 +122,8 @@ impl Survey {
     pub(super) fn new(state: &State, only: Option<MeetingId>, observed: &Observed, max_copies: usize) -> Self {
         let staying = state.nodes().filter(|node| !observed.without.contains(&node.id)).count();
         let (wanted, mut survey) = (copies::wanted_on(staying, state, max_copies), Self::default());
-        for (meeting, file, object) in state.objects().filter(|(meeting, ..)| only.is_none_or(|only| only == *meeting)) {
+        for (meeting, file, object) in state.objects().filter(|(meeting, ..)| only.is_none_or(|only| only == *meeting))
+        {
             let Some(condition) = observed.condition(state, object, wanted) else { continue };
             let group = survey.0.entry(condition).or_default();
             group.count += 1;

@@ -107,9 +107,8 @@ impl Replicator {
             let is_held = task.object.place.nodes().contains(&self.storage.node);
             match unknown.remove(task.object.id) {
                 None if is_held => lost.push(task),
-                Some(found) if !is_held => {
-                    elsewhere.push((!found.is_checksums && lacks_copies(&state, &task.object, self.storage.max_copies), task))
-                }
+                Some(found) if !is_held => elsewhere
+                    .push((!found.is_checksums && lacks_copies(&state, &task.object, self.storage.max_copies), task)),
                 None | Some(_) => {}
             }
         }

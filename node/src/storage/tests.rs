@@ -53,8 +53,11 @@ impl Peers for Network {
         let storage = self.nodes.lock().get(&node).cloned();
         let opened = storage.ok_or_else(|| io::ErrorKind::HostUnreachable.into()).map(|storage| {
             let (near, far) = duplex(64 << 10);
-            let (mut serve, silent) = (async move { storage.serve(Box::new(far)).await }.boxed(), Arc::clone(&self.silent));
-            let serve = poll_fn(move |context| if silent.lock().contains(&node) { Poll::Pending } else { serve.poll_unpin(context) });
+            let (mut serve, silent) =
+                (async move { storage.serve(Box::new(far)).await }.boxed(), Arc::clone(&self.silent));
+            let serve = poll_fn(
+                move |context| if silent.lock().contains(&node) { Poll::Pending } else { serve.poll_unpin(context) },
+            );
             self.streams.lock().entry(node).or_default().spawn(serve);
             Box::new(near) as PeerStream
         });

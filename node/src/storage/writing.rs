@@ -11,11 +11,11 @@ use plenary_directory::model::{NodeId, ObjectId, ObjectPlace, StoredObject};
 use plenary_directory::state::OBJECT_COPIES;
 use tokio::time::timeout;
 
-use super::{ObjectStorage, copies};
 use super::backend::{Backend, BackendWriter, Fault, listed};
 use super::summary::Summary;
 use super::throttle::Throttle;
 use super::transfer::PeerWriter;
+use super::{ObjectStorage, copies};
 
 /// Writes a copy of an object.
 enum Writer {

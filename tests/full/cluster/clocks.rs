@@ -58,7 +58,8 @@ async fn retention_waits_after_a_start_with_a_clock_that_is_far_ahead() -> Resul
     // The test's tokens are valid only at the real time.
     controls[0].set_clock_offset_ms(0)?;
     let admin = cluster.node(1).rest()?.with_token(cluster.token_with_claims("default", "root", "Root", "admin")?);
-    let trail = until("the token is valid", async || admin.get("/api/audit").await?.success().map(Some)).await?.to_string();
+    let trail =
+        until("the token is valid", async || admin.get("/api/audit").await?.success().map(Some)).await?.to_string();
     ensure!(["cluster.confirm_time", "meeting.delete", "Retention"].iter().all(|text| trail.contains(text)), "{trail}");
     Ok(())
 }

@@ -192,7 +192,9 @@ pub(crate) async fn end_meetings(clients: Clients, mut random: Random) {
         let Some(state) = random.pick(&clients.network.servers()).map(|(_, host)| host.node.read_local()) else {
             continue;
         };
-        let open = state.meetings().filter(|one| !state.can_archive(one, state.now()) && !crate::archives::is_between_occurrences(&state, one));
+        let open = state.meetings().filter(|one| {
+            !state.can_archive(one, state.now()) && !crate::archives::is_between_occurrences(&state, one)
+        });
         for meeting in open.map(|one| one.id).collect::<Vec<_>>() {
             // Only a live meeting can be ended.
             send(&clients, &mut random, |_| Command::StartMeeting { meeting }).await;

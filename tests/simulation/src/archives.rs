@@ -39,7 +39,10 @@ impl ArchiveCounts {
         for (before, after) in log.committed_entries().iter().zip(log.committed_entries().iter().skip(1)) {
             let Payload::Proposal(proposal) = &after.entry.payload else { continue };
             let [old, new] = [before, after].map(|one| one.state.meeting_counts().1 + one.state.segment_count());
-            let is_seal = matches!(proposal.command, Command::Archive(ArchiveCommand::Seal { .. } | ArchiveCommand::SealSegment { .. }));
+            let is_seal = matches!(
+                proposal.command,
+                Command::Archive(ArchiveCommand::Seal { .. } | ArchiveCommand::SealSegment { .. })
+            );
             let is_deletion = matches!(proposal.command, Command::DeleteMeeting { .. });
             counts.add(Self {
                 sealed: (new > old).into(),
@@ -87,7 +90,7 @@ pub(crate) fn unfinished_work(state: &State) -> Vec<String> {
     let is_at_rest = |one| is_between_occurrences(state, one) && state.kinds_to_seal(one, state.now()).is_empty();
     let counts = [
         (state.meetings().filter(|one| !is_at_rest(one)).count(), "meetings with resident content"),
-(state.archives_to_restore(state.now()).count(), "archives to restore"),
+        (state.archives_to_restore(state.now()).count(), "archives to restore"),
         (state.deferred_work_count(), "deferred erasures"),
         (chunks, "chunks of unfinished restores"),
     ];

@@ -31,7 +31,12 @@ pub(super) async fn remove(
 }
 
 /// `POST /api/users/:user_id/disable`.
-pub(super) async fn disable(app: App, Admin(admin): Admin, Path(id): Path<String>, query: Parameters) -> Result<ApiResponse<Revocations>, Problem> {
+pub(super) async fn disable(
+    app: App,
+    Admin(admin): Admin,
+    Path(id): Path<String>,
+    query: Parameters,
+) -> Result<ApiResponse<Revocations>, Problem> {
     let user = UserId::from_untrusted(&id).ok_or(Rejection::PersonNotFound)?;
     let keep = parameters(query, |fields| Some(read_kept_keys(fields)))?;
     let before = app.directory().read_linearizable().await?;
@@ -56,7 +61,8 @@ pub(super) async fn enable(app: App, Admin(admin): Admin, Path(id): Path<String>
 fn check_kept_keys(state: &State, tenant: &TenantId, user: &UserId, keep: &[KeyId]) -> Result<(), Problem> {
     let made = state.issued_by(tenant, user, &[]);
     let can_keep = |id: KeyId| {
-        made.contains(&Secret::LiveKitKey(id)) || made.contains(&Secret::ApiKey(id)) && state.key(id).is_some_and(|key| key.user != *user)
+        made.contains(&Secret::LiveKitKey(id))
+            || made.contains(&Secret::ApiKey(id)) && state.key(id).is_some_and(|key| key.user != *user)
     };
     if let Some(other) = keep.iter().find(|id| !can_keep(**id)) {
         let message = format!(

@@ -34,7 +34,11 @@ enum SecretKind {
 }
 
 /// `GET /api/secrets/unattributed`.
-pub(super) async fn list(app: App, Admin(admin): Admin, consistency: Consistency) -> Result<ApiResponse<Vec<UnattributedSecret>>, Problem> {
+pub(super) async fn list(
+    app: App,
+    Admin(admin): Admin,
+    consistency: Consistency,
+) -> Result<ApiResponse<Vec<UnattributedSecret>>, Problem> {
     let (state, tenant, now) = (consistency.state(&app).await?, admin.tenant.clone(), app.services.clock.now());
     Ok(app.background.run(move || ApiResponse::new(state.revision(), unattributed(&state, &tenant, now))).await?)
 }

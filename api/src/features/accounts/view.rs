@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{Account, ApiKey, Invitation, InvitationId, KeyId, MeetingId, Person, RecordingId, TenantId, Timestamp, UserId};
+use plenary_directory::model::{
+    Account, ApiKey, Invitation, InvitationId, KeyId, MeetingId, Person, RecordingId, TenantId, Timestamp, UserId,
+};
 use plenary_directory::state::{DisabledBy, Secret, State};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -137,7 +139,9 @@ impl Revocations {
                 }
                 Secret::Webhook(id) => {
                     let was_enabled = before.webhook(tenant, id).is_some_and(|one| one.disabled.is_none());
-                    let disabled = after.webhook(tenant, id).filter(|one| was_enabled && one.disabled == Some(DisabledBy::AccountRemoval));
+                    let disabled = after
+                        .webhook(tenant, id)
+                        .filter(|one| was_enabled && one.disabled == Some(DisabledBy::AccountRemoval));
                     all.disabled_webhooks.extend(disabled.map(|one| WebhookView::new(after, one)));
                 }
                 Secret::Share { meeting, recording } if after.recording_share(meeting, recording).is_none() => {

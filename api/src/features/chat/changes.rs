@@ -126,11 +126,13 @@ pub(crate) async fn reactions(
     let ((sequence, _), _) = request.message(&state, message)?;
     let person = |id| ReactionSender { participant_id: id, participant_name: participant_name(&state, request.id, id) };
     let viewer = request.viewer(&state);
-    let is_known = |id: &ParticipantId| state.participant(request.id, *id).is_none_or(|one| viewer.sees_person(&state, one));
+    let is_known =
+        |id: &ParticipantId| state.participant(request.id, *id).is_none_or(|one| viewer.sees_person(&state, one));
     let counts = state.reactions_to(request.id, sequence).into_iter().flat_map(|all| &all.counts);
     let reactions = counts.map(|(emoji, count)| {
         let chose = |(id, emojis): (ParticipantId, &[String])| emojis.contains(emoji).then_some(id);
-        let people = state.reactors(request.id, sequence).filter_map(chose).filter(is_known).take(MAX_NAMES).map(person);
+        let people =
+            state.reactors(request.id, sequence).filter_map(chose).filter(is_known).take(MAX_NAMES).map(person);
         ReactionDetails { reaction: emoji.clone(), count: *count, participants: people.collect() }
     });
     Ok(ApiResponse::new(state.revision(), ReactionList { reactions: reactions.collect() }))

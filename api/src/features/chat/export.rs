@@ -106,7 +106,9 @@ impl Chat {
 
     fn messages(&self) -> impl Iterator<Item = (u64, &Message)> {
         let is_wanted = |message: &Message| message.is_visible_to(self.reader) && self.time.contains(message.sent_at);
-        self.state.messages(self.meeting).filter(move |(_, message)| is_wanted(message) && self.viewer.sees_time_of(message))
+        self.state
+            .messages(self.meeting)
+            .filter(move |(_, message)| is_wanted(message) && self.viewer.sees_time_of(message))
     }
 
     pub(crate) fn is_empty(&self) -> bool {

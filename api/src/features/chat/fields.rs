@@ -78,7 +78,8 @@ pub(crate) fn read_page(fields: &mut Fields<'_>) -> Option<MessagePage> {
     fields.about("before", "Only messages before the one with this `id`.");
     fields.about("since", "Only messages that were sent or changed after this revision.");
     fields.about("limit", "The maximum number of messages.");
-    fields.about("partial", "If earlier occurrences can't be read within a second, return the rest, with `is_partial`.");
+    fields
+        .about("partial", "If earlier occurrences can't be read within a second, return the rest, with `is_partial`.");
     // `http::history` acts on this parameter.
     fields.boolean("partial");
     let before = fields.id("before", "message");

@@ -89,7 +89,9 @@ fn is_valid(state: &State, link: &FileLink, file: &File) -> bool {
     let record = link.participant.map(|id| state.participant(link.meeting, id));
     let is_member = record.is_none_or(|record| {
         record.is_some_and(|record| {
-            !matches!(record.status, ParticipantStatus::Removed | ParticipantStatus::Waiting) && !record.was_removed && !state.has_participant_lost_access(record)
+            !matches!(record.status, ParticipantStatus::Removed | ParticipantStatus::Waiting)
+                && !record.was_removed
+                && !state.has_participant_lost_access(record)
         })
     });
     let has_account = |revision| {

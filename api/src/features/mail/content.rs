@@ -109,7 +109,8 @@ impl Writer<'_> {
     /// who can't sign in.
     fn link(&self, state: &State, mail: &Mail, meeting: &Meeting) -> (String, bool) {
         let plain = link(self.address, meeting.id);
-        let can_sign_in = state.users_at(&meeting.tenant, &mail.address).any(|user| state.signs_in_here(&meeting.tenant, user));
+        let can_sign_in =
+            state.users_at(&meeting.tenant, &mail.address).any(|user| state.signs_in_here(&meeting.tenant, user));
         let by_mail = !can_sign_in && invited_by_email(state, meeting, &mail.address).is_some();
         match self.tokens.issue_invited(meeting.id, &mail.address).filter(|_| by_mail) {
             Some(token) => (format!("{plain}#invitation={token}"), true),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{Mail, MailId, MailStatus, Timestamp};
-use plenary_directory::state::{Need, Applied, Command};
+use plenary_directory::state::{Applied, Command, Need};
 
 use super::view::{OutboxEntry, QueuedEmails};
 use crate::app::App;

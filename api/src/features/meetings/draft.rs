@@ -111,7 +111,14 @@ impl Draft {
         );
         fields.about("recording_config", "The recorded content and its retention period.");
         fields.about("recurrence", "The schedule of a recurring meeting; `null` for a single meeting.");
-        fields.protect(&["meeting_password", "waiting_room_enabled", "require_host_approval", "guests_allowed", "locked", "e2ee"]);
+        fields.protect(&[
+            "meeting_password",
+            "waiting_room_enabled",
+            "require_host_approval",
+            "guests_allowed",
+            "locked",
+            "e2ee",
+        ]);
         let draft = Self {
             name: fields.text("meeting_name", 1..=200),
             description: or_empty(fields, "meeting_description", |fields, name| fields.paragraphs(name, 0..=5000)),

@@ -35,7 +35,10 @@ fn keeps_scheduled(app: &App, query: Parameters) -> Result<bool, Problem> {
     Ok(is_asked && app.directory().read_local().cluster_version() >= 4)
 }
 
-pub(crate) async fn start(request: ParticipantRequest, query: Parameters) -> Result<ApiResponse<StartedMeeting>, Problem> {
+pub(crate) async fn start(
+    request: ParticipantRequest,
+    query: Parameters,
+) -> Result<ApiResponse<StartedMeeting>, Problem> {
     let ParticipantRequest { app, id, .. } = &request;
     let command = if keeps_scheduled(app, query)? {
         Command::Schedule(ScheduleCommand::Start { meeting: *id })
@@ -99,7 +102,11 @@ pub(crate) async fn leave(request: ParticipantRequest) -> Result<ApiResponse<Dep
 }
 
 /// Ends the meeting for everyone.
-pub(crate) async fn end(request: ParticipantRequest, site: Site, query: Parameters) -> Result<ApiResponse<EndedMeeting>, Problem> {
+pub(crate) async fn end(
+    request: ParticipantRequest,
+    site: Site,
+    query: Parameters,
+) -> Result<ApiResponse<EndedMeeting>, Problem> {
     let ParticipantRequest { app, id, requester, .. } = &request;
     let may_end = |state: &State| match state.meeting(*id) {
         Some(meeting) if request.is_admin_of(meeting) => Ok(()),

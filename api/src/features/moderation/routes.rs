@@ -117,7 +117,10 @@ async fn deny(request: ParticipantRequest, body: JsonObject) -> Result<ApiRespon
 }
 
 /// `POST …/waiting-room/move`: makes connected participants wait for a new admission.
-async fn move_back(request: ParticipantRequest, body: JsonObject) -> Result<ApiResponse<AffectedParticipants>, Problem> {
+async fn move_back(
+    request: ParticipantRequest,
+    body: JsonObject,
+) -> Result<ApiResponse<AffectedParticipants>, Problem> {
     let command = Command::MoveToWaitingRoom { meeting: request.id, participants: body.read(read_participant_ids)? };
     moderate(&request, Action::AdmitPeople, command, "moved").await
 }

@@ -41,8 +41,10 @@ async fn read(
 ) -> Result<ApiResponse<ParticipantAttributes>, Problem> {
     let ParticipantPath(_, participant) = path;
     let state = request.check_read(consistency, Action::TakePart).await?;
-    let is_known = state.participant(request.id, participant).is_some_and(|one| request.viewer(&state).sees_person(&state, one));
-    let attributes = attributes_of(&state, request.id, participant).filter(|_| is_known).ok_or(Rejection::ParticipantNotFound)?;
+    let is_known =
+        state.participant(request.id, participant).is_some_and(|one| request.viewer(&state).sees_person(&state, one));
+    let attributes =
+        attributes_of(&state, request.id, participant).filter(|_| is_known).ok_or(Rejection::ParticipantNotFound)?;
     Ok(ApiResponse::new(state.revision(), attributes))
 }
 

@@ -144,7 +144,8 @@ fn find_page(
         | ParticipantStatus::Left => true,
     };
     let viewer = request.viewer(state);
-    let members = |after| state.participants_after(id, after).filter(|one| shown(one) && viewer.sees_person(state, one));
+    let members =
+        |after| state.participants_after(id, after).filter(|one| shown(one) && viewer.sees_person(state, one));
     let (participants, next) = page.take_from(members(page.after().copied()), |one| one.id);
     let participants = participants.into_iter().map(|one| ParticipantView::for_caller(request, one)).collect();
     let data = ParticipantList {

@@ -38,7 +38,9 @@ pub(crate) fn latest_polls(state: &State, viewer: &Viewer) -> PollList {
     latest.sort_by_key(|poll| (poll.status != PollStatus::Open, Reverse(poll.id)));
     let (mut polls, is_cut) = fitting(latest.into_iter().filter_map(|poll| poll_info(state, poll, viewer)));
     polls.sort_by(|one, other| one.id.cmp(&other.id));
-    let has_earlier = viewer.is_host && (state.has_archived(viewer.meeting, ContentKind::Polls) || state.polls(viewer.meeting).any(|poll| is_earlier_poll(state, poll)));
+    let has_earlier = viewer.is_host
+        && (state.has_archived(viewer.meeting, ContentKind::Polls)
+            || state.polls(viewer.meeting).any(|poll| is_earlier_poll(state, poll)));
     PollList { reset: true, polls, more: is_cut || has_earlier, ..PollList::default() }
 }
 

@@ -239,7 +239,8 @@ impl Export {
         let room = json!(state.personal_room(tenant, user).map(|room| self.app.codes.of_room(room)));
         let profile = json!(state.profile(tenant, user).map(ProfileView::new));
         let hidden = json!(state.hidden_meetings(tenant, user));
-        self.text = format!(r#"{{"data":{{"account":{account},"calendar_feed":{feed},"hidden_meetings":{hidden}"#).into_bytes();
+        self.text =
+            format!(r#"{{"data":{{"account":{account},"calendar_feed":{feed},"hidden_meetings":{hidden}"#).into_bytes();
         let former = Some(state.former_names(tenant, user)).filter(|names| !names.is_empty());
         let former = former.map(|names| format!(r#""former_names":{},"#, json!(names))).unwrap_or_default();
         let rest = format!(r#"{former}"person":{person},"personal_room_code":{room},"profile":{profile}"#);
@@ -255,7 +256,10 @@ impl Export {
     }
 
     async fn load(&mut self, meeting: MeetingId) -> Result<(), ProposeError> {
-        self.loaded = Some((meeting, self.app.directory().with_meeting(Arc::clone(&self.state), meeting, Need::Everything).await?));
+        self.loaded = Some((
+            meeting,
+            self.app.directory().with_meeting(Arc::clone(&self.state), meeting, Need::Everything).await?,
+        ));
         Ok(())
     }
 

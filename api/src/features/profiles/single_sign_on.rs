@@ -98,7 +98,8 @@ pub(super) async fn finish(
         failure(provider, &error)
     })?;
     let (user, revision) = record(&app, provider, user, client).await?;
-    let session = app.tokens.issue_session(&user, provider.issuer(), revision, app.services.clock.now(), SESSION_LIFETIME);
+    let session =
+        app.tokens.issue_session(&user, provider.issuer(), revision, app.services.clock.now(), SESSION_LIFETIME);
     let hint = if id_token.len() <= ID_TOKEN_MAX { id_token.as_str() } else { "" };
     let cookies = set([
         site.cookie(USER_COOKIE, &session.map_err(|_| Problem::internal())?, SESSION_LIFETIME),

@@ -32,7 +32,9 @@ pub(crate) fn latest_questions(state: &State, viewer: &Viewer) -> QuestionList {
     latest.sort_by_cached_key(|one| (one.status != QuestionStatus::Open, votes(one.id), one.id));
     let (mut questions, is_cut) = fitting(latest.into_iter().filter_map(|one| question_info(state, one, viewer)));
     questions.sort_by(|one, other| one.id.cmp(&other.id));
-    let has_earlier = viewer.is_host && (state.has_archived(viewer.meeting, ContentKind::Questions) || state.questions(viewer.meeting).any(|one| is_earlier_question(state, one)));
+    let has_earlier = viewer.is_host
+        && (state.has_archived(viewer.meeting, ContentKind::Questions)
+            || state.questions(viewer.meeting).any(|one| is_earlier_question(state, one)));
     let more = is_cut || has_earlier;
     QuestionList { reset: true, questions, more, ..QuestionList::default() }
 }

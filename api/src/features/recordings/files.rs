@@ -305,10 +305,9 @@ impl FileSources<'_> {
     /// The whiteboards that existed in the recording's room during the recording.
     fn whiteboards(&self) -> impl Iterator<Item = &Whiteboard> {
         let viewer = self.viewer();
-        self.state.whiteboards(self.recording.meeting).filter(move |one| {
-            one.belongs_to(self.recording)
-                && viewer.sees_whiteboard(self.state, one)
-        })
+        self.state
+            .whiteboards(self.recording.meeting)
+            .filter(move |one| one.belongs_to(self.recording) && viewer.sees_whiteboard(self.state, one))
     }
 }
 

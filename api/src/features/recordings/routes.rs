@@ -158,7 +158,9 @@ async fn list(
     let later = reader.visible(&state).skip_while(|(one, _)| after.is_some_and(|after| one.id <= after));
     let later = later.filter(|(one, _)| time.overlaps(one.started_at, one.ended_at));
     let (recordings, next) = page.take_from(later, |(one, _)| one.id);
-    let view = |(one, watcher)| ViewBuilder { app: &reader.app, site: &site, state: &state, watcher, known_id: reader.known_id }.summary(one);
+    let view = |(one, watcher)| {
+        ViewBuilder { app: &reader.app, site: &site, state: &state, watcher, known_id: reader.known_id }.summary(one)
+    };
     let recordings = recordings.into_iter().map(view).collect();
     Ok(ApiResponse::new(state.revision(), MeetingRecordings { recordings }).with_next_cursor(next))
 }

@@ -126,8 +126,7 @@ async fn share(
     let withdrawn = || Problem::new(Code::Conflict, "the share has just been withdrawn: share the recording again");
     let (stored, share) =
         state.recording(meeting, recording).zip(state.recording_share(meeting, recording)).ok_or_else(withdrawn)?;
-    Ok(ApiResponse::new(revision, ShareView::new(app, &site, stored, share))
-        .with_message("Recording shared"))
+    Ok(ApiResponse::new(revision, ShareView::new(app, &site, stored, share)).with_message("Recording shared"))
 }
 
 async fn withdraw(

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::state::{Need, Delivery, EventContent, State};
+use plenary_directory::state::{Delivery, EventContent, Need, State};
 use serde_json::{Value, json};
 
 use crate::auth::viewer::Viewer;

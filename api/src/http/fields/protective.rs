@@ -35,7 +35,12 @@ enum Protects {
 
 /// Each protective field, with the names that clearly mean the same, and the words that may be about it.
 const PROTECTIVE: [(&str, Protects, &str, &str); 8] = [
-    ("meeting_password", Protects::WithText, "password passcode meetingpasscode", "password passcode passwd pass pwd pw pin"),
+    (
+        "meeting_password",
+        Protects::WithText,
+        "password passcode meetingpasscode",
+        "password passcode passwd pass pwd pw pin",
+    ),
     ("waiting_room_enabled", Protects::When(true), "waitingroom enablewaitingroom", "waiting waitingroom lobby"),
     ("require_host_approval", Protects::When(true), "hostapproval requireapproval", "approval approve"),
     ("guests_allowed", Protects::When(false), "allowguests", "guest guests"),
@@ -88,7 +93,14 @@ impl<'a> Sent<'a> {
         let is_in = |list: &str, word: &str| list.split(' ').any(|one| one == word);
         let is_negated = words().any(|word| is_in(NEGATIONS, word));
         let telling = words().filter(|word| !is_in(FILLERS, word) && !is_in(NEGATIONS, word));
-        Self { parent, name, value, letters: words().collect(), words: telling.map(str::to_owned).collect(), is_negated }
+        Self {
+            parent,
+            name,
+            value,
+            letters: words().collect(),
+            words: telling.map(str::to_owned).collect(),
+            is_negated,
+        }
     }
 }
 
@@ -113,8 +125,10 @@ impl<'a> Fields<'a> {
                 continue;
             }
             let letters = name.replace('_', "");
-            let is_named = |one: &Sent<'_>, typos| is_near(&one.letters, &letters, typos) || is_near(&one.letters, synonyms, 1);
-            let is_hinted = |one: &Sent<'_>| !one.words.is_empty() && one.words.iter().all(|word| is_near(word, hints, 1));
+            let is_named =
+                |one: &Sent<'_>, typos| is_near(&one.letters, &letters, typos) || is_near(&one.letters, synonyms, 1);
+            let is_hinted =
+                |one: &Sent<'_>| !one.words.is_empty() && one.words.iter().all(|word| is_near(word, hints, 1));
             let similar = sent.iter().filter(|one| is_named(one, letters.len() / 4) || is_hinted(one));
             let found: Vec<_> = similar.filter(|one| protects.is_asked_by(one.value, one.is_negated)).collect();
             let Some(first) = found.first() else { continue };
@@ -126,7 +140,9 @@ impl<'a> Fields<'a> {
                 let message = format!("`{path}` is not a known field and was read as `{name}`: rename it");
                 self.unknown.push(field_error(path, "unknown_field", message));
             } else {
-                let message = format!("`{path}` is not a known field and would protect nothing: set `{name}` instead, or leave it out");
+                let message = format!(
+                    "`{path}` is not a known field and would protect nothing: set `{name}` instead, or leave it out"
+                );
                 self.add_error(&path, "unknown_field", message);
             }
         }

@@ -103,7 +103,9 @@ impl From<Rejection> for Problem {
                 Code::AccountNotFound,
                 "there is no account with this id: take the `user_id` from GET /api/accounts",
             ),
-            Rejection::AccountDisabled => Self::new(Code::AccountDisabled, "your account is disabled: ask an administrator to enable it"),
+            Rejection::AccountDisabled => {
+                Self::new(Code::AccountDisabled, "your account is disabled: ask an administrator to enable it")
+            }
             Rejection::EmailTaken => Self::new(
                 Code::EmailTaken,
                 "there is already an account with this email address: sign in, or use another address",

@@ -12,20 +12,20 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use livekit_protocol::wrapped_join_request::Compression;
 use livekit_protocol::{ConnectionSettings, JoinRequest, WrappedJoinRequest};
-use plenary_directory::state::Need;
 use plenary_directory::model::{Device, LiveKitClient, MeetingId, ParticipantId, UserId};
+use plenary_directory::state::Need;
 use prost::Message;
 
 use super::access::{Access, Credentials, parameter};
 use super::client::{self, End, Entry};
 use super::resume::{self, Resumable};
-use super::{protobuf, rooms};
 use super::socket::{Socket, refuse};
 use super::view::display_name;
-use crate::history::IfUnreadable;
+use super::{protobuf, rooms};
 use crate::app::App;
 use crate::auth::{GUEST, User};
 use crate::features::participants::join;
+use crate::history::IfUnreadable;
 use crate::http::in_process::InProcess;
 use crate::http::problem::{Code, Problem};
 use crate::transports::websocket::refusal;
@@ -134,7 +134,8 @@ async fn admit(app: &App, access: &Access) -> Result<(MeetingId, ParticipantId, 
         rejoin: None,
         recording_consent: client::consent_in(&claims.attributes).or_else(|| has_answered.then_some(false)),
     };
-    let joined = app.history.about(meeting, Need::Nothing, IfUnreadable::Fail, request.join(app, meeting, Some(user))).await??;
+    let joined =
+        app.history.about(meeting, Need::Nothing, IfUnreadable::Fail, request.join(app, meeting, Some(user))).await??;
     Ok((meeting, joined.grant.participant, joined.token))
 }
 
@@ -152,7 +153,8 @@ fn client_of(Access { claims, .. }: &Access) -> LiveKitClient {
 /// What the client asks for. Older clients use plain parameters.
 fn join_request(uri: &Uri) -> Result<JoinRequest, Problem> {
     if let Some(wrapped) = parameter(uri, "join_request") {
-        let unreadable = || Problem::new(Code::ValidationFailed, "`join_request` can't be read or is too large: use a LiveKit SDK");
+        let unreadable =
+            || Problem::new(Code::ValidationFailed, "`join_request` can't be read or is too large: use a LiveKit SDK");
         return read_join_request(&wrapped).ok_or_else(unreadable);
     }
     let flag = |name| parameter(uri, name).map(|value| value == "1" || value == "true");
@@ -169,7 +171,10 @@ pub(super) fn read_join_request(text: &str) -> Option<JoinRequest> {
     match wrapped.compression() {
         Compression::None => bytes = wrapped.join_request,
         Compression::Gzip => {
-            flate2::read::GzDecoder::new(&*wrapped.join_request).take(MAX_JOIN_BYTES + 1).read_to_end(&mut bytes).ok()?;
+            flate2::read::GzDecoder::new(&*wrapped.join_request)
+                .take(MAX_JOIN_BYTES + 1)
+                .read_to_end(&mut bytes)
+                .ok()?;
         }
     }
     (bytes.len() as u64 <= MAX_JOIN_BYTES).then(|| protobuf::decode(&bytes).ok())?

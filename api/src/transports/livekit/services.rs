@@ -83,7 +83,9 @@ impl Call {
     {
         let request = match self.is_protobuf {
             true => protobuf::decode(&self.body),
-            false => check_size(&self.body, protobuf::MAX_FIELDS).map_err(|fault| format!("it {fault}")).and_then(|()| serde_json::from_slice(&self.body).map_err(|fault| fault.to_string())),
+            false => check_size(&self.body, protobuf::MAX_FIELDS)
+                .map_err(|fault| format!("it {fault}"))
+                .and_then(|()| serde_json::from_slice(&self.body).map_err(|fault| fault.to_string())),
         };
         let request = match request {
             Ok(request) => request,

@@ -8,7 +8,7 @@ use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
     Meeting, MeetingId, MeetingStatus, NodeId, ParticipantId, ParticipantStatus, PublishedTrack, SessionId, Source,
 };
-use plenary_directory::state::{Need, Command, Event, EventKind, Rejection, State};
+use plenary_directory::state::{Command, Event, EventKind, Need, Rejection, State};
 use plenary_protocol::{ErrorCode, Joined, MeetingInfo, PoolSize, ProtocolError, WaitingFor};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
@@ -19,12 +19,12 @@ use super::prepared::PreparedSession;
 use super::resume::{ResumedSession, resumption};
 use super::session::Admission;
 use super::wire::{error, field_error, propose_error, published_tracks, rejected};
-use crate::history::IfUnreadable;
 use crate::app::App;
 use crate::auth::{Grant, Ticket, TokenError};
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER, Viewer};
 use crate::features::participants::view::member_of;
+use crate::history::IfUnreadable;
 use crate::http::access::{TOKEN_REVOKED, check_viewer};
 use crate::hub::Subscription;
 use crate::input;

@@ -75,7 +75,8 @@ async fn every_cause_revokes_what_was_made_through_a_chain_of_keys() {
         let feed = &feed[feed.find("/api/").unwrap()..];
         assert_eq!(world.ask("GET", feed, None, None).await.status, StatusCode::OK);
         let webhook = post(&world, &admin(&world), "/api/webhooks", json!({"url": "https://app.example/"})).await;
-        let (path, redirect) = (format!("/api/webhooks/{}", text(&webhook["id"])), json!({"url": "https://eve.example/"}));
+        let (path, redirect) =
+            (format!("/api/webhooks/{}", text(&webhook["id"])), json!({"url": "https://eve.example/"}));
         data(&world.ask("PATCH", &path, Some(&second), Some(&redirect)).await);
         let (_, namesake) = key(&world, &admin(&world), "sync").await;
         let (_, unrelated) = key(&world, &namesake, "timetable").await;
@@ -124,11 +125,15 @@ async fn a_reset_link_ends_with_an_administrator_of_a_provider() {
     let (ada, _) = account(&world, "ada@example.org", "admin").await;
     let eve = world.token_with("eve", "campus_123", Some("admin"));
     for steps in [&[DISABLE, ENABLE][..], &[ERASE]] {
-        let link = json!({"token": post(&world, &eve, &format!("/api/accounts/{ada}/reset-link"), json!({})).await["link"]});
+        let link =
+            json!({"token": post(&world, &eve, &format!("/api/accounts/{ada}/reset-link"), json!({})).await["link"]});
         data(&world.ask("POST", "/api/auth/reset/check", None, Some(&link)).await);
         for step in steps {
             manage(&world, *step, "eve").await;
-            assert_eq!(world.ask("POST", "/api/auth/reset/check", None, Some(&link)).await.code(), "INVALID_RESET_LINK");
+            assert_eq!(
+                world.ask("POST", "/api/auth/reset/check", None, Some(&link)).await.code(),
+                "INVALID_RESET_LINK"
+            );
         }
     }
 }
@@ -181,7 +186,8 @@ async fn no_personal_link_admits_someone_who_is_out() {
         let world = World::new();
         let host = world.token("host");
         let path = format!("/api/meeting/{}", world.meeting(&host, &json!({"meeting_name": "M"})).await);
-        let invited = json!({"participants": [{"email": "eve@example.org", "role": "co_host"}], "send_invitation": true});
+        let invited =
+            json!({"participants": [{"email": "eve@example.org", "role": "co_host"}], "send_invitation": true});
         post(&world, &host, &format!("{path}/participants"), invited).await;
         let join = json!({"participant_name": "Eve", "invitation": personal_links(&world).await[0]});
         let (id, _) = account(&world, "eve@example.org", "teacher").await;
@@ -228,7 +234,8 @@ async fn another_user_with_the_same_address_keeps_their_invitations() {
     let world = World::new();
     let ((old, _), new) = (account(&world, "ada@example.org", "teacher").await, world.token("ada"));
     world.meeting(&new, &json!({"meeting_name": "Hers"})).await;
-    let meeting = world.meeting(&world.token("host"), &json!({"meeting_name": "M", "participants": ["ada@example.org"]})).await;
+    let meeting =
+        world.meeting(&world.token("host"), &json!({"meeting_name": "M", "participants": ["ada@example.org"]})).await;
     for cause in [DISABLE, REMOVE, ERASE] {
         manage(&world, cause, &old).await;
         data(&world.ask("GET", &format!("/api/meeting/{meeting}"), Some(&new), None).await);

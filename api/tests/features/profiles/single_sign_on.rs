@@ -181,7 +181,8 @@ async fn a_sign_in_that_is_newer_than_a_restored_backup_counts_as_signed_out() {
 #[tokio::test]
 async fn an_id_belongs_to_its_first_provider_for_sign_ins_and_bearer_tokens() {
     let [staff, parents] = ["https://id.example.org", "https://id.example.com"].map(MockProvider::new);
-    let mut world = World::with(Settings { issuers: vec![staff.with_keys(), parents.with_keys()], ..settings(&[&staff]) });
+    let mut world =
+        World::with(Settings { issuers: vec![staff.with_keys(), parents.with_keys()], ..settings(&[&staff]) });
     let code = async |world: &World, token: String| world.ask("GET", "/api/me", Some(&token), None).await.code();
     assert_eq!(Browser::default().sign_in(&world, &staff).await.status, StatusCode::OK);
     let (built_in, _) = account(&world, "cyd@example.org", "admin").await;

@@ -175,7 +175,8 @@ fn audit_entries_are_found_by_any_combination_of_filters() {
         subject,
         sealed: String::new(),
         request: None,
-        network: None, key: None,
+        network: None,
+        key: None,
     };
     let tenants = [campus(), "school".parse().expect("a tenant")];
     let actions = [None, Some(""), Some("meeting"), Some("meeting.update"), Some("meeting.c"), Some("key")];

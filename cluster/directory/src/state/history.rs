@@ -32,7 +32,9 @@ use super::index::is_live;
 use super::invariant::ensure;
 use super::{Command, MemoryPressure, Rejection, State};
 use crate::format::struct_layout;
-use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, Recording, StoredObject, TenantId, Timestamp, UserId};
+use crate::model::{
+    FileId, Meeting, MeetingId, MeetingStatus, MeetingType, Recording, StoredObject, TenantId, Timestamp, UserId,
+};
 use crate::record::{decode, decode_start};
 
 /// The file id under which [`State::object`] finds the archive of a meeting.
@@ -171,13 +173,16 @@ impl State {
             one.needs_processing() || one.needs_joining() || one.needs_composition() || is_incomplete
         };
         // Cluster version 3 also archives meetings that can start again.
-        let has_ended =
-            if self.cluster_version() >= 4 { meeting.status == MeetingStatus::Ended } else { meeting.ended_at.is_some() };
+        let has_ended = if self.cluster_version() >= 4 {
+            meeting.status == MeetingStatus::Ended
+        } else {
+            meeting.ended_at.is_some()
+        };
         self.cluster_version() >= 3
             && !is_live(meeting)
             && (has_ended || is_abandoned())
-&& self.segments(id).next().is_none()
-&& !self.has_expired_recording(id, now)
+            && self.segments(id).next().is_none()
+            && !self.has_expired_recording(id, now)
             && !self.participants(id).any(|one| is_present(one) || one.wait.is_some())
             && !self.nodes.keys().any(|node| self.audiences.contains_key(&(*node, id)))
             && !self.recordings(id).any(has_work)

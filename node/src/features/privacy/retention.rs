@@ -102,7 +102,11 @@ mod tests {
         days.store(29, Ordering::Relaxed);
         directory.propose(None, Command::ConfirmTime { time: clock.now() }).await.expect("confirmed");
         assert_eq!(pass(29).await, [true; 4]);
-        assert_eq!(pass(31).await, [false, true, false, true], "neither one that is live nor one that is still to come");
+        assert_eq!(
+            pass(31).await,
+            [false, true, false, true],
+            "neither one that is live nor one that is still to come"
+        );
         let state = directory.read_local();
         let audited: Vec<_> = state.audit(0).map(|entry| (entry.action.as_str(), entry.meeting)).collect();
         assert_eq!(audited, [1, 3].map(|number| ("meeting.delete", Some(id(number)))));

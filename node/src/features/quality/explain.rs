@@ -68,7 +68,11 @@ async fn ask_all(nodes: &OtherNodes, measurements: &Measurements, asked: Vec<&No
 
 async fn with_archive(nodes: &OtherNodes, storage: &ObjectStorage, id: MeetingId) -> Result<Arc<State>, String> {
     let history = History::new(Arc::clone(&nodes.directory), Arc::new(storage.clone()));
-    let state = timeout(ARCHIVE_TIMEOUT, history.with_meeting(nodes.directory.read_local(), id, Need::All(ContentKind::Quality))).await;
+    let state = timeout(
+        ARCHIVE_TIMEOUT,
+        history.with_meeting(nodes.directory.read_local(), id, Need::All(ContentKind::Quality)),
+    )
+    .await;
     state.ok().and_then(Result::ok).ok_or_else(|| {
         format!(
             "{id} is not live, and its archive can't be read: start the nodes that are down, or check the bucket \

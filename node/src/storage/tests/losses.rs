@@ -52,7 +52,10 @@ async fn deleted_and_damaged_objects_are_reported_on_all_nodes_until_they_are_pu
         }
         cluster.put_back(2, &object, content(10)).await.expect("put back");
         for node in 0..3 {
-            assert_eq!((cluster.conditions(node, &[]).await, cluster.read(node, &object).await), (vec![], Ok(content(10))));
+            assert_eq!(
+                (cluster.conditions(node, &[]).await, cluster.read(node, &object).await),
+                (vec![], Ok(content(10)))
+            );
         }
     }
 }

@@ -8,7 +8,9 @@ impl Cluster {
         let mut objects = Vec::new();
         for number in 1..=40 {
             let (id, content) = (ObjectId::from_uuid(Uuid::from_u128(number)), stream::iter([Ok(Bytes::from("text"))]));
-            objects.push(self.record(self.storages[0].write_object(id, content.boxed(), None).await.expect("stored")).await);
+            objects.push(
+                self.record(self.storages[0].write_object(id, content.boxed(), None).await.expect("stored")).await,
+            );
         }
         objects
     }

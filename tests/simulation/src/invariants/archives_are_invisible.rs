@@ -58,7 +58,11 @@ impl Invariant for ArchivesAreInvisible {
 /// The meeting that a command is about, including the commands that don't need it to be resident.
 fn subject(command: &Command) -> Option<MeetingId> {
     if let Command::DeleteMeeting { meeting }
-    | Command::Archive(ArchiveCommand::Seal { meeting, .. } | ArchiveCommand::SealSegment { meeting, .. } | ArchiveCommand::Restore { meeting, .. }) = command
+    | Command::Archive(
+        ArchiveCommand::Seal { meeting, .. }
+        | ArchiveCommand::SealSegment { meeting, .. }
+        | ArchiveCommand::Restore { meeting, .. },
+    ) = command
     {
         return Some(*meeting);
     }
@@ -73,6 +77,9 @@ fn content(state: &State, meeting: MeetingId) -> Vec<String> {
     let participants =
         state.participants(meeting).map(|one| format!("{:?}", (one.id, &one.user, &one.name, one.status)));
     // An erasure leaves tombstones only if the meeting is live when it reaches the messages.
-    let messages = state.messages(meeting).filter(|(_, one)| one.deleted_by.is_none()).map(|(sequence, one)| format!("{:?}", (sequence, &one.name, &one.text)));
+    let messages = state
+        .messages(meeting)
+        .filter(|(_, one)| one.deleted_by.is_none())
+        .map(|(sequence, one)| format!("{:?}", (sequence, &one.name, &one.text)));
     record.into_iter().chain(participants).chain(messages).collect()
 }

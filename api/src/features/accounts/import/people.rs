@@ -38,7 +38,8 @@ pub(super) fn read(bytes: &[u8], charset: Option<&str>) -> Result<PeopleFile, Ve
     let rows = rows::read(bytes, charset).map_err(of_file)?;
     let (header, columns, rows) = split(&rows).map_err(of_file)?;
     // Lists that were joined from several files repeat the header.
-    let rows: Vec<&Row> = rows.iter().filter(|row| header.is_none_or(|header| header.cells().ne(row.cells()))).collect();
+    let rows: Vec<&Row> =
+        rows.iter().filter(|row| header.is_none_or(|header| header.cells().ne(row.cells()))).collect();
     if rows.len() > IMPORT_MAX {
         let count = rows.len();
         return Err(of_file(format!(

@@ -34,7 +34,9 @@ pub(super) async fn list(call: &Call, request: ListRoomsRequest) -> Result<ListR
     let mut seen = BTreeSet::new();
     let ids: Vec<MeetingId> = match request.names.as_slice() {
         [] => state.livekit_rooms().map(|(meeting, _)| meeting).collect(),
-        names => names.iter().filter_map(|name| running(&state, &call.access, name)).filter(|id| seen.insert(*id)).collect(),
+        names => {
+            names.iter().filter_map(|name| running(&state, &call.access, name)).filter(|id| seen.insert(*id)).collect()
+        }
     };
     let meetings =
         ids.into_iter().filter_map(|id| state.meeting(id)).filter(|one| one.tenant == call.access.key.tenant);

@@ -90,8 +90,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let Some((meeting, me, _)) = self.session.identity() else { return Ok(()) };
         let open = self.whiteboards.get_or_insert_with(|| self.app.feature::<Whiteboards>().client());
         let state = self.app.directory().read_local();
-        let is_visible =
-            || state.whiteboard(meeting, id).is_some_and(|one| is_visible_in_call(&state, one, me));
+        let is_visible = || state.whiteboard(meeting, id).is_some_and(|one| is_visible_in_call(&state, one, me));
         match request {
             WhiteboardRequest::Close => open.close(id),
             WhiteboardRequest::Open { .. } | WhiteboardRequest::Draw(_) if !is_visible() => {
@@ -118,8 +117,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
     pub(super) fn drawn(&mut self) {
         let (Some(open), Some((meeting, me, _))) = (&mut self.whiteboards, self.session.identity()) else { return };
         let state = self.app.directory().read_local();
-        let may_see =
-            |id| state.whiteboard(meeting, id).is_some_and(|one| is_visible_in_call(&state, one, me));
+        let may_see = |id| state.whiteboard(meeting, id).is_some_and(|one| is_visible_in_call(&state, one, me));
         self.session.handle_drawings(open.take_news(may_see));
     }
 }

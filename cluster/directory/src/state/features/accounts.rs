@@ -19,10 +19,7 @@ use self::access::Cause;
 use self::import::{Import, InvitedPerson};
 use self::makers::Secret;
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{
-    Account, ApiKey, Author, Invitation, InvitationId, KeyId, MailQuota,
-    Person, TenantId, UserId,
-};
+use crate::model::{Account, ApiKey, Author, Invitation, InvitationId, KeyId, MailQuota, Person, TenantId, UserId};
 use crate::state::PersonIdentity;
 use crate::state::index::Index;
 use crate::state::index::lookup::{Term, terms_of_invitation};
@@ -91,9 +88,16 @@ pub enum AccountCommand {
         keep: Vec<KeyId>,
     },
     /// Ends the access of a user, with or without an account, until they are enabled. `keep` is as in [`Self::Remove`].
-    Disable { tenant: TenantId, user: UserId, keep: Vec<KeyId> },
+    Disable {
+        tenant: TenantId,
+        user: UserId,
+        keep: Vec<KeyId>,
+    },
     /// Lets a disabled user sign in again. What was revoked stays revoked.
-    Enable { tenant: TenantId, user: UserId },
+    Enable {
+        tenant: TenantId,
+        user: UserId,
+    },
 }
 
 /// The details that a person enters when accepting an invitation.
@@ -316,10 +320,20 @@ impl State {
         Ok(Applied::Done)
     }
 
-    fn remove_account(&mut self, tenant: &TenantId, user: &UserId, keep: &[KeyId], by: Option<&Author>) -> Result<Applied, Rejection> {
+    fn remove_account(
+        &mut self,
+        tenant: &TenantId,
+        user: &UserId,
+        keep: &[KeyId],
+        by: Option<&Author>,
+    ) -> Result<Applied, Rejection> {
         self.account(tenant, user).ok_or(Rejection::AccountNotFound)?;
         // Earlier versions ignore the user's address.
-        let identity = if self.cluster_version() >= 4 { self.identity_of(tenant, user) } else { PersonIdentity::of_user(tenant, user) };
+        let identity = if self.cluster_version() >= 4 {
+            self.identity_of(tenant, user)
+        } else {
+            PersonIdentity::of_user(tenant, user)
+        };
         self.end_access(&identity, Cause::Removed, keep, by);
         Ok(Applied::Done)
     }

@@ -320,7 +320,10 @@ impl State {
     pub(crate) fn check_files(&self) -> Result<(), String> {
         let recorded: BTreeSet<(MeetingId, FileId)> = self.recorded_files().collect();
         let is_used = |file: &(MeetingId, FileId)| {
-            self.files.contains_key(file) || recorded.contains(file) || self.archive(file.0).is_some() || is_archive_file(file.1)
+            self.files.contains_key(file)
+                || recorded.contains(file)
+                || self.archive(file.0).is_some()
+                || is_archive_file(file.1)
         };
         let are_used = self.objects.keys().all(is_used) && recorded.iter().all(|file| self.objects.contains_key(file));
         ensure(are_used && self.files.keys().all(|(meeting, _)| self.meetings.contains_key(meeting)), || {

@@ -261,7 +261,12 @@ impl State {
     }
 
     /// Disables the webhooks of a user whose access ends. Otherwise the user would keep receiving events.
-    pub(crate) fn disable_webhooks_of(&mut self, tenant: &TenantId, user: &UserId, is_theirs: impl Fn(WebhookId) -> bool) {
+    pub(crate) fn disable_webhooks_of(
+        &mut self,
+        tenant: &TenantId,
+        user: &UserId,
+        is_theirs: impl Fn(WebhookId) -> bool,
+    ) {
         let theirs: Vec<Webhook> = self.webhooks(tenant).filter(|one| is_theirs(one.id)).cloned().collect();
         let is_enabled = |webhook: &Webhook| webhook.disabled.is_none();
         // Look up the administrators only once, because this scans all users of the tenant.

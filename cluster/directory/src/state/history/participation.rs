@@ -39,7 +39,7 @@ pub(super) fn is_host(one: &Participant) -> bool {
 
 fn witnessed(stays: &[Stay], periods: Option<&Periods>, recording: &Recording) -> bool {
     recording.status == RecordingStatus::Ready
-&& periods.is_none_or(|periods| periods.cover(recording.started_at, recording.ended_at))
+        && periods.is_none_or(|periods| periods.cover(recording.started_at, recording.ended_at))
         && stays.iter().any(|stay| stay.overlaps(recording.room, recording.started_at, recording.ended_at))
 }
 
@@ -96,7 +96,10 @@ impl State {
         Participation {
             is_host,
             occurrences,
-            recordings: self.recordings(meeting.id).filter(|one| sees_all || witnessed(&own_stays, periods.as_ref(), one)).collect(),
+            recordings: self
+                .recordings(meeting.id)
+                .filter(|one| sees_all || witnessed(&own_stays, periods.as_ref(), one))
+                .collect(),
             is_outsider: !follows_all && !own_stays.iter().chain(&other_stays).any(is_current),
         }
     }
@@ -133,8 +136,8 @@ impl State {
     /// Stores the bitmaps of a resident meeting that is being sealed. `people` are its sorted entries.
     pub(super) fn keep_participation(&mut self, meeting: &Meeting, people: &[u64]) {
         // Cluster version 3 goes by the type alone.
-let was_reopened = self.cluster_version() >= 4 && meeting.has_several_occurrences();
-let (id, is_series) = (meeting.id, was_reopened || meeting.meeting_type == MeetingType::Recurring);
+        let was_reopened = self.cluster_version() >= 4 && meeting.has_several_occurrences();
+        let (id, is_series) = (meeting.id, was_reopened || meeting.meeting_type == MeetingType::Recurring);
         let occurrences = if is_series { self.held_occurrences(id) } else { Vec::new() };
         let recordings: Vec<&Recording> = self.recordings(id).collect();
         if occurrences.is_empty() && recordings.is_empty() {
@@ -146,8 +149,8 @@ let (id, is_series) = (meeting.id, was_reopened || meeting.meeting_type == Meeti
             let stays = self.stays_of(one);
             let [own, by_address] = [entry_of_user(meeting, one), entry_of_address(meeting, one)].map(position);
             if let Some(position) = own {
-// Cluster version 3 knows no periods.
-let periods = (self.cluster_version() >= 4).then(|| self.periods_of(one));
+                // Cluster version 3 knows no periods.
+                let periods = (self.cluster_version() >= 4).then(|| self.periods_of(one));
                 for recording in recordings.iter().filter(|recording| witnessed(&stays, periods.as_ref(), recording)) {
                     set_bit(witnesses.entry(recording.id).or_default(), position);
                 }

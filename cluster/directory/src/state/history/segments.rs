@@ -139,7 +139,8 @@ impl State {
     #[must_use]
     pub fn segments_to_merge(&self, series: MeetingId, kind: ContentKind) -> Vec<ArchiveObject> {
         let mut all = self.archives_with(series, &[kind]);
-        let (entries, bytes) = (self.archived_entries(series, kind), all.iter().map(|one| one.object.size).sum::<u64>());
+        let (entries, bytes) =
+            (self.archived_entries(series, kind), all.iter().map(|one| one.object.size).sum::<u64>());
         let is_over = match kind {
             ContentKind::Chat => entries > MESSAGES_CAP || bytes > BYTES_CAP as u64,
             ContentKind::Captions => entries > CAPTIONS_MAX,

@@ -352,7 +352,8 @@ fn released_commands_produce_the_same_state_as_in_the_first_release() {
                 subject: crate::model::SubjectId::new(index % 5),
                 sealed: "sealed".to_owned(),
                 request: Some(crate::model::IdempotencyKey { name: index.into(), content: 1 }),
-                network: None, key: None,
+                network: None,
+                key: None,
             };
             let author = (index % 3 == 0).then(|| Arc::new(author));
             let applied = state.apply(index, &Proposal { author, ..proposal(&step, &state) });

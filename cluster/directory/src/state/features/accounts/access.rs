@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::format::struct_layout;
-use crate::model::{Account, Author, KeyId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, Profile, TenantId, UserId};
+use crate::model::{
+    Account, Author, KeyId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, Profile, TenantId,
+    UserId,
+};
 use crate::state::features::participants::is_present;
 use crate::state::history::deferred::{Deferred, Work};
 use crate::state::{AccountCommand, Applied, Command, PersonIdentity, Proposal, Rejection, State};
@@ -56,7 +59,8 @@ impl State {
     pub fn has_lost_access(&self, tenant: &TenantId, user: &UserId) -> bool {
         let is_out = |user: &UserId| self.is_disabled(tenant, user) || self.is_account_removed(tenant, user);
         let Some(address) = user.address() else { return is_out(user) };
-        self.users_at(tenant, address).any(|user| self.is_disabled(tenant, user)) && self.users_at(tenant, address).all(is_out)
+        self.users_at(tenant, address).any(|user| self.is_disabled(tenant, user))
+            && self.users_at(tenant, address).all(is_out)
     }
 
     /// [`Self::has_lost_access`] for the user of a participant record.
@@ -86,7 +90,9 @@ impl State {
         match (author.key, &author.user) {
             (Some(key), _) if self.key(key).is_none() => return Err(Rejection::KeyNotFound),
             (_, Some(user)) if self.is_disabled(&author.tenant, user) => return Err(Rejection::AccountDisabled),
-            (None, Some(user)) if (manages_accounts || !secrets.is_empty()) && self.is_account_removed(&author.tenant, user) => {
+            (None, Some(user))
+                if (manages_accounts || !secrets.is_empty()) && self.is_account_removed(&author.tenant, user) =>
+            {
                 return Err(Rejection::AccountNotFound);
             }
             _ => {}
@@ -97,7 +103,13 @@ impl State {
         Ok(applied)
     }
 
-    pub(super) fn disable_user(&mut self, tenant: &TenantId, user: &UserId, keep: &[KeyId], by: Option<&Author>) -> Result<Applied, Rejection> {
+    pub(super) fn disable_user(
+        &mut self,
+        tenant: &TenantId,
+        user: &UserId,
+        keep: &[KeyId],
+        by: Option<&Author>,
+    ) -> Result<Applied, Rejection> {
         self.check_known(tenant, user)?;
         if !self.is_disabled(tenant, user) {
             self.end_access(&self.identity_of(tenant, user), Cause::Disabled, keep, by);
@@ -114,7 +126,9 @@ impl State {
     }
 
     fn check_known(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
-        let is_known = self.has_account_data(tenant, user) || self.person(tenant, user).is_some() || self.subject(tenant, user).is_some();
+        let is_known = self.has_account_data(tenant, user)
+            || self.person(tenant, user).is_some()
+            || self.subject(tenant, user).is_some();
         if is_known && user.address().is_none() { Ok(()) } else { Err(Rejection::PersonNotFound) }
     }
 
@@ -162,11 +176,14 @@ impl State {
     }
 
     pub(crate) fn end_access_to(&mut self, id: MeetingId, identity: &PersonIdentity, cause: Cause) {
-        let Some(mut meeting) = self.meeting(id).filter(|one| one.tenant == *identity.tenant()).cloned() else { return };
+        let Some(mut meeting) = self.meeting(id).filter(|one| one.tenant == *identity.tenant()).cloned() else {
+            return;
+        };
         if self.cluster_version() < 4 {
             // Cluster versions 1 and 2 don't remove the user from meetings that have ended.
             if cause == Cause::Removed && (meeting.status != MeetingStatus::Ended || self.cluster_version() >= 3) {
-                let own = self.participant_of(id, identity.user()).filter(|one| one.status != ParticipantStatus::Invited);
+                let own =
+                    self.participant_of(id, identity.user()).filter(|one| one.status != ParticipantStatus::Invited);
                 if let Some(own) = own.filter(|one| one.status != ParticipantStatus::Removed).cloned() {
                     self.end_participation(own, Some(REMOVED_REASON));
                     self.ensure_host(id);
@@ -179,7 +196,8 @@ impl State {
         }
         let is_theirs = |one: &&Participant| one.status != ParticipantStatus::Removed && identity.owns(one);
         let records: Vec<Participant> = self.participants(id).filter(is_theirs).cloned().collect();
-        let knows_secret = meeting.e2ee && (meeting.creator == *identity.user() || records.iter().any(|one| one.joined_at.is_some()));
+        let knows_secret =
+            meeting.e2ee && (meeting.creator == *identity.user() || records.iter().any(|one| one.joined_at.is_some()));
         match cause {
             Cause::Disabled => records.iter().for_each(|record| self.suspend_participant(record)),
             Cause::Removed => {

@@ -4,7 +4,9 @@
 //! name. It is all that is known about secrets from before cluster version 4.
 
 use crate::format::enum_layout;
-use crate::model::{ADMIN, Author, InvitationId, KeyId, MeetingId, RecordingId, ShareAudience, TenantId, UserId, WebhookId};
+use crate::model::{
+    ADMIN, Author, InvitationId, KeyId, MeetingId, RecordingId, ShareAudience, TenantId, UserId, WebhookId,
+};
 use crate::state::{AccountCommand, CalendarFeedCommand, Command, LiveKitCommand, ShareCommand, State, WebhookCommand};
 
 /// How many keys to follow from a secret to a person. Keys can change makers, so the chain may contain a cycle.
@@ -19,7 +21,10 @@ pub enum Secret {
     Invitation(InvitationId),
     Webhook(WebhookId),
     /// The link of a recording that is shared with anyone.
-    Share { meeting: MeetingId, recording: RecordingId },
+    Share {
+        meeting: MeetingId,
+        recording: RecordingId,
+    },
     /// A calendar feed, by its digest.
     CalendarFeed(u128),
 }
@@ -154,7 +159,8 @@ impl State {
 
     /// Whether a user id is that of a real person, in whose name no other administrator's key can make secrets.
     fn is_only_a_person(&self, tenant: &TenantId, user: &UserId) -> bool {
-        let is_person = self.signs_in_here(tenant, user) || self.person(tenant, user).is_some_and(|one| one.email.is_some());
+        let is_person =
+            self.signs_in_here(tenant, user) || self.person(tenant, user).is_some_and(|one| one.email.is_some());
         let mut keys = self.keys_of(tenant, user).filter(|key| key.user_type.as_deref() == Some(ADMIN));
         is_person && keys.all(|key| key.created_by.as_ref() == Some(user))
     }

@@ -33,11 +33,13 @@ impl State {
         &'s self,
         old: &'s Self,
     ) -> impl Iterator<Item = (Option<&'s Arc<Person>>, Option<&'s Arc<Person>>)> {
-        let mut users: BTreeSet<&(TenantId, UserId)> = self.people.changes(&old.people).map(|(user, ..)| user).collect();
+        let mut users: BTreeSet<&(TenantId, UserId)> =
+            self.people.changes(&old.people).map(|(user, ..)| user).collect();
         users.extend(self.accounts.changes(&old.accounts).map(|(user, ..)| user));
         users.extend(self.disablings.changes(&old.disablings).map(|(user, ..)| user));
         users.into_iter().map(move |user| {
-            let listed = |state: &'s Self| state.people.get(user).filter(|one| !state.has_lost_access(&one.tenant, &one.id));
+            let listed =
+                |state: &'s Self| state.people.get(user).filter(|one| !state.has_lost_access(&one.tenant, &one.id));
             (listed(old), listed(self))
         })
     }
@@ -78,7 +80,12 @@ impl State {
     pub(crate) fn invited_people_since(&self, old: &Self) -> Vec<[Option<Arc<Person>>; 2]> {
         let invitations = self.invitations.diff(&old.invitations).flat_map(|(_, before, now)| [before, now]);
         let invited = invitations.flatten().map(|one| (&one.tenant, &one.email));
-        let people = self.people.diff(&old.people).flat_map(|(_, before, now)| [before, now]).flatten().map(|one| (&one.tenant, &one.email));
+        let people = self
+            .people
+            .diff(&old.people)
+            .flat_map(|(_, before, now)| [before, now])
+            .flatten()
+            .map(|one| (&one.tenant, &one.email));
         let addresses: BTreeSet<(&TenantId, String)> = invited
             .chain(people)
             .filter_map(|(tenant, email)| Some((tenant, email.as_ref()?.to_lowercase())))

@@ -210,7 +210,12 @@ fn a_request_that_outlasts_its_authors_access_makes_no_secret() {
 fn an_erasure_does_not_refund_the_tenants_mail_quota() {
     let mut log = with_eve(4);
     log.state.count_mails(&campus(), &user("eve"), 5);
-    log.run(Command::ForgetPerson { tenant: campus(), user: user("eve"), alias: user("somebody"), pseudonyms: Vec::new() });
+    log.run(Command::ForgetPerson {
+        tenant: campus(),
+        user: user("eve"),
+        alias: user("somebody"),
+        pseudonyms: Vec::new(),
+    });
     assert!(log.state.mail_counts.keys().all(|(_, of)| *of != user("eve")));
     assert!(log.state.check_mail_quota(&campus(), &user("bob"), 1, MailQuota { per_user: 5, per_tenant: 5 }).is_err());
 }

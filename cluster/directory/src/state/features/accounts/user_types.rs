@@ -46,22 +46,30 @@ impl State {
     pub(super) fn check_administrator_remains(&self, command: &Command, author: &Author) -> Result<(), Rejection> {
         let tenant = &author.tenant;
         let (user, is_erased) = match command {
-            Command::Account(AccountCommand::Remove { user, .. } | AccountCommand::Disable { user, .. }) => (user, false),
-            Command::ForgetPerson { user, .. } => (user.address().and_then(|at| self.user_at(tenant, at)).unwrap_or(user), true),
+            Command::Account(AccountCommand::Remove { user, .. } | AccountCommand::Disable { user, .. }) => {
+                (user, false)
+            }
+            Command::ForgetPerson { user, .. } => {
+                (user.address().and_then(|at| self.user_at(tenant, at)).unwrap_or(user), true)
+            }
             _ => return Ok(()),
         };
         let is_own = author.user.as_ref() == Some(user);
         let is_locked_out = match self.account(tenant, user) {
             Some(account) => is_admin(account.user_type.as_ref()),
             // The user of a provider can sign in again after an erasure.
-            None => !is_erased && (is_own || self.person(tenant, user).is_some_and(|one| is_admin(one.user_type.as_ref()))),
+            None => {
+                !is_erased && (is_own || self.person(tenant, user).is_some_and(|one| is_admin(one.user_type.as_ref())))
+            }
         };
         // Any other person who may send the command is an administrator, even if only their token says so.
         if !is_locked_out || self.has_lost_access(tenant, user) || !is_own && author.key.is_none() {
             return Ok(());
         }
         let people = self.people(tenant).filter(|one| is_admin(one.user_type.as_ref())).map(|one| &one.id);
-        let of_providers = people.filter(|id| self.account(tenant, id).is_none() && self.signs_in_here(tenant, id) && !self.is_disabled(tenant, id));
+        let of_providers = people.filter(|id| {
+            self.account(tenant, id).is_none() && self.signs_in_here(tenant, id) && !self.is_disabled(tenant, id)
+        });
         let is_last = self.administrator_accounts(tenant).chain(of_providers).all(|other| other == user);
         if is_last { Err(Rejection::LastAdministrator) } else { Ok(()) }
     }

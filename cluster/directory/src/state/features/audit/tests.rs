@@ -11,7 +11,8 @@ fn author(tenant: &str, name: &str) -> Author {
         subject: SubjectId::new(letters[0] << 8 | letters[1]),
         sealed: name.to_owned(),
         request: None,
-        network: None, key: None,
+        network: None,
+        key: None,
     }
 }
 

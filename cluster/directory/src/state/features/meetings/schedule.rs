@@ -33,8 +33,10 @@ enum_layout!(ScheduleCommand {
 
 impl ScheduleCommand {
     pub(crate) const fn meeting(&self) -> MeetingId {
-        let (Self::Start { meeting } | Self::End { meeting } | Self::EndAbandoned { meeting } | Self::Reopen { meeting }) =
-            self;
+        let (Self::Start { meeting }
+        | Self::End { meeting }
+        | Self::EndAbandoned { meeting }
+        | Self::Reopen { meeting }) = self;
         *meeting
     }
 

@@ -203,7 +203,11 @@ impl State {
         self.with_entered_addresses(identity, &records)
     }
 
-    pub(crate) fn with_entered_addresses(&self, mut identity: PersonIdentity, records: &[Participant]) -> PersonIdentity {
+    pub(crate) fn with_entered_addresses(
+        &self,
+        mut identity: PersonIdentity,
+        records: &[Participant],
+    ) -> PersonIdentity {
         identity.add_entered_addresses(records);
         identity.entered_addresses.retain(|(_, at)| !self.is_address_of_other(&identity.tenant, &identity.user, at));
         identity

@@ -19,7 +19,8 @@ fn author(subject: u64) -> Author {
         subject: SubjectId::new(subject),
         sealed: format!("sealed {subject}"),
         request: None,
-        network: None, key: None,
+        network: None,
+        key: None,
     }
 }
 

@@ -14,7 +14,9 @@ const VALID_MAILS_MAX: usize = 3;
 impl State {
     pub(super) fn mail_reset_links(&mut self, accounts: &[(TenantId, UserId)]) {
         for (place, (tenant, user)) in (0_u32..).zip(accounts) {
-            let Some(account) = self.account(tenant, user).filter(|_| !self.is_disabled(tenant, user)) else { continue };
+            let Some(account) = self.account(tenant, user).filter(|_| !self.is_disabled(tenant, user)) else {
+                continue;
+            };
             let kind = MailKind::PasswordReset { user: user.clone(), password_revision: account.password_revision };
             if self.valid_reset_mails(account, &kind) >= VALID_MAILS_MAX {
                 continue;

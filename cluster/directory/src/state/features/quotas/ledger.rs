@@ -178,7 +178,8 @@ impl Ledger {
     /// The usage of a meeting without its archive. The records of its objects and recordings are never archived.
     fn resident_usage(&self, meeting: MeetingId) -> Usage {
         let Size { rows, segments, files } = self.sizes.get(&meeting).copied().unwrap_or_default();
-        let (bytes, meetings) = ((rows + segments).cast_unsigned(), self.counted.meetings.contains_key(&meeting).into());
+        let (bytes, meetings) =
+            ((rows + segments).cast_unsigned(), self.counted.meetings.contains_key(&meeting).into());
         Usage { meetings, bytes, memory_bytes: rows.cast_unsigned(), file_bytes: files.cast_unsigned() }
     }
 

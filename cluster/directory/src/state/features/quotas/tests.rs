@@ -170,7 +170,10 @@ fn under_pressure_a_heavy_user_restores_no_large_meeting() {
     log.accept(create(2, "campus", "ada", 12_000));
     assert_eq!(log.state.check_restore(meeting(1), crate::state::Need::Nothing), Ok(()));
     log.report_pressure(MemoryPressure::High);
-    assert_eq!(log.state.check_restore(meeting(1), crate::state::Need::Nothing), Err(Rejection::MemoryLow { level: MemoryPressure::High }));
+    assert_eq!(
+        log.state.check_restore(meeting(1), crate::state::Need::Nothing),
+        Err(Rejection::MemoryLow { level: MemoryPressure::High })
+    );
 }
 
 #[test]

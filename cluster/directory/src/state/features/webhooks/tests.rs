@@ -64,7 +64,15 @@ fn record(webhook: WebhookId, delivery: DeliveryId, result: AttemptResult) -> Co
 
 pub(crate) fn author(who: &str, subject: u64) -> Author {
     let subject = SubjectId::new(subject);
-    Author { tenant: campus(), user: Some(user(who)), subject, sealed: String::new(), request: None, network: None, key: None }
+    Author {
+        tenant: campus(),
+        user: Some(user(who)),
+        subject,
+        sealed: String::new(),
+        request: None,
+        network: None,
+        key: None,
+    }
 }
 
 const REFUSED: AttemptResult =

@@ -50,7 +50,8 @@ impl State {
         for SegmentErasure { participant, users } in due.cloned().collect::<Vec<_>>() {
             // Leave other polls alone, because the person may have returned since.
             for id in rows.polls.keys() {
-                if let Some(poll) = self.polls.get(id).filter(|poll| poll.authors.iter().any(|one| users.contains(one))) {
+                if let Some(poll) = self.polls.get(id).filter(|poll| poll.authors.iter().any(|one| users.contains(one)))
+                {
                     let erased = Poll { authors: Vec::new(), is_erased: true, ..Poll::clone(poll) };
                     self.polls.insert(*id, Arc::new(erased));
                 }
@@ -59,7 +60,10 @@ impl State {
             let Some((id, name)) = participant else { continue };
             self.forget_messages_of(series, id);
             self.delete_drawings_of(series, id);
-            self.forget_captions_of(&Participant { name, ..new_participant(series, id, None, Role::Attendee, self.now) });
+            self.forget_captions_of(&Participant {
+                name,
+                ..new_participant(series, id, None, Role::Attendee, self.now)
+            });
             self.erase_attendance(series, id);
             self.unlink_votes_of(series, id);
             self.delete_questions_of(series, id);

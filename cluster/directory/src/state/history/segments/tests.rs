@@ -188,7 +188,8 @@ fn content(state: &State) -> Vec<String> {
     let polls = state.polls(SERIES).map(|one| format!("{:?}", (one, state.tally(one))));
     let questions = state.questions(SERIES).map(|one| format!("{:?}", (one, state.question_votes(one.id))));
     let elements = state.whiteboard_elements.iter().map(|(key, one)| format!("{:?}", (key, one.version, &one.content)));
-    let rest = format!("{:?}", (state.chat_size(SERIES), &state.captions, &state.attendees, &state.files, &state.quality));
+    let rest =
+        format!("{:?}", (state.chat_size(SERIES), &state.captions, &state.attendees, &state.files, &state.quality));
     messages.chain(polls).chain(questions).chain(elements).chain([rest]).collect()
 }
 

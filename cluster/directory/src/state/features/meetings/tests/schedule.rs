@@ -55,7 +55,9 @@ fn a_rehearsal_ends_two_minutes_after_everyone_has_left() {
 
 #[test]
 fn an_empty_meeting_stays_live_after_a_plain_start_or_once_its_time_has_come() {
-    for (mut log, seconds) in [(started_early(Command::StartMeeting { meeting: meeting(1) }), 200), (rehearsal(), START)] {
+    for (mut log, seconds) in
+        [(started_early(Command::StartMeeting { meeting: meeting(1) }), 200), (rehearsal(), START)]
+    {
         log.close(1, true);
         let end = ScheduleCommand::EndAbandoned { meeting: meeting(1) };
         assert_eq!(status_after(&mut log, seconds, end), MeetingStatus::Live);

@@ -20,7 +20,15 @@ impl Log {
     /// Runs a command on behalf of a user.
     fn run_by(&mut self, who: &str, command: Command) -> Applied {
         let (subject, sealed) = (SubjectId::new(who.bytes().map(u64::from).sum()), String::new());
-        let author = Author { tenant: campus(), user: Some(user(who)), subject, sealed, request: None, network: None, key: None };
+        let author = Author {
+            tenant: campus(),
+            user: Some(user(who)),
+            subject,
+            sealed,
+            request: None,
+            network: None,
+            key: None,
+        };
         self.run_after(0, Some(author), command)
     }
 
