@@ -5,6 +5,8 @@ export interface Page<Item> {
   items: readonly Item[];
   /** The cursor of the next page; undefined after the last one. */
   next: string | undefined;
+  /** The server has left out items that belong on this page. */
+  isIncomplete?: boolean;
 }
 
 const PAGE_SIZE = 50;

@@ -240,7 +240,9 @@ export class Api {
       : this.#ask(method, path, method === 'GET' ? undefined : JSON.stringify(body), { ...options, hasPassword }));
     const reply = asObject(await response.json().catch(() => undefined));
     const next = text(reply, 'next_cursor');
-    return Object.assign(object(reply, 'data'), next !== undefined && { next_cursor: next });
+    const incomplete = [reply['warnings']].flat().some((one) => text(asObject(one), 'code') === 'incomplete');
+    const data = object(reply, 'data');
+    return Object.assign(data, next !== undefined && { next_cursor: next }, incomplete && { incomplete });
   }
 
   /**

@@ -20,5 +20,5 @@ export function withQuery(path: string, values: QueryValues): string {
 
 export async function readPage<Item>(api: Api, path: string, values: QueryValues): Promise<Page<Item>> {
   const data = (await api.request('GET', withQuery(path, values))) as unknown as Item[] & { next_cursor?: string };
-  return { items: [...data], next: data.next_cursor };
+  return { items: [...data], next: data.next_cursor, ...('incomplete' in data && { isIncomplete: true }) };
 }

@@ -4,12 +4,15 @@ export interface Page<T> {
   items: readonly T[];
   /** The cursor of the next page, if there is one. */
   next: string | undefined;
+  /** The server has left out items that belong on this page. */
+  isIncomplete?: boolean;
 }
 
 /** Starts to load when it is created. For other filters, create another list, for example with `$derived`. */
 export class Paged<T> {
   items = $state.raw<readonly T[]>([]);
   hasMore = $state(true);
+  isIncomplete = $state(false);
   isLoading = $state(true);
   error = $state.raw<unknown>();
   #cursor: string | undefined;
@@ -35,10 +38,11 @@ export class Paged<T> {
   async #load(cursor: string | undefined): Promise<void> {
     const request = ++this.#request;
     try {
-      const { items, next } = await this.read(cursor);
+      const { items, next, isIncomplete = false } = await this.read(cursor);
       if (request !== this.#request) return;
       this.items = cursor === undefined ? items : [...this.items, ...items];
       this.hasMore = next !== undefined;
+      this.isIncomplete = isIncomplete || (cursor !== undefined && this.isIncomplete);
       this.#cursor = next;
       this.error = undefined;
     } catch (error) {

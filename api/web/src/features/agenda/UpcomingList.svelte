@@ -30,6 +30,7 @@
   const words = portalText.agenda;
 </script>
 
+{#if list.isIncomplete}<p class="error-text" role="status">{portalText.agenda.upcoming.incomplete}</p>{/if}
 <PagedView {list}>
   {#snippet empty()}
     <Empty icon="calendar" title={words.upcoming.empty} hint={words.upcoming.emptyHint}>

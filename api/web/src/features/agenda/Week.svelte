@@ -39,12 +39,14 @@
     return new Paged(async () => {
       const items: AgendaEntry[] = [];
       let cursor: string | undefined;
+      let isIncomplete = false;
       do {
         const page = await agenda.planned({ ...range, cursor });
         items.push(...page.items);
         cursor = page.next;
+        isIncomplete ||= page.isIncomplete === true;
       } while (cursor !== undefined && items.length < MAX_SHOWN);
-      return { items, next: cursor };
+      return { items, next: cursor, isIncomplete };
     });
   }
 
@@ -57,6 +59,7 @@
   }
 </script>
 
+{#if list.isIncomplete}<p class="error-text" role="status">{portalText.agenda.upcoming.incomplete}</p>{/if}
 <div class="controls">
   <h3 aria-live="polite" data-testid="week-name">{name(first)} – {name(addDays(first, 6), 'numeric')}</h3>
   <div class="button-row">

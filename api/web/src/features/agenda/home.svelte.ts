@@ -22,9 +22,9 @@ export class HomeLists {
     this.live = new Paged(async () => ({ items: await agenda.live(), next: undefined }));
     this.upcoming = new Paged(async (cursor) => {
       const limit = cursor === undefined ? UPCOMING_LIMIT : MORE_LIMIT;
-      const { items, next } = await agenda.planned({ cursor, limit });
+      const page = await agenda.planned({ cursor, limit });
       // The others are listed as live or as past meetings.
-      return { items: items.filter(({ status }) => status === 'scheduled'), next };
+      return { ...page, items: page.items.filter(({ status }) => status === 'scheduled') };
     });
     this.past = new Paged(async () => ({ ...(await agenda.past({ limit: RECENT_LIMIT })), next: undefined }));
     this.recordings = new Paged(async () => ({

@@ -25,3 +25,14 @@ test('an open home page asks only what is live, until that changes', async () =>
   expect(await askedAfter(-3600)).toBe(1);
   expect(await askedAfter(61)).toBe(4);
 });
+
+test('the upcoming meetings are incomplete for as long as the server says so', async () => {
+  let warnings = [{ code: 'incomplete' }];
+  const fetch = (): Promise<Response> => Promise.resolve(Response.json({ data: [], warnings }));
+  const { upcoming } = new HomeLists(new Agenda(new Api('https://meet.example/', { fetch })));
+  await upcoming.reload();
+  expect(upcoming.isIncomplete).toBe(true);
+  warnings = [{ code: 'unknown_field' }];
+  await upcoming.reload();
+  expect(upcoming.isIncomplete).toBe(false);
+});

@@ -1722,6 +1722,7 @@ export const portal: PortalTexts = {
       week: 'Woche',
       empty: 'Keine anstehenden Meetings',
       emptyHint: 'Hier erscheinen Meetings, die Sie planen oder zu denen Sie eingeladen sind.',
+      incomplete: 'Einige Meetings fehlen, weil das Laden Ihrer Terminübersicht zu lange dauert. Entfernen Sie Serien, die Sie nicht brauchen.',
       hideNamed: (name) => `${name} aus Ihrer Terminübersicht entfernen`,
       hide: 'Entfernen',
       keep: 'Behalten',

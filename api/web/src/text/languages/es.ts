@@ -1735,6 +1735,7 @@ export const portal: PortalTexts = {
       week: 'Semana',
       empty: 'No hay reuniones próximas',
       emptyHint: 'Aquí aparecen las reuniones que programe y aquellas para las que reciba una invitación.',
+      incomplete: 'Faltan algunas reuniones porque su agenda tarda demasiado en cargarse. Quite las series que no necesite.',
       hideNamed: (name) => `Quitar ${name} de su agenda`,
       hide: 'Quitar',
       keep: 'Conservar',

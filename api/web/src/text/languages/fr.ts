@@ -1765,6 +1765,7 @@ export const portal: PortalTexts = {
       week: 'Semaine',
       empty: 'Aucune réunion à venir',
       emptyHint: 'Les réunions que vous planifiez ou auxquelles on vous invite s’affichent ici.',
+      incomplete: 'Certaines réunions manquent, car votre agenda est trop long à charger. Retirez les séries dont vous n’avez pas besoin.',
       hideNamed: (name) => `Retirer ${name} de votre agenda`,
       hide: 'Retirer',
       keep: 'Conserver',

@@ -1634,6 +1634,7 @@ export const portal: PortalTexts = {
       week: '週',
       empty: '予定されている会議はありません',
       emptyHint: '予約した会議や招待された会議がここに表示されます。',
+      incomplete: '予定の読み込みに時間がかかるため、一部の会議が表示されていません。不要な定期会議を予定から外してください。',
       hideNamed: (name) => `「${name}」を予定から外す`,
       hide: '外す',
       keep: '残す',

@@ -1727,6 +1727,7 @@ export const portal: PortalTexts = {
       week: 'Semana',
       empty: 'Nenhuma reunião agendada',
       emptyHint: 'As reuniões que você agendar ou para as quais receber convite aparecem aqui.',
+      incomplete: 'Faltam algumas reuniões porque sua agenda demora demais para carregar. Remova as séries de que você não precisa.',
       hideNamed: (name) => `Remover ${name} da sua agenda`,
       hide: 'Remover',
       keep: 'Manter',

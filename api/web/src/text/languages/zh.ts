@@ -1561,6 +1561,7 @@ export const portal: PortalTexts = {
       week: '周',
       empty: '没有即将开始的会议',
       emptyHint: '您预约或受邀参加的会议将显示在这里。',
+      incomplete: '日程加载时间过长，部分会议未显示。请移除不需要的系列会议。',
       hideNamed: (name) => `从您的日程中移除“${name}”`,
       hide: '移除',
       keep: '保留',
