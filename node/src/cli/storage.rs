@@ -43,7 +43,8 @@ enum StorageCommand {
         #[arg(long)]
         meeting: Option<MeetingId>,
     },
-    /// Drop the lost archives of a meeting permanently. The meeting and its other archives stay.
+    /// Drop the lost archives of a meeting permanently. The meeting and its other archives stay. Shared files and
+    /// recordings that only a lost archive describes are deleted, even if they are intact.
     GiveUp {
         /// Id of the meeting.
         meeting: MeetingId,
