@@ -39,7 +39,7 @@ export const agenda = {
     week: 'Week',
     empty: 'No upcoming meetings',
     emptyHint: 'Meetings that you schedule or are invited to appear here.',
-    incomplete: 'Some meetings are missing, because your agenda takes too long to load. Remove series that you don’t need.',
+    incomplete: 'Some meetings are missing, because your agenda takes too long to load. Remove series that you no longer need.',
     hideNamed: (name: string) => `Remove ${name} from your agenda`,
     hide: 'Remove',
     keep: 'Keep',
