@@ -207,6 +207,17 @@ fn a_request_that_outlasts_its_authors_access_makes_no_secret() {
 }
 
 #[test]
+fn of_two_administrators_who_erase_each_other_one_stays() {
+    let (mut log, bob) = (with_eve(4), "user_00000000000070008000000000000001");
+    log.run(invite(9, None, i64::MAX));
+    assert_eq!(log.run(accept(9, bob)), Applied::Done);
+    let erase =
+        |who: &str| Command::ForgetPerson { tenant: campus(), user: user(who), alias: user("x"), pseudonyms: vec![] };
+    assert_eq!(log.run_for(webhooks::author("eve", 1), erase(bob)), Applied::Done);
+    assert_eq!(log.run_for(webhooks::author(bob, 2), erase("eve")), refused(Rejection::LastAdministrator));
+}
+
+#[test]
 fn an_erasure_does_not_refund_the_tenants_mail_quota() {
     let mut log = with_eve(4);
     log.state.count_mails(&campus(), &user("eve"), 5);

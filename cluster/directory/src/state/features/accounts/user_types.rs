@@ -62,8 +62,10 @@ impl State {
                 !is_erased && (is_own || self.person(tenant, user).is_some_and(|one| is_admin(one.user_type.as_ref())))
             }
         };
-        // Any other person who may send the command is an administrator, even if only their token says so.
-        if !is_locked_out || self.has_lost_access(tenant, user) || !is_own && author.key.is_none() {
+        // Any other person who may send the command is an administrator, even if only their token says so. An account
+        // is looked up instead, because it may have been erased or demoted since the request was authenticated.
+        let is_by_token = author.key.is_none() && !author.user.as_ref().is_some_and(UserId::is_account_id);
+        if !is_locked_out || self.has_lost_access(tenant, user) || !is_own && is_by_token {
             return Ok(());
         }
         let people = self.people(tenant).filter(|one| is_admin(one.user_type.as_ref())).map(|one| &one.id);
