@@ -457,7 +457,7 @@ mod tests {
             audience: true,
             guest: true,
             inside: false,
-            owner: Some(Box::new(Owner { user: user(), account: Some(7), pseudonym: None })),
+            owner: Some(Box::new(Owner { user: user(), account: Some(7), pseudonym: None, disabled_at: Some(3) })),
             occurrence: Some(5),
             renewal: Some(crate::auth::Renewal { until: 9, password_revision: Some(7), removals: 1 }),
         }

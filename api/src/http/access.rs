@@ -108,7 +108,8 @@ pub(crate) fn is_removed(state: &State, meeting: &Meeting, user: &User) -> bool 
 
 /// Whether to end a session whose participant is not linked to a user. It must end if a host removed the user or
 /// revoked their invitation, or if their account was deleted or disabled.
-pub(crate) fn is_excluded(state: &State, meeting: &Meeting, Owner { user, account, pseudonym }: &Owner) -> bool {
+pub(crate) fn is_excluded(state: &State, meeting: &Meeting, owner: &Owner) -> bool {
+    let Owner { user, account, pseudonym, disabled_at } = owner;
     let knows = account.is_some_and(|known_at| state.revision() >= known_at);
     let uninvited = || user.id.address().is_some() && role_in(state, meeting, user).is_none();
     let is_blocked = || {
@@ -118,6 +119,7 @@ pub(crate) fn is_excluded(state: &State, meeting: &Meeting, Owner { user, accoun
     knows && state.account(&user.tenant, &user.id).is_none()
         || user.id.address().is_some() && state.has_lost_access(&user.tenant, &user.id)
         || state.is_disabled(&user.tenant, &user.id)
+        || state.disabled_at(&user.tenant, &user.id) > *disabled_at
         || is_removed(state, meeting, user)
         || uninvited()
         || is_blocked()

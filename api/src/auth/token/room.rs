@@ -44,6 +44,9 @@ pub struct Owner {
     /// Identifies a blocked user after their data was erased. Absent in tokens issued by earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pseudonym: Option<Pseudonym>,
+    /// The log index of the user's latest disabling when they joined. A later one revokes the token for good.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disabled_at: Option<u64>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

@@ -257,7 +257,9 @@ impl JoinRequest {
         let state = app.directory().read_local();
         let account = state.account(&user.tenant, &user.id).map(|_| state.revision());
         let pseudonym = Some(app.pseudonyms.of_user(&user.tenant, &user.id));
-        Some(Box::new(Owner { user: User { name: None, picture: None, ..user.clone() }, account, pseudonym }))
+        let disabled_at = state.disabled_at(&user.tenant, &user.id);
+        let user = User { name: None, picture: None, ..user.clone() };
+        Some(Box::new(Owner { user, account, pseudonym, disabled_at }))
     }
 
     /// Charges a join without a token to the rate limit. Returns `None` if no limit is configured.

@@ -213,6 +213,43 @@ async fn every_cause_makes_an_encrypted_meeting_require_admission() {
 }
 
 #[tokio::test]
+async fn every_cause_reaches_an_encrypted_meeting_that_is_archived() {
+    for cause in [DISABLE, REMOVE, ERASE] {
+        let world = World::new();
+        let ((id, eve), host) = (account(&world, "eve@example.org", "teacher").await, world.token("host"));
+        let meeting = world.meeting(&host, &json!({"meeting_name": "M", "e2ee": true, "guests_allowed": true})).await;
+        let path = |rest: &str| format!("/api/meeting/{meeting}/{rest}");
+        post(&world, &host, &path("start"), json!({})).await;
+        world.connect(&meeting, &text(&post(&world, &eve, &path("join"), json!({})).await["participant_id"])).await;
+        post(&world, &host, &path("end"), json!({})).await;
+        assert_eq!(world.archive().await, 1);
+        manage(&world, cause, &id).await;
+        for step in ["reopen", "start"] {
+            post(&world, &host, &path(step), json!({})).await;
+        }
+        let back = world.ask("POST", &path("join"), None, Some(&json!({"participant_name": "Phone"}))).await;
+        assert_eq!(data(&back)["status"], "waiting", "{cause:?}");
+    }
+}
+
+#[tokio::test]
+async fn enabling_does_not_revive_a_viewers_token() {
+    let world = World::new();
+    let (host, bob) = (world.token("host"), world.token("bob"));
+    world.meeting(&bob, &json!({"meeting_name": "His"})).await;
+    let path = format!("/api/meeting/{}", world.meeting(&host, &json!({"meeting_name": "M"})).await);
+    post(&world, &host, &format!("{path}/start"), json!({})).await;
+    for _ in 0..2 {
+        let viewer = post(&world, &bob, &format!("{path}/join"), json!({"audience": true})).await;
+        let read = async || world.ask("GET", &format!("{path}/chat"), viewer["access_token"].as_str(), None).await;
+        assert_eq!(read().await.status, StatusCode::OK);
+        manage(&world, DISABLE, "bob").await;
+        manage(&world, ENABLE, "bob").await;
+        assert_eq!(read().await.status, StatusCode::FORBIDDEN);
+    }
+}
+
+#[tokio::test]
 async fn the_last_administrator_stays() {
     let world = World::new();
     let (id, ada) = account(&world, "ada@example.org", "admin").await;

@@ -8,6 +8,7 @@ use super::Archive;
 use super::people::list_of_name;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{Meeting, MeetingId, Pseudonym, SubjectId, UserId};
+use crate::state::features::accounts::access::Cause;
 use crate::state::{PersonIdentity, State};
 
 /// Work about one person.
@@ -23,10 +24,12 @@ pub(crate) enum Work {
     Erase { alias: UserId, pseudonyms: Vec<Pseudonym>, subjects: Vec<SubjectId> },
     /// Removes the user from their meetings, because their account was deleted.
     Remove,
+    /// Revokes a disabled user's tokens, and makes their encrypted meetings require admission.
+    Disable,
 }
 
 struct_layout!(Deferred { identity, work });
-enum_layout!(Work { 0 since 3: Erase { alias, pseudonyms, subjects }, 1 since 3: Remove });
+enum_layout!(Work { 0 since 3: Erase { alias, pseudonyms, subjects }, 1 since 3: Remove, 2 since 4: Disable });
 
 impl State {
     /// Stores work for the archived meetings of a person, if there are any.
@@ -65,8 +68,7 @@ impl State {
         self.deferred.range((sealed, 0)..).map(|(_, deferred)| deferred)
     }
 
-    /// The archived meetings in which an erasure or the deletion of an account is still to be carried out. A meeting can
-    /// appear more than once.
+    /// The archived meetings in which work is still to be done. A meeting can appear more than once.
     pub fn archives_with_deferred_work(&self) -> impl Iterator<Item = MeetingId> {
         self.deferred.iter().flat_map(|((since, _), deferred)| self.archives_sealed_before(*since, &deferred.identity))
     }
@@ -85,7 +87,9 @@ impl State {
 
     /// Whether deferred work will remove a user from an archived meeting.
     pub(super) fn is_leaving_archive(&self, meeting: &Meeting, user: &UserId) -> bool {
-        let is_theirs = |one: &Arc<Deferred>| *one.identity.tenant() == meeting.tenant && one.identity.is_user(user);
+        let is_theirs = |one: &Arc<Deferred>| {
+            one.work != Work::Disable && *one.identity.tenant() == meeting.tenant && one.identity.is_user(user)
+        };
         self.archive(meeting.id).is_some_and(|archive| self.deferred_since(archive.sealed).any(is_theirs))
     }
 
@@ -95,7 +99,7 @@ impl State {
             Work::Erase { alias, .. } if *deferred.identity.tenant() == meeting.tenant => {
                 self.without_person(&meeting, &deferred.identity, alias)
             }
-            Work::Erase { .. } | Work::Remove => meeting,
+            Work::Erase { .. } | Work::Remove | Work::Disable => meeting,
         })
     }
 
@@ -106,7 +110,8 @@ impl State {
                 Work::Erase { alias, pseudonyms, subjects } => {
                     self.erase_in_meeting(meeting, identity, alias, pseudonyms, subjects);
                 }
-                Work::Remove => self.remove_from_meeting(meeting, identity),
+                Work::Remove => self.end_access_to(meeting, identity, Cause::Removed),
+                Work::Disable => self.end_access_to(meeting, identity, Cause::Disabled),
             }
         }
         if !due.is_empty() {

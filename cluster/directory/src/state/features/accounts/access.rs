@@ -153,9 +153,12 @@ impl State {
         for meeting in meetings {
             self.end_access_to(meeting, identity, cause);
         }
-        if cause == Cause::Removed {
-            self.defer(Deferred { identity: identity.without_names(), work: Work::Remove });
-        }
+        let work = match cause {
+            Cause::Disabled => Work::Disable,
+            Cause::Removed => Work::Remove,
+            Cause::Erased => return,
+        };
+        self.defer(Deferred { identity: identity.without_names(), work });
     }
 
     fn suspend_credentials(&mut self, tenant: &TenantId, user: &UserId) {
@@ -168,11 +171,6 @@ impl State {
         }
         self.delete_calendar_feed(tenant, user);
         self.disablings.insert(key, Disabling { revision, is_lifted: false });
-    }
-
-    /// Carries out the removal of an account in a meeting that was archived at the time.
-    pub(crate) fn remove_from_meeting(&mut self, meeting: MeetingId, identity: &PersonIdentity) {
-        self.end_access_to(meeting, identity, Cause::Removed);
     }
 
     pub(crate) fn end_access_to(&mut self, id: MeetingId, identity: &PersonIdentity, cause: Cause) {
