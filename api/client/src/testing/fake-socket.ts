@@ -29,11 +29,14 @@ export class FakeSocket {
   static to: { node: number; url: string } | undefined;
   /** Nodes that delay their reply to this request type until `answer` is called. */
   static slow: Partial<Record<number, Request['type']>> = {};
+  /** The ids in the roster of the next joins. */
+  static members = ['me', 'ada'];
 
   static reset(): void {
     Object.assign(FakeSocket, { all: [], proxied: [], refusal: undefined, to: undefined, slow: {} });
     Object.assign(FakeSocket, { standbys: STANDBYS, hasTurn: false, drained: undefined, otherZones: [] });
     FakeSocket.details = RETRY;
+    FakeSocket.members = ['me', 'ada'];
   }
 
   readonly node: number;
@@ -96,7 +99,7 @@ export class FakeSocket {
       return { type: 'error', code: FakeSocket.refusal, message: '', ...FakeSocket.details };
     if ((frame.redirect === true || FakeSocket.drained === this.node) && FakeSocket.to !== undefined)
       return { type: 'error', code: 'NODE_FULL', message: '', to: FakeSocket.to };
-    const roster = ['me', 'ada'].map((id) => ({ id, name: id, role: 'attendee', tracks: [] }));
+    const roster = FakeSocket.members.map((id) => ({ id, name: id, role: 'attendee', tracks: [] }));
     const resume = {
       ticket: `ticket of ${String(this.node)}`,
       standbys: FakeSocket.standbys.filter(({ node }) => node !== this.node),

@@ -178,6 +178,21 @@ it('has every message once and in order after a change of the node', async () =>
   expect(chat.unread).toEqual([]);
 });
 
+it('loads what was written during a long outage once we are in the roster again', async () => {
+  await join();
+  server.say('ada', 'missed', false);
+  const hidden = server.messages.splice(0);
+  server.say('ada', 'readable', false);
+  FakeSocket.members = ['ada'];
+  FakeSocket.all[0]?.reset();
+  await waitFor(() => expect(texts()).toEqual(['readable']));
+  server.messages.unshift(...hidden);
+  const member: Member = { id: 'me', name: 'me', role: 'attendee', tracks: [] };
+  const revision = ++server.revision;
+  for (const socket of FakeSocket.all) socket.push({ type: 'roster', revision, changes: [{ change: 'set', member }] });
+  await waitFor(() => expect(texts()).toEqual(['missed', 'readable']));
+});
+
 it('keeps what is pushed while messages are loaded, also if that fails at first', async () => {
   server.say('ada', 'one');
   server.failures = ['lost', 503];

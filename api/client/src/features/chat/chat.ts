@@ -58,6 +58,8 @@ export class Chat extends Emitter<ChatEvents> {
   /** Replied-to messages that are not in `messages`; null if they no longer exist. */
   readonly #originals = new Map<string, ChatEntry | null | undefined>();
   #me: string | undefined;
+  /** We have resumed, but still count as having left. Until that changes, a guest can't read what they have missed. */
+  #isAbsent = false;
   /** What `messages` were decrypted with. */
   #readWith: Meeting['encryption'];
   /** The breakout room whose chat this is; undefined for the main room. */
@@ -90,8 +92,10 @@ export class Chat extends Emitter<ChatEvents> {
         this.#synchronise(meeting.revision);
       }),
       // A roster reset means that the node has dropped notifications, so resynchronise.
-      meeting.on('roster', ({ revision, reset }) => {
-        if (reset === true) this.#synchronise(revision);
+      meeting.on('roster', ({ changes, revision, reset }) => {
+        const isBack = this.#isAbsent && changes.some((one) => one.change === 'set' && one.member.id === this.#me);
+        if (isBack) [this.#isAbsent, this.#revision] = [false, undefined];
+        if (isBack || reset === true) this.#synchronise(revision);
       }),
       meeting.on('message', pushed),
       meeting.on('message_changed', pushed),
@@ -239,11 +243,14 @@ export class Chat extends Emitter<ChatEvents> {
   }
 
   #joined({ participant, revision, roster }: Joined): void {
-    const room = roster.find(({ id }) => id === participant)?.breakout_room;
+    const member = roster.find(({ id }) => id === participant);
+    const room = member?.breakout_room;
     if (room !== this.#room) this.#enter(room);
     // Reload if our participant id has changed, since the visible private messages depend on it.
     // Also reload with a new secret, which can read other messages.
     if (this.#me !== participant || this.#readWith !== this.meeting.encryption) this.#revision = undefined;
+    if (this.#isAbsent) this.#revision = undefined;
+    this.#isAbsent = this.#me === participant && member === undefined;
     this.#me = participant;
     this.#readWith = this.meeting.encryption;
     this.#typing.reset();
