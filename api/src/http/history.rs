@@ -37,7 +37,7 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
         return Some((meeting, Need::Nothing, IfUnreadable::Continue));
     }
     let ids = RawPathParams::from_request_parts(parts, app).await.ok();
-    let item = ids.iter().flatten().nth(1).map_or("", |(_, item)| item);
+    let [item, file] = [1, 2].map(|place| ids.iter().flatten().nth(place).map_or("", |(_, text)| text));
     let (state, query) = (app.directory().read_local(), parts.uri.query().unwrap_or_default());
     let is_live = state.meeting(meeting).is_some_and(|one| one.ended_at.is_none());
     let path: Vec<&str> = rest.split('/').skip(1).collect();
@@ -50,6 +50,12 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
         ["whiteboards", "{whiteboard_id}", ..] => id(item).map(|whiteboard| Need::All(Drawing(whiteboard))),
         // A share can be withdrawn while the storage is down.
         ["recordings", "{recording_id}", "share"] => None,
+        ["recordings", "{recording_id}", "files", _] => match file.rsplit_once('.') {
+            Some((name, "svg" | "excalidraw")) => id(name).map(|whiteboard| Need::All(Drawing(whiteboard))),
+            Some((_, "txt" | "json" | "vtt")) => id(item).map(|recording| Need::Recorded(Some(recording))),
+            // Media and timelines have objects of their own.
+            _ => None,
+        },
         ["recordings", "{recording_id}", ..] => id(item).map(|recording| Need::Recorded(Some(recording))),
         // Other writes read no old content. If their command changes some, it restores that itself.
         _ if !parts.method.is_safe() => None,

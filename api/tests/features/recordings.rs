@@ -681,6 +681,32 @@ async fn a_shown_whiteboard_is_a_file_with_what_people_who_agreed_have_drawn() {
 }
 
 #[tokio::test]
+async fn an_archived_whiteboard_is_in_the_files_of_a_recording_and_counts_towards_the_limit() {
+    let open = LiveServer::new().await;
+    let (token, daily) = (open.world.token("host"), json!({"rrule": "FREQ=DAILY", "timezone": "UTC"}));
+    let new = json!({"meeting_name": "M", "meeting_start_time": "2030-01-01T09:00:00Z", "recurrence": daily});
+    let meeting = open.world.meeting(&token, &new).await;
+    open.world.ask("POST", &format!("/api/meeting/{meeting}/start"), Some(&token), None).await;
+    let (host, joined) = open.joined(&meeting, "host").await;
+    let mut scene = Scene { open, meeting, host, hosts: id_in(&joined["participant"]) };
+    let id = id_in(&scene.get("host", "POST", "whiteboards", json!({"name": "Plan"})).await["id"]);
+    let elements = json!([{"id": "Zyxomma", "version": 1, "versionNonce": 1, "type": "rectangle", "width": 9}]);
+    scene.host.ask(json!({"type": "open_whiteboard", "whiteboard": id})).await;
+    scene.host.ask(json!({"type": "draw", "whiteboard": id, "elements": elements})).await;
+    let (series, whiteboard) = (scene.meeting.parse().expect("an id"), id.parse().expect("an id"));
+    scene.open.until(|state| state.elements(whiteboard).count() == 1).await;
+    let recording = scene.record().await;
+    scene.get("host", "POST", "end", json!({})).await;
+    let bytes = scene.open.world.directory.read_local().drawn_bytes(series);
+
+    scene.open.world.archive().await;
+    let state = scene.open.world.directory.read_local();
+    assert_eq!((state.elements(whiteboard).count(), state.drawn_bytes(series)), (0, bytes));
+    let export = scene.ask("host", "GET", &format!("recordings/{recording}/files/{id}.excalidraw"), Value::Null).await;
+    assert!(export.text.contains("Zyxomma"), "{}", export.text);
+}
+
+#[tokio::test]
 async fn nobody_draws_on_the_whiteboard_of_a_held_recording() {
     let mut scene = Scene::new().await;
     let whiteboard = scene.get("host", "POST", "whiteboards", json!({"name": "Plan"})).await["id"].clone();

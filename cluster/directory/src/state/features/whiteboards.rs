@@ -195,7 +195,8 @@ impl State {
     /// The compressed size of all whiteboard content in a meeting, in bytes.
     #[must_use]
     pub fn drawn_bytes(&self, meeting: MeetingId) -> usize {
-        self.whiteboards(meeting).map(|whiteboard| self.whiteboard_size(whiteboard.id).bytes).sum()
+        let resident: usize = self.whiteboards(meeting).map(|one| self.whiteboard_size(one.id).bytes).sum();
+        resident.saturating_add(self.archived_drawn_bytes(meeting))
     }
 
     /// Checks that a participant may draw in a meeting.

@@ -59,7 +59,7 @@ pub(crate) struct Segment {
     kind: ContentKind,
     /// The end of the latest occurrence when it was sealed. None of its content is newer.
     pub(crate) until: Timestamp,
-    /// The number of messages, captions, polls, questions or attendees.
+    /// The number of messages, captions, polls, questions or attendees, or the compressed bytes of a drawing.
     entries: u64,
     /// The size of its rows as quotas count it, in bytes.
     pub(crate) bytes: u64,
@@ -119,6 +119,12 @@ impl State {
     pub(crate) fn archived_entries(&self, series: MeetingId, kind: ContentKind) -> usize {
         let sum: u64 = self.segments_of(series, kind).map(|(_, segment)| segment.entries).sum();
         usize::try_from(sum).unwrap_or(usize::MAX)
+    }
+
+    /// The compressed size of the archived whiteboard content of a series, in bytes.
+    pub(crate) fn archived_drawn_bytes(&self, series: MeetingId) -> usize {
+        let drawings = self.segments(series).filter(|(_, segment)| matches!(segment.kind, ContentKind::Drawing(_)));
+        usize::try_from(drawings.map(|(_, segment)| segment.entries).sum::<u64>()).unwrap_or(usize::MAX)
     }
 
     /// The archives that hold these kinds of a meeting's content, oldest first: its one archive, or its segments.

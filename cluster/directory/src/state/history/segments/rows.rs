@@ -112,7 +112,8 @@ impl State {
     /// The number of entries in the rows of a segment, as the limit of its kind counts them.
     pub(super) fn entry_count(&self) -> usize {
         let lists = self.captions.values().map(|row| row.len()).chain(self.attendees.values().map(|row| row.len()));
-        self.chat.len() + self.polls.len() + self.questions.len() + lists.sum::<usize>()
+        let drawn = self.whiteboard_elements.values().map(|element| element.content.len());
+        self.chat.len() + self.polls.len() + self.questions.len() + lists.chain(drawn).sum::<usize>()
     }
 
     pub(super) fn remove_past_rows(&mut self, series: MeetingId, rows: &Self) {
