@@ -19,7 +19,9 @@ export class ChatFiles {
    */
   async upload(file: Blob, { name, ...options }: UploadOptions & { name?: string } = {}): Promise<FileInfo> {
     if (file.size > CHECKED_FROM_BYTES) {
-      const { max_file_bytes: most, free_bytes: free } = await this.meeting.rest('GET', 'files?limit=1');
+      // With `from`, the request also succeeds if the archives of earlier occurrences are unreadable.
+      const path = `files?limit=1&from=${new Date().toISOString()}`;
+      const { max_file_bytes: most, free_bytes: free } = await this.meeting.rest('GET', path);
       if (free === 0) throw new ApiError(409, 'STORAGE_LIMIT_REACHED', 'the meeting has no space left for files');
       if (typeof most === 'number' && file.size > most) throw new FileTooLarge(most);
     }
