@@ -52,11 +52,11 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
         ["recordings", "{recording_id}", "share"] => None,
         ["recordings", "{recording_id}", "files", _] => match file.rsplit_once('.') {
             Some((name, "svg" | "excalidraw")) => id(name).map(|whiteboard| Need::All(Drawing(whiteboard))),
-            Some((_, "txt" | "json" | "vtt")) => id(item).map(|recording| Need::Recorded(Some(recording))),
+            Some((_, "txt" | "json" | "vtt")) => id(item).map(Need::Recorded),
             // Media and timelines have objects of their own.
             _ => None,
         },
-        ["recordings", "{recording_id}", ..] => id(item).map(|recording| Need::Recorded(Some(recording))),
+        ["recordings", "{recording_id}", ..] => id(item).map(Need::Recorded),
         // Other writes read no old content. If their command changes some, it restores that itself.
         _ if !parts.method.is_safe() => None,
         ["chat" | "files", ..] => Some(Need::All(Chat)),
@@ -64,7 +64,6 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
         ["polls", ..] => Some(Need::All(Polls)),
         ["questions", ..] => Some(Need::All(Questions)),
         ["whiteboards"] => time("from").map(|_| Need::Drawings),
-        ["recordings"] => Some(Need::Recorded(None)),
         ["attendance" | "held-occurrences", ..] => Some(Need::All(Attendance)),
         ["analytics"] => Some(Need::Activity),
         [.., "quality"] if !is_live || time("since").is_some() => Some(Need::All(Quality)),

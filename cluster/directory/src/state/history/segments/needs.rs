@@ -26,8 +26,8 @@ pub enum Need {
     Question(QuestionId),
     /// The captions of a recording.
     Transcript(RecordingId),
-    /// The texts of one recording, or of all of them.
-    Recorded(Option<RecordingId>),
+    /// The texts of a recording.
+    Recorded(RecordingId),
 }
 
 impl Command {
@@ -71,9 +71,8 @@ impl State {
     pub fn kinds_for(&self, id: MeetingId, need: Need) -> Vec<ContentKind> {
         let unless = |is_resident: bool, kind| if is_resident { Vec::new() } else { vec![kind] };
         let drawings = || self.whiteboards(id).map(|one| Drawing(one.id));
-        let recorded = |only: Option<RecordingId>, kinds: &[ContentKind]| {
-            let chosen = self.recordings(id).filter(|one| only.is_none_or(|only| one.id == only));
-            let start = chosen.map(|one| one.started_at).min();
+        let recorded = |recording: RecordingId, kinds: &[ContentKind]| {
+            let start = self.recording(id, recording).map(|one| one.started_at);
             let is_needed = |kind: &ContentKind| start.is_some_and(|start| self.has_archived_from(id, *kind, start));
             kinds.iter().copied().filter(is_needed).collect()
         };
@@ -93,7 +92,7 @@ impl State {
             }
             Need::Poll(poll) => unless(self.poll(id, poll).is_some(), Polls),
             Need::Question(question) => unless(self.question(id, question).is_some(), Questions),
-            Need::Transcript(recording) => recorded(Some(recording), &[Captions]),
+            Need::Transcript(recording) => recorded(recording, &[Captions]),
             Need::Recorded(recording) => recorded(recording, &[Chat, Captions, Polls, Questions]),
         }
     }
