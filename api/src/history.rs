@@ -213,7 +213,9 @@ impl History {
             let size = archives.iter().map(|one| one.object.size).sum();
             let load = self.cache.get_or_load(&archives, size, self.load(&archives));
             state = if !outdated.is_empty() {
-                self.restore(&outdated).await?;
+                for archive in &outdated {
+                    self.restore_one(archive, Some(Need::Everything)).await?;
+                }
                 self.directory.read_local()
             } else if let Ok(Some(content)) = timeout(deadline(size), load).await {
                 return Ok(Found { state, content: Some(content) });

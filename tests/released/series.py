@@ -68,7 +68,7 @@ def meet_again(node: Node, path: str) -> None:
     node.call("POST", f"{path}/start", node.token("teacher"))
     speak(node, path, node.token("pupil"), "Second")
     refusal = node.call("POST", f"{path}/join", node.token("rowdy"), {}, refused=True)
-    expect("the join of a blocked person", refusal.get("code"), "PARTICIPANT_REMOVED")
+    expect("the join of a blocked person", refusal.get("code"), "ACCESS_DENIED")
 
 
 def expect_both_occurrences(node: Node, path: str) -> None:

@@ -76,10 +76,6 @@ fn content(state: &State, meeting: MeetingId) -> Vec<String> {
         state.meeting(meeting).map(|one| format!("{:?}", (&one.name, &one.creator, one.status, one.occurrence)));
     let participants =
         state.participants(meeting).map(|one| format!("{:?}", (one.id, &one.user, &one.name, one.status)));
-    // An erasure leaves tombstones only if the meeting is live when it reaches the messages.
-    let messages = state
-        .messages(meeting)
-        .filter(|(_, one)| one.deleted_by.is_none())
-        .map(|(sequence, one)| format!("{:?}", (sequence, &one.name, &one.text)));
+    let messages = state.messages(meeting).map(|(sequence, one)| format!("{:?}", (sequence, &one.name, &one.text)));
     record.into_iter().chain(participants).chain(messages).collect()
 }

@@ -4,13 +4,16 @@ use proptest::prelude::*;
 use sha2::{Digest, Sha256};
 
 use super::{ARCHIVE_FILE, ArchiveCommand};
-use crate::model::{MeetingStatus, ObjectId, ObjectPlace, StoredObject};
+use crate::model::{DeliveryId, MeetingStatus, ObjectId, ObjectPlace, StoredObject};
 use crate::state::tests::random::{proposal, step, step_of};
 use crate::state::tests::*;
-use crate::state::{Content, FileCommand, ObjectCommand, RecordingCommand, RowError, Standing};
+use crate::state::{Content, Delivery, FileCommand, ObjectCommand, RecordingCommand, RowError, Standing};
 
 /// The number of the table of events.
 const OUTBOX: u8 = 6;
+
+/// The number of the table of webhook deliveries.
+const DELIVERIES: u8 = 61;
 
 /// The object storage of a test.
 #[derive(Default)]
@@ -228,6 +231,15 @@ pub(super) fn lifecycle() -> impl Strategy<Value = Command> {
     ]
 }
 
+/// The deliveries of each meeting in order, without their ids. An erasure reaches archived meetings after resident ones,
+/// which changes the order between meetings.
+fn deliveries(state: &State) -> Vec<Delivery> {
+    let without_id = |one: &Arc<Delivery>| Delivery { id: DeliveryId::from_uuid(Uuid::nil()), ..Delivery::clone(one) };
+    let mut all: Vec<Delivery> = state.deliveries.values().map(without_id).collect();
+    all.sort_by_key(|one| one.meeting);
+    all
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 150, ..ProptestConfig::default() })]
 
@@ -275,7 +287,8 @@ proptest! {
         prop_assert_eq!(archiving.check(), Ok(()));
         // The outbox has additional events about the deleted archives.
         archiving.trimmed = plain.trimmed;
-        let differences = archiving.changes_since(&plain).map(Result::unwrap).filter(|change| change.key[0] != OUTBOX);
+        let differences = archiving.changes_since(&plain).map(Result::unwrap).filter(|change| ![OUTBOX, DELIVERIES].contains(&change.key[0]));
         prop_assert_eq!(differences.collect::<Vec<_>>(), []);
+        prop_assert_eq!(deliveries(&archiving), deliveries(&plain));
     }
 }

@@ -93,6 +93,11 @@ impl State {
     pub(crate) fn forget_messages_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
         // Version 1 has no tombstones.
         let is_shown = self.cluster_version() >= 2 && self.meeting(meeting).is_some_and(is_live);
+        self.erase_messages_of(meeting, participant, is_shown);
+    }
+
+    /// Like [`Self::forget_messages_of`]. `is_shown` is whether clients were showing the chat at the time of the erasure.
+    pub(crate) fn erase_messages_of(&mut self, meeting: MeetingId, participant: ParticipantId, is_shown: bool) {
         let theirs = self.messages(meeting).filter(|(_, message)| message.participant == participant);
         let theirs: Vec<(u64, Message)> = theirs.map(|(sequence, message)| (sequence, message.clone())).collect();
         for (sequence, message) in theirs {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use crate::format::struct_layout;
 use crate::model::{MeetingId, Participant, ParticipantId, Poll, Role, UserId};
 use crate::state::features::participants::new_participant;
+use crate::state::index::is_live;
 use crate::state::{PersonIdentity, State};
 
 /// What finds an erased person's rows in the segments of one series.
@@ -16,9 +17,11 @@ pub(crate) struct SegmentErasure {
     participant: Option<(ParticipantId, String)>,
     /// Their user ids, by which polls name their authors.
     users: Vec<UserId>,
+    /// Whether the series was live at the time of the erasure.
+    was_live: bool,
 }
 
-struct_layout!(SegmentErasure { participant, users });
+struct_layout!(SegmentErasure { participant, users, was_live });
 
 impl State {
     /// Notes an erasure for the segments of the series that name the person or have one of their `records`.
@@ -31,10 +34,12 @@ impl State {
         let attended = records.iter().map(|one| (one.meeting, Some((one.id, one.name.clone()))));
         for (series, participant) in naming.into_iter().map(|id| (id, None)).chain(attended) {
             if self.segments(series).next().is_some() {
+                let was_live = self.meeting(series).is_some_and(is_live);
                 let cause = (series, self.revision);
                 let last = self.segment_erasures.prefixed(&cause, None).next_back();
                 let key = (cause, last.map_or(0, |((_, number), _)| number + 1));
-                self.segment_erasures.insert(key, SegmentErasure { participant, users: identity.users().collect() });
+                self.segment_erasures
+                    .insert(key, SegmentErasure { participant, users: identity.users().collect(), was_live });
             }
         }
     }
@@ -47,7 +52,7 @@ impl State {
     /// Repeats the erasures that a segment has missed. Its `rows` have just become resident.
     pub(super) fn erase_in_restored(&mut self, key @ (series, _): (MeetingId, u64), rows: &Self) {
         let due = self.erasures_since(key).filter(|_| !planted!(ArchiveNotErased));
-        for SegmentErasure { participant, users } in due.cloned().collect::<Vec<_>>() {
+        for SegmentErasure { participant, users, was_live } in due.cloned().collect::<Vec<_>>() {
             // Leave other polls alone, because the person may have returned since.
             for id in rows.polls.keys() {
                 if let Some(poll) = self.polls.get(id).filter(|poll| poll.authors.iter().any(|one| users.contains(one)))
@@ -58,7 +63,7 @@ impl State {
             }
             self.erase_texts_of_polls(series);
             let Some((id, name)) = participant else { continue };
-            self.forget_messages_of(series, id);
+            self.erase_messages_of(series, id, was_live);
             self.delete_drawings_of(series, id);
             self.forget_captions_of(&Participant {
                 name,

@@ -202,7 +202,9 @@ proptest! {
     ) {
         let mut class = Class::new(4);
         let mut plain = class.log.state.clone();
-        for step in steps.iter().filter(|step| !matches!(step.command, Command::SetTimeBack { .. })) {
+        // Times in segments are not corrected, and another meeting would share the ids of polls and questions.
+        let is_comparable = |command: &Command| !matches!(command, Command::SetTimeBack { .. } | Command::CreateMeeting(_));
+        for step in steps.iter().filter(|step| is_comparable(&step.command)) {
             let mut proposal = proposal(step, &plain);
             proposal.id.epoch = 0;
             // The steps reuse a few ids, which real proposers never do.
