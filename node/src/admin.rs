@@ -83,7 +83,7 @@ pub enum Request {
         without: Vec<NodeId>,
     },
     /// Drops the lost archives of a meeting. Returns their number.
-    GiveUp { meeting: MeetingId },
+    GiveUp { meeting: MeetingId, with_files: bool },
     /// Lets retention continue after a jump of the clock. Returns [`Confirmed`].
     ConfirmTime,
     /// Replaces this node's certificate. Returns [`Renewed`].

@@ -156,9 +156,9 @@ impl AdminServer {
                 Some(storage) => storage.survey(None, without).await,
                 None => Survey::of_records(&self.directory.read_local(), without, self.max_copies),
             }),
-            Request::GiveUp { meeting } => {
+            Request::GiveUp { meeting, with_files } => {
                 let storage = self.storage.get().ok_or("this node is starting")?;
-                json(storage.give_up(meeting, self.operator()?).await.map_err(|error| error.to_string())?)
+                json(storage.give_up(meeting, with_files, self.operator()?).await.map_err(|error| error.to_string())?)
             }
             Request::ConfirmTime => json(self.confirm_time().await?),
             Request::Leave => json(Leaving { waits_for: departure::try_to_leave(&self.directory).await? }),

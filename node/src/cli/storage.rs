@@ -48,6 +48,9 @@ enum StorageCommand {
     GiveUp {
         /// Id of the meeting.
         meeting: MeetingId,
+        /// Accept that an ended meeting also loses its shared files and recordings.
+        #[arg(long)]
+        with_files: bool,
     },
     /// Move the files of all nodes from their disks to `storage.bucket`, while meetings continue. The move runs in the
     /// node, and goes on if this command is interrupted.
@@ -75,8 +78,8 @@ impl Storage {
                 Ok(())
             }
             StorageCommand::Fetch { repository, meeting } => repository::run(fetch_lost(&folder, &repository, meeting)),
-            StorageCommand::GiveUp { meeting } => {
-                let count: usize = admin::ask(&folder, &Request::GiveUp { meeting })?;
+            StorageCommand::GiveUp { meeting, with_files } => {
+                let count: usize = admin::ask(&folder, &Request::GiveUp { meeting, with_files })?;
                 say(&format!("gave up {count} archive{} of {meeting}", if count == 1 { "" } else { "s" }))
             }
             StorageCommand::Move { cancel: true } => {

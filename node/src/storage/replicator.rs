@@ -351,8 +351,19 @@ impl Replicator {
         if self.storage.directory.read_local().object(meeting, file) != Some(&object) {
             return true;
         }
+        if !self.is_intact_elsewhere(&object).await {
+            return false;
+        }
         let (object, node) = (object.id, self.storage.node);
         self.propose(ObjectCommand::RemoveCopy { meeting, file, object, node, is_lost: false }).await == Ok(true)
+    }
+
+    /// Whether the other nodes deliver all of an object. The records don't show damage that nobody has noticed yet.
+    async fn is_intact_elsewhere(&self, object: &StoredObject) -> bool {
+        let mut others = self.storage.sources(object.place.nodes());
+        others.retain(|node| *node != self.storage.node);
+        let Ok(content) = self.storage.read_from(&others, object.clone(), 0..object.size).await else { return false };
+        content.all(|part| std::future::ready(part.is_ok())).await
     }
 
     /// Records a change of copies. Returns false if it no longer applies, for example because the object was deleted.

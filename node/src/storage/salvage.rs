@@ -69,7 +69,12 @@ impl ObjectStorage {
     }
 
     /// Drops the lost archives of a meeting, and returns their number. Each is read first, to be sure of the loss.
-    pub(crate) async fn give_up(&self, meeting: MeetingId, operator: Author) -> anyhow::Result<usize> {
+    pub(crate) async fn give_up(
+        &self,
+        meeting: MeetingId,
+        with_files: bool,
+        operator: Author,
+    ) -> anyhow::Result<usize> {
         let state = self.directory.read_linearizable().await?;
         let tenant = state.listed_meeting(meeting).with_context(|| format!("there is no {meeting}"))?.tenant.clone();
         let (survey, mut lost) = (self.survey(Some(meeting), Vec::new()).await, Vec::new());
@@ -88,6 +93,13 @@ impl ObjectStorage {
         ensure!(
             !lost.is_empty(),
             "no archive of {meeting} is known to be lost; `plenary storage check` lists those that are"
+        );
+        // The archive of a whole meeting has the only records that give access to its files and recordings.
+        let others = state.objects().filter(|(of, file, _)| *of == meeting && !lost.contains(file)).count();
+        ensure!(
+            with_files || others == 0 || state.archive(meeting).is_none(),
+            "this would also delete the shared files and recordings of {meeting} ({others} stored objects): add \
+             `--with-files` to accept that"
         );
         let author = Arc::new(Author { tenant, ..operator });
         for &file in &lost {
