@@ -26,6 +26,7 @@ export interface AgendaMeeting {
   creator_name: string | null;
   /** Media and chat are end-to-end encrypted. */
   e2ee: boolean;
+  /** For a recording that is shared with somebody outside the meeting, the id of the share, which only plays it. */
   id: string;
   /** The caller is a host or co-host. */
   is_host: boolean;
@@ -1191,6 +1192,8 @@ export interface RtpHeaderExtension {
   uri: string;
 }
 
+export type SecretKind = 'api_key' | 'livekit_key' | 'invitation' | 'webhook' | 'recording_share';
+
 /** `invitees`: the invited people, whether or not they attended. `organisation`: all users of the tenant, except guests. `anyone`: the invitees, and everyone who has the link. */
 export type ShareAudience = 'invitees' | 'organisation' | 'anyone';
 
@@ -1299,6 +1302,8 @@ export interface TenantUsage {
 /** A user of the caller's tenant. */
 export interface TenantUser {
   email: string | null;
+  /** Present if an administrator has disabled the user. */
+  is_disabled?: boolean;
   name: string;
   sign_in: SignInMethod;
   user_id: string;
@@ -1395,6 +1400,17 @@ export interface Trends {
   /** The last day. */
   to: string;
   totals: TrendFigures;
+}
+
+/** A valid secret that can't be traced to a person with access. */
+export interface UnattributedSecret {
+  /** For a share, the start of the recording. */
+  created_at: string;
+  kind: SecretKind;
+  /** The name of a key, the invited address, the URL of a webhook, or the name of a recorded meeting. May be empty. */
+  name: string;
+  /** `DELETE` this path to revoke the secret. */
+  path: string;
 }
 
 /** A user in the tenant's user directory. Unknown values are empty strings. */
