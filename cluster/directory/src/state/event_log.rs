@@ -9,6 +9,10 @@ use crate::model::{MeetingId, ParticipantId};
 /// take about a megabyte in total, and cover a few seconds of a very busy cluster.
 pub const OUTBOX_CAP: usize = 4096;
 
+/// The bytes of message and caption text that the events keep when content is archived. Long texts would otherwise hold
+/// up to 80 MB of that content in memory.
+const TEXT_BYTES_KEPT: usize = if cfg!(test) { 100_000 } else { 4_000_000 };
+
 /// How many of the most recent events are searched for an event that the new event replaces.
 const REPLACEABLE: usize = 200;
 
@@ -73,7 +77,27 @@ impl State {
     /// Removes the events of the oldest entries until the outbox is within its limit. All events of an entry are
     /// removed together.
     pub(crate) fn trim_outbox(&mut self) {
-        let cap = if planted!(OutboxTrimmedInSilence) { 12 } else { OUTBOX_CAP };
+        self.trim_outbox_to(if planted!(OutboxTrimmedInSilence) { 12 } else { OUTBOX_CAP });
+    }
+
+    /// Removes the oldest events until their texts are within [`TEXT_BYTES_KEPT`].
+    pub(crate) fn trim_outbox_texts(&mut self) {
+        let mut bytes = 0;
+        let fits = |event: &&Arc<Event>| {
+            if let EventKind::MessageSent { message, .. } | EventKind::MessageChanged { message, .. } = &event.kind {
+                bytes += message.text.len();
+            } else if let EventKind::CaptionsAdded { captions, .. } = &event.kind {
+                bytes += captions.iter().map(|one| one.text.len()).sum::<usize>();
+            }
+            bytes <= TEXT_BYTES_KEPT
+        };
+        // Cluster version 3 limits only the number of events.
+        if self.cluster_version() >= 4 {
+            self.trim_outbox_to(self.outbox.values().rev().take_while(fits).count());
+        }
+    }
+
+    fn trim_outbox_to(&mut self, cap: usize) {
         while self.outbox.len() > cap {
             let Some(((oldest, _), _)) = self.outbox.get_min() else { return };
             let oldest = *oldest;

@@ -117,6 +117,7 @@ impl State {
             messages: u32::try_from(chat.count - chat.private).unwrap_or(u32::MAX),
             bytes: 0,
         };
+        self.trim_outbox_texts();
         self.keep_held_occurrences(id);
         self.remove_content(&self.content_of(id));
         archive.bytes = self.removed_bytes(id);

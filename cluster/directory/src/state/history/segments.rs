@@ -171,6 +171,7 @@ impl State {
             return self.emit(EventKind::NewObjectDeleted { meeting: id, file: ARCHIVE_FILE, object: object.id });
         };
         self.remove_past_rows(id, &rows);
+        self.trim_outbox_texts();
         let (entries, bytes) = (rows.entry_count() as u64, self.removed_bytes(id));
         self.segments.insert((id, self.revision), Segment { kind, until, entries, bytes, oldest_expirable });
         self.objects.insert((id, file_of(self.revision)), Arc::clone(object));

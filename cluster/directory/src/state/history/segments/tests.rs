@@ -112,6 +112,19 @@ fn the_next_occurrence_restores_nothing_and_readers_see_all_of_them() {
 }
 
 #[test]
+fn events_do_not_keep_long_archived_texts_in_memory() {
+    let mut class = Class::new(4);
+    class.log.run(chat::say(1, 2, None, "Zyxomma"));
+    let said = class.log.index;
+    for _ in 0..7 {
+        assert_eq!(class.log.run(chat::say(1, 3, None, &"a".repeat(16_000))), Applied::Done);
+    }
+    class.end();
+    assert!(!has_text(&class.log.state, "Zyxomma"));
+    assert!(class.log.state.events_since(said).is_err(), "a reader that lags learns of the gap");
+}
+
+#[test]
 fn an_edit_needs_only_the_segments_of_its_kind_and_outdates_a_written_one() {
     let mut class = Class::held();
     let delete = chat::delete(2, 2, false);
