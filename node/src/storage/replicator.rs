@@ -362,8 +362,14 @@ impl Replicator {
     async fn is_intact_elsewhere(&self, object: &StoredObject) -> bool {
         let mut others = self.storage.sources(object.place.nodes());
         others.retain(|node| *node != self.storage.node);
-        let Ok(content) = self.storage.read_from(&others, object.clone(), 0..object.size).await else { return false };
-        content.all(|part| std::future::ready(part.is_ok())).await
+        let Ok(mut content) = self.storage.read_from(&others, object.clone(), 0..object.size).await else {
+            return false;
+        };
+        while let Some(part) = content.next().await {
+            let Ok(part) = part else { return false };
+            self.throttle.wait(part.len()).await;
+        }
+        true
     }
 
     /// Records a change of copies. Returns false if it no longer applies, for example because the object was deleted.

@@ -38,16 +38,24 @@ async fn expire(directory: &dyn Directory, before: Timestamp) {
     if state.cluster_version() < 3 {
         return;
     }
-    let find = move || state.expired_occurrences(before).map(|(meeting, _)| meeting).take(BATCH_SIZE).collect();
+    let find = move || state.expired_occurrences(before).map(|(meeting, _)| meeting).collect();
     // The search fails only when the process is about to end.
     let due: Vec<MeetingId> = spawn_blocking(find).await.unwrap_or_default();
+    // Failures don't count, so that series with unreadable archives don't hold up the others.
+    let mut done = 0;
     for meeting in due {
+        if done == BATCH_SIZE {
+            return;
+        }
         if !directory.read_local().agrees_on_retention() {
             return tracing::warn!("old occurrences don't expire until all nodes report the same retention settings");
         }
         let author = directory.read_local().retention_author(meeting).map(Arc::new);
         match directory.propose_for(author, Some(meeting), Command::ExpireOccurrences { meeting, before }).await {
-            Ok(_) => tracing::info!(%meeting, %before, "retention has deleted old occurrences of a series"),
+            Ok(_) => {
+                done += 1;
+                tracing::info!(%meeting, %before, "retention has deleted old occurrences of a series");
+            }
             Err(error) => tracing::debug!(%meeting, %error, "could not delete old occurrences; trying again later"),
         }
     }
