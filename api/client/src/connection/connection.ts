@@ -189,12 +189,6 @@ export class Connection {
   async #startFirst(server: string): Promise<void> {
     try {
       if (await this.#startPrepared()) return;
-      if (this.access === undefined && this.#request?.password !== undefined) {
-        // Checking a password can take longer than a node keeps a connection that has not joined.
-        const generation = this.#generation;
-        await this.#fetchAccess();
-        if (!this.#isIn('joining') || generation !== this.#generation) return;
-      }
       // Reuse the credentials, so that an admitted user doesn't have to wait again.
       const access = this.access ?? this.#fetchAccess();
       return await this.#start(access, this.#dialer.route(server), ATTEMPT_TIMEOUT_MS, true);
@@ -213,11 +207,13 @@ export class Connection {
 
   /** Starts the first session on the prepared connection. Returns false if it needs a new connection. */
   async #startPrepared(): Promise<boolean> {
-    if (!this.preparation.finish(this.options.encryption() !== undefined)) return false;
+    const isPrepared = this.preparation.finish(this.options.encryption() !== undefined);
+    // A password is checked before connecting: that can take longer than a node keeps a connection that has not joined.
+    if (!isPrepared && (this.access !== undefined || this.#request?.password === undefined)) return false;
     // The preparation survives a refused request, such as one with the wrong password.
     const [generation, access] = [this.#generation, await this.#fetchAccess()];
     if (!this.#isIn('joining') || generation !== this.#generation) return true;
-    const route = this.preparation.take(access, this.#isViewer());
+    const route = isPrepared ? this.preparation.take(access, this.#isViewer()) : undefined;
     try {
       if (route !== undefined) await this.#start(access, route, ATTEMPT_TIMEOUT_MS, true);
       return route !== undefined;

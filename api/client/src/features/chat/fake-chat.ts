@@ -71,7 +71,9 @@ export class FakeChat {
       Number(query.get('since') ?? 0),
     ];
     const missing = query.has('partial') ? this.unreadable : 0;
-    const wanted = this.messages.slice(missing, before < 0 ? undefined : before).filter(({ revision }) => revision > since);
+    const wanted = this.messages
+      .slice(missing, before < 0 ? undefined : before)
+      .filter(({ revision }) => revision > since);
     return {
       messages: wanted.slice(-Number(query.get('limit'))),
       total_messages: this.messages.length - missing,

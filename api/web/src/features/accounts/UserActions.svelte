@@ -47,14 +47,20 @@
         denied,
         run: askForRole,
       },
-      hasAccount && !isDisabled && {
-        name: 'reset-password',
-        label: words.reset.action,
-        icon: 'key',
-        run: () => createLink().catch(onerror),
-      },
+      hasAccount &&
+        !isDisabled && {
+          name: 'reset-password',
+          label: words.reset.action,
+          icon: 'key',
+          run: () => createLink().catch(onerror),
+        },
       { name: 'export-user', label: words.export.action, icon: 'download', run: () => save().catch(onerror) },
-      isDisabled && { name: 'enable-user', label: words.enable.action, icon: 'unlock', run: () => enable().catch(onerror) },
+      isDisabled && {
+        name: 'enable-user',
+        label: words.enable.action,
+        icon: 'unlock',
+        run: () => enable().catch(onerror),
+      },
       !isDisabled && !isSelf && user.sign_in !== 'none' && severe('disable', 'lock'),
       // Administrators remove themselves on the page of their account.
       hasAccount && !isSelf && severe('remove', 'remove'),

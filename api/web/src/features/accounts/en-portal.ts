@@ -44,17 +44,26 @@ export const users = {
   },
   export: { action: 'Export data', done: (name: string) => `The data of ${name} was exported.` },
   disable: {
-action: "Disable account", title: (name: string) => `Disable the account of ${name}?`, effects: ["They are signed out, leave their calls and can't sign in until you enable the account.", "The keys, invitations and public recording links that they created are revoked for good, and their webhooks are disabled.", "Their meetings, roles and data are kept."], done: (name: string) => `The account of ${name} was disabled.`, badge: "Disabled" },
-enable: { action: "Enable account", done: (name: string) => `The account of ${name} was enabled.` },
-remove: {
+    action: 'Disable account',
+    title: (name: string) => `Disable the account of ${name}?`,
+    effects: [
+      "They are signed out, leave their calls and can't sign in until you enable the account.",
+      'The keys, invitations and public recording links that they created are revoked for good, and their webhooks are disabled.',
+      'Their meetings, roles and data are kept.',
+    ],
+    done: (name: string) => `The account of ${name} was disabled.`,
+    badge: 'Disabled',
+  },
+  enable: { action: 'Enable account', done: (name: string) => `The account of ${name} was enabled.` },
+  remove: {
     action: 'Remove account',
     title: (name: string) => `Remove the account of ${name}?`,
     effects: [
       "They are signed out, leave their meetings and can't sign in again.",
       'The API keys and invitations that they created are revoked, and their webhooks are disabled.',
       'Their meetings, messages and recordings are kept. You can still export or erase their data.',
-    "Their invitations to meetings and their public recording links are withdrawn.",
-],
+      'Their invitations to meetings and their public recording links are withdrawn.',
+    ],
     done: (name: string) => `The account of ${name} was removed.`,
   },
   erase: {

@@ -41,7 +41,12 @@
     <summary class="quiet" data-testid="hidden-meetings" bind:this={summary}>{words.hidden}</summary>
     <ul class="bare-list">
       {#each list.items as meeting (meeting.id)}
-        <Row title={meeting.meeting_name} href={detailsLink(meeting.id)} facts={[hostOf(meeting)]} testid="hidden-meeting">
+        <Row
+          title={meeting.meeting_name}
+          href={detailsLink(meeting.id)}
+          facts={[hostOf(meeting)]}
+          testid="hidden-meeting"
+        >
           <button
             type="button"
             class="button plain small"

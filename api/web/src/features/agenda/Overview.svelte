@@ -88,7 +88,11 @@
         </button>
       </div>
     {/snippet}
-    {#if showsWeek}<Week {agenda} {now} bind:this={week} />{:else}<UpcomingList list={lists.upcoming} {now} {...hiding} />{/if}
+    {#if showsWeek}<Week {agenda} {now} bind:this={week} />{:else}<UpcomingList
+        list={lists.upcoming}
+        {now}
+        {...hiding}
+      />{/if}
     <HiddenMeetings
       {agenda}
       bind:asked={toHide}

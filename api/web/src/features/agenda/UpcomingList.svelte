@@ -60,7 +60,7 @@
             </a>
           {/if}
           {#if meeting.creator_id !== me}<HideButton {meeting} {onhide} />{/if}
-      </Row>
+        </Row>
       {/snippet}
     </DayGroups>
   {/snippet}

@@ -39,11 +39,13 @@ export const agenda = {
     week: 'Week',
     empty: 'No upcoming meetings',
     emptyHint: 'Meetings that you schedule or are invited to appear here.',
-    incomplete: 'Some meetings are missing, because your agenda takes too long to load. Remove series that you no longer need.',
+    incomplete:
+      'Some meetings are missing, because your agenda takes too long to load. Remove series that you no longer need.',
     hideNamed: (name: string) => `Remove ${name} from your agenda`,
     hide: 'Remove',
     keep: 'Keep',
-    hideHint: 'All dates of this meeting leave your agenda and your calendar feed. You can still join, and the host is not told.',
+    hideHint:
+      'All dates of this meeting leave your agenda and your calendar feed. You can still join, and the host is not told.',
     hidden: 'Removed from your agenda',
     restore: 'Restore',
     scheduleOne: 'Schedule a meeting',

@@ -29,8 +29,20 @@ export const keys = {
   secretHint: "Copy this key now. It won't be shown again. Your application sends it as a bearer token.",
   revoke: 'Revoke',
   revokeQuestion: (name: string) => `${name} will lose access immediately.`,
-review: {
-title: "Secrets of unknown origin", intro: "These still work, and may keep working after their creator is removed. Revoke those that you don't recognise.", kind: "Type", kinds: { api_key: "API key", livekit_key: "LiveKit key", invitation: "Invitation", webhook: "Webhook", recording_share: "Recording link" }, revokeQuestion: "This can't be undone." },
+  review: {
+    title: 'Secrets of unknown origin',
+    intro:
+      "These still work, and may keep working after their creator is removed. Revoke those that you don't recognise.",
+    kind: 'Type',
+    kinds: {
+      api_key: 'API key',
+      livekit_key: 'LiveKit key',
+      invitation: 'Invitation',
+      webhook: 'Webhook',
+      recording_share: 'Recording link',
+    },
+    revokeQuestion: "This can't be undone.",
+  },
   livekit: {
     title: 'LiveKit keys',
     intro:

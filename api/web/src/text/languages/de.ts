@@ -1390,8 +1390,8 @@ export const call: CallTexts = {
     INSUFFICIENT_STORAGE: 'Der Speicherplatz des Servers ist voll. Wenden Sie sich an Ihren Administrator.',
     INTERNAL:
       'Auf dem Server ist ein Fehler aufgetreten. Versuchen Sie es erneut. Hilft das nicht, wenden Sie sich an Ihren Administrator.',
-    ACCOUNT_DISABLED: "Ihr Konto ist deaktiviert. Wenden Sie sich an Ihren Administrator.",
-INVALID_CREDENTIALS: 'E-Mail-Adresse oder Passwort ist falsch. Versuchen Sie es erneut.',
+    ACCOUNT_DISABLED: 'Ihr Konto ist deaktiviert. Wenden Sie sich an Ihren Administrator.',
+    INVALID_CREDENTIALS: 'E-Mail-Adresse oder Passwort ist falsch. Versuchen Sie es erneut.',
     INVALID_FIELD: 'Der Server hat das nicht akzeptiert. Prüfen Sie Ihre Eingaben.',
     INVALID_MEETING_PASSWORD: 'Das Meetingpasswort ist falsch. Versuchen Sie es erneut.',
     INVALID_RESET_LINK:
@@ -1668,9 +1668,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Rolle eines Benutzers geändert',
       'account.create_reset_link': 'Link zum Zurücksetzen eines Passworts erstellt',
       'account.set_password': 'Passwort geändert',
-      'account.disable': "Konto deaktiviert",
-'account.enable': "Konto aktiviert",
-'account.remove': 'Konto entfernt',
+      'account.disable': 'Konto deaktiviert',
+      'account.enable': 'Konto aktiviert',
+      'account.remove': 'Konto entfernt',
       'person.forget': 'Daten einer Person gelöscht',
       'calendar_feed.create': 'Kalenderabo erstellt oder erneuert',
       'calendar_feed.delete': 'Kalenderabo deaktiviert',
@@ -1722,11 +1722,13 @@ export const portal: PortalTexts = {
       week: 'Woche',
       empty: 'Keine anstehenden Meetings',
       emptyHint: 'Hier erscheinen Meetings, die Sie planen oder zu denen Sie eingeladen sind.',
-      incomplete: 'Einige Meetings fehlen, weil das Laden Ihrer Terminübersicht zu lange dauert. Entfernen Sie Serien, die Sie nicht brauchen.',
+      incomplete:
+        'Einige Meetings fehlen, weil das Laden Ihrer Terminübersicht zu lange dauert. Entfernen Sie Serien, die Sie nicht brauchen.',
       hideNamed: (name) => `${name} aus Ihrer Terminübersicht entfernen`,
       hide: 'Entfernen',
       keep: 'Behalten',
-      hideHint: 'Alle Termine dieses Meetings verschwinden aus Ihrer Übersicht und Ihrem Kalenderabo. Sie können weiterhin teilnehmen, und niemand wird benachrichtigt.',
+      hideHint:
+        'Alle Termine dieses Meetings verschwinden aus Ihrer Übersicht und Ihrem Kalenderabo. Sie können weiterhin teilnehmen, und niemand wird benachrichtigt.',
       hidden: 'Aus Ihrer Terminübersicht entfernt',
       restore: 'Wiederherstellen',
       scheduleOne: 'Meeting planen',
@@ -1946,9 +1948,21 @@ export const portal: PortalTexts = {
       'Kopieren Sie diesen Schlüssel jetzt. Er wird nicht erneut angezeigt. Ihre Anwendung sendet ihn als Bearer-Token.',
     revoke: 'Widerrufen',
     revokeQuestion: (name) => `${name} verliert sofort den Zugriff.`,
-  review: {
-title: "Zugänge unbekannter Herkunft", intro: "Diese Zugänge sind gültig und bleiben es womöglich auch, wenn ihr Ersteller entfernt wird. Widerrufen Sie alle, die Sie nicht kennen.", kind: "Art", kinds: { api_key: "API-Schlüssel", livekit_key: "LiveKit-Schlüssel", invitation: "Einladung", webhook: "Webhook", recording_share: "Aufzeichnungslink" }, revokeQuestion: "Das lässt sich nicht rückgängig machen." },
-  livekit: {
+    review: {
+      title: 'Zugänge unbekannter Herkunft',
+      intro:
+        'Diese Zugänge sind gültig und bleiben es womöglich auch, wenn ihr Ersteller entfernt wird. Widerrufen Sie alle, die Sie nicht kennen.',
+      kind: 'Art',
+      kinds: {
+        api_key: 'API-Schlüssel',
+        livekit_key: 'LiveKit-Schlüssel',
+        invitation: 'Einladung',
+        webhook: 'Webhook',
+        recording_share: 'Aufzeichnungslink',
+      },
+      revokeQuestion: 'Das lässt sich nicht rückgängig machen.',
+    },
+    livekit: {
       title: 'LiveKit-Schlüssel',
       intro:
         'Mit einem LiveKit-Schlüssel kann eine Anwendung, die die SDKs von LiveKit nutzt, jedem Meeting der Organisation beitreten und es verwalten.',
@@ -2662,17 +2676,26 @@ title: "Zugänge unbekannter Herkunft", intro: "Diese Zugänge sind gültig und 
     },
     export: { action: 'Daten exportieren', done: (name) => `Die Daten von ${name} wurden exportiert.` },
     disable: {
-action: "Konto deaktivieren", title: (name) => `Konto von ${name} deaktivieren?`, effects: ["Die Person wird abgemeldet, verlässt ihre Meetings und kann sich erst wieder anmelden, wenn Sie das Konto aktivieren.", "Von ihr erstellte Schlüssel, Einladungen und öffentliche Aufzeichnungslinks werden endgültig widerrufen, ihre Webhooks deaktiviert.", "Ihre Meetings, Rollen und Daten behält die Person."], done: (name) => `Das Konto von ${name} wurde deaktiviert.`, badge: "Deaktiviert" },
-enable: { action: "Konto aktivieren", done: (name) => `Das Konto von ${name} wurde aktiviert.` },
-remove: {
+      action: 'Konto deaktivieren',
+      title: (name) => `Konto von ${name} deaktivieren?`,
+      effects: [
+        'Die Person wird abgemeldet, verlässt ihre Meetings und kann sich erst wieder anmelden, wenn Sie das Konto aktivieren.',
+        'Von ihr erstellte Schlüssel, Einladungen und öffentliche Aufzeichnungslinks werden endgültig widerrufen, ihre Webhooks deaktiviert.',
+        'Ihre Meetings, Rollen und Daten behält die Person.',
+      ],
+      done: (name) => `Das Konto von ${name} wurde deaktiviert.`,
+      badge: 'Deaktiviert',
+    },
+    enable: { action: 'Konto aktivieren', done: (name) => `Das Konto von ${name} wurde aktiviert.` },
+    remove: {
       action: 'Konto entfernen',
       title: (name) => `Konto von ${name} entfernen?`,
       effects: [
         'Die Person wird abgemeldet, verlässt ihre Meetings und kann sich nicht mehr anmelden.',
         'Von ihr erstellte API-Schlüssel und Einladungen werden widerrufen, ihre Webhooks deaktiviert.',
         'Meetings, Nachrichten und Aufzeichnungen der Person bleiben erhalten. Sie können diese Daten weiterhin exportieren oder löschen.',
-      "Die Einladungen der Person zu Meetings und ihre öffentlichen Aufzeichnungslinks werden zurückgezogen.",
-],
+        'Die Einladungen der Person zu Meetings und ihre öffentlichen Aufzeichnungslinks werden zurückgezogen.',
+      ],
       done: (name) => `Das Konto von ${name} wurde entfernt.`,
     },
     erase: {

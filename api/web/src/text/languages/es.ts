@@ -1375,8 +1375,8 @@ export const call: CallTexts = {
     INSUFFICIENT_STORAGE: 'El servidor no tiene espacio de almacenamiento. Consulte a su administrador.',
     INTERNAL:
       'Se produjo un error en el servidor. Vuelva a intentarlo. Si el problema continúa, consulte a su administrador.',
-    ACCOUNT_DISABLED: "Su cuenta está desactivada. Contacte con su administrador.",
-INVALID_CREDENTIALS: 'El correo o la contraseña son incorrectos. Vuelva a intentarlo.',
+    ACCOUNT_DISABLED: 'Su cuenta está desactivada. Contacte con su administrador.',
+    INVALID_CREDENTIALS: 'El correo o la contraseña son incorrectos. Vuelva a intentarlo.',
     INVALID_FIELD: 'El servidor no aceptó los datos. Revise lo que escribió.',
     INVALID_MEETING_PASSWORD: 'La contraseña de la reunión es incorrecta. Vuelva a intentarlo.',
     INVALID_RESET_LINK: 'Este enlace ha caducado, ya se usó o está incompleto. Solicite uno nuevo.',
@@ -1676,9 +1676,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Cambió el rol de un usuario',
       'account.create_reset_link': 'Creó un enlace para restablecer una contraseña',
       'account.set_password': 'Cambió una contraseña',
-      'account.disable': "Desactivó una cuenta",
-'account.enable': "Activó una cuenta",
-'account.remove': 'Eliminó una cuenta',
+      'account.disable': 'Desactivó una cuenta',
+      'account.enable': 'Activó una cuenta',
+      'account.remove': 'Eliminó una cuenta',
       'person.forget': 'Borró los datos de una persona',
       'calendar_feed.create': 'Creó o renovó una suscripción de calendario',
       'calendar_feed.delete': 'Desactivó una suscripción de calendario',
@@ -1735,11 +1735,13 @@ export const portal: PortalTexts = {
       week: 'Semana',
       empty: 'No hay reuniones próximas',
       emptyHint: 'Aquí aparecen las reuniones que programe y aquellas para las que reciba una invitación.',
-      incomplete: 'Faltan algunas reuniones porque su agenda tarda demasiado en cargarse. Quite las series que no necesite.',
+      incomplete:
+        'Faltan algunas reuniones porque su agenda tarda demasiado en cargarse. Quite las series que no necesite.',
       hideNamed: (name) => `Quitar ${name} de su agenda`,
       hide: 'Quitar',
       keep: 'Conservar',
-      hideHint: 'Todas las fechas de esta reunión desaparecen de su agenda y de su suscripción de calendario. Podrá seguir uniéndose y no se avisará a nadie.',
+      hideHint:
+        'Todas las fechas de esta reunión desaparecen de su agenda y de su suscripción de calendario. Podrá seguir uniéndose y no se avisará a nadie.',
       hidden: 'Quitadas de su agenda',
       restore: 'Restaurar',
       scheduleOne: 'Programar una reunión',
@@ -1953,9 +1955,20 @@ export const portal: PortalTexts = {
       'Copie esta clave ahora: no se volverá a mostrar. Su aplicación la envía como token de portador (bearer).',
     revoke: 'Revocar',
     revokeQuestion: (name) => `${name} perderá el acceso de inmediato.`,
-  review: {
-title: "Accesos de origen desconocido", intro: "Siguen funcionando, y podrían hacerlo aunque se elimine a quien los creó. Revoque los que no reconozca.", kind: "Tipo", kinds: { api_key: "Clave de API", livekit_key: "Clave de LiveKit", invitation: "Invitación", webhook: "Webhook", recording_share: "Enlace de grabación" }, revokeQuestion: "Esto no se puede deshacer." },
-  livekit: {
+    review: {
+      title: 'Accesos de origen desconocido',
+      intro: 'Siguen funcionando, y podrían hacerlo aunque se elimine a quien los creó. Revoque los que no reconozca.',
+      kind: 'Tipo',
+      kinds: {
+        api_key: 'Clave de API',
+        livekit_key: 'Clave de LiveKit',
+        invitation: 'Invitación',
+        webhook: 'Webhook',
+        recording_share: 'Enlace de grabación',
+      },
+      revokeQuestion: 'Esto no se puede deshacer.',
+    },
+    livekit: {
       title: 'Claves de LiveKit',
       intro:
         'Una clave de LiveKit permite a una aplicación creada con los SDK de LiveKit unirse a todas las reuniones de la organización y administrarlas.',
@@ -2498,7 +2511,8 @@ title: "Accesos de origen desconocido", intro: "Siguen funcionando, y podrían h
     share: 'Compartir',
     shared: 'Compartida',
     title: 'Compartir grabación',
-    intro: 'Quienes asistieron pueden reproducir esta grabación. Los visitantes que salieron antes necesitan un enlace.',
+    intro:
+      'Quienes asistieron pueden reproducir esta grabación. Los visitantes que salieron antes necesitan un enlace.',
     who: 'Quién más puede reproducirla',
     audiences: {
       invitees: {
@@ -2658,17 +2672,26 @@ title: "Accesos de origen desconocido", intro: "Siguen funcionando, y podrían h
     },
     export: { action: 'Exportar datos', done: (name) => `Se exportaron los datos de ${name}.` },
     disable: {
-action: "Desactivar cuenta", title: (name) => `¿Desactivar la cuenta de ${name}?`, effects: ["Se cierra su sesión, sale de sus llamadas y no puede iniciar sesión hasta que usted active la cuenta.", "Las claves, invitaciones y enlaces públicos de grabaciones que creó se revocan definitivamente, y sus webhooks se desactivan.", "Se conservan sus reuniones, roles y datos."], done: (name) => `Se desactivó la cuenta de ${name}.`, badge: "Desactivada" },
-enable: { action: "Activar cuenta", done: (name) => `Se activó la cuenta de ${name}.` },
-remove: {
+      action: 'Desactivar cuenta',
+      title: (name) => `¿Desactivar la cuenta de ${name}?`,
+      effects: [
+        'Se cierra su sesión, sale de sus llamadas y no puede iniciar sesión hasta que usted active la cuenta.',
+        'Las claves, invitaciones y enlaces públicos de grabaciones que creó se revocan definitivamente, y sus webhooks se desactivan.',
+        'Se conservan sus reuniones, roles y datos.',
+      ],
+      done: (name) => `Se desactivó la cuenta de ${name}.`,
+      badge: 'Desactivada',
+    },
+    enable: { action: 'Activar cuenta', done: (name) => `Se activó la cuenta de ${name}.` },
+    remove: {
       action: 'Eliminar cuenta',
       title: (name) => `¿Eliminar la cuenta de ${name}?`,
       effects: [
         'Se cierra la sesión de esta persona, que sale de sus reuniones y no puede volver a acceder.',
         'Se revocan las claves de API y las invitaciones que creó, y se desactivan sus webhooks.',
         'Se conservan sus reuniones, mensajes y grabaciones. Usted aún podrá exportar o borrar esos datos.',
-      "Se retiran sus invitaciones a reuniones y sus enlaces públicos de grabaciones.",
-],
+        'Se retiran sus invitaciones a reuniones y sus enlaces públicos de grabaciones.',
+      ],
       done: (name) => `Se eliminó la cuenta de ${name}.`,
     },
     erase: {

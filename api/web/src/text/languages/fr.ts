@@ -1432,8 +1432,8 @@ export const call: CallTexts = {
     INSUFFICIENT_STORAGE: 'Le serveur n’a plus d’espace de stockage. Contactez votre administrateur.',
     INTERNAL:
       'Une erreur s’est produite sur le serveur. Réessayez. Si le problème persiste, contactez votre administrateur.',
-    ACCOUNT_DISABLED: "Votre compte est désactivé. Contactez votre administrateur.",
-INVALID_CREDENTIALS: 'Adresse e-mail ou mot de passe incorrect. Réessayez.',
+    ACCOUNT_DISABLED: 'Votre compte est désactivé. Contactez votre administrateur.',
+    INVALID_CREDENTIALS: 'Adresse e-mail ou mot de passe incorrect. Réessayez.',
     INVALID_FIELD: 'Le serveur a refusé ces données. Vérifiez votre saisie.',
     INVALID_MEETING_PASSWORD: 'Le mot de passe de la réunion est incorrect. Réessayez.',
     INVALID_RESET_LINK: 'Ce lien a expiré, a déjà été utilisé ou est incomplet. Demandez-en un nouveau.',
@@ -1706,9 +1706,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'A modifié le rôle d’un utilisateur',
       'account.create_reset_link': 'A créé un lien de réinitialisation de mot de passe',
       'account.set_password': 'A modifié un mot de passe',
-      'account.disable': "A désactivé un compte",
-'account.enable': "A réactivé un compte",
-'account.remove': 'A supprimé un compte',
+      'account.disable': 'A désactivé un compte',
+      'account.enable': 'A réactivé un compte',
+      'account.remove': 'A supprimé un compte',
       'person.forget': 'A effacé les données d’une personne',
       'calendar_feed.create': 'A créé ou renouvelé un flux d’agenda',
       'calendar_feed.delete': 'A désactivé un flux d’agenda',
@@ -1765,11 +1765,13 @@ export const portal: PortalTexts = {
       week: 'Semaine',
       empty: 'Aucune réunion à venir',
       emptyHint: 'Les réunions que vous planifiez ou auxquelles on vous invite s’affichent ici.',
-      incomplete: 'Certaines réunions manquent, car votre agenda est trop long à charger. Retirez les séries dont vous n’avez pas besoin.',
+      incomplete:
+        'Certaines réunions manquent, car votre agenda est trop long à charger. Retirez les séries dont vous n’avez pas besoin.',
       hideNamed: (name) => `Retirer ${name} de votre agenda`,
       hide: 'Retirer',
       keep: 'Conserver',
-      hideHint: 'Toutes les dates de cette réunion disparaissent de votre agenda et de votre abonnement au calendrier. Vous pouvez toujours la rejoindre, et personne n’est averti.',
+      hideHint:
+        'Toutes les dates de cette réunion disparaissent de votre agenda et de votre abonnement au calendrier. Vous pouvez toujours la rejoindre, et personne n’est averti.',
       hidden: 'Retirées de votre agenda',
       restore: 'Rétablir',
       scheduleOne: 'Planifier une réunion',
@@ -1987,9 +1989,21 @@ export const portal: PortalTexts = {
       'Copiez cette clé maintenant\u00a0: elle ne sera plus affichée. Votre application l’envoie comme jeton Bearer.',
     revoke: 'Révoquer',
     revokeQuestion: (name) => `${name} perdra immédiatement son accès.`,
-  review: {
-title: "Accès d’origine inconnue", intro: "Ces accès sont valides et peuvent le rester après la suppression de leur auteur. Révoquez ceux que vous ne reconnaissez pas.", kind: "Type", kinds: { api_key: "Clé API", livekit_key: "Clé LiveKit", invitation: "Invitation", webhook: "Webhook", recording_share: "Lien d’enregistrement" }, revokeQuestion: "Cette action est irréversible." },
-  livekit: {
+    review: {
+      title: 'Accès d’origine inconnue',
+      intro:
+        'Ces accès sont valides et peuvent le rester après la suppression de leur auteur. Révoquez ceux que vous ne reconnaissez pas.',
+      kind: 'Type',
+      kinds: {
+        api_key: 'Clé API',
+        livekit_key: 'Clé LiveKit',
+        invitation: 'Invitation',
+        webhook: 'Webhook',
+        recording_share: 'Lien d’enregistrement',
+      },
+      revokeQuestion: 'Cette action est irréversible.',
+    },
+    livekit: {
       title: 'Clés LiveKit',
       intro:
         'Une clé LiveKit permet à une application conçue avec les SDK de LiveKit de rejoindre et d’administrer toutes les réunions de l’organisation.',
@@ -2704,17 +2718,26 @@ title: "Accès d’origine inconnue", intro: "Ces accès sont valides et peuvent
     },
     export: { action: 'Exporter les données', done: (name) => `Les données ${de(name)} ont été exportées.` },
     disable: {
-action: "Désactiver le compte", title: (name) => `Désactiver le compte ${de(name)}\u202f?`, effects: ["Cette personne sera déconnectée, quittera ses appels et ne pourra plus se connecter avant la réactivation du compte.", "Les clés, invitations et liens publics d’enregistrement qu’elle a créés seront révoqués définitivement, et ses webhooks désactivés.", "Ses réunions, ses rôles et ses données seront conservés."], done: (name) => `Le compte ${de(name)} a été désactivé.`, badge: "Désactivé" },
-enable: { action: "Réactiver le compte", done: (name) => `Le compte ${de(name)} a été réactivé.` },
-remove: {
+      action: 'Désactiver le compte',
+      title: (name) => `Désactiver le compte ${de(name)}\u202f?`,
+      effects: [
+        'Cette personne sera déconnectée, quittera ses appels et ne pourra plus se connecter avant la réactivation du compte.',
+        'Les clés, invitations et liens publics d’enregistrement qu’elle a créés seront révoqués définitivement, et ses webhooks désactivés.',
+        'Ses réunions, ses rôles et ses données seront conservés.',
+      ],
+      done: (name) => `Le compte ${de(name)} a été désactivé.`,
+      badge: 'Désactivé',
+    },
+    enable: { action: 'Réactiver le compte', done: (name) => `Le compte ${de(name)} a été réactivé.` },
+    remove: {
       action: 'Supprimer le compte',
       title: (name) => `Supprimer le compte ${de(name)}\u202f?`,
       effects: [
         'Cette personne sera déconnectée, quittera ses réunions et ne pourra plus se connecter.',
         'Les clés API et les invitations qu’elle a créées seront révoquées, et ses webhooks désactivés.',
         'Ses réunions, messages et enregistrements seront conservés. Vous pourrez toujours exporter ou effacer ses données.',
-      "Ses invitations aux réunions et ses liens publics d’enregistrement seront retirés.",
-],
+        'Ses invitations aux réunions et ses liens publics d’enregistrement seront retirés.',
+      ],
       done: (name) => `Le compte ${de(name)} a été supprimé.`,
     },
     erase: {

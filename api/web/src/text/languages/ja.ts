@@ -1313,8 +1313,8 @@ export const call: CallTexts = {
     INSUFFICIENT_STORAGE: 'サーバーの空き容量が不足しています。管理者にお問い合わせください。',
     INTERNAL:
       'サーバーでエラーが発生しました。もう一度お試しください。解決しない場合は、管理者にお問い合わせください。',
-    ACCOUNT_DISABLED: "アカウントが無効になっています。管理者にお問い合わせください。",
-INVALID_CREDENTIALS: 'メールアドレスまたはパスワードが正しくありません。もう一度お試しください。',
+    ACCOUNT_DISABLED: 'アカウントが無効になっています。管理者にお問い合わせください。',
+    INVALID_CREDENTIALS: 'メールアドレスまたはパスワードが正しくありません。もう一度お試しください。',
     INVALID_FIELD: 'サーバーで受け付けられませんでした。入力内容を確認してください。',
     INVALID_MEETING_PASSWORD: '会議のパスワードが正しくありません。もう一度お試しください。',
     INVALID_RESET_LINK: 'このリンクは期限切れか、使用済みか、不完全です。新しいリンクをリクエストしてください。',
@@ -1580,9 +1580,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'ユーザーの役割を変更',
       'account.create_reset_link': 'パスワード再設定リンクを作成',
       'account.set_password': 'パスワードを変更',
-      'account.disable': "アカウントを無効化",
-'account.enable': "アカウントを有効化",
-'account.remove': 'アカウントを削除',
+      'account.disable': 'アカウントを無効化',
+      'account.enable': 'アカウントを有効化',
+      'account.remove': 'アカウントを削除',
       'person.forget': '個人データを消去',
       'calendar_feed.create': 'カレンダーフィードを作成または再発行',
       'calendar_feed.delete': 'カレンダーフィードをオフ',
@@ -1634,11 +1634,13 @@ export const portal: PortalTexts = {
       week: '週',
       empty: '予定されている会議はありません',
       emptyHint: '予約した会議や招待された会議がここに表示されます。',
-      incomplete: '予定の読み込みに時間がかかるため、一部の会議が表示されていません。不要な定期会議を予定から外してください。',
+      incomplete:
+        '予定の読み込みに時間がかかるため、一部の会議が表示されていません。不要な定期会議を予定から外してください。',
       hideNamed: (name) => `「${name}」を予定から外す`,
       hide: '外す',
       keep: '残す',
-      hideHint: 'この会議のすべての日程が、予定とカレンダーフィードに表示されなくなります。引き続き参加でき、ホストには通知されません。',
+      hideHint:
+        'この会議のすべての日程が、予定とカレンダーフィードに表示されなくなります。引き続き参加でき、ホストには通知されません。',
       hidden: '予定から外した会議',
       restore: '元に戻す',
       scheduleOne: '会議を予約',
@@ -1844,9 +1846,21 @@ export const portal: PortalTexts = {
       'このキーは再表示できません。今すぐコピーしてください。アプリケーションからBearerトークンとして送信します。',
     revoke: '取り消す',
     revokeQuestion: (name) => `${name}は直ちにアクセスできなくなります。`,
-  review: {
-title: "作成者が不明なアクセス情報", intro: "これらは現在も有効で、作成者を削除した後も使える可能性があります。心当たりのないものは取り消してください。", kind: "種類", kinds: { api_key: "APIキー", livekit_key: "LiveKitキー", invitation: "招待", webhook: "Webhook", recording_share: "録画のリンク" }, revokeQuestion: "この操作は元に戻せません。" },
-  livekit: {
+    review: {
+      title: '作成者が不明なアクセス情報',
+      intro:
+        'これらは現在も有効で、作成者を削除した後も使える可能性があります。心当たりのないものは取り消してください。',
+      kind: '種類',
+      kinds: {
+        api_key: 'APIキー',
+        livekit_key: 'LiveKitキー',
+        invitation: '招待',
+        webhook: 'Webhook',
+        recording_share: '録画のリンク',
+      },
+      revokeQuestion: 'この操作は元に戻せません。',
+    },
+    livekit: {
       title: 'LiveKitキー',
       intro: 'LiveKitキーを使うと、LiveKitのSDKで作られたアプリケーションが組織のすべての会議に参加し、管理できます。',
       none: 'まだLiveKitキーはありません',
@@ -2532,17 +2546,26 @@ title: "作成者が不明なアクセス情報", intro: "これらは現在も�
     },
     export: { action: 'データをエクスポート', done: (name) => `${name}さんのデータをエクスポートしました。` },
     disable: {
-action: "アカウントを無効化", title: (name) => `${name}さんのアカウントを無効にしますか？`, effects: ["ログアウトされて通話から退出し、アカウントを有効にするまでログインできなくなります。", "このユーザーが作成したキー、招待、録画の公開リンクは完全に取り消され、Webhookは無効になります。", "会議、役割、データは保持されます。"], done: (name) => `${name}さんのアカウントを無効にしました。`, badge: "無効" },
-enable: { action: "アカウントを有効化", done: (name) => `${name}さんのアカウントを有効にしました。` },
-remove: {
+      action: 'アカウントを無効化',
+      title: (name) => `${name}さんのアカウントを無効にしますか？`,
+      effects: [
+        'ログアウトされて通話から退出し、アカウントを有効にするまでログインできなくなります。',
+        'このユーザーが作成したキー、招待、録画の公開リンクは完全に取り消され、Webhookは無効になります。',
+        '会議、役割、データは保持されます。',
+      ],
+      done: (name) => `${name}さんのアカウントを無効にしました。`,
+      badge: '無効',
+    },
+    enable: { action: 'アカウントを有効化', done: (name) => `${name}さんのアカウントを有効にしました。` },
+    remove: {
       action: 'アカウントを削除',
       title: (name) => `${name}さんのアカウントを削除しますか？`,
       effects: [
         'このユーザーはログアウトされて会議からも退出し、ログインできなくなります。',
         'このユーザーが作成したAPIキーと招待は取り消され、Webhookは無効になります。',
         '会議、メッセージ、録画は残ります。データのエクスポートや消去は引き続き行えます。',
-      "会議への招待と録画の公開リンクは取り消されます。",
-],
+        '会議への招待と録画の公開リンクは取り消されます。',
+      ],
       done: (name) => `${name}さんのアカウントを削除しました。`,
     },
     erase: {

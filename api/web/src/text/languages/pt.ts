@@ -1367,8 +1367,8 @@ export const call: CallTexts = {
     FILE_NOT_FOUND: 'Este arquivo não está mais disponível.',
     INSUFFICIENT_STORAGE: 'O servidor está sem espaço de armazenamento. Fale com o administrador.',
     INTERNAL: 'Ocorreu um erro no servidor. Tente novamente. Se não resolver, fale com o administrador.',
-    ACCOUNT_DISABLED: "Sua conta está desativada. Fale com seu administrador.",
-INVALID_CREDENTIALS: 'E-mail ou senha incorretos. Tente novamente.',
+    ACCOUNT_DISABLED: 'Sua conta está desativada. Fale com seu administrador.',
+    INVALID_CREDENTIALS: 'E-mail ou senha incorretos. Tente novamente.',
     INVALID_FIELD: 'O servidor não aceitou os dados. Verifique o que você inseriu.',
     INVALID_MEETING_PASSWORD: 'Senha da reunião incorreta. Tente novamente.',
     INVALID_RESET_LINK: 'Este link expirou, já foi usado ou está incompleto. Peça um novo.',
@@ -1668,9 +1668,9 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Alterou a função de um usuário',
       'account.create_reset_link': 'Criou um link de redefinição de senha',
       'account.set_password': 'Alterou uma senha',
-      'account.disable': "Desativou uma conta",
-'account.enable': "Ativou uma conta",
-'account.remove': 'Removeu uma conta',
+      'account.disable': 'Desativou uma conta',
+      'account.enable': 'Ativou uma conta',
+      'account.remove': 'Removeu uma conta',
       'person.forget': 'Apagou os dados de uma pessoa',
       'calendar_feed.create': 'Criou ou renovou um feed de calendário',
       'calendar_feed.delete': 'Desativou um feed de calendário',
@@ -1727,11 +1727,13 @@ export const portal: PortalTexts = {
       week: 'Semana',
       empty: 'Nenhuma reunião agendada',
       emptyHint: 'As reuniões que você agendar ou para as quais receber convite aparecem aqui.',
-      incomplete: 'Faltam algumas reuniões porque sua agenda demora demais para carregar. Remova as séries de que você não precisa.',
+      incomplete:
+        'Faltam algumas reuniões porque sua agenda demora demais para carregar. Remova as séries de que você não precisa.',
       hideNamed: (name) => `Remover ${name} da sua agenda`,
       hide: 'Remover',
       keep: 'Manter',
-      hideHint: 'Todas as datas desta reunião saem da sua agenda e da sua assinatura de calendário. Você ainda pode participar, e ninguém é avisado.',
+      hideHint:
+        'Todas as datas desta reunião saem da sua agenda e da sua assinatura de calendário. Você ainda pode participar, e ninguém é avisado.',
       hidden: 'Removidas da sua agenda',
       restore: 'Restaurar',
       scheduleOne: 'Agendar uma reunião',
@@ -1943,9 +1945,21 @@ export const portal: PortalTexts = {
       'Copie esta chave agora. Ela não será mostrada de novo. Seu aplicativo deve enviá-la como token Bearer.',
     revoke: 'Revogar',
     revokeQuestion: (name) => `${name} perderá o acesso imediatamente.`,
-  review: {
-title: "Acessos de origem desconhecida", intro: "Eles ainda funcionam e podem continuar funcionando após a remoção de quem os criou. Revogue os que você não reconhece.", kind: "Tipo", kinds: { api_key: "Chave de API", livekit_key: "Chave do LiveKit", invitation: "Convite", webhook: "Webhook", recording_share: "Link de gravação" }, revokeQuestion: "Isso não pode ser desfeito." },
-  livekit: {
+    review: {
+      title: 'Acessos de origem desconhecida',
+      intro:
+        'Eles ainda funcionam e podem continuar funcionando após a remoção de quem os criou. Revogue os que você não reconhece.',
+      kind: 'Tipo',
+      kinds: {
+        api_key: 'Chave de API',
+        livekit_key: 'Chave do LiveKit',
+        invitation: 'Convite',
+        webhook: 'Webhook',
+        recording_share: 'Link de gravação',
+      },
+      revokeQuestion: 'Isso não pode ser desfeito.',
+    },
+    livekit: {
       title: 'Chaves do LiveKit',
       intro:
         'Uma chave do LiveKit permite que um aplicativo criado com os SDKs do LiveKit entre em todas as reuniões da organização e as administre.',
@@ -2645,17 +2659,26 @@ title: "Acessos de origem desconhecida", intro: "Eles ainda funcionam e podem co
     },
     export: { action: 'Exportar dados', done: (name) => `Os dados de ${name} foram exportados.` },
     disable: {
-action: "Desativar conta", title: (name) => `Desativar a conta de ${name}?`, effects: ["A pessoa é desconectada, sai das chamadas e não pode entrar até que você ative a conta.", "As chaves, os convites e os links públicos de gravações que ela criou são revogados de vez, e seus webhooks, desativados.", "As reuniões, as funções e os dados dela são mantidos."], done: (name) => `A conta de ${name} foi desativada.`, badge: "Desativada" },
-enable: { action: "Ativar conta", done: (name) => `A conta de ${name} foi ativada.` },
-remove: {
+      action: 'Desativar conta',
+      title: (name) => `Desativar a conta de ${name}?`,
+      effects: [
+        'A pessoa é desconectada, sai das chamadas e não pode entrar até que você ative a conta.',
+        'As chaves, os convites e os links públicos de gravações que ela criou são revogados de vez, e seus webhooks, desativados.',
+        'As reuniões, as funções e os dados dela são mantidos.',
+      ],
+      done: (name) => `A conta de ${name} foi desativada.`,
+      badge: 'Desativada',
+    },
+    enable: { action: 'Ativar conta', done: (name) => `A conta de ${name} foi ativada.` },
+    remove: {
       action: 'Remover conta',
       title: (name) => `Remover a conta de ${name}?`,
       effects: [
         'A pessoa terá a sessão encerrada, sairá das reuniões e não poderá mais fazer login.',
         'As chaves de API e os convites que ela criou serão revogados, e os webhooks dela, desativados.',
         'As reuniões, mensagens e gravações dela serão mantidas. Você ainda poderá exportar ou apagar os dados dela.',
-      "Os convites da pessoa para reuniões e seus links públicos de gravações são cancelados.",
-],
+        'Os convites da pessoa para reuniões e seus links públicos de gravações são cancelados.',
+      ],
       done: (name) => `A conta de ${name} foi removida.`,
     },
     erase: {
