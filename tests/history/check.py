@@ -16,7 +16,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[2] / folder) for folder in ("scripts", "tests/released")]
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "released"))
 from fake_bucket import FakeBucket
 from local_cluster.results import scratch_folder
 from migration import is_leader, until
@@ -46,7 +47,11 @@ def silent_bucket(nodes: list[Node]) -> None:
         live = node.call("GET", f"{series[0]}/chat?partial=true", teacher)["data"]
         expect("the live chat", ([one["message"] for one in live["messages"]], live["is_partial"]), (["Second"], True))
         asked = time.monotonic()
-        expect("the history", node.call("GET", f"{series[0]}/chat", teacher, refused=True).get("code"), "STORAGE_UNAVAILABLE")
+        expect(
+            "the history",
+            node.call("GET", f"{series[0]}/chat", teacher, refused=True).get("code"),
+            "STORAGE_UNAVAILABLE",
+        )
         print(f"silent bucket: {SERIES} series met; their history was refused after {time.monotonic() - asked:.0f} s")
         bucket.responds.set()
         for path in series:
@@ -60,7 +65,9 @@ def dead_nodes(nodes: list[Node]) -> None:
     def survives_any_two() -> bool:
         stored = [{file.name for file in (node.data / "objects").rglob("*") if file.is_file()} for node in nodes]
         everything = set().union(*stored)
-        return len(everything) >= 5 * SERIES and all(a | b | c == everything for a, b, c in itertools.combinations(stored, 3))
+        return len(everything) >= 5 * SERIES and all(
+            a | b | c == everything for a, b, c in itertools.combinations(stored, 3)
+        )
 
     until("any three nodes have all objects", survives_any_two)
     *alive, follower, leader = sorted(nodes, key=is_leader)
@@ -112,7 +119,10 @@ def main() -> None:
         raise SystemExit(__doc__)
     for name in sys.argv[2:] or checks:
         check, count = checks[name]
-        with scratch_folder(f"history/{name}") as scratch, cluster(Path(sys.argv[1]).resolve(), scratch, count) as nodes:
+        with (
+            scratch_folder(f"history/{name}") as scratch,
+            cluster(Path(sys.argv[1]).resolve(), scratch, count) as nodes,
+        ):
             check(nodes)
 
 

@@ -24,7 +24,12 @@ class FakeBucket(ThreadingHTTPServer):
         super().server_close()
 
     def settings(self) -> dict[str, str]:
-        values = {"name": "files", "endpoint": f"http://127.0.0.1:{self.server_port}", "access_key": "key", "secret": "secret"}
+        values = {
+            "name": "files",
+            "endpoint": f"http://127.0.0.1:{self.server_port}",
+            "access_key": "key",
+            "secret": "secret",
+        }
         return {f"storage.bucket.{key}": value for key, value in values.items()}
 
 
