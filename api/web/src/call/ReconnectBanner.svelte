@@ -17,7 +17,7 @@
   {#if mediaError !== undefined}
     <p><strong>{text.connection.noMedia}</strong> {mediaError}</p>
   {:else if waitingForHost}
-    <p><strong>{text.connection.restored}</strong> {text.connection.waitingForHost}</p>
+    <p><strong>{text.connection.inWaitingRoom}</strong> {text.connection.waitingForHost}</p>
   {:else}
     <p><strong>{text.connection.lost}</strong> {text.connection.reconnecting}</p>
   {/if}

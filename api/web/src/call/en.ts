@@ -198,7 +198,7 @@ export const connection = {
   lost: 'Connection lost.',
   reconnecting: 'Reconnecting…',
   reconnectNow: 'Reconnect now',
-  restored: "You're back online.",
+  inWaitingRoom: "You're in the waiting room.",
   waitingForHost: 'Waiting for the host to let you in again…',
   noMedia: 'No audio or video.',
   networkBlocked: "Can't reach the server's media ports. Contact your administrator, or try another network.",

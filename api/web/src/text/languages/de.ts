@@ -1263,7 +1263,7 @@ export const call: CallTexts = {
     lost: 'Verbindung unterbrochen.',
     reconnecting: 'Wird neu verbunden…',
     reconnectNow: 'Jetzt neu verbinden',
-    restored: 'Sie sind wieder online.',
+    inWaitingRoom: 'Sie sind im Warteraum.',
     waitingForHost: 'Bitte warten Sie, bis der Host Sie wieder einlässt…',
     noMedia: 'Kein Audio und Video.',
     networkBlocked:

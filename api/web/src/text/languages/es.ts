@@ -1251,7 +1251,7 @@ export const call: CallTexts = {
     lost: 'Se perdió la conexión.',
     reconnecting: 'Reconectando…',
     reconnectNow: 'Reconectar ahora',
-    restored: 'Conexión restablecida.',
+    inWaitingRoom: 'Sala de espera.',
     waitingForHost: 'Esperando a que el anfitrión le permita entrar de nuevo…',
     noMedia: 'Sin audio ni video.',
     networkBlocked:

@@ -1306,7 +1306,7 @@ export const call: CallTexts = {
     lost: 'Connexion perdue.',
     reconnecting: 'Reconnexion…',
     reconnectNow: 'Se reconnecter',
-    restored: 'La connexion est rétablie.',
+    inWaitingRoom: 'Vous êtes dans la salle d’attente.',
     waitingForHost: 'En attente de votre réadmission par l’hôte…',
     noMedia: 'Pas de son ni de vidéo.',
     networkBlocked:

@@ -1194,7 +1194,7 @@ export const call: CallTexts = {
     lost: '接続が切れました。',
     reconnecting: '再接続しています…',
     reconnectNow: '今すぐ再接続',
-    restored: '接続が回復しました。',
+    inWaitingRoom: '待機室にいます。',
     waitingForHost: 'ホストが再入室を許可するのを待っています…',
     noMedia: '音声と映像を送受信できません。',
     networkBlocked:

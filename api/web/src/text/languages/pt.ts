@@ -1244,7 +1244,7 @@ export const call: CallTexts = {
     lost: 'Conexão perdida.',
     reconnecting: 'Reconectando…',
     reconnectNow: 'Reconectar agora',
-    restored: 'A conexão foi restabelecida.',
+    inWaitingRoom: 'Você está na sala de espera.',
     waitingForHost: 'Aguardando a permissão do anfitrião para entrar de novo…',
     noMedia: 'Sem áudio nem vídeo.',
     networkBlocked:

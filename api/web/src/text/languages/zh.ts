@@ -1136,7 +1136,7 @@ export const call: CallTexts = {
     lost: '连接已断开。',
     reconnecting: '正在重新连接…',
     reconnectNow: '立即重连',
-    restored: '连接已恢复。',
+    inWaitingRoom: '当前在等候室中。',
     waitingForHost: '正在等待主持人再次允许您加入…',
     noMedia: '没有音频和视频。',
     networkBlocked: '无法连接服务器的媒体端口。请联系管理员，或尝试其他网络。',
