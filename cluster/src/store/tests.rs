@@ -232,8 +232,8 @@ async fn damaged_rows_are_restored_from_the_log_or_refused() {
 async fn unsupported_folders_are_refused_with_a_reason() {
     let cases = [
         ("schema", "9", "written by a newer version of Plenary (layout 9;"),
-        ("schema", "1", "has layout 1, and this program reads layouts 2 to 4"),
-        ("node", "1", "has layout 1, and this program reads layouts 2 to 4"),
+        ("schema", "1", "has layout 1, and this program reads layouts 2 to 5"),
+        ("node", "1", "has layout 1, and this program reads layouts 2 to 5"),
         ("schema", "hello", "is not a data folder of Plenary"),
         ("wal", "", "is not a data folder of Plenary"),
     ];

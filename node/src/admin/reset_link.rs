@@ -40,7 +40,9 @@ fn find_account<'s>(state: &'s State, email: &str, tenant: Option<&TenantId>) ->
         ));
     }
     if state.is_disabled(&account.tenant, &account.id) {
-        return Err(format!("{email} is disabled; an administrator can enable it, and `plenary init` creates one"));
+        return Err(format!(
+            "{email} is disabled; enable the account first, or create an administrator with `plenary init`"
+        ));
     }
     Ok(account)
 }
