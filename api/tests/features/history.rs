@@ -161,3 +161,15 @@ async fn a_series_meets_while_the_storage_is_silent_and_its_history_is_reported_
     assert!(is_archived(&world, &id), "the past leaves memory again during the call");
     assert_eq!(get(&world, "host", &first).await["message"], "Hi");
 }
+
+#[tokio::test]
+async fn only_a_permitted_change_restores_an_ended_meeting() {
+    let world = World::new();
+    let id = archived(&world, Value::Null).await;
+    let is_resident = || world.directory.read_local().meeting(id.parse().expect("a meeting id")).is_some();
+    let refused = world.ask("POST", &format!("/api/meeting/{id}/reopen"), Some(&world.token("eve")), None).await;
+    assert_eq!(refused.status, StatusCode::NOT_FOUND);
+    assert!(!is_resident(), "a refused request restores nothing");
+    post(&world, "host", &id, "reopen", json!({})).await;
+    assert!(is_resident());
+}
