@@ -24,7 +24,7 @@ pub(crate) struct ResetLink {
     /// The API key with which the link was created. The link works only until the key is revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) key: Option<KeyId>,
-    /// The audit subject of whoever created the link, with or without an account, and the log index at which they did. The
+    /// The audit subject of the link's creator, with or without an account, and the log index of its creation. The
     /// link works only until they are disabled or erased.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) maker: Option<(SubjectId, u64)>,

@@ -12,7 +12,7 @@ use crate::state::{AccountCommand, CalendarFeedCommand, Command, LiveKitCommand,
 /// How many keys to follow from a secret to a person. Keys can change makers, so the chain may contain a cycle.
 const CHAIN_MAX: usize = 32;
 
-/// A stored secret, which gives access to whoever knows it.
+/// A stored bearer secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Secret {
     ApiKey(KeyId),

@@ -97,7 +97,7 @@ impl State {
             let left = stays.iter().map(bounds).filter(is_inside).map(|(_, to)| to).max();
             periods.extend(left.map(|left| (start, if person.is_some() { end } else { left })));
         }
-        // Clients load the chat while they connect. Whoever has left must be seen again before they read on.
+        // Clients load the chat while they connect. A participant who has left must reconnect to read more.
         if who.status == ParticipantStatus::Joining && !(is_live(meeting) && self.attended_latest(who)) {
             periods.extend(self.current_period(meeting).0);
         }
