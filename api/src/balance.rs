@@ -2,5 +2,8 @@
 
 pub(crate) mod clients;
 pub(crate) mod load;
+mod rebalancer;
+pub(crate) mod standbys;
 pub use clients::Clients;
-pub use load::{Load, LoadLimits, LoadReport, Loads};
+pub use rebalancer::Rebalancer;
+pub use load::{Load, LoadLimits, LoadReport, Loads, PlacementPolicy};

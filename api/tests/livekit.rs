@@ -4,6 +4,7 @@
 
 mod admission;
 mod grants;
+mod placement;
 mod sizes;
 
 use futures_util::{SinkExt, StreamExt};

@@ -2,6 +2,8 @@
 
 mod cut_off;
 mod failover;
+mod placement;
+mod moving;
 mod recovery;
 mod service_manager;
 mod start;

@@ -33,11 +33,17 @@ pub enum Reply {
     Prepared {
         /// A node with spare capacity in each other zone. The client can prepare at the nearest one instead.
         other_zones: Vec<StandbyNode>,
+        /// The meeting's node in this zone, if that is another node. The client should prepare there instead.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        to: Option<StandbyNode>,
     },
     /// The connection is now a standby.
     StandingBy {
         /// The id of the standby node.
         node: u64,
+        /// The node that forwards this connection, if any. The standby is useless if that is the session's own node.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        entry: Option<u64>,
     },
     /// The SDP answer to an offer.
     Answer {

@@ -68,7 +68,7 @@ fn ada() -> Member {
 fn resumption() -> Resumption {
     let standbys =
         vec![StandbyNode { node: 3, url: Some(text("http://192.0.2.13:4500")) }, StandbyNode { node: 5, url: None }];
-    Resumption { ticket: text("eyJ"), standbys }
+    Resumption { ticket: text("eyJ"), standbys, ..Resumption::default() }
 }
 
 #[test]
@@ -202,8 +202,8 @@ fn replies() {
                 "resume": {"ticket": "eyJ", "standbys": [{"node": 3, "url": "http://192.0.2.13:4500"}, {"node": 5}]},
                 "time": "2025-07-30T10:05:00Z"}),
     );
-    reply(Reply::Prepared { other_zones: vec![] }, &json!({"v": 1, "re": 7, "type": "prepared", "other_zones": []}));
-    reply(Reply::StandingBy { node: 3 }, &json!({"v": 1, "re": 7, "type": "standing_by", "node": 3}));
+    reply(Reply::Prepared { other_zones: vec![], to: None }, &json!({"v": 1, "re": 7, "type": "prepared", "other_zones": []}));
+    reply(Reply::StandingBy { node: 3, entry: None }, &json!({"v": 1, "re": 7, "type": "standing_by", "node": 3}));
     reply(Reply::Answer { sdp: text("v=0") }, &json!({"v": 1, "re": 7, "type": "answer", "sdp": "v=0"}));
     reply(
         Reply::Response { status: 200, body: json!({"success": true, "data": {"hands": []}}), retry_after_ms: None },

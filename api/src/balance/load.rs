@@ -9,9 +9,10 @@
 //! A join counts from its first request, before the session exists, because a thousand joins can arrive between two
 //! measurements. Load is not stored in the directory, because it changes constantly.
 
+mod affinity;
 mod choice;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -23,6 +24,8 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use uuid::Uuid;
 
+pub use self::affinity::PlacementPolicy;
+use self::affinity::Turns;
 use self::choice::Candidate;
 pub use self::choice::LoadLimits;
 pub(crate) use self::choice::Placement;
@@ -36,8 +39,8 @@ const JOIN_TIME: Duration = Duration::from_secs(10);
 /// How long a viewer's join counts as pending. Viewer sessions are not in the directory.
 const VIEWER_JOIN_TIME: Duration = Duration::from_secs(3);
 
-/// How often the sessions in the directory are counted.
-const COUNT_INTERVAL: Duration = Duration::from_millis(100);
+/// How often pending joins are compared with the directory.
+const PRUNE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The range of retry delays when all nodes are full, which spreads out the retries.
 const RETRY_SECONDS: std::ops::Range<u32> = 5..15;
@@ -59,6 +62,12 @@ impl Load {
     #[must_use]
     pub const fn percent(self) -> u32 {
         self.used / (Self::FULL / 100)
+    }
+
+    /// The load with more sessions.
+    fn plus(self, sessions: u64) -> Self {
+        let added = self.per_session.saturating_mul(u32::try_from(sessions).unwrap_or(u32::MAX));
+        Self { used: self.used.saturating_add(added), ..self }
     }
 }
 
@@ -83,6 +92,8 @@ pub struct Loads(Arc<Inner>);
 #[derive(Debug)]
 struct Inner {
     limits: LoadLimits,
+    policy: PlacementPolicy,
+    turns: Turns,
     known: Mutex<Known>,
     /// The number of refused joins, used to spread out retries.
     refused: AtomicU32,
@@ -95,10 +106,10 @@ struct Known {
     /// The round-trip time to each connected node.
     round_trips: BTreeMap<NodeId, Duration>,
     joining: BTreeMap<ParticipantId, Joining>,
-    /// The number of sessions on each node. This can be more recent than the node's load report.
-    sessions: BTreeMap<NodeId, u32>,
-    /// When `sessions` was last counted and `joining` was last pruned.
-    counted_at: Option<Instant>,
+    /// The number of entries of `joining` for each node.
+    joining_on: BTreeMap<NodeId, u32>,
+    /// When `joining` was last pruned.
+    pruned_at: Option<Instant>,
 }
 
 /// A pending join.
@@ -116,14 +127,12 @@ impl Known {
         (now.saturating_duration_since(*at) < REPORT_LIFETIME).then_some(*load)
     }
 
-    /// Counts the sessions, and removes pending joins that have completed or timed out.
-    fn count(&mut self, state: &State, this: NodeId, now: Instant) {
-        if self.counted_at.is_some_and(|at| now.saturating_duration_since(at) < COUNT_INTERVAL) {
+    /// Removes pending joins that have completed or timed out.
+    fn prune(&mut self, state: &State, this: NodeId, now: Instant) {
+        if self.pruned_at.is_some_and(|at| now.saturating_duration_since(at) < PRUNE_INTERVAL) {
             return;
         }
-        self.counted_at = Some(now);
-        let count = |node: &Node| (node.id, u32::try_from(state.sessions_on(node.id)).unwrap_or(u32::MAX));
-        self.sessions = state.nodes().map(count).collect();
+        self.pruned_at = Some(now);
         self.joining.retain(|participant, Joining { meeting, since, .. }| {
             let record = state.participant(*meeting, *participant);
             let session = record.and_then(|record| record.session.as_ref());
@@ -131,27 +140,43 @@ impl Known {
             // Keep the entry if the participant's session is still on this node: they are being asked to move.
             session.is_none_or(|session| session.node == this) && now.saturating_duration_since(*since) < time
         });
+        self.joining_on.clear();
+        for joining in self.joining.values() {
+            *self.joining_on.entry(joining.node).or_default() += 1;
+        }
+    }
+
+    fn remove_join(&mut self, participant: ParticipantId) {
+        if let Some(count) = self.joining.remove(&participant).and_then(|old| self.joining_on.get_mut(&old.node)) {
+            *count -= 1;
+        }
     }
 
     fn joining(&self, node: NodeId) -> u32 {
-        let count = self.joining.values().filter(|joining| joining.node == node).count();
-        u32::try_from(count).unwrap_or(u32::MAX)
+        self.joining_on.get(&node).copied().unwrap_or(0)
     }
 
-    /// The estimated load of another node: its last report, plus newer sessions and pending joins.
-    fn expected(&self, node: NodeId, now: Instant) -> Option<u32> {
+    /// The estimated load of a node: its last report, plus pending joins. `sessions` can be more recent than the report.
+    fn expected(&self, node: NodeId, sessions: usize, now: Instant) -> Option<Load> {
         let Load { used, per_session } = self.load_of(node, now)?;
-        let sessions = self.sessions.get(&node).copied().unwrap_or(0);
+        let sessions = u32::try_from(sessions).unwrap_or(u32::MAX);
         let used = used.max(per_session.saturating_mul(sessions));
-        Some(used.saturating_add(per_session.saturating_mul(self.joining(node))))
+        Some(Load { used, per_session }.plus(self.joining(node).into()))
     }
 }
 
 impl Loads {
-    /// Starts without any reports.
+    /// Starts without any reports, and leaves people where they arrive.
     #[must_use]
     pub fn new(limits: LoadLimits) -> Self {
-        Self(Arc::new(Inner { limits, known: Mutex::default(), refused: AtomicU32::new(0) }))
+        Self::with_policy(limits, PlacementPolicy::Arrival)
+    }
+
+    /// Starts without any reports.
+    #[must_use]
+    pub fn with_policy(limits: LoadLimits, policy: PlacementPolicy) -> Self {
+        let (turns, known) = Default::default();
+        Self(Arc::new(Inner { limits, policy, turns, known, refused: AtomicU32::new(0) }))
     }
 
     /// The limits of this node.
@@ -196,7 +221,7 @@ impl Loads {
     #[must_use]
     pub fn joining(&self, state: &State, this: NodeId) -> u32 {
         let mut known = self.0.known.lock();
-        known.count(state, this, now());
+        known.prune(state, this, now());
         known.joining(this)
     }
 
@@ -208,7 +233,17 @@ impl Loads {
 
     /// Whether a node is known to be refusing new sessions.
     pub(crate) fn is_full(&self, node: NodeId) -> bool {
-        self.0.known.lock().expected(node, now()).is_some_and(|used| used >= self.0.limits.hard)
+        self.0.known.lock().expected(node, 0, now()).is_some_and(|load| load.used >= self.0.limits.hard)
+    }
+
+    /// Whether a node is known to stay below the soft limit with more people.
+    #[must_use]
+    pub fn fits(&self, state: &State, node: NodeId, people: u32) -> bool {
+        self.expected(state, node).is_some_and(|load| load.plus(people.into()).used < self.0.limits.soft)
+    }
+
+    fn expected(&self, state: &State, node: NodeId) -> Option<Load> {
+        self.0.known.lock().expected(node, state.sessions_on(node), now())
     }
 
     /// The best node to move a client of this meeting to, if any has enough spare capacity.
@@ -227,19 +262,17 @@ impl Loads {
 
     /// The other nodes whose load is known.
     fn candidates(&self, state: &State, this: NodeId, meeting: Option<MeetingId>) -> Vec<Candidate> {
-        let sessions = meeting.into_iter().flat_map(|meeting| state.connected(meeting));
-        let serving: BTreeSet<NodeId> =
-            sessions.filter_map(|participant| participant.session.as_ref().map(|session| session.node)).collect();
+        let serving = meeting.map(|meeting| state.people_by_node(meeting)).unwrap_or_default();
         let zone = state.node(this).map(|node| &node.zone);
         let (now, mut known) = (now(), self.0.known.lock());
-        known.count(state, this, now);
+        known.prune(state, this, now);
         let others = state.nodes().filter(|node| node.id != this && node.is_available());
         let candidate = |node: &Node| {
             Some(Candidate {
                 node: node.id,
-                used: known.expected(node.id, now)?,
+                used: known.expected(node.id, state.sessions_on(node.id), now)?.used,
                 is_near: zone == Some(&node.zone),
-                serves_meeting: serving.contains(&node.id),
+                serves_meeting: serving.contains_key(&node.id),
                 round_trip: known.round_trips.get(&node.id).copied(),
             })
         };
@@ -248,15 +281,18 @@ impl Loads {
 
     /// Records a pending join on a node.
     pub(crate) fn expect(&self, meeting: MeetingId, participant: ParticipantId, node: NodeId) {
-        self.0.known.lock().joining.insert(participant, Joining { meeting, node, since: now() });
+        let mut known = self.0.known.lock();
+        known.remove_join(participant);
+        known.joining.insert(participant, Joining { meeting, node, since: now() });
+        *known.joining_on.entry(node).or_default() += 1;
     }
 
     /// Removes a pending join that has completed or was abandoned.
     pub(crate) fn stop_expecting(&self, participant: ParticipantId) {
-        self.0.known.lock().joining.remove(&participant);
+        self.0.known.lock().remove_join(participant);
     }
 
-    /// Chooses the node for a new session in this meeting. `own` is the load of this node, including pending joins.
+    /// Chooses the node for a new session by load alone. `own` is the load of this node, including pending joins.
     pub(crate) fn place(&self, state: &State, this: NodeId, own: Load, meeting: MeetingId) -> Placement {
         // Most joins are placed without considering other nodes.
         let is_busy = own.used >= self.0.limits.soft;

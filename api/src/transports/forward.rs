@@ -1,19 +1,25 @@
 //! Forwards client requests to the node that holds their session, or that is to open it. Each request or WebSocket uses
 //! HTTP/1.1 over its own stream between the nodes.
 
+mod linger;
+
 use std::convert::Infallible;
 use std::net::IpAddr;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::Request;
+use axum::http::header::FORWARDED;
 use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::response::Response;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use plenary_directory::model::{MeetingId, NodeId, NodeStatus};
 use tokio::io::copy_bidirectional;
+use tokio::time::timeout;
 
-use super::node_url::SessionRoutes;
+use super::node_url::{SessionRoutes, can_forward};
 use super::socket_io::SocketIo;
 use super::socket_io::stream::GuardedStream;
 use crate::app::App;
@@ -23,6 +29,53 @@ use crate::ports::peers::PeerStream;
 
 /// The address of the client, as the forwarding node knows it.
 const CLIENT_ADDRESS: HeaderName = HeaderName::from_static("plenary-client-address");
+
+/// How long another node has to respond, unless it is declared down first.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Has the meeting's node open a session for a client that follows no redirects. `None` if this node has to do that.
+pub(super) async fn forward_join(
+    app: &App,
+    meeting: MeetingId,
+    request: Request,
+    address: ClientAddress,
+) -> Option<(NodeId, Response)> {
+    let node = app.assign_node(meeting).await.filter(|node| can_forward(app, *node))?;
+    let _reservation = app.services.loads.reserve(meeting, node);
+    let response = forward_to(app, node, request, address).await?;
+    if matches!(response.status(), StatusCode::SERVICE_UNAVAILABLE | StatusCode::TEMPORARY_REDIRECT) {
+        return None;
+    }
+    metrics::counter!("plenary_joins_redirected_total").increment(1);
+    Some((node, response))
+}
+
+/// Forwards a request to another node. `None` if that node does not answer.
+pub(super) async fn forward_to(
+    app: &App,
+    node: NodeId,
+    mut request: Request,
+    address: ClientAddress,
+) -> Option<Response> {
+    remove_proxy_headers(&mut request);
+    let forwarding = async { forward(app, app.services.peers.open(node).await.ok()?, request, address).await.ok() };
+    let is_down = async {
+        let mut changes = app.hub.node_changes();
+        let is_up = || app.directory().read_local().node(node).is_some_and(|node| node.status == NodeStatus::Up);
+        while is_up() && changes.changed().await.is_ok() {}
+    };
+    tokio::select! {
+        response = timeout(RESPONSE_TIMEOUT, forwarding) => response.ok()?,
+        () = is_down => None,
+    }
+}
+
+/// Keeps the client's address from being determined a second time.
+pub(super) fn remove_proxy_headers(request: &mut Request) {
+    for name in [FORWARDED, HeaderName::from_static("x-forwarded-for")] {
+        request.headers_mut().remove(name);
+    }
+}
 
 /// Sends a request over the stream, and connects the client to it if the request opens a WebSocket.
 pub(super) async fn forward(
@@ -96,6 +149,7 @@ impl ForwardedRequests {
                 Ok::<_, Infallible>(answered.unwrap_or_else(|problem| respond_with(&problem, &Request::default())))
             }
         });
+        let stream = linger::Linger::new(stream, self.app.shutdown.clone());
         let connection = hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service);
         // Track the task, so that this node does not stop before the other node has received the response.
         if let Err(error) = self.app.sessions.track_future(connection.with_upgrades()).await {

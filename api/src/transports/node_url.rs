@@ -5,25 +5,24 @@
 //!    └───────────────────────── media ──────────────────────────►┘
 //! ```
 //!
-//! Clients get this URL only when they are sent to a specific node. Standby connections use the site's URL, because a
-//! forwarded connection fails together with its entry node. When the entry node stops, it has the other node ask the
-//! client to reconnect.
+//! Clients get this URL when they are sent to a specific node, and for their meeting's standby. When the entry node
+//! stops, it has the other node ask the client to reconnect. When it fails, the session lingers (`forward/linger.rs`).
 
 use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::header::FORWARDED;
+use axum::http::header::HOST;
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{any, delete};
 use axum::{Extension, Router};
 use hyper::upgrade::OnUpgrade;
-use plenary_directory::model::{NodeId, NodeStatus};
+use plenary_directory::model::{Node, NodeId, NodeStatus};
 use tower::ServiceExt;
 use uuid::Uuid;
 
-use super::forward::{forward, forward_until};
+use super::forward::{forward, forward_until, remove_proxy_headers};
 use super::websocket::upgrade::refusal;
 use crate::app::App;
 use crate::balance::clients::Order;
@@ -51,23 +50,55 @@ const FORWARDED_ID: HeaderName = HeaderName::from_static("plenary-forwarded-id")
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ForwardedId(pub(crate) Uuid);
 
-/// The URL of the site, for a client that uses HTTPS.
-#[derive(Debug, Clone)]
-pub(crate) struct SecureSite(String);
-
-impl SecureSite {
-    /// Returns `None` if the client uses plain HTTP, and so can use the address of a node.
-    pub(crate) fn of(app: &App, site: &Site, headers: &HeaderMap) -> Option<Self> {
-        is_forwarded_from_https(headers).then(|| Self(site.link(app, "")))
+impl ForwardedId {
+    /// Creates an id from the entry node's id and a random number.
+    fn new(entry: NodeId) -> Self {
+        Self(Uuid::from_u64_pair(entry.number(), Uuid::now_v7().as_u64_pair().1))
     }
 
-    /// The URL at which the client reaches a node. `own` is the node's own URL, which is preferred if it uses HTTPS.
+    /// The entry node. The ids of Plenary 0.3 begin with a time instead, which is far larger than any node's id.
+    pub(crate) fn entry(self) -> Option<NodeId> {
+        Some(self.0.as_u64_pair().0).filter(|number| *number < 1 << 53).map(NodeId::new)
+    }
+}
+
+/// Marks a request that was sent to a specific node. It is not forwarded again.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Addressed;
+
+/// The URL of the site, for a client that may be unable to use the addresses of nodes.
+#[derive(Debug, Clone)]
+pub(crate) struct SharedSite {
+    url: String,
+    pub(super) is_secure: bool,
+}
+
+impl SharedSite {
+    /// Returns `None` if the client is to be given the addresses of nodes.
+    pub(crate) fn of(app: &App, site: &Site, headers: &HeaderMap) -> Option<Self> {
+        let is_secure = is_forwarded_from_https(headers);
+        let is_behind_balancer = || {
+            let own = app.directory().read_local().node(app.media().node().0).map(Node::http_host);
+            headers.get(HOST).zip(own).is_some_and(|(host, own)| *host != own)
+        };
+        // With room affinity most joins are redirected, so they must not wait for an address that may be private.
+        let is_needed = is_secure || app.services.loads.keeps_rooms_together() && is_behind_balancer();
+        is_needed.then(|| Self { url: site.link(app, ""), is_secure })
+    }
+
+    /// The URL at which the client reaches a node. `own` is the node's own URL, which is preferred if it is usable.
     pub(crate) fn node_url(&self, app: &App, node: u64, own: Option<String>) -> Option<String> {
-        let is_secure = own.as_ref().is_some_and(|url| url.starts_with("https://"));
-        if is_secure || app.directory().read_local().cluster_version() < SINCE_VERSION {
+        let state = app.directory().read_local();
+        let is_usable = if self.is_secure {
+            own.as_ref().is_some_and(|url| url.starts_with("https://"))
+        } else {
+            // The site's URL may be just another name of this node, which is no way out of a drain.
+            app.clients.is_draining() || state.node(NodeId::new(node)).is_some_and(|node| !node.url.is_empty())
+        };
+        if is_usable || state.cluster_version() < SINCE_VERSION {
             return own;
         }
-        Some(format!("{}/node/{node}", self.0))
+        Some(format!("{}/node/{node}", self.url))
     }
 }
 
@@ -92,6 +123,7 @@ impl SessionRoutes {
 
     async fn serve(&self, mut request: Request, address: ClientAddress) -> Response {
         request.extensions_mut().insert(address);
+        request.extensions_mut().insert(Addressed);
         let Ok(response) = self.0.clone().oneshot(request).await;
         response
     }
@@ -137,7 +169,7 @@ async fn handle(
     let mut request = with_uri(request, uri);
     let stream = if can_forward(&app, node) { app.services.peers.open(node).await.ok() } else { None };
     let Some(stream) = stream else { return Ok(own.serve(request, address).await) };
-    let id = Uuid::now_v7();
+    let ForwardedId(id) = ForwardedId::new(app.media().node().0);
     set_id(&mut request, id);
     forward_until(&app, stream, request, address, hand_off(app.clone(), node, id)).await.map_err(|error| {
         tracing::debug!(%node, %error, "a request could not be forwarded");
@@ -145,7 +177,7 @@ async fn handle(
     })
 }
 
-fn can_forward(app: &App, node: NodeId) -> bool {
+pub(super) fn can_forward(app: &App, node: NodeId) -> bool {
     let state = app.directory().read_local();
     let is_up = state.node(node).is_some_and(|node| node.status == NodeStatus::Up);
     is_up && node != app.media().node().0 && state.cluster_version() >= SINCE_VERSION && !app.clients.is_stopping()
@@ -159,10 +191,7 @@ fn with_uri(mut request: Request, uri: Uri) -> Request {
     if let Some(upgrade) = upgrade {
         request.extensions_mut().insert(upgrade);
     }
-    // The client's address has been determined already.
-    for name in [FORWARDED, HeaderName::from_static("x-forwarded-for")] {
-        request.headers_mut().remove(name);
-    }
+    remove_proxy_headers(&mut request);
     request
 }
 

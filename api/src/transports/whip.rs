@@ -10,13 +10,13 @@
 
 use std::time::Duration;
 
-use axum::Router;
 use axum::body::Bytes;
 use axum::extract::{self, DefaultBodyLimit, FromRequest};
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, ETAG, IF_MATCH, LINK, LOCATION};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{patch, post};
+use axum::{Extension, Router};
 use plenary_directory::model::{MeetingId, ParticipantId, SessionId};
 use plenary_directory::state::{Command, Rejection};
 use plenary_protocol::{
@@ -36,12 +36,13 @@ use crate::http::problem::{Code, Problem};
 use crate::input;
 use crate::input::encoding::{decode, media_type};
 use crate::ports::media::{Codecs, MediaCommand};
+use crate::transports::node_url::Addressed;
 use crate::transports::websocket::InternalClient;
 use credentials::JoinCredentials;
 pub(crate) use describe::{ABOUT, paths};
 use offered_media::{OfferedMedia, UnsupportedOffer};
 use options::Options;
-use redirect::{Client, Refusal};
+use redirect::{Client, Refusal, forward_offer};
 
 pub(crate) mod credentials;
 mod describe;
@@ -130,6 +131,7 @@ struct OfferRequest {
     credentials: JoinCredentials,
     address: ClientAddress,
     site: Site,
+    addressed: Option<Extension<Addressed>>,
     options: Options,
     uri: Uri,
     headers: HeaderMap,
@@ -157,7 +159,7 @@ impl<S: Send + Sync> FromRequest<S> for Sdp {
     }
 }
 
-async fn publish(request: OfferRequest) -> Result<CreatedSession, Refusal> {
+async fn publish(request: OfferRequest) -> Result<Response, Refusal> {
     let media = read_offer(&request, Protocol::Whip)?;
     if media.tracks.is_empty() {
         return Err(invalid_offer("the offer sends no media: add an m-line with `a=sendonly` and `a=mid`").into());
@@ -166,7 +168,7 @@ async fn publish(request: OfferRequest) -> Result<CreatedSession, Refusal> {
     open(request, Protocol::Whip, media, Request::Publish { tracks }).await
 }
 
-async fn watch(request: OfferRequest) -> Result<CreatedSession, Refusal> {
+async fn watch(request: OfferRequest) -> Result<Response, Refusal> {
     let media = read_offer(&request, Protocol::Whep)?;
     if media.slots.is_empty() {
         return Err(invalid_offer("the offer receives no media: add an m-line with `a=recvonly` and `a=mid`").into());
@@ -182,7 +184,10 @@ async fn open(
     protocol: Protocol,
     media: OfferedMedia,
     purpose: Request,
-) -> Result<CreatedSession, Refusal> {
+) -> Result<Response, Refusal> {
+    if let Some(response) = forward_offer(&request, protocol).await {
+        return Ok(response);
+    }
     let client = Client::of(&request, protocol);
     let opened = timeout(ANSWER_TIMEOUT, async {
         let OfferRequest {
@@ -217,7 +222,7 @@ async fn open(
         }
     });
     let opened = opened.await.unwrap_or_else(|_| Err(Problem::no_quorum(Duration::from_secs(1))));
-    opened.map_err(|problem| client.refuse(problem))
+    opened.map(IntoResponse::into_response).map_err(|problem| client.refuse(problem))
 }
 
 /// A client's offer, and the request that follows the answer.

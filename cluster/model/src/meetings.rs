@@ -285,8 +285,8 @@ impl Meeting {
 pub struct Room {
     pub id: RoomId,
     pub meeting: MeetingId,
-    /// The node that runs the room's once-per-cluster tasks, such as timers, while the meeting is live.
+    /// A node that is assigned by hash while the meeting is live. It has no duties, and says nothing about sessions.
     pub home: Option<NodeId>,
-    /// The epoch of the home assignment. It increases with each assignment; work from older epochs is rejected.
+    /// The epoch of the home assignment. It increases with each assignment, and identifies a past occurrence.
     pub home_epoch: u64,
 }

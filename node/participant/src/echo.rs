@@ -80,8 +80,8 @@ impl Echo {
                 self.tracks = tracks.iter().map(|track| (track.mid.as_str().into(), track.source)).collect();
                 Reply::Answer { sdp: answer.to_sdp_string() }
             }
-            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new() },
-            Request::StandBy { .. } => Reply::StandingBy { node: 2 },
+            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new(), to: None },
+            Request::StandBy { .. } => Reply::StandingBy { node: 2, entry: None },
             _ => Reply::Ok,
         }
     }

@@ -90,31 +90,30 @@ impl Participant {
         timeout(deadline, joining).await.map_err(|_| JoinError::TimedOut(deadline))?
     }
 
-    /// Joins with an existing ticket, which may be invalid on purpose. Follows the redirect of a busy node.
+    /// Joins with an existing ticket, which may be invalid on purpose. Follows a redirect to another node.
     ///
     /// # Errors
     ///
     /// [`JoinError`] names the step that failed.
     pub async fn join_with(options: Options, ticket: Ticket) -> Result<Self, JoinError> {
-        let to = match Self::join_at(options.clone(), ticket.clone(), true).await {
+        let to = match Self::join_at(&options.base_url, options.clone(), ticket.clone(), true).await {
             Err(JoinError::Rejected(ProtocolError { to: Some(to), .. })) => to,
             decided => return decided,
         };
-        if let Some(base_url) = to.url {
-            let there = Options { base_url, ..options.clone() };
-            match Self::join_at(there, ticket.clone(), false).await {
+        if let Some(url) = to.url {
+            match Self::join_at(&url, options.clone(), ticket.clone(), false).await {
                 Ok(joined) => return Ok(joined),
-                Err(error) => tracing::debug!(error = error_text(&error), "not taken by the less busy node"),
+                Err(error) => tracing::debug!(error = error_text(&error), "not taken by the other node"),
             }
         }
-        Self::join_at(options, ticket, false).await
+        Self::join_at(&options.base_url, options.clone(), ticket, false).await
     }
 
-    async fn join_at(options: Options, ticket: Ticket, redirect: bool) -> Result<Self, JoinError> {
-        let signalling = Signalling::connect(&options.base_url).await?;
+    async fn join_at(url: &str, options: Options, ticket: Ticket, redirect: bool) -> Result<Self, JoinError> {
+        let signalling = Signalling::connect(url).await?;
         let socket = match &options.turn {
             Some(server) => MediaSocket::Turn(Allocation::open(server).await?),
-            None => media_socket(&options.base_url, options.local_ip).await?.into(),
+            None => media_socket(url, options.local_ip).await?.into(),
         };
         let publisher = options.publisher;
         let peer_options = PeerOptions {

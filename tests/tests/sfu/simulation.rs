@@ -421,8 +421,8 @@ impl Simulation {
                 self.command(home, Command::Keyframe { session, mid });
                 Reply::Ok
             }
-            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new() },
-            Request::StandBy { .. } => Reply::StandingBy { node: node_id(home).number() },
+            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new(), to: None },
+            Request::StandBy { .. } => Reply::StandingBy { node: node_id(home).number(), entry: None },
             _ => Reply::Ok,
         };
         self.say(peer, ServerFrame::Reply(ReplyFrame { v: VERSION, re: id, reply }));

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Meeting } from '../meeting';
 import { FakePeerConnection } from '../testing/fake-peer-connection';
 import { FakeSocket, joins } from '../testing/fake-socket';
-import { ATTEMPT_TIMEOUT_MS } from './backoff';
+import { ATTEMPT_TIMEOUT_MS, REDIRECT_TIMEOUT_MS } from './backoff';
 
 let meeting: Meeting;
 /** The responses to the next requests to join. */
@@ -135,6 +135,22 @@ describe('a prepared join', () => {
     await vi.advanceTimersByTimeAsync(2 * ATTEMPT_TIMEOUT_MS);
     await meeting.join({ name: 'Me' });
     expect(requests()).toEqual(['1 offer join']);
+  });
+
+  it.each([
+    ['http://three', '3 offer join'],
+    ['http://proxy/node/3', '3 offer join'],
+    ['http://unreachable', '1 offer join'],
+    ['http://two', '1 offer join'],
+  ])('for a meeting at %s is "%s"', async (url, expected) => {
+    vi.useFakeTimers();
+    FakeSocket.roomNode = { node: 3, url };
+    // Node 2 never responds.
+    FakeSocket.slow = { 2: 'prepare' };
+    await Promise.all([meeting.prepare(), vi.advanceTimersByTimeAsync(REDIRECT_TIMEOUT_MS)]);
+    expect(FakeSocket.all.filter(({ isClosed }) => !isClosed)).toHaveLength(1);
+    await meeting.join({ name: 'Me' });
+    expect(requests()).toEqual([expected]);
   });
 
   it('does not delay a join that comes first', async () => {

@@ -2,7 +2,7 @@
 import { SignalError, type PlenaryError } from '../errors';
 import type { StandbyNode } from '../protocol/messages';
 import type { MeetingAccess } from '../rest/api';
-import { ATTEMPT_TIMEOUT_MS } from './backoff';
+import { ATTEMPT_TIMEOUT_MS, REDIRECT_TIMEOUT_MS } from './backoff';
 import type { Dialer } from './dialer';
 import { hasTurnServer } from './session';
 import { serverOf, type Route } from './standby';
@@ -16,13 +16,15 @@ const PINGS = 3;
 const MIN_GAIN_MS = 20;
 
 export class Preparation {
-  /** The nearest server, if that is not the site's URL. It is also used by a join that is not prepared. */
+  /** The meeting's server in the nearest zone, if that is not the site's URL. An unprepared join uses it too. */
   nearest: string | undefined;
   /** The open connections. Once the nearest node is chosen, there is only one. */
   #routes: Route[] = [];
   /** The connection whose offer was answered, and whether it was made for a viewer. */
   #ready: { route: Route; audience: boolean } | undefined;
   #onClosed: (() => void) | undefined;
+  /** The meeting's node in the zone of each connection that leads to another node. */
+  readonly #redirects = new WeakMap<Route, StandbyNode | undefined>();
 
   constructor(
     private readonly meeting: string,
@@ -39,8 +41,9 @@ export class Preparation {
     let route: Route | undefined;
     try {
       route = this.#connect(this.home);
-      const { other_zones: others } = await route.signaling.request({ type: 'prepare', meeting: this.meeting });
+      const others = await this.#prepare(route);
       if (others.length > 0) route = await this.#chooseNearest(route, others);
+      route = await this.#followRedirect(route);
       await Promise.race([workers, closed]);
       if (!this.#routes.includes(route)) return;
       const chosen = route;
@@ -96,12 +99,31 @@ export class Preparation {
     if (this.#routes.length === 0) this.#onClosed?.();
   }
 
+  /** Returns a node of each other zone. */
+  async #prepare(route: Route): Promise<StandbyNode[]> {
+    const { other_zones: others, to } = await route.signaling.request({ type: 'prepare', meeting: this.meeting });
+    this.#redirects.set(route, to);
+    return others;
+  }
+
+  /** Changes to the meeting's node, unless that can't be reached. */
+  async #followRedirect(first: Route): Promise<Route> {
+    const server = serverOf(this.#redirects.get(first), this.home);
+    if (server === undefined || !this.#routes.includes(first)) return first;
+    const route = this.#connect(server);
+    const reply = await Promise.race([this.#prepare(route).catch(() => undefined), wait(REDIRECT_TIMEOUT_MS)]);
+    const isReached = Array.isArray(reply);
+    if (isReached) this.nearest = server;
+    this.#drop(isReached ? first : route);
+    return isReached ? route : first;
+  }
+
   async #chooseNearest(home: Route, nodes: StandbyNode[]): Promise<Route> {
     const others = nodes.flatMap((node) => serverOf(node, this.home) ?? []).map((server) => this.#connect(server));
     const timeout = wait(MEASURE_TIMEOUT_MS).then(() => Infinity);
     const measure = async (route: Route): Promise<number> => {
       if (route === home) return (await roundTripMs(route)) - MIN_GAIN_MS;
-      await route.signaling.request({ type: 'prepare', meeting: this.meeting });
+      await this.#prepare(route);
       return roundTripMs(route);
     };
     const routes = [home, ...others];

@@ -15,6 +15,8 @@ export class FakeSocket {
   static all: FakeSocket[] = [];
   static standbys: StandbyNode[] = STANDBYS;
   static otherZones: StandbyNode[] = [];
+  /** The meeting's node, which the reply to `prepare` names. */
+  static roomNode: StandbyNode | undefined;
   /** Whether each node has a TURN server of its own. */
   static hasTurn = false;
   /** A node that refuses all joins, and names `to` instead. */
@@ -36,6 +38,7 @@ export class FakeSocket {
     Object.assign(FakeSocket, { all: [], proxied: [], refusal: undefined, to: undefined, slow: {} });
     Object.assign(FakeSocket, { standbys: STANDBYS, hasTurn: false, drained: undefined, otherZones: [] });
     FakeSocket.details = RETRY;
+    FakeSocket.roomNode = undefined;
     FakeSocket.members = ['me', 'ada'];
   }
 
@@ -92,7 +95,7 @@ export class FakeSocket {
     if (frame.type === 'stand_by' && FakeSocket.hasTurn)
       this.push({ type: 'ice_servers', ice_servers: this.#iceServers() });
     if (frame.type === 'stand_by') return { type: 'standing_by', node: this.node };
-    if (frame.type === 'prepare') return { type: 'prepared', other_zones: FakeSocket.otherZones };
+    if (frame.type === 'prepare') return { type: 'prepared', other_zones: FakeSocket.otherZones, to: FakeSocket.roomNode };
     if (frame.type === 'offer') return { type: 'answer', sdp: 'v=0' };
     if (frame.type !== 'join') return { type: 'ok' };
     if (FakeSocket.refusal !== undefined)

@@ -28,6 +28,8 @@ use crate::features::participants::join;
 use crate::history::IfUnreadable;
 use crate::http::in_process::InProcess;
 use crate::http::problem::{Code, Problem};
+use crate::transports::forward::{forward_join, forward_to};
+use crate::transports::node_url::Addressed;
 use crate::transports::websocket::refusal;
 
 /// The maximum size of a join request after decompression.
@@ -56,10 +58,11 @@ pub(super) async fn connect(
         let session = resume::find(&app, &access, &request.participant_sid).filter(|_| request.reconnect);
         if let Some(node) = session.as_ref().map(|session| session.node).filter(|node| *node != app.media().node().0) {
             let copy = Request::from_parts(head.clone(), Body::empty());
-            if let Some(response) = resume::forward_to(&app, node, &access, copy).await {
+            if let Some(response) = forward_to(&app, node, copy, access.address).await {
                 return Ok(response);
             }
         }
+        let copy = head.extensions.get::<Addressed>().is_none().then(|| head.clone());
         let upgrade = match WebSocketUpgrade::from_request_parts(&mut head, &()).await {
             Ok(upgrade) => upgrade,
             Err(rejection) => return Ok(rejection.into_response()),
@@ -74,7 +77,13 @@ pub(super) async fn connect(
                 drop(permits);
             }));
         }
-        let (meeting, participant, token) = admit(&app, &access).await?;
+        let (meeting, user) = open_room(&app, &access).await?;
+        if let Some(copy) = copy.map(|head| Request::from_parts(head, Body::empty()))
+            && let Some((_, response)) = forward_join(&app, meeting, copy, access.address).await
+        {
+            return Ok(response);
+        }
+        let (participant, token) = admit(&app, &access, meeting, user).await?;
         let entry = Entry {
             client: Arc::new(client_of(&access)),
             access,
@@ -91,13 +100,17 @@ pub(super) async fn connect(
 
 /// Browsers hide why a handshake failed, so the SDKs repeat it here. Joining twice does no harm.
 pub(super) async fn validate(app: App, Credentials(access): Credentials) -> Response {
-    let admitted = async { admit(&app, &access?).await };
+    let admitted = async {
+        let access = access?;
+        let (meeting, user) = open_room(&app, &access).await?;
+        admit(&app, &access, meeting, user).await
+    };
     admitted.await.map_or_else(refuse, |_| "success".into_response())
 }
 
-/// Joins the meeting. Returns its id, the participant and their room token.
-async fn admit(app: &App, access: &Access) -> Result<(MeetingId, ParticipantId, String), Problem> {
-    let Access { key, claims, address } = access;
+/// Checks the token's claims, and returns the meeting and the user that they name.
+async fn open_room(app: &App, access: &Access) -> Result<(MeetingId, UserId), Problem> {
+    let claims = &access.claims;
     access.require(claims.video.room_join, "roomJoin")?;
     let id = UserId::of_livekit_identity(&claims.sub).filter(|_| claims.sub.parse::<ParticipantId>().is_err());
     let message = "the token needs an identity of 1 to 250 printable bytes that is not a participant id";
@@ -107,7 +120,12 @@ async fn admit(app: &App, access: &Access) -> Result<(MeetingId, ParticipantId, 
         return Err(Problem::new(Code::NodeFull, "this node is about to be stopped: connect again"));
     }
     let settings = claims.room_config.clone().unwrap_or_default();
-    let meeting = rooms::open(app, access, &claims.video.room, &settings).await?;
+    Ok((rooms::open(app, access, &claims.video.room, &settings).await?, id))
+}
+
+/// Joins the meeting. Returns the participant and their room token.
+async fn admit(app: &App, access: &Access, meeting: MeetingId, id: UserId) -> Result<(ParticipantId, String), Problem> {
+    let Access { key, claims, address } = access;
     let state = app.directory().read_local();
     if state.is_encrypted(meeting) {
         let message = "this meeting is end-to-end encrypted by Plenary: LiveKit's clients can't join it";
@@ -136,7 +154,7 @@ async fn admit(app: &App, access: &Access) -> Result<(MeetingId, ParticipantId, 
     };
     let joined =
         app.history.about(meeting, Need::Nothing, IfUnreadable::Fail, request.join(app, meeting, Some(user))).await??;
-    Ok((meeting, joined.grant.participant, joined.token))
+    Ok((joined.grant.participant, joined.token))
 }
 
 fn client_of(Access { claims, .. }: &Access) -> LiveKitClient {

@@ -2,27 +2,19 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Duration;
 
-use axum::extract::Request;
-use axum::response::Response;
 use livekit_protocol::DisconnectReason;
 use parking_lot::Mutex;
 use plenary_directory::model::{
-    MeetingId, MeetingStatus, NodeId, NodeStatus, ParticipantStatus, Session, SessionId, UserId,
+    MeetingId, MeetingStatus, ParticipantStatus, Session, SessionId, UserId,
 };
 use plenary_directory::state::State;
 use tokio::sync::mpsc;
-use tokio::time::timeout;
 
 use super::access::Access;
 use super::socket::Socket;
 use super::view;
 use crate::app::App;
-use crate::transports::forward::forward;
-
-/// How long the session's node has to accept the WebSocket, unless it is declared down first.
-const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The sessions on this node that accept a new WebSocket.
 #[derive(Debug, Clone, Default)]
@@ -64,21 +56,6 @@ pub(super) fn find(app: &App, Access { key, claims, .. }: &Access, sid: &str) ->
     let meeting = state.meeting_of_room(&key.tenant, &claims.video.room)?;
     let record = view::find(&state, meeting, &claims.sub).filter(|record| view::participant_sid(record) == sid)?;
     record.session.clone().filter(|session| session.livekit.is_some())
-}
-
-/// Forwards the handshake to another node. `None` if that node does not answer.
-pub(super) async fn forward_to(app: &App, node: NodeId, access: &Access, request: Request) -> Option<Response> {
-    let forwarding =
-        async { forward(app, app.services.peers.open(node).await.ok()?, request, access.address).await.ok() };
-    let is_down = async {
-        let mut revisions = app.directory().revisions();
-        let is_up = || app.directory().read_local().node(node).is_some_and(|node| node.status == NodeStatus::Up);
-        while is_up() && revisions.changed().await.is_ok() {}
-    };
-    tokio::select! {
-        response = timeout(FORWARD_TIMEOUT, forwarding) => response.ok()?,
-        () = is_down => None,
-    }
 }
 
 /// Why a client whose session is gone must not join again, if it has missed that message.

@@ -27,7 +27,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
-use plenary_directory::model::{NodeId, SessionId};
+use plenary_directory::model::{MeetingId, NodeId, SessionId};
 use plenary_protocol::MAX_FRAME_BYTES;
 use serde_json::Value;
 use tokio::sync::{Notify, watch};
@@ -43,6 +43,7 @@ use super::{CONNECT_TIMEOUT, SocketIo};
 use crate::balance::load::LoadReport;
 use crate::client_address::ClientAddress;
 use crate::http::problem::Problem;
+use crate::input;
 use crate::limits::concurrency::Full;
 use crate::limits::connections::ConnectionPermits;
 use crate::transports::forward::forward;
@@ -171,12 +172,21 @@ impl Query {
     }
 }
 
+/// The meeting in a handshake's query. The one in `auth` arrives only after the session has its node.
+fn named_meeting(uri: &Uri) -> Option<MeetingId> {
+    uri.query()?.split('&').find_map(|part| input::id(part.strip_prefix("meeting=")?))
+}
+
 impl SocketIo {
     /// Handles a client's request, or forwards it to the node that has the session.
     pub(super) async fn handle(&self, request: Request, address: ClientAddress) -> Result<Response, Problem> {
         let query = Query::read(request.uri());
         let (this, _) = self.app.media().node();
-        let node = if query.session.is_some() { query.node } else { self.node_for_new() };
+        let node = match (&query.session, named_meeting(request.uri())) {
+            (Some(_), _) => query.node,
+            (None, Some(meeting)) => self.app.assign_node(meeting).await.or_else(|| self.node_for_new()),
+            (None, None) => self.node_for_new(),
+        };
         let Some(node) = node.filter(|node| *node != this) else { return self.serve(request, address).await };
         let is_poll = query.session.is_some() && !query.is_websocket && request.method() == Method::GET;
         match self.app.services.peers.open(node).await {

@@ -1,4 +1,4 @@
-//! Redirects joins to another node when this one is busy, and rejects them when all nodes are full.
+//! Redirects joins to their meeting's node or away from a busy node, and rejects them when all nodes are full.
 
 use plenary_directory::model::NodeId;
 use plenary_directory::state::State;
@@ -12,14 +12,14 @@ use crate::balance::load::Placement;
 use crate::client_address::ClientAddress;
 
 /// Whether the participant has a session, or had one until its node failed. Replacing it needs no additional capacity.
-pub(super) fn has_session(state: &State, grant: &Grant) -> bool {
+fn has_session(state: &State, grant: &Grant) -> bool {
     let record = state.participant(grant.meeting, grant.participant);
     record.is_some_and(|record| record.session.is_some() || record.lost.is_some())
 }
 
-/// Checks whether a new session can be opened here. If not, the error says where the client can go, or when it can try
-/// again. With `redirect`, the client may be sent elsewhere even while this node still has capacity.
-pub(super) fn check_capacity(
+/// Checks whether a new session should be opened here. If not, the error says where the client can go, or when it can
+/// try again. With `redirect`, the client may be sent elsewhere even while this node still has capacity.
+pub(super) async fn check_placement(
     app: &App,
     grant: &Grant,
     client: ClientAddress,
@@ -27,6 +27,12 @@ pub(super) fn check_capacity(
 ) -> Result<(), ProtocolError> {
     // Release the capacity reserved for the pending join. From now on, the participant's session is counted.
     app.services.loads.stop_expecting(grant.participant);
+    if redirect && let Some(node) = app.assign_node(grant.meeting).await {
+        return if node == app.media().node().0 { Ok(()) } else { Err(redirected(app, grant, node, client)) };
+    }
+    if has_session(&app.directory().read_local(), grant) {
+        return Ok(());
+    }
     match app.place(grant.meeting) {
         Placement::Here => Ok(()),
         Placement::Better(_) if !redirect => Ok(()),
@@ -48,7 +54,7 @@ fn redirected(app: &App, grant: &Grant, node: NodeId, client: ClientAddress) -> 
     app.services.loads.expect(grant.meeting, grant.participant, node);
     let state = app.directory().read_local();
     let to = state.node(node).map(|node| standby(node, client));
-    let message = "another node has more capacity: send the same `join` to the node in `to`";
+    let message = "another node has this meeting or more capacity: send the same `join` to the node in `to`";
     ProtocolError { to, ..error(ErrorCode::NodeFull, message) }
 }
 

@@ -67,7 +67,7 @@ impl PreparedSession {
         now: Instant,
     ) -> Result<(Self, mpsc::Receiver<MediaEvent>), ProtocolError> {
         // Sessions that may never be used must not take capacity from real joins.
-        if !matches!(app.place(meeting), Placement::Here) {
+        if app.place(meeting) != Placement::Here && app.room_node(meeting) != Some(app.media().node().0) {
             return Err(node_full());
         }
         let (grant, permit) = owner.unzip();

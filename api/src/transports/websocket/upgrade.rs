@@ -17,7 +17,7 @@ use crate::http::in_process::InProcess;
 use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
 use crate::limits::concurrency::Full;
-use crate::transports::node_url::{ForwardedId, SecureSite};
+use crate::transports::node_url::{ForwardedId, SharedSite};
 
 /// The maximum length of the write buffer of a connection.
 const MAX_WRITE_BYTES: usize = 2 * 1024 * 1024;
@@ -49,7 +49,7 @@ pub(crate) async fn upgrade(
         .write_buffer_size(0);
     let full = match app.connections.take(address) {
         Ok(permits) => {
-            let (site, forwarded) = (SecureSite::of(&app, &site, &headers), forwarded.map(|Extension(id)| id));
+            let (site, forwarded) = (SharedSite::of(&app, &site, &headers), forwarded.map(|Extension(id)| id));
             return Ok(upgrade.on_upgrade(move |socket| async move {
                 let (sink, stream) = socket.split();
                 Connection::new(app, address, Some(permits), Some(rest), sink, stream)

@@ -41,6 +41,14 @@ impl ExistingParticipant {
     }
 }
 
+impl JoinCredentials {
+    /// Whether the client joins the audience.
+    pub(super) fn is_viewer(&self, app: &App) -> bool {
+        let Self::Participant(participant) = self else { return false };
+        app.tokens.verify_room(&participant.token).is_ok_and(|grant| grant.audience)
+    }
+}
+
 impl FromRequestParts<App> for JoinCredentials {
     type Rejection = Problem;
 

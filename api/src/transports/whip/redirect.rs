@@ -1,18 +1,22 @@
-//! Redirects a WHIP or WHEP client to another node when this one is full, or tells it to retry later.
+//! Forwards a WHIP or WHEP offer to its meeting's node. A full node redirects the client, or tells it to retry later.
 
-use axum::http::header::{AUTHORIZATION, LOCATION, ORIGIN};
-use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::body::Body;
+use axum::http::header::{
+    AUTHORIZATION, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, EXPECT, LOCATION, ORIGIN, TRANSFER_ENCODING,
+};
+use axum::http::{HeaderMap, HeaderValue, Request, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use plenary_directory::model::{MeetingId, ParticipantId};
 use uuid::Uuid;
 
-use super::{OfferRequest, Protocol};
+use super::{OfferRequest, Protocol, SDP, Sdp};
 use crate::app::App;
 use crate::client_address::ClientAddress;
 use crate::http::caller::MeetingPath;
 use crate::http::origin::url_of;
 use crate::http::problem::{Code, Problem};
-use crate::transports::node_url::SecureSite;
+use crate::transports::forward::forward_join;
+use crate::transports::node_url::SharedSite;
 
 /// Marks clients that another node has redirected here. They are not redirected again.
 const REDIRECTED: &str = "redirected";
@@ -40,6 +44,34 @@ impl IntoResponse for Refusal {
     }
 }
 
+/// Returns the response of the meeting's node, or `None` if this node has to answer. Unlike a redirect, this works with
+/// every client.
+pub(super) async fn forward_offer(request: &OfferRequest, protocol: Protocol) -> Option<Response> {
+    let OfferRequest { app, meeting: MeetingPath(meeting), address, uri, offer: Sdp(offer), .. } = request;
+    if request.addressed.is_some() || is_redirected(uri) {
+        return None;
+    }
+    let path = format!("/{}/{meeting}?{}", protocol.path(), query(uri));
+    let mut copy = Request::post(path).body(Body::from(offer.clone())).ok()?;
+    let headers = copy.headers_mut();
+    headers.clone_from(&request.headers);
+    // The offer has been read and decoded.
+    for name in [CONTENT_ENCODING, CONTENT_LENGTH, EXPECT, TRANSFER_ENCODING] {
+        headers.remove(name);
+    }
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(SDP));
+    let (node, mut response) = forward_join(app, *meeting, copy, *address).await?;
+    // Only its own node can end a viewer's session.
+    if request.credentials.is_viewer(app)
+        && let Some(location) = response.headers_mut().get_mut(LOCATION)
+        && let Some(path) = location.to_str().ok().and_then(|path| path.strip_prefix(&app.path_prefix))
+        && let Ok(addressed) = format!("{}/node/{}{path}", app.path_prefix, node.number()).parse()
+    {
+        *location = addressed;
+    }
+    Some(response)
+}
+
 /// The data needed to redirect a client if this node is full.
 pub(super) struct Client {
     app: App,
@@ -48,8 +80,8 @@ pub(super) struct Client {
     /// The path and query to use in a redirect to another node.
     path: String,
     can_go_elsewhere: bool,
-    /// Set if the client uses HTTPS.
-    site: Option<SecureSite>,
+    /// Set if the client may be unable to use the addresses of nodes.
+    site: Option<SharedSite>,
 }
 
 impl Client {
@@ -61,7 +93,7 @@ impl Client {
             address: *address,
             path: format!("/{}/{meeting}?{}", protocol.path(), query(uri)),
             can_go_elsewhere: !is_redirected(uri) && keeps_token(headers),
-            site: SecureSite::of(app, site, headers),
+            site: SharedSite::of(app, site, headers),
         }
     }
 
@@ -90,7 +122,8 @@ impl Client {
             None => own?,
         };
         // Never redirect from HTTPS to HTTP, which would expose the token and the offer.
-        let url = Some(url.trim_end_matches('/')).filter(|url| self.site.is_none() || url.starts_with("https://"))?;
+        let is_secure = self.site.as_ref().is_some_and(|site| site.is_secure);
+        let url = Some(url.trim_end_matches('/')).filter(|url| !is_secure || url.starts_with("https://"))?;
         // Reserve capacity on that node until the client arrives.
         self.app.services.loads.reserve(self.meeting, node).hold_for(ParticipantId::from_uuid(Uuid::now_v7()));
         Some(format!("{url}{}", self.path))

@@ -20,6 +20,7 @@ pub(crate) mod meetings;
 pub(crate) mod moderation;
 pub(crate) mod nodes;
 pub(crate) mod participants;
+pub(crate) mod placement;
 pub(crate) mod polls;
 pub(crate) mod privacy;
 pub(crate) mod profiles;

@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use plenary_api::balance::PlacementPolicy;
 use serde::Deserialize;
 
 use super::Secret;
@@ -25,6 +26,8 @@ pub struct Media {
     pub sessions_per_shard: u32,
     /// The maximum number of sessions on one worker.
     pub sessions_per_worker: u32,
+    /// Which node serves a person who joins.
+    pub placement: PlacementPolicy,
     /// The load in percent at which new participants are sent to less busy nodes; 0: no limit.
     pub soft_limit: u32,
     /// The load in percent at which new participants must use other nodes; 0: no limit.
@@ -47,6 +50,7 @@ impl Default for Media {
             workers: 0,
             sessions_per_shard: 200,
             sessions_per_worker: 2_000,
+            placement: PlacementPolicy::Room,
             soft_limit: 70,
             hard_limit: 90,
             loudest: 3,

@@ -120,8 +120,8 @@ async fn handle_messages(backend: &impl Backend, client: u64, mut socket: WebSoc
                     }),
                 }
             }
-            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new() },
-            Request::StandBy { .. } => Reply::StandingBy { node: 1 },
+            Request::Prepare { .. } => Reply::Prepared { other_zones: Vec::new(), to: None },
+            Request::StandBy { .. } => Reply::StandingBy { node: 1, entry: None },
             _ => Reply::Ok,
         };
         let frame = ReplyFrame { v: VERSION, re: id, reply };

@@ -1,8 +1,8 @@
 //! Clients that connect their media before they join.
 
-use plenary_directory::model::MeetingId;
+use plenary_directory::model::{MeetingId, NodeId};
 use plenary_directory::state::Rejection;
-use plenary_protocol::{ProtocolError, StandbyNode};
+use plenary_protocol::{ProtocolError, Reply};
 
 use super::{Connection, now};
 use crate::input;
@@ -14,13 +14,18 @@ use crate::transports::websocket::wire::rejected;
 
 impl<Tx, Rx> Connection<Tx, Rx> {
     /// Keeps the connection open for a join that is about to come.
-    pub(super) fn prepare(&mut self, meeting: &str) {
-        let decided = self.accept_preparation(meeting);
+    pub(super) async fn prepare(&mut self, meeting: &str) {
+        let decided = match self.accept_preparation(meeting) {
+            Ok(meeting) => {
+                let node = self.app.assign_node(meeting).await;
+                Ok(self.preferable_nodes(meeting, node))
+            }
+            Err(fault) => Err(fault),
+        };
         self.session.handle_prepared(decided);
     }
 
-    /// Returns the nodes that the client may prefer to this one.
-    fn accept_preparation(&mut self, meeting: &str) -> Result<Vec<StandbyNode>, ProtocolError> {
+    fn accept_preparation(&mut self, meeting: &str) -> Result<MeetingId, ProtocolError> {
         let meeting = input::id::<MeetingId>(meeting).ok_or_else(|| rejected(Rejection::MeetingNotFound))?;
         let state = self.app.directory().read_local();
         running_meeting(&state, meeting)?;
@@ -29,10 +34,19 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         }
         (self.prepares_for, self.join_by) = (Some(meeting), now() + TIMEOUT);
         self.media_setup.is_optional = true;
-        let nodes = self.app.services.loads.other_zones(&state, self.app.media().node().0, meeting);
-        let nodes = nodes.into_iter().filter_map(|node| state.node(node)).map(|node| standby(node, self.address));
-        // A client can measure its distance only to a node that has a URL of its own.
-        Ok(nodes.filter(|node| node.url.is_some()).collect())
+        Ok(meeting)
+    }
+
+    /// The reply to `prepare`, which names the nodes that the client may prefer to this one.
+    fn preferable_nodes(&self, meeting: MeetingId, room_node: Option<NodeId>) -> Reply {
+        let (state, (this, _)) = (self.app.directory().read_local(), self.app.media().node());
+        let describe = |node| Some(standby(state.node(node)?, self.address));
+        let others = self.app.services.loads.other_zones(&state, this, meeting).into_iter().filter_map(describe);
+        Reply::Prepared {
+            // A client can measure its distance only to a node that has a URL of its own.
+            other_zones: others.filter(|node| node.url.is_some()).collect(),
+            to: room_node.filter(|node| *node != this).and_then(describe).map(|to| self.reachable(to)),
+        }
     }
 
     /// Establishes the media connection of a client that has sent `prepare` or `stand_by`.

@@ -5,10 +5,10 @@ use plenary_protocol::{MoveReason, ProtocolError, Push, Reply, Resumption, Stand
 use super::{Awaits, PendingReply, Preparation, Session};
 
 impl Session {
-    /// Handles the result of a `prepare` request. On success, `decided` has a node of each other zone.
-    pub(crate) fn handle_prepared(&mut self, decided: Result<Vec<StandbyNode>, ProtocolError>) {
+    /// Handles the result of a `prepare` request.
+    pub(crate) fn handle_prepared(&mut self, decided: Result<Reply, ProtocolError>) {
         self.preparation = if decided.is_ok() { Preparation::AwaitsOffer } else { Preparation::Over };
-        self.resolve(Awaits::StandBy, decided.map_or_else(Reply::Error, |other_zones| Reply::Prepared { other_zones }));
+        self.resolve(Awaits::StandBy, decided.unwrap_or_else(Reply::Error));
     }
 
     /// Whether the client has sent `prepare`, and no `join` yet.
@@ -17,11 +17,11 @@ impl Session {
     }
 
     /// Handles the result of a `stand_by` request. On success, `decided` is this node's id.
-    pub(crate) fn handle_standing_by(&mut self, decided: Result<u64, ProtocolError>) {
+    pub(crate) fn handle_standing_by(&mut self, decided: Result<u64, ProtocolError>, entry: Option<u64>) {
         if decided.is_ok() {
             (self.stands_by, self.is_asked_to_move) = (true, false);
         }
-        self.resolve(Awaits::StandBy, decided.map_or_else(Reply::Error, |node| Reply::StandingBy { node }));
+        self.resolve(Awaits::StandBy, decided.map_or_else(Reply::Error, |node| Reply::StandingBy { node, entry }));
     }
 
     /// Handles a prepared media session that was refused or has ended. Its offers will never be answered, so later

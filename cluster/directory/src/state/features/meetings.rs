@@ -1,5 +1,6 @@
 //! Commands that create, change, start, pause, end and delete meetings.
 
+pub(crate) mod deserted;
 pub(crate) mod invitations;
 mod layouts;
 pub(crate) mod schedule;
@@ -28,6 +29,11 @@ impl State {
     /// All resident meetings, oldest first.
     pub fn meetings(&self) -> impl DoubleEndedIterator<Item = &Meeting> {
         self.meetings.values().map(|meeting| &**meeting)
+    }
+
+    /// The resident meetings from `first` on, oldest first.
+    pub fn meetings_from(&self, first: MeetingId) -> impl Iterator<Item = &Meeting> {
+        self.meetings.range(first..).map(|(_, meeting)| &**meeting)
     }
 
     /// The meetings whose record or archive has changed since an older state.
@@ -234,6 +240,7 @@ impl State {
         self.close_breakouts(id);
         self.close_livekit_room(id, &meeting.tenant);
         self.rehearsals.remove(&id);
+        self.delete_node_choices(id);
         self.put_meeting(meeting.clone());
         self.put_room(Room { id: room, meeting: id, home: None, home_epoch: self.revision }, false);
         self.record_occurrence(&meeting);

@@ -9,14 +9,28 @@ use plenary_media::relay::Cascade;
 use super::Surveys;
 use super::view::{Relay, ServingNode, ServingWorker};
 
-/// The nodes that get media of a meeting, and its home node.
+/// The nodes that get media of a meeting, or are reserved for it.
 pub(super) fn serving_nodes(state: &State, id: MeetingId) -> BTreeSet<NodeId> {
     let with_clients = state.nodes_serving(id).map(|node| node.id);
-    with_clients.chain(state.listeners(id).map(|(_, node)| node)).chain(home(state, id)).collect()
+    let reserved = state.reserved_nodes(id).filter(|node| node.is_available()).map(|node| node.id);
+    with_clients.chain(state.listeners(id).map(|(_, node)| node)).chain(reserved).collect()
 }
 
-fn home(state: &State, id: MeetingId) -> Option<NodeId> {
-    state.room(state.meeting(id)?.room)?.home
+/// Why people of a meeting are on a node, or are sent there.
+fn placement(state: &State, id: MeetingId, node: NodeId) -> Option<&'static str> {
+    if let Some((_, choice)) = state.node_choices(id).find(|(chosen, _)| chosen.id == node) {
+        return Some(if choice.is_overflow {
+            "chosen because the meeting's other nodes in the zone could take no more people"
+        } else {
+            "chosen as the least occupied node with headroom in its zone"
+        });
+    }
+    let serving = state.nodes_serving(id).find(|one| one.id == node)?;
+    Some(if state.nodes().any(|other| other.id != node && other.zone == serving.zone) {
+        "people arrived at it, or moved to it from another node"
+    } else {
+        "the only node of its zone"
+    })
 }
 
 /// Describes the nodes that serve a meeting. `former` has the number of participants who were last on each node.
@@ -35,7 +49,7 @@ pub(super) fn nodes(
             state.audience_nodes(id).any(|one| one == node).then(|| "viewers connected to it".to_owned()),
             former.get(&node).map(|left| format!("served {} earlier", count(*left, "participant"))),
             state.listeners(id).any(|(_, one)| one == node).then(|| "records it or recognises its speech".to_owned()),
-            (home(state, id) == Some(node)).then(|| "home node, which runs its timers".to_owned()),
+            placement(state, id, node).map(str::to_owned),
             record.and_then(|one| one.drain).map(|_| "is being drained".to_owned()),
         ];
         ServingNode {
