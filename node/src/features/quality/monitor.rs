@@ -30,8 +30,8 @@ const SAMPLE_SECONDS: u32 = 5;
 /// A worker that does not respond within this time is overloaded.
 pub(super) const WORKER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The maximum number of commands per sample. This is enough for 7,200 participants per node; beyond that, each is
-/// reported less often.
+/// The maximum number of commands per sample. It spreads the reports about a problem that hits everyone. Overdue
+/// reports are exempt.
 const BATCHES_PER_SAMPLE: usize = 4;
 
 /// The delay before a report is proposed again.
@@ -127,9 +127,12 @@ impl QualityMonitor {
         if self.directory.read_local().cluster_version() < SINCE_VERSION {
             return self.measurements.0.lock().sampler.forget_ended();
         }
-        for _ in 0..BATCHES_PER_SAMPLE {
+        for written in 0.. {
             let reports = {
                 let mut latest = self.measurements.0.lock();
+                if written >= BATCHES_PER_SAMPLE && !latest.sampler.has_overdue() {
+                    return;
+                }
                 // A batch is still in flight if the node was told to stop while writing it.
                 if latest.in_flight.is_empty() {
                     latest.in_flight = latest.sampler.take_batch().into();

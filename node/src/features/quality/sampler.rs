@@ -14,8 +14,9 @@ use plenary_media::stats::QualityStats;
 
 use super::problems::{Circumstances, sample};
 
-/// How often unchanged quality is reported, in milliseconds. The loss of a node loses this much history.
-const STEADY_MS: u64 = 60_000;
+/// How often unchanged quality is reported, in milliseconds. The loss of a node loses this much history. It is a minute
+/// less half a sample, so that jitter does not delay a report until the next sample.
+const STEADY_MS: u64 = 57_500;
 
 /// The minimum time between a report and the one about the end of a problem, in milliseconds. It limits the reports
 /// about quality that changes all the time.
@@ -123,6 +124,14 @@ impl Sampler {
     /// Drops the periods of ended sessions, for a cluster that can't store them.
     pub(super) fn forget_ended(&mut self) {
         self.ended.clear();
+    }
+
+    /// Whether a report can't wait for the next sample, because its session has ended or it covers a minute.
+    pub(super) fn has_overdue(&self) -> bool {
+        let is_overdue = |one: &Sampled| {
+            one.unreported.first().is_some_and(|first| one.latest.to.millis_since(first.from) >= STEADY_MS)
+        };
+        !self.ended.is_empty() || self.sessions().any(is_overdue)
     }
 
     /// Takes as many due reports as fit into one command: those of ended sessions, then those that have waited longest.

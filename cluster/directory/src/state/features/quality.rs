@@ -25,6 +25,10 @@ use crate::state::{Applied, State};
 /// The maximum number of reports, and of periods, in one command. This many always fit into a log entry.
 pub const QUALITY_BATCH_MAX: usize = 150;
 
+/// With more sessions in the cluster than this, histories are compact. Every node holds all of them in memory, and
+/// rewrites each once a minute.
+const DETAILED_SESSIONS_MAX: usize = if cfg!(test) { 20 } else { 50_000 };
+
 /// What a node has measured for one participant since its last report.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QualityReport {
@@ -72,6 +76,8 @@ impl State {
 
     /// Stores the reports of a node. Skips those about meetings that are archived or deleted, and about erased people.
     pub(crate) fn record_quality(&mut self, node: NodeId, reports: &[QualityReport]) -> Applied {
+        let is_compact = self.cluster_version() >= 4 && self.sessions() > DETAILED_SESSIONS_MAX;
+        let append = if is_compact { periods::append_compactly } else { append_period };
         for QualityReport { meeting, participant, periods, was_shed } in reports {
             let key = (*meeting, *participant);
             if self.participant(key.0, key.1).is_none_or(|one| one.is_erased) {
@@ -82,7 +88,7 @@ impl State {
             }
             if !periods.is_empty() && self.check_new_content(*meeting).is_ok() {
                 let mut all = self.quality_of(key.0, key.1).to_vec();
-                periods.iter().for_each(|period| append_period(&mut all, period.clone()));
+                periods.iter().for_each(|period| append(&mut all, period.clone()));
                 self.quality.insert(key, all.into());
             }
         }

@@ -116,6 +116,19 @@ fn batches_are_bounded_and_everyone_gets_a_turn() {
 }
 
 #[test]
+fn writing_only_overdue_reports_loses_less_than_a_minute() {
+    let mut bench = Bench::new(400);
+    for loss in [15, 0].repeat(15) {
+        bench.sample(loss);
+        while bench.sampler.has_overdue() {
+            assert!(bench.seconds % 60 == 0 && !bench.sampler.take_batch().is_empty());
+        }
+        let mut unreported = bench.sampler.unreported(MeetingId::from_uuid(Uuid::nil()));
+        assert!(unreported.all(|(_, periods)| periods.iter().map(QualityPeriod::millis).sum::<u64>() < 60_000));
+    }
+}
+
+#[test]
 fn hours_without_a_quorum_leave_a_history_that_fits_into_a_batch() {
     let mut bench = Bench::new(1);
     [15, 0].repeat(1_000).into_iter().for_each(|loss| bench.sample(loss));

@@ -16,8 +16,20 @@ const ABSENCE_MS: u64 = 10 * 60_000;
 /// occurrences of a series, and must not take the resolution of the current one.
 const EARLIER_MS: u64 = 12 * 3_600_000;
 
+/// The maximum number of periods in a compact history.
+pub(super) const COMPACT_PERIODS_MAX: usize = 12;
+
 /// Adds a period to a list that is sorted by time, unless the list already covers it.
 pub fn append_period(periods: &mut Vec<QualityPeriod>, new: QualityPeriod) {
+    append(periods, new, RECENT_PERIODS, PERIODS_MAX);
+}
+
+/// Like [`append_period`], but only the latest period is never merged. Steady quality then takes two periods.
+pub(super) fn append_compactly(periods: &mut Vec<QualityPeriod>, new: QualityPeriod) {
+    append(periods, new, 1, COMPACT_PERIODS_MAX);
+}
+
+fn append(periods: &mut Vec<QualityPeriod>, new: QualityPeriod, recent: usize, max: usize) {
     // A node repeats a report if it does not know whether the first attempt was committed.
     if periods.iter().any(|one| one.node == new.node && one.from <= new.from && new.to <= one.to) {
         return;
@@ -25,7 +37,7 @@ pub fn append_period(periods: &mut Vec<QualityPeriod>, new: QualityPeriod) {
     // After a move, the last report of the old node can arrive after the first one of the new node.
     periods.insert(periods.partition_point(|one| one.from <= new.from), new);
 
-    let recent = periods.split_off(periods.len().saturating_sub(RECENT_PERIODS));
+    let recent = periods.split_off(periods.len().saturating_sub(recent));
     periods.dedup_by(|next, one| {
         let is_same = one.is_continued_by(next);
         if is_same {
@@ -33,7 +45,7 @@ pub fn append_period(periods: &mut Vec<QualityPeriod>, new: QualityPeriod) {
         }
         is_same
     });
-    if periods.len() + recent.len() > PERIODS_MAX {
+    while periods.len() + recent.len() > max {
         shorten(periods);
     }
     periods.extend(recent);

@@ -1,8 +1,8 @@
 //! The bounds of the quality history, the causes of moves, and what happens to both when data is archived or deleted.
 
 use super::moves::MOVES_MAX;
-use super::periods::{PERIODS_MAX, RECENT_PERIODS};
-use super::{QUALITY_BATCH_MAX, QualityReport, append_period};
+use super::periods::{COMPACT_PERIODS_MAX, PERIODS_MAX, RECENT_PERIODS};
+use super::{DETAILED_SESSIONS_MAX, QUALITY_BATCH_MAX, QualityReport, append_period};
 use crate::model::{LayerSeconds, MediaTransport, MoveCause, QualityPeriod, QualityProblem, Traffic};
 use crate::record::{VALUE_MAX, measure};
 use crate::state::history::tests::Objects;
@@ -88,6 +88,26 @@ fn quality_that_changes_all_the_time_keeps_its_start_and_its_totals() {
     assert_eq!(all[0], period(0, 1_860, &[]));
     assert_eq!(all.iter().map(|one| one.uplink.lost).sum::<u32>(), 900 * 50);
     assert!(all.windows(2).all(|pair| pair[0].to == pair[1].from));
+}
+
+#[test]
+fn a_large_cluster_keeps_compact_histories_with_the_same_totals() {
+    let mut log = Log::with_users();
+    (4..).take(DETAILED_SESSIONS_MAX).for_each(|n| log.add_guest(n, Device::default()));
+    let report = |log: &mut Log, minute: u32| {
+        let of = |problems| vec![period(minute * 60, minute * 60 + 60, problems)];
+        log.run(record(1, of(&[]), false));
+        log.run(record(2, of(if minute % 2 == 1 { LOSS } else { &[] }), false));
+    };
+    (0..29).for_each(|minute| report(&mut log, minute));
+    assert_eq!((log.periods(1), log.periods(2)), (RECENT_PERIODS + 1, 29), "older nodes merge in only one way");
+
+    log.run(Command::SetClusterVersion { version: 4 });
+    report(&mut log, 29);
+    assert_eq!(log.state.quality_of(meeting(1), person(1)), [period(0, 1_740, &[]), period(1_740, 1_800, &[])]);
+    let changing = log.state.quality_of(meeting(1), person(2));
+    assert_eq!((changing.len(), &changing[0]), (COMPACT_PERIODS_MAX, &period(0, 60, &[])));
+    assert_eq!(changing.iter().map(|one| one.uplink.lost).sum::<u32>(), 15 * 600);
 }
 
 #[test]
