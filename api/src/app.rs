@@ -24,7 +24,8 @@ use crate::auth::pseudonyms::Pseudonyms;
 use crate::auth::request_key::RequestKey;
 use crate::auth::{Passwords, Tokens};
 use crate::balance::clients::Clients;
-use crate::balance::load::{Loads, Placement};
+use crate::balance::load::{Load, Loads, Placement};
+use crate::batching::Batching;
 use crate::client_address::Proxies;
 use crate::codes::Codes;
 use crate::history::History;
@@ -155,7 +156,8 @@ impl FromRequestParts<Self> for App {
 }
 
 impl App {
-    pub(crate) fn new(settings: Settings, services: Services, features: Extensions) -> Self {
+    pub(crate) fn new(settings: Settings, mut services: Services, features: Extensions) -> Self {
+        services.directory = Arc::new(Batching::new(services.directory));
         let mut tokens =
             Tokens::with_keys(&settings.token_keys).with_issuers(settings.issuers.clone()).with_clock(&services.clock);
         if settings.development_tokens {
@@ -217,10 +219,24 @@ impl App {
         self.directory().propose_for(author.map(Arc::new), meeting, command)
     }
 
-    /// Chooses the node for a new session in this meeting.
+    /// The load of this node, including pending joins.
+    fn load(&self) -> Load {
+        self.media().load(self.services.loads.joining(&self.directory().read_local(), self.media().node().0))
+    }
+
+    /// Chooses the node for a new session by load alone.
     pub(crate) fn place(&self, meeting: MeetingId) -> Placement {
-        let (state, (this, _), loads) = (self.directory().read_local(), self.media().node(), &self.services.loads);
-        loads.place(&state, this, self.media().load(loads.joining(&state, this)), meeting)
+        self.services.loads.place(&self.directory().read_local(), self.media().node().0, self.load(), meeting)
+    }
+
+    /// The node in this zone that has the meeting and can take more of its people.
+    pub(crate) fn room_node(&self, meeting: MeetingId) -> Option<NodeId> {
+        self.services.loads.room_node(&self.directory().read_local(), self.media().node().0, self.load(), meeting)
+    }
+
+    /// Like [`App::room_node`], but has a node chosen if the meeting needs one.
+    pub(crate) async fn assign_node(&self, meeting: MeetingId) -> Option<NodeId> {
+        self.services.loads.assign_node(&*self.services.directory, self.media().node().0, self.load(), meeting).await
     }
 
     /// The best other node for a new session, if this one is full.

@@ -141,7 +141,7 @@ impl Encoder {
 }
 
 /// Decodes values of one version of the format.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Decoder<'b> {
     bytes: &'b [u8],
     version: u8,

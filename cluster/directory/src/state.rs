@@ -7,8 +7,10 @@
 //! proposals, `idempotency` detects repeated client requests, and `invariant` checks the consistency of the state.
 
 mod apply;
+mod batch;
 mod command;
 mod deduplication;
+mod difference;
 mod event;
 mod event_log;
 mod eviction;
@@ -18,6 +20,7 @@ mod idempotency;
 mod index;
 mod invariant;
 mod objects;
+mod pending_resume;
 mod rejection;
 mod restore;
 mod tables;
@@ -25,16 +28,18 @@ mod time_correction;
 mod time_jump;
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+pub use batch::{BATCH_MAX, Batch, BatchedCommand};
 pub use command::Command;
 pub use command::applied::Applied;
 pub use command::metadata::Properties;
 pub use command::proposal::{Proposal, ProposalId};
 pub use deduplication::{OUTCOMES_CAP, Outcome};
+pub use difference::{MeetingCursor, RecordingCursor, Topic};
 pub use event::{Ballot, Event, EventKind, MeetingList};
 pub use event_log::OUTBOX_CAP;
 pub use features::accounts::import::{IMPORT_MAX, Import, InvitedPerson};
@@ -58,6 +63,7 @@ pub use features::livekit::{
     ClientChange, DispatchChange, LIVEKIT_KEYS_MAX, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand,
 };
 pub use features::mail::MAILS_CAP;
+pub use features::meetings::deserted::DesertedMeetings;
 pub use features::meetings::invitations::Invitee;
 pub use features::meetings::schedule::ScheduleCommand;
 pub use features::meetings::settings::{MeetingPatch, NewMeeting, OptionalField};
@@ -70,12 +76,14 @@ pub use features::participants::attributes::ATTRIBUTES_BYTES_MAX;
 pub use features::participants::periods::Periods;
 pub use features::participants::presence::Stay;
 pub use features::participants::roster::RosterEntry;
+pub use features::placement::NodeChoice;
 pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
 pub use features::privacy::erasure::PersonIdentity;
 pub use features::privacy::holds::{Coverage, Recorded};
 pub use features::profiles::{ProfileCommand, ProfilePatch};
 pub use features::quality::{QUALITY_BATCH_MAX, QualityReport, append_period};
 pub use features::questions::{QUESTIONS_CAP, QuestionCommand};
+pub use features::quotas::peaks::UsagePeaks;
 pub use features::quotas::{MemoryPressure, Quota, QuotaCommand, QuotaSetting, Usage};
 pub use features::reactions::{REACTING_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, Reaction};
 pub use features::recordings::consents::ConsentCommand;
@@ -98,6 +106,7 @@ pub use history::segments::{ContentKind, is_archive_file};
 pub use history::{ARCHIVE_FILE, Archive, ArchiveCommand, ArchiveObject, UNSENT_FILES_KEPT_MS};
 pub use idempotency::REQUESTS_CAP;
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
+pub use pending_resume::PendingResume;
 pub use rejection::Rejection;
 pub use tables::digest::Digest;
 pub use tables::rows::{Change, Row, RowError, examples_of_tables};
@@ -292,6 +301,8 @@ macro_rules! for_each_table {
             223 since 4: former_names: Table<(TenantId, UserId), Vec<String>> => kept,
             /// When each rehearsal began. A row is deleted when its meeting ends.
             240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
+            /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.
+            250 since 4: node_choices: Table<(MeetingId, NodeId), crate::state::NodeChoice> => kept,
         }
     };
 }

@@ -94,6 +94,10 @@ fn check_unique_revisions(history: &History, result: &mut CheckResult) {
     written.sort_unstable_by_key(|(revision, _)| *revision);
     for pair in written.windows(2).filter(|pair| pair[0].0 == pair[1].0) {
         let [(revision, one), (_, other)] = pair else { continue };
+        // A node batches concurrent joins. The check of real time finds those that were not concurrent.
+        if one.node == other.node && matches!((one.request, other.request), (Request::Join(_), Request::Join(_))) {
+            continue;
+        }
         result.report(
             ViolationKind::Order,
             format!("revision {revision} was assigned to two writes: {:?} and {:?}", one.request, other.request),

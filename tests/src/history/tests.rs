@@ -204,6 +204,17 @@ fn detects_meetings_that_were_created_twice() {
 }
 
 #[test]
+fn only_concurrent_joins_on_one_node_share_a_revision() {
+    let join = |history: HistoryBuilder| history.request(Request::Join(MEETING), ACKNOWLEDGED(12));
+    let joins = || join(join(HistoryBuilder::created()));
+    joins().slow().assert_valid();
+    joins().assert_violation(ViolationKind::Order, "at least revision 13");
+    let mut apart = joins().slow();
+    apart.history.operations[2].node = 2;
+    apart.assert_violation(ViolationKind::Order, "two writes");
+}
+
+#[test]
 fn revisions_are_unique_and_follow_real_time() {
     HistoryBuilder::created()
         .written(2, 12)

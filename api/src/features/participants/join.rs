@@ -5,6 +5,7 @@ mod request;
 mod view;
 
 pub(crate) use self::request::{JoinRequest, MAX_NAME_LENGTH};
+use futures_util::future::OptionFuture;
 use plenary_directory::model::{
     ConsentSource, Device, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, Role, Timestamp,
 };
@@ -103,16 +104,13 @@ impl JoinRequest {
         let joined = if self.audience {
             self.join_as_viewer(app, id, user.as_ref())?
         } else {
-            let guest = match user.as_ref().filter(|user| user.id.address().is_none()) {
-                // A rejoin token holds less user data than the user directory, so don't update the directory from it.
-                Some(_) if self.rejoin.is_some() => None,
-                Some(user) => {
-                    people::remember(app, user).await;
-                    None
-                }
-                None => self.count_guest(app, id)?,
-            };
-            let joined = self.join_as_participant(app, id, user, decision).await;
+            let person = user.as_ref().filter(|user| user.id.address().is_none());
+            let guest = if person.is_none() { self.count_guest(app, id)? } else { None };
+            // A rejoin token holds less user data than the user directory, so don't update the directory from it.
+            let remember = person.filter(|_| self.rejoin.is_none()).map(|user| people::remember(app, user));
+            // Both are proposed together, so that they share a log entry.
+            let join = self.join_as_participant(app, id, user.clone(), decision);
+            let (_, joined) = tokio::join!(OptionFuture::from(remember), join);
             if let (Err(_), Some(CountedGuest { at, who })) = (&joined, guest) {
                 app.quotas.joins.give_back(at, &who);
             }
@@ -136,6 +134,9 @@ impl JoinRequest {
         let record = self.record(&state, meeting, user).filter(|_| !self.separate && !self.audience);
         if record.is_some_and(|record| record.session.is_some() || record.lost.is_some()) {
             return Ok(None);
+        }
+        if let Some(node) = app.room_node(id).filter(|_| !self.separate) {
+            return Ok(Some(app.services.loads.reserve(id, node)));
         }
         let node = match app.place(id) {
             Placement::Here => app.media().node().0,

@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
-use super::placement::{check_capacity, has_session, workers_full};
+use super::placement::{check_placement, workers_full};
 use super::prepared::PreparedSession;
 use super::resume::{ResumedSession, resumption};
 use super::session::Admission;
@@ -91,6 +91,8 @@ pub(super) struct WaitingClient {
     pub(super) id: SessionId,
     /// The client encrypts its media end to end.
     e2ee: bool,
+    /// The client may be redirected to its meeting's node after the wait.
+    redirect: bool,
 }
 
 /// The event that the client has to wait for, if any.
@@ -122,12 +124,12 @@ fn waits_for(state: &State, grant: &Grant) -> Result<Option<WaitingFor>, Protoco
 impl WaitingClient {
     /// The parameters of the join that follows the wait.
     pub(super) fn entry(&self) -> Entry {
-        Entry { e2ee: self.e2ee, ..self.grant.clone().into() }
+        Entry { e2ee: self.e2ee, redirect: self.redirect, ..self.grant.clone().into() }
     }
 
     /// Whether the client is still waiting for the same reason. Fails if it has joined again from another connection.
     pub(super) fn still_waits(&self, state: &State) -> Result<bool, ProtocolError> {
-        let Self { grant, what, id, e2ee: _ } = self;
+        let Self { grant, what, id, .. } = self;
         if state.archive(grant.meeting).is_some() {
             // Viewers have no record, so they don't keep a meeting resident. Any change to it restores it first.
             return Ok(grant.audience);
@@ -169,7 +171,8 @@ async fn decide(app: &App, entry: Entry, address: ClientAddress) -> Result<Decis
         let state = app.directory().read_local();
         return open(app, entry, address, &state).await.map(|opened| Decision::Opened(Box::new(opened)));
     }
-    Ok(Decision::Waiting(WaitingClient { grant: entry.grant, what, id, e2ee: entry.e2ee }))
+    let redirect = entry.redirect && app.services.loads.keeps_rooms_together();
+    Ok(Decision::Waiting(WaitingClient { grant: entry.grant, what, id, redirect, e2ee: entry.e2ee }))
 }
 
 /// Keeps clients that would send or expect clear media out of an encrypted meeting.
@@ -242,8 +245,10 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
     let record = running_meeting(state, grant.meeting)?;
     // Without a ticket, the directory decides whether there is a session to continue.
     let is_continued = has_ticket || continues.is_some() && !grant.audience;
-    if !is_continued && !has_session(state, &grant) {
-        check_capacity(app, &grant, address, redirect)?;
+    if !is_continued {
+        // A prepared client has had its chance to go to the meeting's node. A redirect now would delay its join.
+        let is_placed = prepared.is_some() && app.services.loads.keeps_rooms_together();
+        check_placement(app, &grant, address, redirect && !is_placed).await?;
     }
     let permit = grant.audience.then(|| app.feature::<Audience>().reserve(grant.meeting, address)).transpose();
     let permit = permit.map_err(|_| too_many_viewers())?;

@@ -53,7 +53,7 @@ use crate::input::encoding::decode;
 use crate::limits::connections::ConnectionPermits;
 use crate::ports::media::MediaEvent;
 use crate::room_bus::Listener;
-use crate::transports::node_url::{ForwardedId, SecureSite};
+use crate::transports::node_url::{ForwardedId, SharedSite};
 use crate::weak_connections::WeakInMeeting;
 
 /// The deadline for `join`, counted from connecting or from being asked to move to this node.
@@ -80,13 +80,21 @@ enum Completed {
     Proposed(Result<(), ProtocolError>),
 }
 
+impl Completed {
+    /// Whether the operation has timed out, so that its command may still be applied.
+    fn is_in_doubt(&self) -> bool {
+        // A resume is retried, so any error can follow an attempt that timed out.
+        matches!(self, Self::Resumed(Err(_)) | Self::Proposed(Err(ProtocolError { code: ErrorCode::NoQuorum, .. })))
+    }
+}
+
 /// The connection of a client.
 pub(super) struct Connection<Tx, Rx> {
     app: App,
     /// The address of the client.
     address: ClientAddress,
-    /// Set if the client uses HTTPS.
-    site: Option<SecureSite>,
+    /// Set if the client may be unable to use the addresses of nodes.
+    site: Option<SharedSite>,
     /// Set if another node forwards the connection.
     forwarded: Option<ForwardedId>,
     /// The connection permits; `None` for internal clients.
@@ -101,6 +109,8 @@ pub(super) struct Connection<Tx, Rx> {
     sink: Tx,
     stream: Rx,
     operations: FuturesOrdered<BoxFuture<'static, Completed>>,
+    /// An operation has timed out. From then on, the local state can't prove that a command is needless.
+    is_in_doubt: bool,
     /// The pending REST API responses, in request order. A response is `None` if the client disconnected. They have
     /// their own queue, so that slow responses don't block `operations`.
     responses: FuturesOrdered<BoxFuture<'static, Option<Reply>>>,
@@ -195,6 +205,7 @@ where
             sink,
             stream,
             operations: FuturesOrdered::new(),
+            is_in_doubt: false,
             responses: FuturesOrdered::new(),
             events: None,
             media_owner: None,
@@ -229,7 +240,7 @@ where
     }
 
     /// Records how the client has reached this node.
-    pub(super) fn through(self, site: Option<SecureSite>, forwarded: Option<ForwardedId>) -> Self {
+    pub(super) fn through(self, site: Option<SharedSite>, forwarded: Option<ForwardedId>) -> Self {
         Self { site, forwarded, ..self }
     }
 
@@ -345,6 +356,7 @@ where
     }
 
     fn completed(&mut self, completed: Completed) {
+        self.is_in_doubt |= completed.is_in_doubt();
         match completed {
             Completed::Admission(Ok(Decision::Waiting(waiting))) => {
                 self.granted = Some((waiting.grant.clone(), now()));
@@ -353,11 +365,9 @@ where
                 self.register_presence();
             }
             Completed::Admission(Ok(Decision::Opened(opened))) => {
-                let OpenedSession { admission, events, subscription, viewer, grant, resumed } = *opened;
+                let OpenedSession { mut admission, events, subscription, viewer, grant, resumed } = *opened;
                 (self.waiting, self.stands_by, self.is_sent_away) = (None, None, false);
-                self.register_presence();
-                self.standbys =
-                    admission.joined.resume.as_ref().map_or_else(Vec::new, |resume| resume.standbys.clone());
+                self.register_session(&mut admission);
                 self.viewer = viewer;
                 self.opened = Some((admission.meeting, admission.participant, admission.session));
                 self.events = match self.media_owner.take() {
@@ -430,6 +440,7 @@ where
         if self.granted.as_ref().is_some_and(|(_, since)| since.elapsed() > TOKEN_REFRESH_INTERVAL) {
             self.refresh_token_and_ticket();
         }
+        self.refresh_shared_standbys();
         if self.asked_to_move_at.take_if(|at| at.elapsed() > TIME_TO_MOVE).is_some() {
             self.session.handle_stay();
         }

@@ -268,7 +268,7 @@ async fn a_resuming_session_ignores_the_end_of_the_one_that_it_continues() {
     let state = directory.read_local();
     let at = state.revision();
     session.handle_resumed(Ok(at), &state);
-    session.handle_events([&changed(at - 1, ME, None), &changed(at, ME, Some(MINE))]);
+    session.handle_events([&changed(at - 1, ME, None), &changed(at, ME, None), &changed(at, ME, Some(MINE))]);
     assert!(!drain(&mut session).iter().any(|output| matches!(output, Output::Close { .. })));
     session.handle_events([&changed(at + 1, ME, None)]);
     assert_eq!(drain(&mut session).last(), Some(&closes(false, 1011, "media_failed")));
@@ -663,11 +663,11 @@ fn viewers_can_not_publish_and_need_no_participant_record() {
 fn a_client_that_stands_by_has_to_join_once_it_is_called() {
     let mut session = Session::default();
     session.handle_text(r#"{"v":1,"id":1,"type":"stand_by","ticket":"t"}"#);
-    session.handle_standing_by(Ok(2));
+    session.handle_standing_by(Ok(2), None);
     assert!(!session.awaits_join());
     session.handle_move(MoveReason::NodeDown, None);
     assert!(session.awaits_join());
-    session.handle_standing_by(Ok(2));
+    session.handle_standing_by(Ok(2), None);
     assert!(!session.awaits_join(), "it has continued elsewhere, and sent its next ticket");
     session.handle_move(MoveReason::NodeDown, None);
     drain(&mut session);
@@ -681,7 +681,7 @@ fn offers_are_answered_by_the_media_session_that_was_prepared_or_not_at_all() {
     for is_prepared in [true, false] {
         let mut session = Session::default();
         session.handle_text(r#"{"v":1,"id":1,"type":"stand_by","ticket":"t"}"#);
-        session.handle_standing_by(Ok(2));
+        session.handle_standing_by(Ok(2), None);
         session.handle_text(r#"{"v":1,"id":2,"type":"offer","sdp":"v=0","tracks":[],"slots":[]}"#);
         session.handle_text(r#"{"v":1,"id":3,"type":"join","token":"t","meeting":"m"}"#);
         session.handle_admission(Ok(Admission { is_prepared, ..admission() }));
@@ -697,7 +697,7 @@ fn the_reply_to_join_does_not_wait_for_a_media_session_that_is_closed() {
     for waits in [false, true] {
         let mut session = Session::default();
         session.handle_text(r#"{"v":1,"id":1,"type":"stand_by","ticket":"t"}"#);
-        session.handle_standing_by(Ok(2));
+        session.handle_standing_by(Ok(2), None);
         session.handle_text(r#"{"v":1,"id":2,"type":"offer","sdp":"v=0","tracks":[],"slots":[]}"#);
         session.handle_text(r#"{"v":1,"id":3,"type":"join","token":"t","meeting":"m"}"#);
         if waits {

@@ -1,7 +1,9 @@
 //! Applies proposals to the state.
 
+use std::sync::Arc;
+
 use super::features::participants::JoinRequest;
-use super::{Applied, Command, Proposal, Rejection, State};
+use super::{Applied, Command, Event, Proposal, Rejection, State};
 use crate::model::{ChatScope, Message, Session, Timestamp};
 
 impl State {
@@ -11,6 +13,11 @@ impl State {
     /// Time does not run backwards: a proposal with an earlier timestamp is applied at [`State::now`]. Only
     /// [`Command::SetTimeBack`] corrects a time that is ahead.
     pub fn apply(&mut self, index: u64, proposal: &Proposal) -> Applied {
+        self.apply_and_collect(index, proposal, &mut Vec::new())
+    }
+
+    /// Like [`State::apply`], and appends the entry's events to `events`, even if they are too many for the outbox.
+    pub fn apply_and_collect(&mut self, index: u64, proposal: &Proposal, events: &mut Vec<Arc<Event>>) -> Applied {
         self.advance(index);
         self.record_time_jump(proposal);
         self.now = if planted!(TimeGoesBack) { proposal.time } else { self.now.max(proposal.time) };
@@ -21,16 +28,20 @@ impl State {
         if let Some(applied) = self.result_of_retry(proposal) {
             return applied;
         }
-        let applied = self
-            .result_of_repeated_request(proposal.author.as_deref())
-            .unwrap_or_else(|| self.execute_and_record(proposal));
+        let applied = self.execute_once(proposal);
         self.settle_usage(&proposal.command);
         self.store_outcome(proposal.id, &applied);
+        events.extend(self.outbox.range((index, 0)..).map(|(_, event)| Arc::clone(event)));
         self.trim_outbox();
         if cfg!(debug_assertions) {
             self.check_after(proposal);
         }
         applied
+    }
+
+    /// Executes a proposal, unless it repeats a client's request.
+    pub(super) fn execute_once(&mut self, proposal: &Proposal) -> Applied {
+        self.result_of_repeated_request(proposal.author.as_deref()).unwrap_or_else(|| self.execute_and_record(proposal))
     }
 
     /// Executes a proposal. If it succeeds, records it in the audit trail and stores the result for its idempotency
@@ -104,9 +115,16 @@ impl State {
             Command::PublishTracks { meeting, participant, session, tracks } => {
                 self.publish_tracks(*meeting, *participant, *session, tracks)
             }
+            Command::MuteTrack { meeting, participant, session, source, muted } => {
+                self.mute_track(*meeting, *participant, *session, *source, *muted)
+            }
+            Command::Batch(commands) => Ok(self.execute_batch(proposal, commands)),
             Command::RemoveNode { node, while_up } => self.remove_node(*node, *while_up),
             Command::SetAudience { meeting, node, node_epoch, size } => {
                 self.set_audience(*meeting, *node, *node_epoch, *size)
+            }
+            Command::PlaceMeeting { meeting, nodes, expected, seen } => {
+                self.place_meeting(*meeting, nodes, *expected, *seen)
             }
             Command::UpdatePerson(person) => self.update_person(person),
             Command::AddParticipants { meeting, people, notify } => {
@@ -197,6 +215,7 @@ impl State {
             Command::Quota(command) => self.execute_quota_command(command),
             Command::ExpireOccurrences { meeting, before } => self.expire_occurrences(*meeting, *before),
             Command::Certificate(command) => self.execute_certificate_command(command),
+            Command::ForgetMove { meeting, participant, from } => Ok(self.forget_move(*meeting, *participant, *from)),
             Command::RecordQuality { node, reports } => Ok(self.record_quality(*node, reports)),
             Command::Poll(command) => self.execute_poll_command(command, proposal.user()),
             Command::Agenda(command) => self.execute_agenda_command(command),

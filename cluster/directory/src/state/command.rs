@@ -184,6 +184,17 @@ pub enum Command {
         session: SessionId,
         tracks: Vec<PublishedTrack>,
     },
+    /// Mutes or unmutes one published track for its publisher, and leaves their other tracks as they are.
+    MuteTrack {
+        meeting: MeetingId,
+        participant: ParticipantId,
+        /// As in [`Command::PublishTracks`].
+        session: SessionId,
+        source: Source,
+        muted: bool,
+    },
+    /// Executes [batchable](Command::is_batchable) commands in order. Each succeeds or is rejected on its own.
+    Batch(super::Batch<super::BatchedCommand>),
     /// Removes a node permanently: deletes its record and never reuses its id. Participants with a session on it become
     /// reconnecting.
     RemoveNode {
@@ -444,6 +455,14 @@ pub enum Command {
     ConfirmTime {
         time: Timestamp,
     },
+    /// Reserves the least occupied of `nodes`, which are in one zone, for `expected` people of a live meeting. Does
+    /// nothing if a node of that zone was chosen for the meeting after the log index `seen`.
+    PlaceMeeting {
+        meeting: MeetingId,
+        nodes: Vec<NodeId>,
+        expected: u32,
+        seen: u64,
+    },
     Quota(QuotaCommand),
     /// Deletes the content of the occurrences of a series that ended before the given time. Rejected while the series is
     /// live, and while nodes disagree about retention.
@@ -455,6 +474,12 @@ pub enum Command {
     RecordQuality {
         node: NodeId,
         reports: Arc<[QualityReport]>,
+    },
+    /// Removes a move that gathered a meeting from the participant's history, because it was no interruption.
+    ForgetMove {
+        meeting: MeetingId,
+        participant: ParticipantId,
+        from: NodeId,
     },
     Poll(PollCommand),
     Certificate(super::CertificateCommand),
@@ -554,6 +579,7 @@ enum_layout!(Command {
     82 since 3: RecordKeyReplacement,
     84 since 3: ExpireOccurrences { meeting, before },
     86 since 3: Certificate(command),
+    255 since 4: ForgetMove { meeting, participant, from },
     89 since 3: RecordQuality { node, reports },
     94 since 3: CalendarFeed(command),
     210 since 4: Agenda(command),
@@ -564,4 +590,7 @@ enum_layout!(Command {
     106 since 3: LiveKit(command),
     215 since 4: ConfirmTime { time },
     240 since 4: Schedule(command),
+    250 since 4: PlaceMeeting { meeting, nodes, expected, seen },
+    270 since 4: Batch(commands),
+    271 since 4: MuteTrack { meeting, participant, session, source, muted },
 });

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, close_code};
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Sink, SinkExt, Stream, StreamExt};
 use plenary_directory::directory::ProposeError;
@@ -77,6 +77,7 @@ where
             sink,
             stream,
             operations,
+            is_in_doubt,
             responses,
             opened,
             viewer,
@@ -89,13 +90,13 @@ where
         disconnected.cancel();
         let stays = presence.as_ref().is_none_or(Presence::stays);
         let moves = session.is_asked_to_move() && !stays && !is_sent_away;
-        let cleanup = Cleanup { app: app.clone(), operations, responses, opened, viewer, waiting, moves, is_sent_away };
+        let mut cleanup = Cleanup { app, operations, is_in_doubt, responses, opened, viewer, waiting, moves, is_sent_away };
         let ((), lost) = tokio::join!(close_handshake(sink, stream, close), cleanup.run(left));
         drop(presence);
-        if let Some((meeting, leave)) = lost
-            && app.shutdown.run_until_cancelled(tokio::time::sleep(RESUME_TIMEOUT)).await.is_some()
+        if let Some(leave) = lost
+            && cleanup.app.shutdown.run_until_cancelled(tokio::time::sleep(RESUME_TIMEOUT)).await.is_some()
         {
-            propose_until_decided(&app, meeting, leave).await;
+            cleanup.propose(leave).await;
         }
     }
 }
@@ -104,6 +105,7 @@ where
 struct Cleanup {
     app: App,
     operations: FuturesOrdered<BoxFuture<'static, Completed>>,
+    is_in_doubt: bool,
     responses: FuturesOrdered<BoxFuture<'static, Option<Reply>>>,
     opened: Option<(MeetingId, ParticipantId, SessionId)>,
     viewer: Option<Viewer>,
@@ -116,10 +118,11 @@ struct Cleanup {
 impl Cleanup {
     /// Closes the media session immediately, and then records its end in the directory. Returns the command to propose
     /// if a lost client does not return.
-    async fn run(mut self, left: bool) -> Option<(MeetingId, Command)> {
+    async fn run(&mut self, left: bool) -> Option<Command> {
         self.close_media();
         // A pending join can still open a session, which must then be closed.
         while let Some(completed) = self.operations.next().await {
+            self.is_in_doubt |= completed.is_in_doubt();
             match completed {
                 Completed::Admission(Ok(Decision::Opened(opened))) => {
                     let Admission { meeting, participant, session, .. } = opened.admission;
@@ -135,12 +138,7 @@ impl Cleanup {
                 self.waiting
             {
                 let left = !self.returns();
-                propose_until_decided(
-                    &self.app,
-                    meeting,
-                    Command::CloseSession { meeting, participant, session: id, left },
-                )
-                .await;
+                self.propose(Command::CloseSession { meeting, participant, session: id, left }).await;
             }
             return None;
         };
@@ -149,15 +147,25 @@ impl Cleanup {
         // meeting.
         let remainder = async { while self.responses.next().await.is_some() {} };
         let _ = timeout(REMAINDER_TIMEOUT, remainder).await;
-        if self.viewer.is_some() {
+        self.responses = FuturesOrdered::new();
+        if self.viewer.take().is_some() {
             return None;
         }
         if self.moves && has_successor(&self.app, meeting, participant, session).await {
             return None;
         }
         let close = |left| Command::CloseSession { meeting, participant, session, left };
-        propose_until_decided(&self.app, meeting, close(left)).await;
-        (!left && !self.returns()).then(|| (meeting, close(true)))
+        self.propose(close(left)).await;
+        (!left && !self.returns()).then(|| close(true)).and_then(|leave| self.needed(leave))
+    }
+
+    /// `None` if the directory has already ended the session, for example with its meeting.
+    fn needed(&self, close: Command) -> Option<Command> {
+        if self.is_in_doubt { Some(close) } else { self.app.directory().read_local().reduce(close) }
+    }
+
+    fn propose(&self, close: Command) -> impl Future<Output = Option<()>> {
+        OptionFuture::from(self.needed(close).map(|close| propose_until_decided(&self.app, close)))
     }
 
     fn close_media(&self) {
@@ -230,14 +238,15 @@ pub(super) fn unreadable(fault: &axum::Error) -> Option<(u16, &'static str)> {
 }
 
 /// Proposes the end of a session until the cluster accepts or rejects it.
-async fn propose_until_decided(app: &App, meeting: MeetingId, command: Command) {
+async fn propose_until_decided(app: &App, command: Command) {
+    let meeting = command.meeting();
     for _ in 0..CLOSE_ATTEMPTS {
-        match app.directory().propose(Some(meeting), command.clone()).await {
+        match app.directory().propose(meeting, command.clone()).await {
             // A rejection means that the session is no longer current, so there is nothing to close. A full disk can't
             // be the reason, because closing a session needs no space.
             Ok(_) | Err(ProposeError::Rejected(_) | ProposeError::StorageFull { .. }) => return,
             Err(ProposeError::Unavailable { retry_after }) => tokio::time::sleep(retry_after).await,
         }
     }
-    tracing::warn!(%meeting, "the end of a session could not be recorded in the directory");
+    tracing::warn!(meeting = meeting.map(tracing::field::display), "the end of a session could not be recorded in the directory");
 }

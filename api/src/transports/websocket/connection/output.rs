@@ -22,7 +22,6 @@ use crate::transports::websocket::activities;
 use crate::transports::websocket::admission::{admit, node_full, verify};
 use crate::transports::websocket::pace::{CHANGE, CHOICE, KEY_DELIVERY, OFFER};
 use crate::transports::websocket::prepared::PreparedSession;
-use crate::transports::websocket::resume::SUPERSEDED_TIMEOUT;
 use crate::transports::websocket::session::Output;
 use crate::transports::websocket::wire::{error, lists_of, propose_error, rejected};
 
@@ -52,9 +51,9 @@ where
                 Output::Send(frame) => self.send(text(&frame)).await?,
                 Output::SendShared { seq, push } => self.send(Message::Text(push_frame(seq, &push).into())).await?,
                 Output::StandBy { ticket } => self.stand_by(&ticket),
-                Output::Prepare { meeting } => self.prepare(&meeting),
+                Output::Prepare { meeting } => self.prepare(&meeting).await,
                 Output::EarlyOffer(offer) => self.connect_early(offer),
-                Output::Superseded => self.superseded_until = Some(now() + SUPERSEDED_TIMEOUT),
+                Output::Superseded => self.superseded(),
                 Output::Join { token, meeting, resume, redirect, e2ee } => {
                     let (app, address) = (self.app.clone(), self.address);
                     self.media_setup.observe_join();
@@ -77,23 +76,7 @@ where
                         })
                     }));
                 }
-                Output::Propose(command) => {
-                    self.pace.charge(CHANGE, now());
-                    if let Err(fault) = self.check_rate(&command) {
-                        self.operations.push_back(Box::pin(async { Completed::Proposed(Err(fault)) }));
-                        continue;
-                    }
-                    let directory = Arc::clone(&self.app.services.directory);
-                    let meeting = self.session.identity().map(|(meeting, ..)| meeting);
-                    let is_registered = self.is_registered.clone();
-                    self.operations.push_back(Box::pin(async move {
-                        if let Command::PublishTracks { .. } = command {
-                            is_registered.cancelled().await;
-                        }
-                        let outcome = directory.propose(meeting, command).await;
-                        Completed::Proposed(outcome.map(drop).map_err(|fault| propose_error(&fault)))
-                    }));
-                }
+                Output::Propose(command) => self.propose(command),
                 Output::React(emoji) => {
                     self.pace.charge(CHANGE, now());
                     let outcome = self.react(emoji);
@@ -158,6 +141,25 @@ where
 }
 
 impl<Tx, Rx> Connection<Tx, Rx> {
+    fn propose(&mut self, command: Command) {
+        self.pace.charge(CHANGE, now());
+        if let Err(fault) = self.check_rate(&command) {
+            return self.operations.push_back(Box::pin(async { Completed::Proposed(Err(fault)) }));
+        }
+        let directory = Arc::clone(&self.app.services.directory);
+        let is_up_to_date = self.operations.is_empty() && !self.is_in_doubt;
+        let command = if is_up_to_date { directory.read_local().reduce(command) } else { Some(command) };
+        let is_registered = self.is_registered.clone();
+        self.operations.push_back(Box::pin(async move {
+            let Some(command) = command else { return Completed::Proposed(Ok(())) };
+            if let Command::PublishTracks { .. } = command {
+                is_registered.cancelled().await;
+            }
+            let outcome = directory.propose(command.meeting(), command).await;
+            Completed::Proposed(outcome.map(drop).map_err(|fault| propose_error(&fault)))
+        }));
+    }
+
     /// Rate-limits changes to this participant's hand and attributes, since each change notifies everyone else.
     fn check_rate(&self, command: &Command) -> Result<(), ProtocolError> {
         if matches!(command, Command::SetHands { .. } | Command::SetAttributes { .. }) {

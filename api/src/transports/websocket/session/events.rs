@@ -56,10 +56,10 @@ impl Session {
                     changes.push(RosterChange::Set { member: member_of(entry) });
                 }
                 EventKind::ParticipantLeft { participant, .. } => {
-                    changes.push(self.participant_left(*participant, None, &mut session_end));
+                    changes.push(self.participant_left(revision, *participant, None, &mut session_end));
                 }
                 EventKind::ParticipantRemoved { participant, reason, .. } => {
-                    changes.push(self.participant_left(*participant, Some(reason), &mut session_end));
+                    changes.push(self.participant_left(revision, *participant, Some(reason), &mut session_end));
                 }
                 EventKind::ParticipantsInvited { names, .. } => pushes.push(Push::Invited { names: names.clone() }),
                 EventKind::MessageSent { .. }
@@ -212,7 +212,8 @@ impl Session {
     fn session_end_of(&self, revision: u64, entry: &RosterEntry) -> Option<SessionEnd<'static>> {
         let (_, _, mine) = self.identity().filter(|(_, me, _)| *me == entry.participant)?;
         match entry.session {
-            _ if revision < self.resumed_at => None,
+            // In a batch, events about the old session can have the revision of the new one.
+            _ if revision <= self.resumed_at => None,
             Some(now) if now == mine => None,
             Some(_) if self.is_continued(entry.continues) => Some(SessionEnd::Superseded),
             Some(_) => Some(SessionEnd::Replaced),
@@ -223,16 +224,14 @@ impl Session {
     /// Handles a participant who left or was removed. This can be the client's own participant.
     fn participant_left<'e>(
         &self,
+        revision: u64,
         who: ParticipantId,
         reason: Option<&'e str>,
         session_end: &mut Option<SessionEnd<'e>>,
     ) -> RosterChange {
-        if self.identity().is_some_and(|(_, me, _)| me == who) {
-            // For a session that is not in the directory yet, the result of its registration decides whether it has
-            // ended.
-            if self.resumed_at != u64::MAX {
-                session_end.get_or_insert(SessionEnd::Removed(reason));
-            }
+        // Up to the registration of a resumed session, the result of that registration decides whether it has ended.
+        if self.identity().is_some_and(|(_, me, _)| me == who) && revision > self.resumed_at {
+            session_end.get_or_insert(SessionEnd::Removed(reason));
         }
         RosterChange::Left { id: who.to_string() }
     }

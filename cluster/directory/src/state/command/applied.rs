@@ -2,7 +2,7 @@
 
 use crate::format::enum_layout;
 use crate::model::{NodeId, ParticipantId, RecordingId, Role};
-use crate::state::Rejection;
+use crate::state::{Batch, Rejection};
 
 /// The result of an applied proposal. All nodes compute the same result.
 #[derive(Debug, Clone, PartialEq)]
@@ -47,6 +47,8 @@ pub enum Applied {
     Replayed {
         deliveries: u32,
     },
+    /// The result of each command of a batch.
+    Batch(Batch<Self>),
 }
 
 enum_layout!(Applied {
@@ -60,4 +62,5 @@ enum_layout!(Applied {
     7: Mailed { participants, written, dropped },
     8 since 2: Recording { recording },
     10 since 2: Replayed { deliveries },
+    270 since 4: Batch(results),
 });

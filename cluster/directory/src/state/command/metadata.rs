@@ -152,6 +152,10 @@ impl Command {
             Self::Consent(command) => command.properties(),
             Self::Caption(command) => command.properties(),
             Self::Webhook(command) => command.properties(),
+            Self::Batch(commands) => {
+                let frees_space = commands.iter().all(|(command, _)| command.properties().frees_space);
+                Properties { frees_space, ..Properties::default() }
+            }
             Self::OpenSession { .. } | Self::ResumeSession { .. } => Properties::default().unique(),
             Self::SetAudience { size: 0, .. }
             | Self::RegisterNode { .. }
@@ -167,7 +171,9 @@ impl Command {
             | Self::UndoJoins { .. } => Properties::default().frees_space(),
             Self::AdmitNode { .. }
             | Self::PublishTracks { .. }
+            | Self::MuteTrack { .. }
             | Self::SetAudience { .. }
+            | Self::PlaceMeeting { .. }
             | Self::UpdatePerson(_)
             | Self::StartWaiting { .. }
             | Self::SendReminders { .. }
@@ -179,6 +185,7 @@ impl Command {
             | Self::SetAttributes { .. }
             | Self::React { .. }
             | Self::RecordQuality { .. }
+            | Self::ForgetMove { .. }
             | Self::PromoteSuccessor { .. } => Properties::default(),
         }
     }

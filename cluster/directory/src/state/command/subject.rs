@@ -34,7 +34,9 @@ impl Command {
             | Self::ResumeSession { meeting, .. }
             | Self::CloseSession { meeting, .. }
             | Self::PublishTracks { meeting, .. }
+            | Self::MuteTrack { meeting, .. }
             | Self::SetAudience { meeting, .. }
+            | Self::PlaceMeeting { meeting, .. }
             | Self::AddParticipants { meeting, .. }
             | Self::RemoveParticipants { meeting, .. }
             | Self::SetRole { meeting, .. }
@@ -72,7 +74,9 @@ impl Command {
             Self::Consent(one) => meeting_of!(one, ConsentCommand: Answer),
             Self::Caption(one) => meeting_of!(one, CaptionCommand: Add | SetLive | AssignRecognizer | Permit | Delete),
             // These also work while their meeting is archived.
-            Self::DeleteMeeting { .. } | Self::Object(_) | Self::Archive(_) | Self::RecordQuality { .. } => None,
+            Self::DeleteMeeting { .. } | Self::Object(_) | Self::Archive(_) | Self::RecordQuality { .. } | Self::ForgetMove { .. } => None,
+            // Each of its commands is checked when it is executed.
+            Self::Batch(_) => None,
             Self::AdmitNode { .. }
             | Self::RegisterNode { .. }
             | Self::NameNode { .. }

@@ -180,6 +180,13 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
     });
     let chat = (0..3_u128, 0..5_u128, 0..5_u128, any::<bool>(), 0..4_u8)
         .prop_map(|(m, p, message, yes, what)| chat::change(m, p, message, yes, what));
+    let mute = (0..3_u128, 0..5_u128, 0..6_u128, any::<bool>()).prop_map(|(m, p, s, muted)| Command::MuteTrack {
+        meeting: meeting(m),
+        participant: person(p),
+        session: session(s),
+        source: Source::Microphone,
+        muted,
+    });
     let drain = (1..6_u64, any::<bool>()).prop_map(|(node, drains)| {
         let node = NodeId::new(node);
         if drains { Command::DrainNode { node, time_ms: 1_000, rate: 0 } } else { Command::UndrainNode { node } }
@@ -234,6 +241,7 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         2 => step_of(attributes),
         1 => step_of(promotion),
         4 => step_of(resumption),
+        2 => step_of(mute),
         12 => step_of(activities),
         12 => step_of(recorded),
         1 => step_of(upgrade),

@@ -8,7 +8,7 @@ use crate::model::{
     Session, SessionId, Source,
 };
 use crate::state::index::is_live;
-use crate::state::{Applied, Rejection, State, WebhookEvent};
+use crate::state::{Applied, Command, Rejection, State, WebhookEvent};
 
 impl State {
     pub(crate) fn open_session(
@@ -114,6 +114,7 @@ impl State {
         if arrives {
             self.record_return(&mut participant);
             self.record_absence(&participant);
+            self.use_reservation(meeting, session.node);
         }
         self.record_arrival(&participant, session.node, predecessor.is_some());
         participant.session = Some(session);
@@ -152,9 +153,8 @@ impl State {
         }
         let participant = self.participants.get(&(meeting, id)).ok_or(Rejection::ParticipantNotFound)?;
         let open = participant.session.as_ref().is_some_and(|open| open.id == session);
-        let missed = participant.lost.is_some_and(|lost| lost.id == session);
         let waits = participant.wait.is_some_and(|wait| wait.id == session);
-        if !open && !missed && !waits {
+        if !owns(participant, session) {
             return Err(Rejection::SessionNotCurrent);
         }
         let mut participant = Participant::clone(participant);
@@ -201,6 +201,67 @@ impl State {
         Ok(Applied::Done)
     }
 
+    pub(crate) fn mute_track(
+        &mut self,
+        meeting: MeetingId,
+        id: ParticipantId,
+        session: SessionId,
+        source: Source,
+        muted: bool,
+    ) -> Result<Applied, Rejection> {
+        let mut participant = self.participant(meeting, id).cloned().ok_or(Rejection::ParticipantNotFound)?;
+        let open =
+            participant.session.as_mut().filter(|open| open.id == session).ok_or(Rejection::SessionNotCurrent)?;
+        if !self.is_current(open.node, open.node_epoch) {
+            return Err(Rejection::NodeNotCurrent);
+        }
+        if let Some(track) = open.tracks.iter_mut().find(|track| track.source == source && track.muted != muted) {
+            track.muted = muted;
+            self.put_and_notify(participant);
+            self.end_annotation(meeting, id);
+        }
+        Ok(Applied::Done)
+    }
+
+    /// Reduces a command of a session to what it would change in this state; `None` if that is nothing.
+    ///
+    /// The state must include all earlier commands of the session, which only the session's own node can know.
+    #[must_use]
+    pub fn reduce(&self, command: Command) -> Option<Command> {
+        if let Command::CloseSession { meeting, participant, session, .. } = command {
+            return self.participant(meeting, participant).is_some_and(|one| owns(one, session)).then_some(command);
+        }
+        let Command::PublishTracks { meeting, participant, session, ref tracks } = command else {
+            return Some(command);
+        };
+        match self.toggled_tracks(meeting, participant, session, tracks).as_deref() {
+            Some([]) => None,
+            Some(&[PublishedTrack { source, muted }]) if self.cluster_version() >= 4 => {
+                Some(Command::MuteTrack { meeting, participant, session, source, muted })
+            }
+            Some(_) | None => Some(command),
+        }
+    }
+
+    /// The tracks that publishing this list would mute or unmute; `None` if it might do more than that, or be rejected.
+    fn toggled_tracks(
+        &self,
+        meeting: MeetingId,
+        id: ParticipantId,
+        session: SessionId,
+        tracks: &[PublishedTrack],
+    ) -> Option<Vec<PublishedTrack>> {
+        // A list also acknowledges the mutes of hosts, and ends the annotation of an earlier session's screen.
+        let open = self.participant(meeting, id).filter(|one| one.muted.is_empty())?.session.as_ref()?;
+        let ends_annotation =
+            !open.sends(Source::Screen) && self.whiteboards(meeting).any(|one| one.annotates == Some(id));
+        let is_current = open.id == session && self.is_current(open.node, open.node_epoch);
+        let mut tracks = by_source(tracks);
+        let has_same_sources = tracks.iter().map(|track| track.source).eq(open.tracks.iter().map(|track| track.source));
+        tracks.retain(|track| !open.tracks.contains(track));
+        (is_current && has_same_sources && !ends_annotation).then_some(tracks)
+    }
+
     /// Unpublishes tracks that the meeting's features no longer allow.
     pub(crate) fn unpublish_disallowed(&mut self, meeting: MeetingId) {
         let Some(features) = self.meetings.get(&meeting).map(|record| record.features) else { return };
@@ -245,6 +306,13 @@ impl State {
         participant.status = ParticipantStatus::Reconnecting;
         self.put_and_notify(participant);
     }
+}
+
+/// Whether this is a participant's open session, their lost session or their waiting client.
+fn owns(participant: &Participant, id: SessionId) -> bool {
+    participant.session.as_ref().is_some_and(|open| open.id == id)
+        || participant.lost.is_some_and(|lost| lost.id == id)
+        || participant.wait.is_some_and(|wait| wait.id == id)
 }
 
 /// Whether a meeting's features allow publishing this source.

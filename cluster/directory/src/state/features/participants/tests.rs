@@ -1,6 +1,7 @@
 //! Joining, publishing, lost connections and leaving.
 
 mod attributes;
+mod mute;
 mod presence;
 mod resume;
 
