@@ -27,6 +27,7 @@ pub(crate) mod password_attempts;
 pub(crate) mod path;
 pub(crate) mod problem;
 pub(crate) mod provider_ids;
+mod proxy_protocol;
 pub(crate) mod query;
 pub(crate) mod redirect;
 pub(crate) mod rejoin_token;

@@ -3,6 +3,7 @@
 mod app;
 pub mod auth;
 pub mod balance;
+mod batching;
 mod client_address;
 mod codes;
 pub mod features;
@@ -24,7 +25,7 @@ pub mod weak_connections;
 
 pub use app::Services;
 pub use history::{History, SealError};
-pub use http::listener::{AddressLimit, AddressPermit, HttpVersion, HttpsConnection, HttpsListener, accept};
+pub use http::listener::{AddressLimit, AddressPermit, ClientListener, HttpVersion, HttpsConnection, HttpsListener};
 pub use http::redirect::HttpsRedirect;
 pub use http::starting::{Reason, answer_https_while_starting, answer_while_starting};
 pub use server::Server;

@@ -41,6 +41,8 @@ pub struct Settings {
     pub origins: Vec<HeaderValue>,
     /// Addresses of trusted proxies, whose `X-Forwarded-For` header is used.
     pub proxies: Vec<IpNet>,
+    /// Addresses of load balancers, whose PROXY protocol header is used.
+    pub proxy_protocol: Vec<IpNet>,
     /// Idle timeout: a connection is closed if no complete request head arrives within this time. It must exceed the
     /// idle timeout of proxies, which is usually a minute.
     pub next_request_within: Duration,
@@ -97,6 +99,7 @@ impl Settings {
             limits: Limits::NONE,
             origins: Vec::new(),
             proxies: Vec::new(),
+            proxy_protocol: Vec::new(),
             next_request_within: Duration::from_secs(75),
             warm_standby: false,
             max_video_height: 2_160,

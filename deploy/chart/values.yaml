@@ -19,7 +19,10 @@ bootstrap:
 # The DNS name that all pods share. Empty: plain HTTP on port 4500, for a TLS proxy.
 domain: ""
 # A DNS name for each pod, such as "$(NODE_NAME).meet.example.org". $(POD_NAME) works as well.
+# Behind NAT, a pod announces the address of this name for media.
 nodeDomain: ""
+# The addresses or ranges of TCP load balancers that send the PROXY protocol.
+proxyProtocol: []
 tls:
   # A Secret of the type kubernetes.io/tls. Default: certificates come from ACME.
   existingSecret: ""

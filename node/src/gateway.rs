@@ -22,9 +22,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use plenary_api::{AddressLimit, HttpsListener, HttpsRedirect};
+use plenary_api::{AddressLimit, ClientListener, HttpsListener, HttpsRedirect};
 use rustls::server::ResolvesServerCert;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -43,7 +43,7 @@ pub struct Gateway {
     address: SocketAddr,
     redirect_address: Option<SocketAddr>,
     https: HttpsListener,
-    ice_tcp: Mutex<Option<mpsc::Receiver<TcpStream>>>,
+    ice_tcp: Mutex<Option<mpsc::Receiver<(TcpStream, SocketAddr)>>>,
     turn: Mutex<Option<mpsc::Receiver<Connection>>>,
     /// Keeps the channels open after [`Self::stop_accepting`], so that their servers go on serving.
     _sorter: Arc<Sorter>,
@@ -67,15 +67,16 @@ impl Gateway {
         });
         let (address, redirect_address) = (ports.tls.address, ports.redirect.as_ref().map(|port| port.address));
         let (closed, mut tasks) = (CancellationToken::new(), JoinSet::new());
+        let for_clients = |listener| ClientListener::new(listener, &config.http.proxy_protocol);
         for listener in ports.tls.listeners {
             let sorter = Arc::clone(&sorter);
             let sort = move |stream, client| Arc::clone(&sorter).sort(stream, client);
-            tasks.spawn(accept_until(closed.clone(), listener, sort));
+            tasks.spawn(accept_until(closed.clone(), for_clients(listener), sort));
         }
         for listener in ports.redirect.into_iter().flat_map(|port| port.listeners) {
             let sorter = Arc::clone(&sorter);
             let redirect = move |stream, client| Arc::clone(&sorter).redirect(stream, client);
-            tasks.spawn(accept_until(closed.clone(), listener, redirect));
+            tasks.spawn(accept_until(closed.clone(), for_clients(listener), redirect));
         }
         let (ice_tcp, turn) = (Mutex::new(Some(ice_tcp)), Mutex::new(Some(turn)));
         Self { address, redirect_address, https, ice_tcp, turn, _sorter: sorter, closed, _tasks: tasks }
@@ -99,11 +100,11 @@ impl Gateway {
         self.https.clone()
     }
 
-    /// The ICE-TCP connections. They no longer count towards the limit per address.
+    /// The ICE-TCP connections and their clients. They no longer count towards the limit per address.
     ///
     /// # Panics
     /// On the second call.
-    pub fn take_ice_tcp(&self) -> mpsc::Receiver<TcpStream> {
+    pub fn take_ice_tcp(&self) -> mpsc::Receiver<(TcpStream, SocketAddr)> {
         self.ice_tcp.lock().take().expect("one server takes the ICE-TCP connections")
     }
 
@@ -122,7 +123,7 @@ impl Gateway {
 }
 
 /// Runs `serve` in a new task for each connection.
-async fn accept_until<F>(closed: CancellationToken, listener: TcpListener, serve: impl Fn(TcpStream, SocketAddr) -> F)
+async fn accept_until<F>(closed: CancellationToken, mut listener: ClientListener, serve: impl Fn(TcpStream, SocketAddr) -> F)
 where
     F: Future<Output = ()> + Send + 'static,
 {
@@ -131,7 +132,7 @@ where
         tokio::select! {
             () = closed.cancelled() => break,
             Some(_) = connections.join_next() => {}
-            (stream, client) = plenary_api::accept(&listener) => {
+            (stream, client) = listener.accept() => {
                 connections.spawn(serve(stream, client));
             }
         }

@@ -14,6 +14,7 @@ DOMAIN = "meet.example.org"
 VALUES = {
     "domain": DOMAIN,
     "nodeDomain": f"$(NODE_NAME).{DOMAIN}",
+    "proxyProtocol": ["192.0.2.5", "2001:db8::/64"],
     "tls": {"existingSecret": "certificate"},
     "serviceMonitor": {"enabled": True},
     "config": 'zone = "north"\n[media]\nworkers = 1\n',

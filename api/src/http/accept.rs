@@ -21,7 +21,7 @@ use tokio_util::task::TaskTracker;
 use tower::{Service, ServiceExt, service_fn};
 
 use super::client_stream::ClientStream;
-use super::listener::{AddressLimit, HttpVersion, HttpsConnection, HttpsListener, accept};
+use super::listener::{AddressLimit, ClientListener, HttpVersion, HttpsConnection, HttpsListener};
 use super::{http2, origin};
 use crate::app::App;
 use crate::client_address::ClientAddress;
@@ -37,9 +37,10 @@ const HTTPS_ONLY: HeaderValue = HeaderValue::from_static("max-age=31536000");
 /// Accepts connections until the node shuts down, then waits for open requests to finish. A connection must send its
 /// next complete request head within [`crate::settings::Settings::next_request_within`].
 pub(crate) async fn serve(listener: TcpListener, router: Router, app: App) {
+    let mut listener = ClientListener::new(listener, &app.settings.proxy_protocol);
     let limit = AddressLimit::new(app.settings.limits.http_connections, app.settings.proxies.clone());
     let connections = TaskTracker::new();
-    while let Some((stream, client)) = app.shutdown.run_until_cancelled(accept(&listener)).await {
+    while let Some((stream, client)) = app.shutdown.run_until_cancelled(listener.accept()).await {
         let Some(permit) = limit.admit(client.ip()) else {
             // Write directly: the response fits into the empty send buffer. Tokio's `try_write` would write nothing,
             // because it has not yet seen the socket become ready.

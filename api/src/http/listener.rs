@@ -8,7 +8,9 @@ use std::time::Duration;
 use ipnet::IpNet;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Mutex, mpsc};
+use tokio::task::JoinSet;
 
+use super::proxy_protocol;
 use crate::client_address::{ClientAddress, is_trusted};
 use crate::limits::concurrency::{ConcurrencyLimit, Permit};
 use crate::ports::peers::ByteStream;
@@ -20,15 +22,57 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// The number of TLS connections that can wait for the server. Further ones wait at the sender.
 const BACKLOG: usize = 256;
 
+/// A TCP port for clients. It finds the address of each client, also behind a load balancer.
+#[derive(Debug)]
+pub struct ClientListener {
+    listener: TcpListener,
+    balancers: Vec<IpNet>,
+    /// The connections of balancers whose header has not arrived yet.
+    pending: JoinSet<io::Result<(TcpStream, SocketAddr)>>,
+}
+
+impl ClientListener {
+    /// Only `balancers` may use the PROXY protocol.
+    #[must_use]
+    pub fn new(listener: TcpListener, balancers: &[IpNet]) -> Self {
+        Self { listener, balancers: balancers.to_vec(), pending: JoinSet::new() }
+    }
+
+    /// Waits for the next connection, and returns it with its client. Cancel-safe.
+    pub async fn accept(&mut self) -> (TcpStream, SocketAddr) {
+        loop {
+            tokio::select! {
+                (mut stream, peer) = accept(&self.listener) => {
+                    if !is_trusted(&self.balancers, peer.ip()) {
+                        return (stream, peer);
+                    }
+                    self.pending.spawn(async move {
+                        let client = proxy_protocol::read_client(&mut stream).await?;
+                        Ok((stream, client.map_or(peer, canonical)))
+                    });
+                }
+                Some(read) = self.pending.join_next() => match read.unwrap_or_else(|panic| Err(panic.into())) {
+                    Ok(connection) => return connection,
+                    Err(error) => tracing::debug!(%error, "could not read the PROXY header of a load balancer"),
+                },
+            }
+        }
+    }
+}
+
+const fn canonical(address: SocketAddr) -> SocketAddr {
+    SocketAddr::new(address.ip().to_canonical(), address.port())
+}
+
 /// Waits for the next connection, and turns Nagle's algorithm off on it: signalling frames and media packets are short
 /// and must not be delayed. Cancel-safe.
-pub async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
+async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
     loop {
         match listener.accept().await {
             Ok((stream, client)) => {
                 let _ = stream.set_nodelay(true);
-                return (stream, SocketAddr::new(client.ip().to_canonical(), client.port()));
+                return (stream, canonical(client));
             }
             // The client closed or reset this connection. Other connections are not affected.
             Err(error) if matches!(error.kind(), ConnectionAborted | ConnectionRefused | ConnectionReset) => {}

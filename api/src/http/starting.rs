@@ -17,7 +17,6 @@ use hyper::server::conn::http1::Builder;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use serde_json::json;
-use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -27,7 +26,7 @@ use super::assets::set_security_headers;
 use super::client_stream::ClientStream;
 use super::envelope::respond_with;
 use super::http2;
-use super::listener::{HttpVersion, HttpsConnection, HttpsListener, accept};
+use super::listener::{ClientListener, HttpVersion, HttpsConnection, HttpsListener};
 use super::problem::{Code, Problem};
 use crate::app::App;
 use crate::ports::peers::ByteStream;
@@ -58,17 +57,15 @@ pub type Reason = Arc<dyn Fn() -> String + Send + Sync>;
 /// request reaches the real server. Cancels `stopped` when it stops accepting connections, and returns when all
 /// responses are sent.
 pub async fn answer_while_starting(
-    listener: TcpListener,
+    mut listener: ClientListener,
     reason: Reason,
     ready: CancellationToken,
     stopped: CancellationToken,
 ) {
     let (permits, connections) = (Arc::new(Semaphore::new(MAX_CONNECTIONS)), TaskTracker::new());
-    let next = async || {
-        let permit = Arc::clone(&permits).acquire_owned().await;
-        (accept(&listener).await, permit)
-    };
-    while let Some(((stream, _), permit)) = ready.run_until_cancelled(next()).await {
+    while let Some(permit) = ready.run_until_cancelled(Arc::clone(&permits).acquire_owned()).await
+        && let Some((stream, _)) = ready.run_until_cancelled(listener.accept()).await
+    {
         let reason = Arc::clone(&reason);
         connections.spawn(async move {
             answer_once(Box::new(stream), |request| respond(request, &reason())).await;
@@ -213,8 +210,9 @@ mod tests {
     #[tokio::test]
     async fn a_client_that_came_before_the_node_was_ready_gets_its_answer() {
         use tokio::io::{AsyncReadExt, AsyncWriteExt};
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
+        let listener = ClientListener::new(listener, &[]);
         let (ready, stopped) = (CancellationToken::new(), CancellationToken::new());
         let serving =
             answer_while_starting(listener, Arc::new(|| "it starts".to_owned()), ready.clone(), stopped.clone());

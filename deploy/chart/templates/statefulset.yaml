@@ -84,6 +84,9 @@ spec:
             # Metrics have no authentication, so they use only the host's address within the cluster.
             - { name: PLENARY__HTTP__METRICS_LISTEN, value: $(HOST_IP) }
             {{- end }}
+            {{- with .Values.proxyProtocol }}
+            - { name: PLENARY__HTTP__PROXY_PROTOCOL, value: {{ join "," . | quote }} }
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -35,7 +35,7 @@ pub(super) struct Sorter {
     pub(super) limit: AddressLimit,
     pub(super) redirect: HttpsRedirect,
     pub(super) https: mpsc::Sender<HttpsConnection>,
-    pub(super) ice_tcp: mpsc::Sender<TcpStream>,
+    pub(super) ice_tcp: mpsc::Sender<(TcpStream, SocketAddr)>,
     pub(super) turn: mpsc::Sender<Connection>,
 }
 
@@ -62,7 +62,7 @@ impl Sorter {
             return Ok(());
         }
         match Outer::of_first_byte(first[0]).ok_or_else(unknown_protocol)? {
-            Outer::IceTcp => self.ice_tcp.send(stream).await.map_err(no_server),
+            Outer::IceTcp => self.ice_tcp.send((stream, client)).await.map_err(no_server),
             Outer::PlainHttp => {
                 self.redirect.answer(stream).await;
                 Ok(())

@@ -32,6 +32,10 @@ struct Scene {
 
 impl Scene {
     fn new(connections_per_address: u32) -> Self {
+        Self::behind("192.0.2.5/32", connections_per_address)
+    }
+
+    fn behind(balancers: &str, connections_per_address: u32) -> Self {
         crate::install_crypto();
         let issued = rcgen::generate_simple_self_signed([NAME.to_owned()]).unwrap();
         let mut roots = RootCertStore::empty();
@@ -41,6 +45,7 @@ impl Scene {
         let certificate = CertifiedKey::from_der(vec![issued.cert.der().clone()], key, &provider).unwrap();
         let mut config = Config::default();
         (config.http.url, config.limits.http_connections) = (format!("https://{NAME}"), connections_per_address);
+        config.http.proxy_protocol = vec![balancers.parse().unwrap()];
         let ports = Ports { tls: Port::bind(ANY_PORT).unwrap(), redirect: Some(Port::bind(ANY_PORT).unwrap()) };
         let gateway = Gateway::start(ports, &config, Arc::new(SingleCertAndKey::from(certificate)));
         Self { gateway, roots: Arc::new(roots) }
@@ -53,10 +58,14 @@ impl Scene {
     }
 
     async fn tls(&self, alpn: &[&[u8]], bytes: &[u8]) -> std::io::Result<TlsStream<TcpStream>> {
+        self.tls_after(b"", alpn, bytes).await
+    }
+
+    async fn tls_after(&self, header: &[u8], alpn: &[&[u8]], bytes: &[u8]) -> std::io::Result<TlsStream<TcpStream>> {
         let mut config = ClientConfig::builder().with_root_certificates(Arc::clone(&self.roots)).with_no_client_auth();
         config.alpn_protocols = alpn.iter().map(|name| name.to_vec()).collect();
         let name = ServerName::try_from(NAME).unwrap();
-        let mut stream = TlsConnector::from(Arc::new(config)).connect(name, self.tcp(b"").await).await?;
+        let mut stream = TlsConnector::from(Arc::new(config)).connect(name, self.tcp(header).await).await?;
         stream.write_all(bytes).await?;
         stream.flush().await?;
         Ok(stream)
@@ -89,7 +98,7 @@ async fn each_protocol_reaches_its_server_with_all_its_bytes() {
     let _slow = (scene.tcp(b"").await, scene.tcp(&[22, 3]).await, scene.tls(&[], b"").await.unwrap());
 
     let _client = scene.tcp(FRAME).await;
-    assert_begins_with(in_time(ice_tcp.recv()).await.unwrap(), FRAME).await;
+    assert_begins_with(in_time(ice_tcp.recv()).await.unwrap().0, FRAME).await;
     for alpn in [&[][..], &[&b"stun.turn"[..]]] {
         let client = scene.tls(alpn, ALLOCATE).await.unwrap();
         let connection = in_time(turn.recv()).await.unwrap();
@@ -142,6 +151,36 @@ async fn a_connection_counts_for_its_address_until_its_server_drops_it() {
     assert!(scene.tls(&[], b"").await.is_err());
     drop(connection);
     scene.tls(&[], b"").await.expect("the address has no connection");
+}
+
+fn proxy_header(client: u8) -> Vec<u8> {
+    format!("PROXY TCP4 203.0.113.{client} 192.0.2.5 9 443\r\n").into_bytes()
+}
+
+#[tokio::test]
+async fn the_clients_of_a_load_balancer_have_their_own_addresses_and_limits() {
+    let scene = Scene::behind("127.0.0.0/8", 1);
+    let address = |client| SocketAddr::from(([203, 0, 113, client], 9));
+    let (mut ice_tcp, mut turn) = (scene.gateway.take_ice_tcp(), scene.gateway.take_turn());
+    let mut slow = scene.tcp(&proxy_header(3)[..3]).await;
+
+    let _first = scene.tls_after(&proxy_header(1), &[], ALLOCATE).await.unwrap();
+    let connection = in_time(turn.recv()).await.unwrap();
+    assert_eq!(connection.client, address(1));
+    assert!(scene.tls_after(&proxy_header(1), &[], b"").await.is_err());
+    let _second = scene.tls_after(&proxy_header(2), &[], b"GET /ws").await.unwrap();
+    assert_eq!(in_time(scene.gateway.https().accept()).await.unwrap().client, address(2));
+    scene.tls(&[], b"").await.expect("a health check needs no header");
+
+    slow.write_all(&[&proxy_header(3)[3..], FRAME].concat()).await.unwrap();
+    let (stream, client) = in_time(ice_tcp.recv()).await.unwrap();
+    assert_eq!(client, address(3));
+    assert_begins_with(stream, FRAME).await;
+}
+
+#[tokio::test]
+async fn only_a_configured_load_balancer_may_name_a_client() {
+    assert!(Scene::new(0).tls_after(&proxy_header(1), &[], b"").await.is_err());
 }
 
 #[tokio::test]

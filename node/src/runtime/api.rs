@@ -78,6 +78,7 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         limits: config.limits,
         origins: http.origins.iter().map(|origin| config::origin(origin)).collect::<Result<_, _>>()?,
         proxies: http.proxies.clone(),
+        proxy_protocol: http.proxy_protocol.clone(),
         url: http.address(),
         next_request_within: Duration::from_secs(http.idle_timeout.into()),
         warm_standby: http.warm_standby,

@@ -19,7 +19,7 @@ impl MetricsPort {
         let Some(wanted) = config.http.metrics_listen else { return Ok(None) };
         let listener = TcpListener::bind(wanted).await;
         let listener = listener.map_err(|error| bind_error("http.metrics_listen", wanted, &error))?.into_std()?;
-        Ok(Some(Self { starting: Starting::begin(&listener)?, listener }))
+        Ok(Some(Self { starting: Starting::begin(&listener, config)?, listener }))
     }
 
     /// Serves the metrics and health checks of `server`.

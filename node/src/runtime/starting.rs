@@ -2,11 +2,12 @@
 
 use std::sync::{Arc, OnceLock};
 
-use plenary_api::{HttpsListener, Reason};
+use plenary_api::{ClientListener, HttpsListener, Reason};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
+use crate::config::Config;
 use crate::membership::connectivity::Connectivity;
 
 /// The HTTP server that stands in for the API.
@@ -20,7 +21,7 @@ pub(super) struct Starting {
 }
 
 impl Starting {
-    pub(super) fn begin(listener: &std::net::TcpListener) -> anyhow::Result<Self> {
+    pub(super) fn begin(listener: &std::net::TcpListener, config: &Config) -> anyhow::Result<Self> {
         let connectivity: Arc<OnceLock<Arc<Connectivity>>> = Arc::default();
         let (known, ready, stopped) = (Arc::clone(&connectivity), CancellationToken::new(), CancellationToken::new());
         let reason: Reason = Arc::new(move || {
@@ -28,7 +29,7 @@ impl Starting {
             problem.unwrap_or_else(|| "this node is starting".to_owned())
         });
         let mut tasks = JoinSet::new();
-        let listener = TcpListener::from_std(listener.try_clone()?)?;
+        let listener = ClientListener::new(TcpListener::from_std(listener.try_clone()?)?, &config.http.proxy_protocol);
         tasks.spawn(plenary_api::answer_while_starting(listener, Arc::clone(&reason), ready.clone(), stopped.clone()));
         Ok(Self { connectivity, reason, ready, stopped, tasks })
     }

@@ -174,7 +174,7 @@ mod tests {
         let links: Arc<dyn NodeLinks> = Arc::new(Links(frames));
         let listen = vec![SocketAddr::from((Ipv4Addr::LOCALHOST, 0))];
         let config = config::Media { listen, workers: 1, ..config::Media::default() };
-        let mut workers = Workers::start(NodeId::new(1), &config, None, &links).expect("a worker");
+        let mut workers = Workers::start(NodeId::new(1), &config, None, &[], &links).expect("a worker");
         let mailbox = workers.mailbox(0).expect("a worker").clone();
 
         let (id, source) = (Uuid::from_u128(1), Source::Microphone);

@@ -49,6 +49,9 @@ pub struct Http {
     /// Reverse proxies whose `X-Forwarded-For` header is trusted: addresses, and ranges such as `10.0.0.0/8`.
     #[serde(deserialize_with = "networks")]
     pub proxies: Vec<IpNet>,
+    /// Load balancers whose PROXY protocol header is trusted, on all TCP ports.
+    #[serde(deserialize_with = "networks")]
+    pub proxy_protocol: Vec<IpNet>,
     /// Seconds after which a connection without a request is closed.
     pub idle_timeout: u32,
     /// Whether the web client keeps a standby media connection to another node, so that it recovers faster when its own
@@ -70,6 +73,7 @@ impl Default for Http {
             node_url: String::new(),
             origins: Vec::new(),
             proxies: Vec::new(),
+            proxy_protocol: Vec::new(),
             idle_timeout: 75,
             warm_standby: false,
             is_listen_set: false,

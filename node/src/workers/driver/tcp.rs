@@ -20,7 +20,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt};
+use ipnet::IpNet;
 use metrics::counter;
+use plenary_api::ClientListener;
 use plenary_media::io::{HostCandidate, Path, Train};
 use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
@@ -116,25 +118,23 @@ impl TcpConnection {
 #[derive(Debug)]
 pub struct SharedPort {
     pub bound: SocketAddr,
-    /// The connections that carry ICE-TCP, with nothing read from them.
-    pub connections: mpsc::Receiver<TcpStream>,
+    /// The connections that carry ICE-TCP, with nothing read from them, and their clients.
+    pub connections: mpsc::Receiver<(TcpStream, SocketAddr)>,
 }
 
 /// Where connections come from.
 #[derive(Debug)]
 enum Source {
-    Own(TcpListener),
-    Shared(mpsc::Receiver<TcpStream>),
+    Own(ClientListener),
+    Shared(mpsc::Receiver<(TcpStream, SocketAddr)>),
 }
 
 impl Source {
     /// Returns `None` when the node stops.
-    async fn accept(&mut self) -> Option<io::Result<(TcpStream, SocketAddr)>> {
+    async fn accept(&mut self) -> Option<(TcpStream, SocketAddr)> {
         match self {
             Self::Own(listener) => Some(listener.accept().await),
-            Self::Shared(connections) => {
-                connections.recv().await.map(|stream| stream.peer_addr().map(|client| (stream, client)))
-            }
+            Self::Shared(connections) => connections.recv().await,
         }
     }
 }
@@ -148,7 +148,7 @@ pub(super) struct BoundListener {
 
 impl BoundListener {
     /// Binds `listen`. Announces `advertise` (where port 0 means the bound port), or else the bound address.
-    pub(super) fn bind(listen: SocketAddr, advertise: Option<SocketAddr>) -> Result<Self, SocketError> {
+    pub(super) fn bind(listen: SocketAddr, advertise: Option<SocketAddr>, balancers: &[IpNet]) -> Result<Self, SocketError> {
         let fault = |source| SocketError { address: listen, source };
         let listener = std::net::TcpListener::bind(listen).map_err(fault)?;
         listener.set_nonblocking(true).map_err(fault)?;
@@ -157,7 +157,8 @@ impl BoundListener {
         if advertised.port() == 0 {
             advertised.set_port(bound.port());
         }
-        Ok(Self { source: Source::Own(TcpListener::from_std(listener).map_err(fault)?), advertised })
+        let listener = ClientListener::new(TcpListener::from_std(listener).map_err(fault)?, balancers);
+        Ok(Self { source: Source::Own(listener), advertised })
     }
 
     /// Announces the shared port with the address `ip`.
@@ -189,21 +190,12 @@ impl BoundListener {
                 }
                 accepted = self.source.accept(), if connections.len() < MAX_CONNECTIONS => accepted,
             };
-            match accepted {
-                Some(Ok((stream, client))) => {
-                    let count = per_address.entry(limit_key(client)).or_default();
-                    if *count < MAX_PER_ADDRESS {
-                        *count += 1;
-                        let served = serve_client(stream, Path { client, host_candidate }, Arc::clone(&workers));
-                        connections.spawn(served.map(move |()| limit_key(client)));
-                    }
-                }
-                // Either the connection is already gone or too many files are open. Both are temporary.
-                Some(Err(error)) => {
-                    tracing::debug!(%error, "could not accept a TCP connection for media");
-                    tokio::time::sleep(Duration::from_millis(10)).await;
-                }
-                None => return,
+            let Some((stream, client)) = accepted else { return };
+            let count = per_address.entry(limit_key(client)).or_default();
+            if *count < MAX_PER_ADDRESS {
+                *count += 1;
+                let served = serve_client(stream, Path { client, host_candidate }, Arc::clone(&workers));
+                connections.spawn(served.map(move |()| limit_key(client)));
             }
         }
     }
@@ -219,8 +211,7 @@ pub(crate) fn limit_key(client: SocketAddr) -> IpAddr {
 
 async fn serve_client(stream: TcpStream, path: Path, workers: Arc<[Mailbox]>) {
     counter!("plenary_media_tcp_connections_total").increment(1);
-    // Best effort: without these options the connection is only slower.
-    let _ = stream.set_nodelay(true);
+    // Best effort: without this option the connection only has more delay.
     let _ = SockRef::from(&stream).set_send_buffer_size(SEND_BUFFER);
     let (read, write) = stream.into_split();
     exchange(frames(read), write, path, None, &workers).await;

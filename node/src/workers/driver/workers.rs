@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use ipnet::IpNet;
 use plenary_directory::model::NodeId;
 use plenary_media::io::{HostCandidate, Settings};
 use plenary_media::{Sfu, generate_certificate};
@@ -86,13 +87,14 @@ impl Workers {
         node: NodeId,
         config: &Media,
         shared: Option<SharedPort>,
+        balancers: &[IpNet],
         links: &Arc<dyn NodeLinks>,
     ) -> Result<Self, StartError> {
         let count = worker_count(config);
         let bound = (0..count).map(|worker| bind(config, worker)).collect::<Result<Vec<_>, _>>()?;
         let addresses: Vec<Vec<SocketAddr>> =
             bound.iter().map(|sockets| sockets.iter().map(BoundSocket::advertised).collect()).collect();
-        let bound_listeners = bind_tcp(config, shared, &addresses[0])?;
+        let bound_listeners = bind_tcp(config, shared, balancers, &addresses[0])?;
         let (mailboxes, inboxes): (Vec<_>, Vec<_>) =
             (0..count).map(|_| mailbox()).collect::<Result<Vec<_>, _>>()?.into_iter().unzip();
         let gauges: Vec<Arc<WorkerGauges>> = (0..count).map(|_| Arc::default()).collect();
@@ -203,13 +205,13 @@ fn bind(config: &Media, worker: u16) -> Result<Vec<BoundSocket>, SocketError> {
 }
 
 /// Binds one listener per address, however many workers there are, because firewalls open few ports.
-fn bind_tcp(config: &Media, shared: Option<SharedPort>, udp: &[SocketAddr]) -> Result<Vec<BoundListener>, SocketError> {
+fn bind_tcp(config: &Media, shared: Option<SharedPort>, balancers: &[IpNet], udp: &[SocketAddr]) -> Result<Vec<BoundListener>, SocketError> {
     let listeners = config.tcp_addresses().iter().enumerate().map(|(index, listen)| {
         let same_as_udp = || advertised_ip(config, index, listen.ip()).filter(|_| config.tcp.is_empty());
         let advertise = config.tcp_advertise.get(index).copied();
         let advertise =
             advertise.or_else(|| Some(SocketAddr::new(same_as_udp().or_else(|| replace_wildcard(listen.ip()))?, 0)));
-        BoundListener::bind(*listen, advertise)
+        BoundListener::bind(*listen, advertise, balancers)
     });
     let shared =
         shared.and_then(|port| shared_ip(config, port.bound.ip(), udp).map(|ip| BoundListener::shared(port, ip)));
