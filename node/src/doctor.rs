@@ -17,6 +17,7 @@ mod bucket;
 mod certificate;
 mod cluster;
 mod dns;
+mod failover;
 mod ffmpeg;
 mod files;
 mod finding;
@@ -31,7 +32,7 @@ mod speech;
 mod tls;
 mod turn;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -128,8 +129,7 @@ impl Doctor {
         let (config, has_services) = (&self.config, self.has_services.load(Ordering::Relaxed));
         let addresses = async {
             let names = dns::resolve(config).await;
-            let advertised: Vec<_> = self.udp_addresses.iter().chain(&self.tcp_addresses).map(SocketAddr::ip).collect();
-            [self.check_media(&names).await, dns::judge(&names, &advertised)].concat()
+            [self.check_media(&names).await, self.check_names(&names)].concat()
         };
         let (links, addresses, certificates, turn, services) = join!(
             self.try_links(),
@@ -143,6 +143,31 @@ impl Doctor {
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let wrong_clocks = wrong_clocks.map(|(node, ahead_ms)| WrongClock { node, ahead_ms }).collect();
         Examination { findings: [addresses, certificates, turn, services, own.concat()].concat(), links, wrong_clocks }
+    }
+
+    /// Logs the faults of this node's names and addresses that need no probes.
+    pub(crate) async fn log_address_faults(&self) {
+        let advertised = self.advertised();
+        // Such a node serves only its own machine.
+        if advertised.iter().all(IpAddr::is_loopback) {
+            return;
+        }
+        let names = dns::resolve(&self.config).await;
+        let private = media::private_behind_public_name(&names, &advertised.into_iter().collect());
+        for Finding { summary, affected, fix, .. } in private.into_iter().chain(self.check_names(&names)) {
+            if let Some((affected, fix)) = affected.zip(fix) {
+                tracing::warn!(problem = summary, affected, fix, "clients may not reach this node");
+            }
+        }
+    }
+
+    fn check_names(&self, names: &[dns::Name]) -> Vec<Finding> {
+        [dns::judge(names, &self.advertised()), self.check_failover(names)].concat()
+    }
+
+    /// The IP addresses that clients get for media.
+    fn advertised(&self) -> Vec<IpAddr> {
+        self.udp_addresses.iter().chain(&self.tcp_addresses).map(SocketAddr::ip).collect()
     }
 
     fn id(&self) -> NodeId {

@@ -11,6 +11,7 @@ pub mod key_replacement;
 pub(crate) mod last_quorum;
 pub(crate) mod locator;
 pub(crate) mod names;
+pub(crate) mod nat;
 pub(crate) mod recovery;
 pub(crate) mod registrar;
 pub(crate) mod removal;

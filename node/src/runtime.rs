@@ -38,7 +38,7 @@ use crate::balance::drain::Drainer;
 use crate::config::Config;
 use crate::data_folder;
 use crate::gateway::Gateway;
-use crate::membership::identity;
+use crate::membership::{identity, nat};
 use crate::membership::inheritance::Inheritance;
 use crate::storage::ObjectStorage;
 use listeners::{bind_gateway, bind_http, bind_socket_io};
@@ -74,7 +74,8 @@ impl Node {
         let tls_ports = bind_gateway(&mut config)?;
         let socket_io_listener = bind_socket_io(&config).await?;
         let metrics_port = MetricsPort::bind(&config).await?;
-        let mut starting = Starting::begin(&listener)?;
+        let mut starting = Starting::begin(&listener, &config)?;
+        nat::advertise_media(&mut config).await;
         data_folder::prepare(&config.data_dir)?;
         let (parts, state_at_start) =
             Parts::assemble(config, inheritance, origin, http, tls_ports, &mut starting).await?;
@@ -95,7 +96,7 @@ impl Node {
         parts.start_recorder(&mut tasks, &storage);
         #[cfg(feature = "speech")]
         parts.start_captioner(&mut tasks);
-        parts.start_service_checks();
+        parts.start_service_checks(&mut tasks);
         let keyring = parts.start_keyring(&mut tasks).await?;
         parts.start_backups(&mut tasks, &storage, &keyring);
         parts.start_housekeeping(&mut tasks, &history);

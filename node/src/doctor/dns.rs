@@ -9,6 +9,7 @@ use reqwest::Url;
 use super::finding::{Finding, listed};
 use crate::config::Config;
 use crate::config::host_address::HostAddress;
+use crate::link::reach::is_public;
 
 const CHECK: &str = "dns";
 
@@ -41,18 +42,6 @@ impl Name {
 
     pub(super) fn leads_clients_to(&self, ip: IpAddr) -> bool {
         self.client_addresses().any(|one| one == ip)
-    }
-}
-
-/// Whether clients on the internet may be able to reach an address.
-pub(super) fn is_public(ip: IpAddr) -> bool {
-    match ip.to_canonical() {
-        IpAddr::V4(ip) => {
-            // RFC 6598: 100.64.0.0/10 is for carrier-grade NAT, and VPNs use it too.
-            let is_shared = matches!(ip.octets(), [100, 64..128, ..]);
-            !(ip.is_private() || ip.is_loopback() || ip.is_link_local() || is_shared)
-        }
-        IpAddr::V6(ip) => !(ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local()),
     }
 }
 

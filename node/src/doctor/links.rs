@@ -79,7 +79,8 @@ fn silent(link: &Link, unreachable: &[Unreachable]) -> Finding {
         format!("the node does not respond at {control} or {media_link}{}", since.unwrap_or_default()),
         "its participants move to other nodes while there is a quorum, and the cluster survives fewer failures",
         format!(
-            "start the node; if it runs, allow UDP to these addresses from the other nodes; if it is gone for good, \
+            "start the node; if it runs, allow UDP to these addresses from the other nodes; while its machine is off, \
+             remove its address from the shared DNS name; if it is gone for good, \
              run `plenary cluster remove {node}`, whose --dry-run says which files that would lose"
         ),
     );

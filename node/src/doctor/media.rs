@@ -13,11 +13,11 @@ use plenary_directory::model::NodeId;
 use tokio::time::Instant;
 
 use super::Doctor;
-use super::dns::{Name, is_public};
+use super::dns::Name;
 use super::finding::{Finding, Level, listed};
 use super::peers::Request;
 use super::probes::{self, Probe, SEND_TIMEOUT};
-use crate::link::reach;
+use crate::link::reach::{self, is_public};
 use crate::workers::driver::reachability::{RecentSessions, SMALLEST_PROBE};
 
 pub(super) const CHECK: &str = "media";
@@ -127,7 +127,9 @@ fn is_own(address: SocketAddr) -> bool {
 fn judge(seen: &Observation<'_>) -> Vec<Finding> {
     let announced = || seen.outcomes.iter().filter(|one| one.kind != Kind::Direct);
     let ips: BTreeSet<IpAddr> = announced().map(|one| one.address.ip()).collect();
-    let mut findings = Vec::from_iter(private_behind_public_name(seen, &ips));
+    let private = private_behind_public_name(seen.names, &ips).filter(|_| seen.untested.is_empty());
+    let level = if seen.sessions.some_connected { Level::Warning } else { Level::Problem };
+    let mut findings = Vec::from_iter(private.map(|finding| finding.at(level)));
     for ip in &ips {
         let outcomes: Vec<&Outcome> = announced().filter(|one| one.address.ip() == *ip).collect();
         if outcomes.iter().all(|one| !one.arrived && !one.is_own) {
@@ -162,18 +164,18 @@ fn judge(seen: &Observation<'_>) -> Vec<Finding> {
 }
 
 /// Probes can't find this mistake, because the other nodes share the private network.
-fn private_behind_public_name(seen: &Observation<'_>, ips: &BTreeSet<IpAddr>) -> Option<Finding> {
-    let (name, public) = seen.names.iter().find_map(|name| Some((name, name.public_address()?)))?;
-    if !seen.untested.is_empty() || ips.iter().copied().any(is_public) {
+pub(super) fn private_behind_public_name(names: &[Name], ips: &BTreeSet<IpAddr>) -> Option<Finding> {
+    let (name, public) = names.iter().find_map(|name| Some((name, name.public_address()?)))?;
+    if ips.iter().copied().any(is_public) {
         return None;
     }
-    let finding = Finding::problem(
+    Some(Finding::problem(
         CHECK,
         format!("clients get the private address {}, but {} has the public address {public}", listed(ips), name.host),
         "participants outside this network get no audio or video from this node, except through TURN",
-        "set `media.advertise` to this machine's public IP address, and restart the node",
-    );
-    Some(if seen.sessions.some_connected { finding.at(Level::Warning) } else { finding })
+        "set `media.advertise` to this machine's public IP address, or --node-domain to a name for that address, and \
+         restart the node",
+    ))
 }
 
 /// Nothing arrives at an address that is not the machine's own.

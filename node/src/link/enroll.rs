@@ -88,7 +88,8 @@ pub enum EnrollError {
     /// Members can't reach the joining node. Only sent to nodes that support the reachability check.
     #[error(
         "control address: the cluster can't reach this node at {control}; open its UDP port in the firewalls between \
-         them, or set `control.advertise` to an address of this machine that the other nodes can reach"
+         them, or set `control.advertise` to an address of this machine that the other nodes can reach; behind NAT, \
+         add --node-domain"
     )]
     Unreachable {
         /// The address that the joining node announced.

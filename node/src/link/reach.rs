@@ -5,7 +5,7 @@
 //! endpoint needs the certificate that it is still requesting. It responds only to datagrams derived from the join
 //! token.
 
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use sha2::{Digest, Sha256};
@@ -65,6 +65,23 @@ pub(crate) async fn is_reached(address: SocketAddr, token: &JoinToken) -> bool {
         }
     }
     false
+}
+
+/// Whether clients on the internet may be able to reach an address.
+pub(crate) fn is_public(ip: IpAddr) -> bool {
+    match ip.to_canonical() {
+        IpAddr::V4(ip) => {
+            // RFC 6598: 100.64.0.0/10 is for carrier-grade NAT, and VPNs use it too.
+            let is_shared = matches!(ip.octets(), [100, 64..128, ..]);
+            !(ip.is_private() || ip.is_loopback() || ip.is_link_local() || is_shared)
+        }
+        IpAddr::V6(ip) => !(ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local()),
+    }
+}
+
+/// Whether other machines can reach an address, but only from the same network.
+pub(crate) fn is_private(ip: IpAddr) -> bool {
+    !is_public(ip) && !ip.to_canonical().is_loopback()
 }
 
 /// Whether an address belongs to this machine.

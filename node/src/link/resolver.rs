@@ -55,6 +55,11 @@ impl Resolver {
         self.names.lock().get(name).map(|answer| answer.addresses.clone()).unwrap_or_default()
     }
 
+    /// Whether a name has never been looked up.
+    pub(crate) fn is_new(&self, name: &str) -> bool {
+        !name.is_empty() && !self.names.lock().contains_key(name)
+    }
+
     /// Starts a new lookup unless one is in progress, waits briefly for it, and returns the cached addresses.
     pub(crate) async fn refresh(&self, name: &str) -> Vec<SocketAddr> {
         if name.is_empty() {

@@ -8,7 +8,7 @@ use plenary_directory::model::{NodeAddresses, NodeNames};
 use tokio::sync::watch;
 
 use crate::config::host_address::HostAddress;
-use crate::link::Resolver;
+use crate::link::{Resolver, reach};
 use crate::workers::driver::{primary_address, primary_address_v6};
 
 /// A listener's bound address and its `advertise` setting.
@@ -25,6 +25,12 @@ impl Listener {
             Some(name @ HostAddress::Name { .. }) => name.clone().or_port(self.bound.port()).to_string(),
             Some(HostAddress::Ip(_)) | None => String::new(),
         }
+    }
+
+    /// The name that other nodes dial besides `address`. By default, a private address gets the machine's public host.
+    fn link_name(&self, address: SocketAddr, public_host: Option<&str>) -> String {
+        let public_host = public_host.filter(|_| self.advertise.is_none() && reach::is_private(address.ip()));
+        public_host.map_or_else(|| self.name(), |host| format!("{host}:{}", address.port()))
     }
 
     /// The address to announce: the configured address, the address of the configured name, or else the bound one.
@@ -74,10 +80,14 @@ pub(crate) struct Advertised {
 
 impl Advertised {
     /// Resolves names for the first time. A name without an address is tried again later.
-    pub(crate) async fn new(http: Listener, control: Listener, media_link: Listener, resolver: &Resolver) -> Self {
-        let names = NodeNames { http: http.name(), control: control.name(), media_link: media_link.name() };
+    pub(crate) async fn new(http: Listener, control: Listener, media_link: Listener, public_host: Option<String>, resolver: &Resolver) -> Self {
         let (http_address, control_address, media_address) =
             join!(http.address(resolver, None), control.address(resolver, None), media_link.address(resolver, None));
+        let names = NodeNames {
+            http: http.name(),
+            control: control.link_name(control_address, public_host.as_deref()),
+            media_link: media_link.link_name(media_address, public_host.as_deref()),
+        };
         let addresses = NodeAddresses { http: http_address, control: control_address, media_link: media_address };
         Self { http, control, media_link, current: watch::Sender::new((addresses, names)) }
     }
@@ -113,6 +123,17 @@ mod tests {
 
     fn address(text: &str) -> SocketAddr {
         text.parse().expect("an address")
+    }
+
+    #[test]
+    fn a_link_gets_the_public_host_only_for_a_private_address_that_nobody_has_configured() {
+        let name = |bound, advertise: &str| {
+            let listener = Listener { bound: address(bound), advertise: advertise.parse().ok() };
+            listener.link_name(listener.bound, Some("a.example.org"))
+        };
+        assert_eq!(name("10.0.0.2:4511", ""), "a.example.org:4511");
+        assert_eq!(name("10.0.0.2:4511", "a.internal"), "a.internal:4511");
+        assert_eq!([name("10.0.0.2:4511", "10.0.0.2"), name("192.0.2.2:4511", "")], ["", ""]);
     }
 
     #[test]

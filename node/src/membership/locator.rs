@@ -13,7 +13,7 @@ use futures_util::future::join_all;
 use futures_util::join;
 use plenary_cluster::raft::{RaftNode, Rpc};
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{NodeId, NodeStatus};
+use plenary_directory::model::{NodeId, NodeNames, NodeStatus};
 use plenary_directory::state::State;
 use tokio_util::sync::CancellationToken;
 
@@ -56,6 +56,7 @@ impl Locator {
         let mut rounds = ticks::interval(SEARCH_INTERVAL);
         let mut round = 0;
         while cancelled.run_until_cancelled(rounds.tick()).await.is_some() {
+            cancelled.run_until_cancelled(self.resolve_new_names()).await;
             let is_cut_off = !self.directory.status().quorum;
             if is_cut_off || round % CHECK_ROUNDS == 0 {
                 let resolve_all = is_cut_off || round % NAME_ROUNDS == 0;
@@ -65,6 +66,18 @@ impl Locator {
             }
             round += 1;
         }
+    }
+
+    /// A new node behind NAT may be reachable only by its name, so this can't wait for the next check.
+    async fn resolve_new_names(&self) {
+        let (state, resolver) = (self.directory.read_local(), &self.book.resolver);
+        let mut lookups = Vec::new();
+        for node in state.nodes().filter(|node| node.id != self.directory.id() && node.names != NodeNames::default()) {
+            self.book.learn_registered(node);
+            let names = [&node.names.control, &node.names.media_link];
+            lookups.extend(names.into_iter().filter(|name| resolver.is_new(name)).map(|name| resolver.refresh(name)));
+        }
+        join_all(lookups).await;
     }
 
     async fn check_addresses(&self, is_cut_off: bool, resolve_all: bool) {

@@ -54,7 +54,8 @@ pub(super) fn recall(folder: &Path, tls: &mut Tls) -> anyhow::Result<()> {
     read(folder, tls)
 }
 
-fn read(folder: &Path, tls: &mut Tls) -> anyhow::Result<()> {
+/// Like [`recall`], without its check.
+pub(crate) fn read(folder: &Path, tls: &mut Tls) -> anyhow::Result<()> {
     let names = FILES.into_iter().zip([&mut tls.domain, &mut tls.node_domain]);
     for (path, name) in names.filter(|(_, name)| name.is_empty()).map(|(file, name)| (folder.join(file), name)) {
         match std::fs::read_to_string(&path) {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::parts::Parts;
+use super::tasks::Tasks;
 use crate::admin::server::Diagnose;
 use crate::doctor::Doctor;
 
@@ -34,10 +35,14 @@ impl Parts {
         })
     }
 
-    /// Lets the doctor check the TURN server and the speech model. Call this after starting them.
-    pub(super) fn start_service_checks(&self) {
-        if let Some(doctor) = self.peer_requests.doctor.get() {
-            doctor.has_services.store(true, Ordering::Relaxed);
-        }
+    /// Lets the doctor check the TURN server and the speech model, so call this after starting them. Also logs what is
+    /// wrong with the node's names and addresses.
+    pub(super) fn start_service_checks(&self, tasks: &mut Tasks) {
+        let Some(doctor) = self.peer_requests.doctor.get().cloned() else { return };
+        doctor.has_services.store(true, Ordering::Relaxed);
+        tasks.spawn("address check", |cancelled| async move {
+            cancelled.run_until_cancelled(doctor.log_address_faults()).await;
+            cancelled.cancelled().await;
+        });
     }
 }

@@ -26,7 +26,7 @@ use crate::gateway::{Gateway, Ports};
 use crate::link::peer_streams::PeerStreams;
 use crate::link::{ControlLink, Identity, LinkThreads, MediaLink, Roster, StreamKind};
 use crate::membership::advertised::{Advertised, Listener};
-use crate::membership::bootstrap;
+use crate::membership::{bootstrap, nat};
 use crate::membership::connectivity::Connectivity;
 use crate::membership::identity::{self, Origin};
 use crate::membership::inheritance::Inheritance;
@@ -102,7 +102,8 @@ impl Parts {
         let media_link = Arc::new(link_threads.run(bind)?);
         let bound = media_link.local_address().context("media link has no address")?;
         let relay = Listener { bound, advertise: config.media_link.advertise.clone() };
-        let advertised = Arc::new(Advertised::new(http, control, relay, &book.resolver).await);
+        let public_host = nat::public_host(&config);
+        let advertised = Arc::new(Advertised::new(http, control, relay, public_host, &book.resolver).await);
         let room_bus = RoomBus::default();
         let peer_requests = Arc::new(PeerRequests {
             directory: Arc::clone(&raft),
@@ -118,7 +119,7 @@ impl Parts {
                 peers: config.control.peers.clone(),
             }),
             bootstrap: bootstrap::responder(&config, &identity, &raft, &connectivity),
-            loads: Loads::new(LoadLimits::percent(config.media.soft_limit, config.media.hard_limit)),
+            loads: Loads::with_policy(LoadLimits::percent(config.media.soft_limit, config.media.hard_limit), config.media.placement),
             quality: Measurements::default(),
             weak_connections: WeakConnections::default(),
             whiteboards: Whiteboards::new(room_bus.clone()),
@@ -134,7 +135,7 @@ impl Parts {
         let node_links: Arc<dyn NodeLinks> = Arc::new(RelaySender(Arc::clone(&media_link)));
         let shared =
             gateway.as_ref().map(|port| SharedPort { bound: port.address(), connections: port.take_ice_tcp() });
-        let workers = Workers::start(id, &config.media, shared, &node_links)?;
+        let workers = Workers::start(id, &config.media, shared, &config.http.proxy_protocol, &node_links)?;
         peer_requests.workers.get_or_init(|| LocalWorkers::of(&workers));
         sink.connect(workers.mailboxes());
         let others = OtherNodes { node: id, directory: Arc::clone(&raft) as _, rpc: Arc::clone(&control_link) as _ };
@@ -194,6 +195,7 @@ async fn start_raft(
     let had_store = identity::had_store(&config.data_dir, &data_dir)?;
     let options = Options { id, data_dir, control_address, clock: Clock::system(), rpc: Arc::clone(link) as _ };
     let raft = RaftNode::start(options).await?;
+    crate::ticks::align(raft.uptime());
     // Bootstrap the cluster on the first node, even if its previous start ended before this step.
     if !had_store && id == identity::FIRST_NODE && !raft.is_initialized().await? {
         raft.initialize().await?;

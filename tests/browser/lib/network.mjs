@@ -23,13 +23,20 @@ export function addInterface(address = '10.98.0.1/24') {
   if (!address.includes(':')) ip(`route add default dev ${INTERFACE}`);
 }
 
+/** Creates a network namespace, which the process `pid` keeps open. `there` is the prefix of commands that run in it. */
+export async function addNamespace() {
+  const { pid, stdout } = spawn('unshare', ['--net', 'sh', '-c', 'echo && exec sleep infinity']);
+  await once(stdout, 'data');
+  const there = ['nsenter', '--target', String(pid), '--net'];
+  ip('link set lo up', there);
+  return { pid, there };
+}
+
 /** Puts a host with these addresses at the other end of the interface. Returns the prefix of commands that run there. */
 export async function addHost(addresses) {
-  const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo && exec sleep infinity']);
-  await once(holder.stdout, 'data');
-  const there = ['nsenter', '--target', String(holder.pid), '--net'];
-  ip(`link set ${PEER} netns ${holder.pid}`);
+  const { pid, there } = await addNamespace();
+  ip(`link set ${PEER} netns ${pid}`);
   for (const address of addresses) ip(`address add ${address} dev ${PEER}`, there);
-  for (const name of ['lo', PEER]) ip(`link set ${name} up`, there);
+  ip(`link set ${PEER} up`, there);
   return there;
 }

@@ -49,10 +49,7 @@ export async function startOffice(names) {
       await writeFile(join(folder, 'firewall'), rules);
       await run('nft', ['-f', join(folder, 'firewall')]);
     },
-    async launchChromium() {
-      await trust(join(folder, '.pki', 'nssdb'), certificates.authority);
-      return launch([], [], await withOfficeSettings(folder, 'chromium', CHROMIUM));
-    },
+    launchChromium: () => launchTrusting(folder, certificates.authority),
     async launchFirefox() {
       const userDataDir = join(folder, 'profile');
       await trust(userDataDir, certificates.authority);
@@ -65,8 +62,14 @@ export async function startOffice(names) {
   };
 }
 
+/** Starts a Chromium that trusts the authority, and uses the `resolv.conf` in the folder. */
+export async function launchTrusting(folder, authority) {
+  await trust(join(folder, '.pki', 'nssdb'), authority);
+  return launch([], [], await withOfficeSettings(folder, 'chromium', CHROMIUM));
+}
+
 /** Answers DNS queries for IPv4 addresses (RFC 1035 §4.1). */
-async function startResolver(names) {
+export async function startResolver(names, listen = RESOLVER) {
   const socket = createSocket('udp4');
   socket.on('message', (query, { address, port }) => {
     const labels = [];
@@ -79,13 +82,13 @@ async function startResolver(names) {
     const records = addresses.flatMap((one) => [0xc0, 12, 0, 1, 0, 1, 0, 0, 1, 44, 0, 4, ...one.split('.').map(Number)]);
     socket.send(Buffer.from([...header, ...query.subarray(12, at + 5), ...records]), port, address);
   });
-  socket.bind(53, RESOLVER);
+  socket.bind(53, listen);
   await once(socket, 'listening');
   return socket;
 }
 
 /** Creates an authority, and a certificate for the domain and the names below it. Returns the paths of the files. */
-async function createCertificates(folder) {
+export async function createCertificates(folder) {
   const [authority, authorityKey, certificate, key] = ['authority.pem', 'authority.key', 'site.pem', 'site.key'].map((name) => join(folder, name));
   const create = (...args) => run('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc', '-days', '60', ...args]);
   await create('-subj', '/CN=Office', '-out', authority, '-keyout', authorityKey);
