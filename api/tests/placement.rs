@@ -31,9 +31,9 @@ pub(crate) fn sessions(node: &LiveServer) -> usize {
     node.world.media.sessions.lock().len()
 }
 
-/// Makes `observer` believe that `node` has this load.
+/// Makes `observer` believe that `node` has this load. At 100 %, it can take only one session.
 fn report(observer: &LiveServer, node: &LiveServer, percent: u32) {
-    let load = Load { used: percent * (Load::FULL / 100), per_session: 0 };
+    let load = Load { used: percent * (Load::FULL / 100), per_session: percent / 100 * Load::FULL };
     observer.world.services.loads.learn(LoadReport { node: node.world.media.node().0, load, age_ms: 0 });
 }
 
@@ -87,6 +87,19 @@ async fn new_meetings_avoid_busy_nodes_and_those_that_expect_many_people() {
 }
 
 #[tokio::test]
+async fn similar_loads_around_the_soft_limit_do_not_make_placement_uneven() {
+    let [a, b, c, _] = &cluster(PlacementPolicy::Room).await;
+    let drain = Command::DrainNode { node: a.world.media.node().0, time_ms: 60_000, rate: 1 };
+    a.world.directory.propose(None, drain).await.expect("drained");
+    for expected in [b, c, b, c] {
+        let meeting = start(a, json!({})).await;
+        report(a, b, 62);
+        report(a, c, 78);
+        assert_eq!(prepare(a, &meeting).await.1, id(expected));
+    }
+}
+
+#[tokio::test]
 async fn a_join_is_sent_to_its_meeting_by_a_url_that_the_client_can_reach() {
     let [a, b, ..] = &cluster(PlacementPolicy::Room).await;
     let meeting = start(a, json!({})).await;
@@ -100,6 +113,8 @@ async fn a_join_is_sent_to_its_meeting_by_a_url_that_the_client_can_reach() {
     let name = Command::NameNode { node: a.world.media.node().0, host: "a".to_owned(), url: url.to_owned() };
     a.world.directory.propose(None, name).await.expect("named");
     assert_eq!(reply_to_join(b, &meeting, "bob").await["to"]["url"], url);
+    report(b, a, 100);
+    assert_eq!(reply_to_join(b, &meeting, "host").await["to"]["url"], url, "replacing a session needs no capacity");
 }
 
 #[tokio::test]
@@ -141,8 +156,8 @@ async fn people_who_have_waited_for_the_start_are_sent_to_one_node() {
 }
 
 #[tokio::test]
-async fn a_small_meeting_overflows_at_the_hard_limit_and_a_large_audience_at_the_soft_one() {
-    for (viewers, stays, overflows) in [(1, 89, 90), (100, 69, 70)] {
+async fn a_small_meeting_overflows_at_the_session_limit_and_a_large_audience_at_the_soft_limit() {
+    for (viewers, stays, overflows) in [(1, 99, 100), (100, 69, 70)] {
         let [a, b, c, _] = &cluster(PlacementPolicy::Room).await;
         let (meeting, (node, node_epoch)) = (start(a, json!({})).await, a.world.media.node());
         let audience = Command::SetAudience { meeting: meeting.parse().unwrap(), node, node_epoch, size: viewers };

@@ -58,16 +58,21 @@ pub(super) async fn forward_to(
     address: ClientAddress,
 ) -> Option<Response> {
     remove_proxy_headers(&mut request);
-    let forwarding = async { forward(app, app.services.peers.open(node).await.ok()?, request, address).await.ok() };
-    let is_down = async {
-        let mut changes = app.hub.node_changes();
-        let is_up = || app.directory().read_local().node(node).is_some_and(|node| node.status == NodeStatus::Up);
-        while is_up() && changes.changed().await.is_ok() {}
+    let forwarding = async {
+        let stream = app.services.peers.open(node).await.ok()?;
+        forward_until(app, stream, request, address, until_down(app.clone(), node)).await.ok()
     };
     tokio::select! {
         response = timeout(RESPONSE_TIMEOUT, forwarding) => response.ok()?,
-        () = is_down => None,
+        () = until_down(app.clone(), node) => None,
     }
+}
+
+/// Completes when a node is declared down, which is sooner than a stream to it fails.
+async fn until_down(app: App, node: NodeId) {
+    let mut changes = app.hub.node_changes();
+    let is_up = || app.directory().read_local().node(node).is_some_and(|node| node.status == NodeStatus::Up);
+    while is_up() && changes.changed().await.is_ok() {}
 }
 
 /// Keeps the client's address from being determined a second time.

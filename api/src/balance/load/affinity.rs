@@ -13,17 +13,20 @@ use plenary_directory::state::{Command, State};
 use serde::Deserialize;
 use tokio::time::timeout;
 
-use super::{Load, Loads, now};
+use super::{JOIN_TIME, Load, Loads, now};
 
 /// The first cluster version with [`Command::PlaceMeeting`].
 const SINCE_VERSION: u8 = 4;
 
-/// A meeting with at most this many people on a node grows there up to the hard limit, because relaying their media
-/// would cost that node about as much as another session. A larger one overflows at the soft limit.
+/// A meeting with at most this many people on a node is not split for load, because relaying their media would cost that
+/// node about as much as another session. Shedding moves it as a whole. A larger one overflows at the soft limit.
 const SMALL_MEETING: u32 = 16;
 
 /// The number of people who are expected in a meeting about which nothing is known.
 const MIN_EXPECTED: usize = 4;
+
+/// Loads that differ by less than this count as equal. The measurement is noisy, and lags while people join.
+const LOAD_TOLERANCE: u32 = Load::FULL / 5;
 
 /// How many nodes a proposal lists. Enough to spread the proposals that are in flight together.
 const MAX_CANDIDATES: usize = 16;
@@ -128,13 +131,28 @@ impl<'s> MeetingInZone<'s> {
 
     /// Among the meeting's nodes that have capacity, the one with most of its people.
     fn node(&self) -> Option<NodeId> {
-        let limits = self.loads.limits();
-        let limit = |people| if people > SMALL_MEETING { limits.soft } else { limits.hard };
         let chosen: BTreeSet<NodeId> = self.state.node_choices(self.meeting.id).map(|(node, _)| node.id).collect();
-        let open = self.people.iter().filter(|(node, people)| self.load(**node).used < limit(**people));
+        let open = self.people.iter().filter(|(node, people)| self.takes_more(**node, **people));
         let ranked: Vec<_> = open.map(|(node, people)| ((*people, chosen.contains(node)), *node)).collect();
         let (best, _) = ranked.iter().max()?;
         home(self.meeting.room, ranked.iter().filter(|(rank, _)| rank == best).map(|(_, node)| *node))
+    }
+
+    /// Whether a node that has `people` of the meeting takes one more.
+    fn takes_more(&self, node: NodeId, people: u32) -> bool {
+        let (load, limits, state) = (self.load(node), self.loads.limits(), self.state);
+        if people > SMALL_MEETING {
+            return load.used < limits.soft;
+        }
+        if load.used < limits.hard {
+            return true;
+        }
+        let is_just_chosen = state.node_choices(self.meeting.id).any(|(chosen, choice)| {
+            chosen.id == node && Duration::from_millis(state.now().millis().abs_diff(choice.at.millis())) < JOIN_TIME
+        });
+        let has_slot = Load { used: 0, ..load }.plus(state.people_on(node) as u64 + 1).used <= Load::FULL;
+        // The reserve above the hard limit avoids a split. It admits nobody whom a full zone would turn away.
+        (people > 0 || is_just_chosen) && has_slot && self.nodes().any(|other| self.load(other.id).used < limits.hard)
     }
 
     /// The command that gives the meeting another node, if there is a choice.
@@ -159,13 +177,15 @@ impl<'s> MeetingInZone<'s> {
         let limits = self.loads.limits();
         let class = |node: &'s Node| {
             let load = self.load(node.id);
-            let fits = load.plus(self.state.expected_on(node.id) + u64::from(expected)).used < limits.soft;
+            let planned = load.plus(self.state.expected_on(node.id) + u64::from(expected)).used;
+            let fits = planned < limits.soft;
             let classes = [fits, load.used < limits.soft, load.used < limits.hard && self.people.is_empty()];
-            Some((classes.iter().position(|holds| *holds)?, node))
+            Some((classes.iter().position(|holds| *holds)?, planned, node))
         };
         let all: Vec<_> = self.nodes().filter(|node| !self.people.contains_key(&node.id)).filter_map(class).collect();
-        let best = all.iter().map(|(class, _)| *class).min();
-        all.into_iter().filter(|(class, _)| Some(*class) == best).map(|(_, node)| node).collect()
+        let (best, lowest) = all.iter().map(|(class, planned, _)| (*class, *planned)).min().unwrap_or_default();
+        let good = all.into_iter().filter(|(class, planned, _)| *class == best || planned.abs_diff(lowest) < LOAD_TOLERANCE);
+        good.map(|(.., node)| node).collect()
     }
 
     /// How many more people will probably connect.

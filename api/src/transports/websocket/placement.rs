@@ -27,7 +27,7 @@ pub(super) async fn check_placement(
 ) -> Result<(), ProtocolError> {
     // Release the capacity reserved for the pending join. From now on, the participant's session is counted.
     app.services.loads.stop_expecting(grant.participant);
-    if redirect && let Some(node) = app.assign_node(grant.meeting).await {
+    if redirect && let Some(node) = node_for(app, grant).await {
         return if node == app.media().node().0 { Ok(()) } else { Err(redirected(app, grant, node, client)) };
     }
     if has_session(&app.directory().read_local(), grant) {
@@ -36,9 +36,26 @@ pub(super) async fn check_placement(
     match app.place(grant.meeting) {
         Placement::Here => Ok(()),
         Placement::Better(_) if !redirect => Ok(()),
+        Placement::Elsewhere(_) if app.room_node(grant.meeting) == Some(app.media().node().0) => Ok(()),
         Placement::Better(node) | Placement::Elsewhere(node) => Err(redirected(app, grant, node, client)),
         Placement::Nowhere => Err(refused(app)),
     }
+}
+
+/// The node to which room affinity sends a participant.
+async fn node_for(app: &App, grant: &Grant) -> Option<NodeId> {
+    match node_of_session(app, grant).filter(|_| app.services.loads.keeps_rooms_together()) {
+        // Replacing a session is no reason to give a meeting another node.
+        Some(current) => app.room_node(grant.meeting).or(Some(current)),
+        None => app.assign_node(grant.meeting).await,
+    }
+}
+
+/// The node of the participant's open session, if it is available and in this node's zone.
+fn node_of_session(app: &App, grant: &Grant) -> Option<NodeId> {
+    let state = app.directory().read_local();
+    let node = state.node(state.participant(grant.meeting, grant.participant)?.session.as_ref()?.node)?;
+    (node.is_available() && node.zone == state.node(app.media().node().0)?.zone).then_some(node.id)
 }
 
 /// The error when the media workers are full, regardless of the measured load.
