@@ -24,6 +24,11 @@ pub const fn is_zero_width(letter: char) -> bool {
     is_invisible(letter) || is_mark(letter)
 }
 
+/// Whether a text has only characters that no normalisation changes. Most texts do.
+fn is_printable_ascii(text: &str) -> bool {
+    text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
+}
+
 /// Whether a text has no visible characters.
 pub fn is_blank(text: &str) -> bool {
     text.chars().all(|letter| letter.is_whitespace() || is_zero_width(letter))
@@ -31,6 +36,9 @@ pub fn is_blank(text: &str) -> bool {
 
 /// Normalises a single-line text such as a name: converts all white space to spaces, trims it, and applies NFC.
 pub fn line(text: &str) -> String {
+    if is_printable_ascii(text) {
+        return text.trim_ascii().to_owned();
+    }
     let text = text.replace("\r\n", "\n");
     let visible = text.chars().filter(|letter| !is_invisible(*letter));
     let spaced: String = visible.map(|letter| if letter.is_whitespace() { ' ' } else { letter }).collect();
@@ -43,6 +51,9 @@ pub fn line(text: &str) -> String {
 pub fn symbol(text: &str) -> String {
     if text.len() > MAX_SYMBOL_BYTES {
         return text.to_owned();
+    }
+    if is_printable_ascii(text) {
+        return line(text);
     }
     let text: String = text.chars().filter(|letter| !is_mark(*letter)).collect();
     compatible(&line(&text)).trim().to_owned()

@@ -308,7 +308,7 @@ pub(crate) fn token_required() -> Problem {
 pub(crate) fn bearer_token(parts: &Parts) -> Result<Option<&str>, Problem> {
     let Some(value) = parts.headers.get(AUTHORIZATION) else { return Ok(None) };
     let is_scheme = |word: &&str| word.eq_ignore_ascii_case("bearer");
-    let mut words = value.to_str().unwrap_or("?").split_whitespace().skip_while(is_scheme);
+    let mut words = value.to_str().unwrap_or("?").split_ascii_whitespace().skip_while(is_scheme);
     match (words.next(), words.next()) {
         (Some(token), None) if token.starts_with(['"', '\'']) => {
             let message = "the token is in quotation marks: send `Authorization: Bearer <token>` without them";

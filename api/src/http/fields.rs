@@ -38,12 +38,14 @@ pub(crate) struct Fields<'a> {
     /// Whether this is an update. Absent fields then keep their values, so `null` must not count as absent.
     updates: bool,
     errors: Vec<FieldError>,
-    /// The names of all fields that were read.
+    /// The names of the fields that were read.
     known: RefCell<BTreeSet<String>>,
     /// Warnings about unknown fields in nested objects, and about known fields that have no effect.
     unknown: Vec<FieldError>,
     /// The names under which misspelt [`protective`] fields were sent.
     aliases: BTreeMap<&'static str, &'a str>,
+    /// The fields that were sent and have a description, so their names are no misspellings.
+    described: Vec<&'a str>,
     /// The number of at signs in the lists of people that were read.
     at_signs: usize,
     /// If set, no values are read. The calls only build a JSON Schema.
@@ -62,6 +64,7 @@ impl<'a> Fields<'a> {
             known: RefCell::new(BTreeSet::new()),
             unknown: Vec::new(),
             aliases: BTreeMap::new(),
+            described: Vec::new(),
             at_signs: 0,
             builder: None,
         }
@@ -133,8 +136,15 @@ impl<'a> Fields<'a> {
 
     /// Whether the field is present, even if it is `null`.
     pub(crate) fn present(&self, name: &str) -> bool {
-        self.known.borrow_mut().insert(name.to_owned());
+        self.add_known(name);
         self.object.contains_key(self.sent_as(name))
+    }
+
+    fn add_known(&self, name: &str) {
+        // The names of absent fields serve only as suggestions for unknown ones.
+        if self.described.len() < self.object.len() || self.described.contains(&name) {
+            self.known.borrow_mut().insert(name.to_owned());
+        }
     }
 
     /// The name under which a field was sent.
@@ -148,7 +158,7 @@ impl<'a> Fields<'a> {
     }
 
     fn value(&mut self, name: &str) -> Option<&'a Value> {
-        self.known.borrow_mut().insert(name.to_owned());
+        self.add_known(name);
         let value = self.object.get(self.sent_as(name))?;
         if value.is_null() && self.updates {
             let message = format!("`{name}` can't be removed: send a value, or omit it to keep the current one");

@@ -24,6 +24,21 @@ pub(crate) struct Mailbox {
 /// # Errors
 /// The part of the text that is not an address.
 pub(crate) fn read(text: &str) -> Result<Vec<Mailbox>, String> {
+    if is_simple(text) { Ok(vec![Mailbox { name: String::new(), address: text.to_owned() }]) } else { parse(text) }
+}
+
+/// Whether the text is one canonical address of the most common form, which needs no parsing.
+fn is_simple(text: &str) -> bool {
+    let Some((user, domain)) = text.split_once('@').filter(|_| text.len() <= MAX_LENGTH) else { return false };
+    let is_label = |label: &str| {
+        let is_punycode = label.starts_with("xn--");
+        !label.is_empty() && !is_punycode && label.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+    };
+    let is_letter = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-' | b'+');
+    !user.is_empty() && user.bytes().all(is_letter) && domain.split('.').all(is_label)
+}
+
+fn parse(text: &str) -> Result<Vec<Mailbox>, String> {
     let mut found = Vec::new();
     let mut pending = String::new();
     for part in split(text, &[',', ';', '\n', '\r', '\t']) {
@@ -151,4 +166,20 @@ pub(crate) fn forms(address: &str) -> Vec<String> {
             Some(format!("{user}@{domain}"))
         });
     std::iter::once(canonical).chain(in_dns).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn simple_addresses_are_read_as_the_parser_reads_them(
+            text in "[aB1._+' -]{0,3}@([a-fB1-]{1,4}|xn--mnchen-3ya)([.][a-f1-]{0,3}){0,2}",
+        ) {
+            prop_assert_eq!(read(&text), parse(&text));
+        }
+    }
 }

@@ -119,6 +119,9 @@ impl<'a> Fields<'a> {
             let message = format!("the request has more than {MAX_FIELDS} fields: leave out those that are not known");
             return self.add_error("body", "too_large", message);
         };
+        if sent.is_empty() {
+            return;
+        }
         for (name, protects, synonyms, hints) in PROTECTIVE.into_iter().filter(|(name, ..)| names.contains(name)) {
             let given = self.object.get(name);
             if given.is_some_and(|value| protects.is_asked_by(value, false)) {
@@ -148,7 +151,8 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// The fields of the first two levels, except for an application's own metadata. `None` if there are too many.
+    /// The fields of the first two levels, except for described ones and an application's own metadata. `None` if
+    /// there are too many.
     fn sent_fields(&self) -> Option<Vec<Sent<'a>>> {
         let all = self.object.iter().flat_map(|(name, value)| {
             let inner = value.as_object().filter(|_| !name.to_ascii_lowercase().contains("meta")).into_iter().flatten();
@@ -156,6 +160,7 @@ impl<'a> Fields<'a> {
         });
         let all: Vec<_> = all.take(MAX_FIELDS + 1).collect();
         let short = all.iter().copied().filter(|(_, name, _)| name.len() <= MAX_NAME_BYTES);
-        (all.len() <= MAX_FIELDS).then(|| short.map(|(parent, name, value)| Sent::new(parent, name, value)).collect())
+        let unknown = short.filter(|(parent, name, _)| parent.is_some() || !self.described.contains(&name.as_str()));
+        (all.len() <= MAX_FIELDS).then(|| unknown.map(|(parent, name, value)| Sent::new(parent, name, value)).collect())
     }
 }

@@ -43,6 +43,10 @@ impl<'a> Fields<'a> {
     pub(crate) fn about(&mut self, name: &str, description: &'static str) {
         if let Some(builder) = &mut self.builder {
             builder.descriptions.entry(name).or_insert_with(|| description.into());
+        } else if let Some((sent, _)) = self.object.get_key_value(name)
+            && !self.described.contains(&name)
+        {
+            self.described.push(sent);
         }
     }
 
