@@ -2,7 +2,7 @@
 
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::{Method, Uri};
-use axum::middleware::{from_fn, from_fn_with_state};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::routing::{any, get};
 use axum::{Json, Router};
 
@@ -27,8 +27,9 @@ pub(crate) fn routes(app: &App) -> Router<App> {
     if !app.settings.guest_tokens {
         endpoints = endpoints.route(guest::PATH, any(async || guest::disabled()));
     }
-    let endpoints = endpoints.layer(from_fn_with_state(app.clone(), history::include_meeting));
-    endpoints.layer(cors(app)).merge(probes).layer(DefaultBodyLimit::max(body::MAX_BODY_BYTES))
+    let history = from_fn_with_state(app.clone(), history::include_meeting);
+    // Each call of `layer` adds a service that clones all inner ones for every request, so there is only one call.
+    endpoints.layer((DefaultBodyLimit::max(body::MAX_BODY_BYTES), cors(app), history)).merge(probes)
 }
 
 /// The route of the metrics. It has no authentication, so neither the TLS port nor signalling serves it.
@@ -44,7 +45,8 @@ pub(crate) fn finish(router: Router<App>, app: App) -> Router {
             page.ok_or_else(|| envelope::route_not_found(&uri))
         })
         .method_not_allowed_fallback(async |request: Request| envelope::method_not_allowed(&request))
-        .layer(from_fn_with_state(app.clone(), envelope::finish_response))
-        .layer(from_fn(measure))
+        .layer(from_fn_with_state(app.clone(), |app: App, request: Request, next: Next| {
+            measure(request, |request| envelope::finish_response(app, request, next))
+        }))
         .with_state(app)
 }

@@ -21,7 +21,7 @@ use aws_lc_rs::aead::{AES_256_GCM, Aad, NONCE_LEN, Nonce, RandomizedNonceKey};
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use plenary_directory::model::SubjectId;
 
 /// The depth of the tree: one level for each bit of a subject id.
@@ -33,6 +33,9 @@ const MAGIC: &[u8; 8] = b"PLKEYS\x00\x01";
 /// The length of a seed in the file: its path, its depth and the seed itself.
 const ENTRY: usize = 8 + 1 + 32;
 
+/// The maximum number of cached keys.
+const CACHED_KEYS: usize = 4096;
+
 type Secret = [u8; 32];
 
 /// A tree node. Its secret yields the keys of all subjects whose ids share the first `depth` bits of its path.
@@ -43,7 +46,12 @@ struct Seed {
 }
 
 /// The keys of all subjects except the deleted ones.
-pub struct Keyring(RwLock<Seeds>);
+pub struct Keyring {
+    seeds: RwLock<Seeds>,
+    /// Recently derived keys, since each takes up to 64 hashes. It is used only while `seeds` is locked, so a deleted key
+    /// can't return to it.
+    cache: Mutex<BTreeMap<SubjectId, Secret>>,
+}
 
 /// Seeds by path. Their subtrees are disjoint.
 type Seeds = BTreeMap<u64, Seed>;
@@ -55,11 +63,15 @@ pub struct KeyringError;
 
 impl std::fmt::Debug for Keyring {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Keyring").field("seeds", &self.0.read().len()).finish_non_exhaustive()
+        f.debug_struct("Keyring").field("seeds", &self.seeds.read().len()).finish_non_exhaustive()
     }
 }
 
 impl Keyring {
+    fn of(seeds: Seeds) -> Self {
+        Self { seeds: RwLock::new(seeds), cache: Mutex::default() }
+    }
+
     /// Creates a keyring with a random seed.
     ///
     /// # Errors
@@ -67,7 +79,7 @@ impl Keyring {
     pub fn generate() -> Result<Self, KeyringError> {
         let mut secret = Secret::default();
         aws_lc_rs::rand::fill(&mut secret).map_err(|_| KeyringError)?;
-        Ok(Self(RwLock::new(Seeds::from([(0, Seed { depth: 0, secret })]))))
+        Ok(Self::of(Seeds::from([(0, Seed { depth: 0, secret })])))
     }
 
     /// Reads the output of [`Keyring::to_bytes`].
@@ -86,13 +98,13 @@ impl Keyring {
             (seed.depth <= LEVELS).then_some((u64::from_be_bytes(*path), seed))
         };
         let seeds: Option<Seeds> = entries.iter().map(read).collect();
-        seeds.map(|seeds| Self(RwLock::new(seeds))).ok_or(KeyringError)
+        seeds.map(Self::of).ok_or(KeyringError)
     }
 
     /// Serialises the seeds. After keys are deleted, the old keyring file must be overwritten, not just unlinked.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = MAGIC.to_vec();
-        for (path, Seed { depth, secret }) in &*self.0.read() {
+        for (path, Seed { depth, secret }) in &*self.seeds.read() {
             bytes.extend_from_slice(&path.to_be_bytes());
             bytes.push(*depth);
             bytes.extend_from_slice(secret);
@@ -102,11 +114,12 @@ impl Keyring {
 
     /// Deletes the keys of subjects permanently. Returns whether any of them still existed.
     pub fn forget(&self, subjects: impl IntoIterator<Item = SubjectId>) -> bool {
-        let mut seeds = self.0.write();
+        let mut seeds = self.seeds.write();
         let mut any = false;
         for subject in subjects {
             let Some((path, Seed { depth, mut secret })) = covering_seed(&seeds, subject) else { continue };
             seeds.remove(&path);
+            self.cache.lock().remove(&subject);
             any = true;
             for level in depth..LEVELS {
                 let (bit, flipped) = (bit(subject, level), path_to(subject, level + 1) ^ (1 << (LEVELS - 1 - level)));
@@ -135,8 +148,18 @@ impl Keyring {
     }
 
     fn key(&self, subject: SubjectId) -> Option<RandomizedNonceKey> {
-        let (_, Seed { depth, secret }) = covering_seed(&self.0.read(), subject)?;
-        let secret = (depth..LEVELS).fold(secret, |secret, level| child(&secret, bit(subject, level)));
+        let seeds = self.seeds.read();
+        let (_, Seed { depth, secret }) = covering_seed(&seeds, subject)?;
+        let cached = self.cache.lock().get(&subject).copied();
+        let secret = cached.unwrap_or_else(|| {
+            let secret = (depth..LEVELS).fold(secret, |secret, level| child(&secret, bit(subject, level)));
+            let mut cache = self.cache.lock();
+            if cache.len() >= CACHED_KEYS {
+                cache.clear();
+            }
+            cache.insert(subject, secret);
+            secret
+        });
         RandomizedNonceKey::new(&AES_256_GCM, &secret).ok()
     }
 }
@@ -183,6 +206,7 @@ mod tests {
         assert_eq!(read(&keys), [known.clone(), known.clone(), known.clone()]);
         assert!(keys.forget([ADA]));
         assert_eq!(read(&keys), [None, known.clone(), known.clone()]);
+        assert!(!keys.cache.lock().contains_key(&ADA));
         assert_eq!(keys.seal(ADA, "again"), None);
         assert!(!keys.forget([ADA]), "once");
 

@@ -23,7 +23,8 @@ pub(crate) async fn include_meeting(State(app): State<App>, request: Request, ne
     let subject = subject(&app, &mut parts).await;
     let response = next.run(Request::from_parts(parts, body));
     let Some((meeting, need, if_unreadable)) = subject else { return response.await };
-    let response = app.history.about(meeting, need, if_unreadable, response).await;
+    // Boxed, so that other requests don't allocate and copy this large future.
+    let response = Box::pin(app.history.about(meeting, need, if_unreadable, response)).await;
     response.unwrap_or_else(|error| Problem::from(error).into_response())
 }
 

@@ -2,7 +2,6 @@
 
 use axum::extract::{MatchedPath, Request};
 use axum::http::{Method, StatusCode};
-use axum::middleware::Next;
 use axum::response::Response;
 use tokio::time::Instant;
 
@@ -10,10 +9,10 @@ use tokio::time::Instant;
 const METHODS: [&str; 7] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 
 /// Records a request once the head of its response is ready. Sending the body depends on the client, and is not timed.
-pub(crate) async fn measure(request: Request, next: Next) -> Response {
+pub(crate) async fn measure<F: Future<Output = Response>>(request: Request, respond: impl FnOnce(Request) -> F) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("unmatched", MatchedPath::as_str).to_owned();
     let (method, started) = (method_label(request.method()), Instant::now());
-    let response = next.run(request).await;
+    let response = respond(request).await;
     let status = status_label(response.status());
     metrics::histogram!("plenary_http_request_duration_seconds", "route" => route.clone()).record(started.elapsed());
     metrics::counter!("plenary_http_requests_total", "route" => route, "method" => method, "status" => status)
