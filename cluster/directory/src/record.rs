@@ -11,7 +11,7 @@ use crate::model::versions::FORMAT;
 const HEADER_LEN: usize = 5;
 
 /// Initial capacity in bytes, enough for most records.
-const INITIAL_CAPACITY: usize = 256;
+const INITIAL_CAPACITY: usize = 512;
 
 /// The maximum size of one stored value in bytes. The limit keeps sled's pages below 128 KiB. At that size, sled moves
 /// a page to a separate file, which it never syncs or removes.

@@ -13,6 +13,9 @@ use sha2::{Digest as _, Sha256};
 
 use super::{KeyId, MeetingId, ParticipantId, Pseudonym, TenantId, Timestamp, UserId};
 
+/// Enough for most results of [`AuditEntry::line`].
+const LINE_BYTES: usize = 640;
+
 /// Identifies the key that encrypts a person's data in the audit trail. A random number, which reveals nothing about
 /// the person.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -148,7 +151,9 @@ impl AuditEntry {
     /// The entry as JSON, with its fields in the order of declaration.
     #[must_use]
     pub fn line(&self) -> String {
-        serde_json::to_string(self).expect("ids, numbers and texts are JSON")
+        let mut line = Vec::with_capacity(LINE_BYTES);
+        serde_json::to_writer(&mut line, self).expect("ids, numbers and texts are JSON");
+        String::from_utf8(line).expect("JSON is UTF-8")
     }
 
     /// SHA-256 of [`AuditEntry::line`] as originally written, without `follows`. The next entry contains this hash.
@@ -161,7 +166,7 @@ impl AuditEntry {
 
 impl fmt::Display for ChainHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        self.0.as_chunks().0.iter().try_for_each(|half| write!(f, "{:032x}", u128::from_be_bytes(*half)))
     }
 }
 

@@ -15,8 +15,10 @@ use crate::model::{MeetingId, Participant, ParticipantId, Pseudonym};
 /// A set of writers that eviction treats as a single writer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Group {
-    /// A group of one: the writer with this id.
-    Single(u128),
+    /// The writer is a group of its own.
+    Single,
+    /// The kinds of webhook events of the meeting with this id.
+    Meeting(u128),
     /// The guests with the same network address.
     Network(Pseudonym),
     /// Erased people, and guests whose address is not known.
@@ -26,9 +28,10 @@ pub(crate) enum Group {
 impl SortKey for Group {
     fn write(&self, to: &mut KeyWriter) {
         match self {
-            Self::Single(writer) => (0_u32, *writer).write(to),
+            Self::Meeting(meeting) => (0_u32, *meeting).write(to),
             Self::Network(network) => (1_u32, network.number()).write(to),
             Self::Unknown => 2_u32.write(to),
+            Self::Single => 3_u32.write(to),
         }
     }
 }
@@ -44,7 +47,7 @@ impl Writer {
     pub(crate) const UNNAMED: Self = Self::single(u128::MAX);
 
     pub(crate) const fn single(id: u128) -> Self {
-        Self { id, group: Group::Single(id) }
+        Self { id, group: Group::Single }
     }
 
     pub(crate) fn of(participant: &Participant) -> Self {
@@ -92,6 +95,7 @@ pub(crate) struct EvictionIndex<L: SortKey + Clone + Debug + Send + Sync + 'stat
     /// Entry sizes, keyed by list, writer and entry number.
     entries: Table<(L, u128, u128), Size>,
     writers: Table<(L, u128), (Group, Size, Rank)>,
+    /// This set and `groups` leave out single writers, who are the common case.
     ranked_writers: Set<((L, Group), Rank, u128)>,
     groups: Table<(L, Group), (Size, Rank)>,
     /// The groups by rank, each with its largest writer.
@@ -125,6 +129,11 @@ impl<L: SortKey + Clone + Debug + Send + Sync + 'static> EvictionIndex<L> {
         self.totals.get(list).copied().unwrap_or_default()
     }
 
+    /// The total size of each list that has entries.
+    pub(crate) fn totals(&self) -> impl Iterator<Item = (&L, &Size)> {
+        self.totals.iter()
+    }
+
     /// The oldest entry of the largest writer in the largest group.
     pub(crate) fn victim(&self, list: &L) -> Option<Victim> {
         let (_, (lightness, entry), writer) = self.ranked_groups.prefixed(list).next()?;
@@ -146,15 +155,25 @@ impl<L: SortKey + Clone + Debug + Send + Sync + 'static> EvictionIndex<L> {
             Size { count: 0, .. } => self.totals.remove(list),
             total => self.totals.insert(list.clone(), total),
         };
-        let share = self.writers.get(&(list.clone(), writer.id)).map(|(_, share, _)| *share);
-        self.rank_writer(list, writer, share.unwrap_or_default().replace(old, new));
+        let key = (list.clone(), writer.id);
+        let known = self.writers.get(&key).map(|(_, share, (_, oldest))| (*share, *oldest));
+        let (share, oldest) = known.unwrap_or_else(|| (Size::default(), entry));
+        let share = share.replace(old, new);
+        let oldest = if share.count == 0 {
+            None
+        } else if size.is_none() && entry == oldest {
+            self.entries.first_from(&(key.0, key.1, entry)).map(|((_, _, next), _)| *next)
+        } else {
+            Some(oldest.min(entry))
+        };
+        self.rank_writer(list, writer, share, oldest);
     }
 
     /// Moves a writer into another group.
     pub(crate) fn regroup(&mut self, list: &L, writer: Writer) {
-        if let Some((group, share, _)) = self.writers.get(&(list.clone(), writer.id)).copied() {
-            self.rank_writer(list, Writer { group, ..writer }, Size::default());
-            self.rank_writer(list, writer, share);
+        if let Some((group, share, (_, oldest))) = self.writers.get(&(list.clone(), writer.id)).copied() {
+            self.rank_writer(list, Writer { group, ..writer }, Size::default(), None);
+            self.rank_writer(list, writer, share, Some(oldest));
         }
     }
 
@@ -173,7 +192,7 @@ impl<L: SortKey + Clone + Debug + Send + Sync + 'static> EvictionIndex<L> {
     pub(crate) fn clear(&mut self, list: &L) {
         let all = self.writers.prefixed(list, None).map(|((_, id), (group, _, _))| Writer { id: *id, group: *group });
         for writer in all.collect::<Vec<Writer>>() {
-            self.rank_writer(list, writer, Size::default());
+            self.rank_writer(list, writer, Size::default(), None);
         }
         for key in self.entries.prefixed(list, None).map(|(key, _)| key.clone()).collect::<Vec<_>>() {
             self.entries.remove(&key);
@@ -181,9 +200,20 @@ impl<L: SortKey + Clone + Debug + Send + Sync + 'static> EvictionIndex<L> {
         self.totals.remove(list);
     }
 
-    /// Updates the total size of a writer within their group.
-    fn rank_writer(&mut self, list: &L, Writer { id, group }: Writer, share: Size) {
-        let (key, of_group) = ((list.clone(), id), (list.clone(), group));
+    /// Updates the total size and the oldest entry of a writer within their group.
+    fn rank_writer(&mut self, list: &L, Writer { id, group }: Writer, share: Size, oldest: Option<u128>) {
+        let key = (list.clone(), id);
+        let rank = oldest.map(|oldest| (u64::MAX - share.weight(), oldest));
+        let before = match rank {
+            Some(rank) => self.writers.insert(key, (group, share, rank)),
+            None => self.writers.remove(&key),
+        };
+        if group == Group::Single {
+            before.iter().for_each(|(_, _, rank)| self.ranked_groups.remove(&(list.clone(), *rank, id)));
+            rank.into_iter().for_each(|rank| self.ranked_groups.insert((list.clone(), rank, id)));
+            return;
+        }
+        let of_group = (list.clone(), group);
         let largest = |shares: &Self| {
             let first = shares.ranked_writers.prefixed(&of_group).next();
             first.map(|(_, (_, entry), writer)| (*entry, *writer))
@@ -193,13 +223,6 @@ impl<L: SortKey + Clone + Debug + Send + Sync + 'static> EvictionIndex<L> {
             self.ranked_groups.remove(&(list.clone(), rank, writer));
             sum = size;
         }
-        let oldest =
-            self.entries.prefixed(&key, None).next().map(|((_, _, entry), _)| *entry).filter(|_| share.count > 0);
-        let rank = oldest.map(|oldest| (u64::MAX - share.weight(), oldest));
-        let before = match rank {
-            Some(rank) => self.writers.insert(key, (group, share, rank)),
-            None => self.writers.remove(&key),
-        };
         before.iter().for_each(|(_, _, rank)| self.ranked_writers.remove(&(of_group.clone(), *rank, id)));
         rank.into_iter().for_each(|rank| self.ranked_writers.insert((of_group.clone(), rank, id)));
         let sum = sum.replace(before.map(|(_, share, _)| share).unwrap_or_default(), share);
@@ -339,9 +362,10 @@ mod tests {
                     continue;
                 };
                 let chosen = writer(victim.writer);
+                let together = |one: Writer, other: Writer| one == other || one.id.max(other.id) < 3;
                 for other in (0..6).map(writer) {
-                    prop_assert!(sum(&|one| one.group == other.group) <= sum(&|one| one.group == chosen.group));
-                    prop_assert!(other.group != chosen.group || sum(&|one| one == other) <= sum(&|one| one == chosen));
+                    prop_assert!(sum(&|one| together(one, other)) <= sum(&|one| together(one, chosen)));
+                    prop_assert!(!together(other, chosen) || sum(&|one| one == other) <= sum(&|one| one == chosen));
                 }
                 let oldest = stored.iter().find(|(entry, weight)| **entry % 6 == chosen.id && **weight > 0);
                 prop_assert_eq!(oldest.map(|(entry, _)| *entry), Some(victim.entry));

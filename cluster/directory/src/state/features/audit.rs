@@ -102,7 +102,7 @@ impl State {
             | Applied::Rejected(_)
             | Applied::RoleSet { .. }
             | Applied::Recording { .. } => to.to_vec(),
-            Applied::Replayed { .. } => to.to_vec(),
+            Applied::Replayed { .. } | Applied::Batch(_) => to.to_vec(),
         };
         let about = self.about(command);
         let forgets = |(of, whom): (&TenantId, &UserId)| *of == author.tenant && author.user.as_ref() == Some(whom);
@@ -147,11 +147,11 @@ impl State {
     /// Relinks the hash chain after an entry was evicted from its middle.
     fn close_gap(&mut self, evicted: &AuditEntry) {
         let Some(chain) = evicted.category.map(|category| chain_of(&evicted.tenant, category)) else { return };
-        let at = |sequence| (chain.clone(), sequence);
-        if self.index.audit.range(at(0)..at(evicted.sequence)).next().is_none() {
+        let gap = (chain, evicted.sequence);
+        if self.index.audit.last_up_to(&gap).is_none_or(|(chain, _)| *chain != gap.0) {
             return;
         }
-        let next = self.index.audit.range(at(evicted.sequence)..=at(u64::MAX)).next();
+        let next = self.index.audit.first_from(&gap).filter(|(chain, _)| *chain == gap.0);
         if let Some(next) = next.and_then(|(_, next)| self.audit_entry(*next)).cloned() {
             let follows = Some(evicted.follows.unwrap_or(evicted.previous));
             self.audit.insert(next.sequence, Arc::new(AuditEntry { follows, ..next }));
@@ -162,7 +162,7 @@ impl State {
     fn last_audit_entry(&self, tenant: &TenantId, category: Option<AuditCategory>) -> Option<&AuditEntry> {
         let Some(category) = category else { return self.audit.get_max().map(|(_, entry)| &**entry) };
         let chain = chain_of(tenant, category);
-        let (_, last) = self.index.audit.range((chain.clone(), 0)..=(chain, u64::MAX)).next_back()?;
+        let (_, last) = self.index.audit.last_up_to(&(chain.clone(), u64::MAX)).filter(|(of, _)| *of == chain)?;
         self.audit.get(last).map(|entry| &**entry)
     }
 
@@ -176,28 +176,28 @@ impl State {
                 .filter(|_| self.audit.len() > VERSION_1_CAP as usize)
                 .map(|(oldest, _)| *oldest);
         };
-        let (own, sizes) = (chain_of(tenant, category), &self.index.audit_sizes);
-        let chain = if sizes.get(&own).is_some_and(|size| *size > cap(category)) {
+        let (own, shares) = (chain_of(tenant, category), &self.index.audit_shares);
+        let chain = if shares.total(&own).count > cap(category) as usize {
             own
         } else if self.index.audit.len() > TOTAL_CAP {
-            sizes.iter().max_by_key(|(_, size)| **size)?.0.clone()
+            shares.totals().max_by_key(|(_, size)| size.count)?.0.clone()
         } else {
             return None;
         };
         if self.evicts_fairly() {
-            return self.index.audit_shares.victim(&chain).and_then(|victim| u64::try_from(victim.entry).ok());
+            return shares.victim(&chain).and_then(|victim| u64::try_from(victim.entry).ok());
         }
         self.index.audit.range((chain.clone(), 0)..=(chain, u64::MAX)).next().map(|(_, oldest)| *oldest)
     }
 
     /// Whether every chain is within its limit.
     pub(crate) fn is_audit_bounded(&self) -> bool {
-        let is_bounded = |((_, number), size): (&AuditChain, &u32)| {
-            AuditCategory::ALL.into_iter().any(|category| category as u32 == *number && *size <= cap(category))
+        let is_bounded = |((_, number), size): (&AuditChain, &Size)| {
+            AuditCategory::ALL.into_iter().any(|category| category as u32 == *number && size.count <= cap(category) as usize)
         };
         let undivided = self.audit.len() - self.index.audit.len();
         let is_total_bounded = self.index.audit.len() <= TOTAL_CAP;
-        undivided <= VERSION_1_CAP as usize && is_total_bounded && self.index.audit_sizes.iter().all(is_bounded)
+        undivided <= VERSION_1_CAP as usize && is_total_bounded && self.index.audit_shares.totals().all(is_bounded)
     }
 
     fn count_entry(&mut self, tenant: &TenantId, user: &UserId, subject: SubjectId) {
@@ -205,7 +205,9 @@ impl State {
             return;
         }
         let owner = (tenant.clone(), user.clone());
-        self.index.subjects.insert(subject, owner.clone());
+        if self.index.subjects.get(&subject) != Some(&owner) {
+            self.index.subjects.insert(subject, owner.clone());
+        }
         self.subjects.change((owner, subject), |known| known.entries += 1);
     }
 
@@ -278,9 +280,7 @@ impl State {
 impl Index {
     pub(crate) fn add_audit_entry(&mut self, entry: &AuditEntry) {
         let Some(category) = entry.category else { return };
-        let chain = chain_of(&entry.tenant, category);
-        self.audit_sizes.change(chain.clone(), |size| *size += 1);
-        self.audit.insert((chain, entry.sequence));
+        self.audit.insert((chain_of(&entry.tenant, category), entry.sequence));
     }
 
     /// Adds an entry to the eviction index or removes it, depending on `is_stored`.
@@ -290,12 +290,9 @@ impl Index {
         self.audit_shares.set(&chain, writer_of(entry), entry.sequence.into(), size);
     }
 
-    /// Removes an entry. Callers never remove the only entry of a chain.
     fn remove_audit_entry(&mut self, entry: &AuditEntry) {
         let Some(category) = entry.category else { return };
-        let chain = chain_of(&entry.tenant, category);
-        self.audit_sizes.change(chain.clone(), |size| *size -= 1);
-        self.audit.remove(&(chain, entry.sequence));
+        self.audit.remove(&(chain_of(&entry.tenant, category), entry.sequence));
     }
 }
 

@@ -309,7 +309,7 @@ impl Index {
     fn count_delivery(&mut self, delivery: &Delivery, is_stored: bool) {
         if delivery.status != DeliveryStatus::Accepted {
             let meeting = delivery.meeting.map_or(0, |meeting| meeting.uuid().as_u128());
-            let writer = Writer { id: meeting ^ ((delivery.event as u128) << 120), group: Group::Single(meeting) };
+            let writer = Writer { id: meeting ^ ((delivery.event as u128) << 120), group: Group::Meeting(meeting) };
             let (list, entry) = ((delivery.webhook, value(delivery.status)), delivery.id.uuid().as_u128());
             self.delivery_shares.set(&list, writer, entry, is_stored.then_some(Size::ONE));
         }
