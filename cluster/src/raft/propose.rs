@@ -84,7 +84,7 @@ impl RaftNode {
             | Applied::RoleSet { .. }
             | Applied::Mailed { .. }
             | Applied::Recording { .. } => {}
-            Applied::Replayed { .. } => {}
+            Applied::Replayed { .. } | Applied::Batch(_) => {}
         }
         let upto = if planted!(AnswerBeforeApply) { 0 } else { revision };
         self.wait_applied(upto, deadline).await.ok_or(UNAVAILABLE)?;

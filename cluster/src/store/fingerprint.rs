@@ -1,13 +1,13 @@
 //! Fingerprints of the applied state at fixed intervals, which nodes compare.
 //!
-//! The first fingerprint covers the whole state, and is computed in the background if the state is large. Later ones
-//! are computed incrementally from the changes.
+//! The first fingerprint covers the whole state. Later ones are computed incrementally from the changes. All nodes do
+//! that at the same moment, so a low-priority thread does it: in `apply`, it would stall every write of the cluster.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::{io, thread};
 
-use parking_lot::Mutex;
-use plenary_directory::state::{Digest, RowError, State};
+use plenary_directory::state::{Digest, State};
 use tokio::sync::watch;
 
 /// The number of log entries between two fingerprints. Every node computes them at the same log indices.
@@ -16,89 +16,80 @@ const INTERVAL: u64 = 1000;
 /// The number of retained fingerprints, so that a slightly lagging node still finds the one it needs.
 const MAX_KEPT: usize = 16;
 
-/// If the state has at most this many records, the first fingerprint is computed inline, which takes about 0.1 s.
-const MAX_FOREGROUND_RECORDS: usize = 20_000;
+/// The number of states that can wait for the thread. If it lags further behind, it skips fingerprints. The next one
+/// still covers all changes.
+const QUEUE_SIZE: usize = 2;
+
+/// The `nice` value of the thread. On Linux it affects only this thread.
+const NICENESS: i32 = 10;
 
 /// The latest fingerprints with their log indices, oldest first.
 pub(crate) type Fingerprints = VecDeque<(u64, Digest)>;
 
 /// Computes the fingerprints.
-#[derive(Debug, Clone)]
-pub(super) struct Fingerprinter {
-    latest: Arc<watch::Sender<Fingerprints>>,
-    base: Arc<Mutex<Base>>,
-}
-
-/// The starting point from which the next fingerprint is computed incrementally.
 #[derive(Debug, Default)]
-enum Base {
-    #[default]
-    None,
-    /// The first fingerprint is still being computed.
-    Pending,
-    Ready(Box<(State, Digest)>),
+pub(super) struct Fingerprinter {
+    latest: watch::Sender<Fingerprints>,
+    /// The previous fingerprint and its state, from which the next one is computed.
+    base: (State, Digest),
+    /// Without a thread, as in simulations, the caller computes the fingerprints. `None` in the queue is a reset.
+    thread: Option<SyncSender<Option<State>>>,
 }
 
 impl Fingerprinter {
-    pub(super) fn new() -> Self {
-        Self { latest: Arc::new(watch::Sender::default()), base: Arc::default() }
+    /// Computes on a thread from now on. It ends after this value is dropped.
+    pub(super) fn start_thread(&mut self) -> io::Result<()> {
+        let (queue, states) = sync_channel(QUEUE_SIZE);
+        let mut own = Self { latest: self.latest.clone(), ..Self::default() };
+        thread::Builder::new().name("fingerprints".to_owned()).spawn(move || {
+            if let Err(error) = rustix::process::nice(NICENESS) {
+                tracing::debug!(%error, "fingerprints are computed with normal priority");
+            }
+            states.into_iter().for_each(|state| own.submit(state));
+        })?;
+        self.thread = Some(queue);
+        Ok(())
     }
 
     pub(super) fn subscribe(&self) -> watch::Receiver<Fingerprints> {
         self.latest.subscribe()
     }
 
-    /// Starts over, because the state was replaced.
+    /// Releases the previous state, because the state was replaced. The fingerprints don't depend on this call.
     pub(super) fn reset(&mut self) {
-        // Discard any computation in progress, since it belongs to the previous state.
-        *self = Self { latest: Arc::clone(&self.latest), base: Arc::default() };
+        self.submit(None);
     }
 
     /// Computes a fingerprint if `state` is at a log index where one is due.
-    pub(super) fn update(&self, state: &State) -> Result<(), RowError> {
-        if !state.revision().is_multiple_of(INTERVAL) || state.revision() == 0 {
-            return Ok(());
+    pub(super) fn update(&mut self, state: &State) {
+        if state.revision().is_multiple_of(INTERVAL) && state.revision() > 0 {
+            self.submit(Some(state.clone()));
         }
-        let mut base = self.base.lock();
-        match std::mem::take(&mut *base) {
-            Base::Ready(earlier) => {
-                let digest = state.digest_after(&earlier.0, earlier.1)?;
-                *base = self.publish(state.clone(), digest);
-            }
-            Base::None if state.records() <= MAX_FOREGROUND_RECORDS => {
-                *base = self.publish(state.clone(), state.digest()?);
-            }
-            Base::None => {
-                *base = Base::Pending;
-                self.compute_in_background(state.clone());
-            }
-            Base::Pending => *base = Base::Pending,
-        }
-        Ok(())
     }
 
-    fn publish(&self, state: State, digest: Digest) -> Base {
+    fn submit(&mut self, state: Option<State>) {
+        match (&self.thread, state) {
+            (Some(thread), state) => drop(thread.try_send(state)),
+            (None, Some(state)) => self.compute(state),
+            (None, None) => self.base = Default::default(),
+        }
+    }
+
+    fn compute(&mut self, state: State) {
+        let digest = match state.digest_after(&self.base.0, self.base.1) {
+            Ok(digest) => digest,
+            Err(error) => {
+                tracing::warn!(%error, "can't compute the state's fingerprint; will retry at the next index");
+                return;
+            }
+        };
         self.latest.send_modify(|latest| {
             latest.push_back((state.revision(), digest));
             if latest.len() > MAX_KEPT {
                 latest.pop_front();
             }
         });
-        Base::Ready(Box::new((state, digest)))
-    }
-
-    fn compute_in_background(&self, state: State) {
-        let fingerprinter = self.clone();
-        tokio::task::spawn_blocking(move || {
-            let base = match state.digest() {
-                Ok(digest) => fingerprinter.publish(state, digest),
-                Err(error) => {
-                    tracing::warn!(%error, "can't compute the state's fingerprint; will retry at the next index");
-                    Base::None
-                }
-            };
-            *fingerprinter.base.lock() = base;
-        });
+        self.base = (state, digest);
     }
 }
 
@@ -109,9 +100,10 @@ mod tests {
 
     use super::*;
 
-    #[test]
-    fn fingerprints_do_not_depend_on_when_a_node_started() {
-        let (fingerprinter, late) = (Fingerprinter::new(), Fingerprinter::new());
+    #[tokio::test]
+    async fn fingerprints_do_not_depend_on_when_a_node_started_or_on_the_thread() {
+        let (mut fingerprinter, mut late) = (Fingerprinter::default(), Fingerprinter::default());
+        late.start_thread().expect("starts");
         let mut state = State::default();
         for index in 1..=3500 {
             let id = ProposalId { proposer: NodeId::new(1), epoch: 0, sequence: index };
@@ -121,12 +113,13 @@ mod tests {
                 control: ([127, 0, 0, 1], 1).into(),
             };
             state.apply(index, &Proposal { id, time: Timestamp::from_millis(0), command, author: None });
-            fingerprinter.update(&state).expect("taken");
+            fingerprinter.update(&state);
             // This fingerprinter starts late, so its first fingerprint is computed from the whole state.
             if index > 1500 {
-                late.update(&state).expect("taken");
+                late.update(&state);
             }
         }
+        drop(late.subscribe().wait_for(|latest| latest.len() == 2).await);
         let (all, some) = (fingerprinter.subscribe().borrow().clone(), late.subscribe().borrow().clone());
         assert_eq!(all.iter().map(|(index, _)| *index).collect::<Vec<_>>(), [1000, 2000, 3000]);
         assert_eq!(all.range(1..).collect::<Vec<_>>(), some.iter().collect::<Vec<_>>());

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
 
+use futures_util::{Stream, TryStreamExt, stream};
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use openraft::{OptionalSend, RaftTypeConfig};
 
@@ -63,6 +64,24 @@ impl RaftLogReader<TypeConfig> for LogStore {
         R: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
         Ok(self.wal.read(indices(&range), usize::MAX)?)
+    }
+
+    /// Reads the entries to apply in pieces, because a node that catches up gets its whole backlog in one call. openraft
+    /// purges only entries that are applied.
+    async fn entries_stream<R>(&mut self, range: R) -> impl Stream<Item = Result<Entry, io::Error>> + OptionalSend
+    where
+        R: RangeBounds<u64> + Clone + Debug + OptionalSend,
+    {
+        let Range { start, end } = indices(&range);
+        let pieces = stream::try_unfold((self.wal.clone(), start), move |(wal, next)| async move {
+            if start < next && next < end {
+                tokio::task::yield_now().await;
+            }
+            let entries = wal.read(next..end, MAX_READ_BYTES)?;
+            let rest = entries.last().map(|last| (wal, last.log_id.index() + 1));
+            io::Result::Ok(rest.map(|rest| (stream::iter(entries.into_iter().map(Ok)), rest)))
+        });
+        pieces.try_flatten()
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, io::Error> {

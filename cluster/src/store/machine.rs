@@ -12,16 +12,18 @@ use futures_util::{Stream, StreamExt};
 use openraft::OptionalSend;
 use openraft::entry::EntryPayload;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine, Snapshot};
+use plenary_directory::changes::Changes;
 use plenary_directory::record::decode;
-use plenary_directory::state::{Applied, Change, Outcome, State};
+use plenary_directory::state::{Applied, Change, Event, Outcome, State};
 use tokio::sync::watch;
 
 use super::StorageFault;
 use super::fingerprint::{Fingerprinter, Fingerprints};
 use super::layout::LayoutFile;
+use super::packs::{is_packed, unpack};
 use super::row_writer::{AppliedState, RowWriter, metadata_rows};
 use super::rows::Rows;
-use super::snapshot::{SnapshotFile, SnapshotReader, Snapshots};
+use super::snapshot::{SnapshotFile, Snapshots};
 use super::space::DiskSpace;
 use super::sync::Durable;
 use crate::runtime::blocking;
@@ -41,6 +43,7 @@ const INSTALL_BATCH: usize = 512;
 pub(crate) struct View {
     state: ArcSwap<State>,
     revisions: watch::Sender<u64>,
+    pub(crate) changes: Changes,
     fingerprints: watch::Receiver<Fingerprints>,
     fault: watch::Receiver<Option<String>>,
 }
@@ -74,9 +77,10 @@ impl View {
         self.fault.clone()
     }
 
-    fn publish(&self, state: Arc<State>) {
+    fn publish(&self, state: &Arc<State>, events: Option<&[Arc<Event>]>) {
         let revision = state.revision();
-        self.state.store(state);
+        self.state.store(Arc::clone(state));
+        self.changes.publish(state, events);
         self.revisions.send_replace(revision);
     }
 }
@@ -98,11 +102,12 @@ pub(crate) struct StateMachine {
 impl StateMachine {
     /// Loads the applied state, and completes an interrupted installation of a snapshot.
     pub(crate) fn open(rows: Arc<dyn Rows>, snapshots: Arc<Snapshots>) -> Result<Self, StorageFault> {
-        let fingerprinter = Fingerprinter::new();
+        let fingerprinter = Fingerprinter::default();
         let writer = RowWriter::new(Arc::clone(&rows), Arc::default());
         let view = View {
             state: ArcSwap::from_pointee(State::default()),
             revisions: watch::Sender::new(0),
+            changes: Changes::default(),
             fingerprints: fingerprinter.subscribe(),
             fault: writer.fault(),
         };
@@ -131,7 +136,7 @@ impl StateMachine {
     /// must not reach the disk before the log that produced it.
     ///
     /// # Errors
-    /// When the schema number can't be raised, which a previously installed snapshot may require.
+    /// When the schema number can't be raised, which a previously installed snapshot may require, or no thread starts.
     pub(super) fn attach(
         &mut self,
         durable: Durable,
@@ -140,6 +145,7 @@ impl StateMachine {
     ) -> io::Result<()> {
         layout.raise_to(self.view.state().cluster_version())?;
         self.writer.attach(durable);
+        self.fingerprinter.start_thread()?;
         self.space = space;
         self.layout = Some(layout);
         Ok(())
@@ -168,32 +174,42 @@ impl StateMachine {
     fn load(&mut self) -> Result<(), StorageFault> {
         self.applied = self.rows.get(APPLIED_KEY)?.map(|value| decode(&value)).transpose()?.flatten();
         self.membership = self.rows.get(MEMBERSHIP_KEY)?.map(|value| decode(&value)).transpose()?.unwrap_or_default();
-        let state = State::from_rows(self.rows.from(&[1]))?;
+        let state = State::from_rows(self.rows.from(&[1]).flat_map(unpack))?;
         state.check_records().map_err(StorageFault::Inconsistent)?;
         let state = Arc::new(state);
         self.snapshots.erasure_index().raise(state.forgot_at());
-        self.writer.restart(Arc::clone(&state));
-        self.view.publish(state);
+        self.writer.restart(Arc::clone(&state))?;
+        self.view.publish(&state, None);
         Ok(())
     }
 
     /// Replaces the applied state by the snapshot in `file`. If interrupted, this is repeated at the next start.
     fn replace_all(&mut self, file: &SnapshotFile) -> Result<(), StorageFault> {
         self.writer.discard();
-        let reader = SnapshotReader::open(&file.path)?;
-        let SnapshotMeta { last_log_id, last_membership, .. } = reader.meta.clone();
-        let state = reader.state()?;
+        let (SnapshotMeta { last_log_id, last_membership, .. }, state) = file.read()?;
         if let Some(layout) = &self.layout {
             layout.raise_to(state.cluster_version())?;
         }
-        if state.forgot_at() > self.view.state().forgot_at() {
+        // Packs take seconds, so the writer stores them in the background, with the next entry.
+        let is_packed = is_packed(&state);
+        if is_packed || state.forgot_at() > self.view.state().forgot_at() {
             self.snapshots.erasure_index().raise(state.forgot_at());
             self.rows.recreate()?;
         }
-        let name = file.path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        self.rows.set_installing(Some(name))?;
         self.applied = last_log_id;
         self.membership = last_membership;
+        if !is_packed {
+            self.replace_rows(file, &state)?;
+        }
+        self.fingerprinter.reset();
+        self.writer.restart(if is_packed { Arc::default() } else { Arc::clone(&state) })?;
+        self.view.publish(&state, None);
+        Ok(())
+    }
+
+    fn replace_rows(&self, file: &SnapshotFile, state: &State) -> Result<(), StorageFault> {
+        let name = file.path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+        self.rows.set_installing(Some(name))?;
         let metadata_rows = metadata_rows(self.applied, &self.membership)?;
         let empty = State::default();
         let rows = state.changes_since(&empty).map(|change| change.map_err(StorageFault::from));
@@ -208,12 +224,7 @@ impl StateMachine {
             self.rows.write(&mut changes.by_ref().take(INSTALL_BATCH))?;
         }
         drop(changes);
-        self.rows.set_installing(None)?;
-        self.fingerprinter.reset();
-        let state = Arc::new(state);
-        self.writer.restart(Arc::clone(&state));
-        self.view.publish(state);
-        Ok(())
+        self.rows.set_installing(None)
     }
 }
 
@@ -230,7 +241,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         S: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
         let mut state = State::clone(&self.view.state());
-        let mut responses = Vec::new();
+        let (mut responses, mut events) = (Vec::new(), Vec::new());
         while let Some(item) = entries.next().await {
             let (entry, responder) = item?;
             let index = entry.log_id.index();
@@ -238,7 +249,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 EntryPayload::Normal(proposal) => {
                     #[cfg(feature = "simulation")]
                     let proposal = super::planted::with_apply_bug(proposal, responses.len());
-                    let applied = state.apply(index, &proposal);
+                    let applied = state.apply_and_collect(index, &proposal, &mut events);
                     state.outcome(proposal.id, applied)
                 }
                 EntryPayload::Blank => {
@@ -252,13 +263,13 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 }
             };
             self.applied = Some(entry.log_id);
-            self.fingerprinter.update(&state).map_err(StorageFault::from)?;
+            self.fingerprinter.update(&state);
             responses.extend(responder.map(|responder| (responder, outcome)));
         }
         let (state, applied, membership) = (Arc::new(state), self.applied, self.membership.clone());
         self.snapshots.erasure_index().raise(state.forgot_at());
         self.writer.submit(AppliedState { state: Arc::clone(&state), applied, membership })?;
-        self.view.publish(state);
+        self.view.publish(&state, Some(&events));
         for (responder, outcome) in responses {
             responder.send(outcome);
         }

@@ -212,6 +212,9 @@ impl Worker {
             for request in batch {
                 request.completion.send(result.as_ref().map(|&()| ()).map_err(io::Error::from));
             }
+            if self.mark_synced.elapsed() > MAX_MARK_LAG {
+                self.run_unless_failed(Self::sync_mark).unwrap_or_default();
+            }
         }
         self.run_unless_failed(Self::sync_mark).unwrap_or_default();
     }
@@ -249,7 +252,7 @@ impl Worker {
             self.mark_file.write(mark)?;
             self.mark = mark;
         }
-        if sync_mark_now || self.mark_synced.elapsed() > MAX_MARK_LAG {
+        if sync_mark_now {
             self.sync_mark()?;
         }
         self.durable.end.store(mark.end, Ordering::SeqCst);

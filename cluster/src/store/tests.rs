@@ -279,3 +279,17 @@ fn entry_encoding_is_stable() {
     assert_eq!(bytes[5..], [1, 1, 9, 1, 3, 5, 251, 44, 1, 251, 208, 7, 2, 6, 8, 0]);
     assert_eq!(plenary_directory::record::decode::<Entry, _>(&bytes).expect("decodes"), entry);
 }
+
+#[tokio::test]
+async fn a_backlog_of_several_reads_is_streamed_in_order() {
+    use futures_util::TryStreamExt;
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut store = open(folder.path()).expect("opens");
+    let (node, time) = (NodeId::new(1), Timestamp::from_millis(0));
+    let command = Command::NameNode { node, host: "x".repeat(30_000), url: String::new() };
+    let proposal = Proposal { id: ProposalId { proposer: node, epoch: 0, sequence: 0 }, time, command, author: None };
+    let entry = |index| Entry { log_id: log_id(index), payload: openraft::EntryPayload::Normal(proposal.clone()) };
+    store.log.blocking_append((0..100).map(entry)).await.expect("appended");
+    let indices = store.log.entries_stream(3..97).await.map_ok(|entry| entry.log_id.index());
+    assert_eq!(indices.try_collect::<Vec<_>>().await.expect("read"), Vec::from_iter(3..97));
+}
