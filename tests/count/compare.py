@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Compares instruction counts with the committed ones; called by `scripts/count`.
 
-Standard input has a line for each scenario: name, instructions, packets. Exits with 1 when a scenario needs more
-instructions per packet than committed by more than `above_percent`, or fewer by more than `below_percent`; then the new
+Standard input has a line for each scenario: name, instructions, packets or writes. Exits with 1 when a scenario needs more
+instructions for each than committed by more than `above_percent`, or fewer by more than `below_percent`; then the new
 figure should be committed. If the versions of the tools differ from those at the commit, `other_tools_percent` is the limit
 for both. `--update` writes the new figures to counts.json, `--write FILE` to another file. `--planted NAME FILE` expects
 that a scenario exceeds the figures in FILE.
@@ -68,12 +68,12 @@ def result(figure, before, committed):
 def table(figures, committed):
     """Prints a line for each scenario; returns the results by name."""
     results = {}
-    print(f"{'scenario':<12}{'instructions/packet':>20}{'committed':>12}{'change':>10}")
+    print(f"{'scenario':<14}{'instructions each':>20}{'committed':>12}{'change':>10}")
     for name, figure in figures.items():
         before = committed["scenarios"].get(name)
         results[name] = result(figure, before, committed)
         was, change = ("-", "-") if before is None else (f"{before:.1f}", f"{(figure / before - 1) * 100:+.2f} %")
-        print(f"{name:<12}{figure:>20.1f}{was:>12}{change:>10}  {results[name]}")
+        print(f"{name:<14}{figure:>20.1f}{was:>12}{change:>10}  {results[name]}")
     return results
 
 
@@ -107,6 +107,7 @@ def main(arguments):
     for tool, here, there in differing(committed):
         print(f"note: {tool} differs, which affects the figures: '{here}' here, '{there}' when they were committed")
     if arguments == ["--update"]:
+        figures = committed["scenarios"] | figures
         COUNTS.write_text(json.dumps({**committed, "tools": tools(), "scenarios": figures}, indent=2) + "\n")
         return 0
     if arguments[:1] == ["--planted"]:

@@ -10,9 +10,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
-use tokio_tungstenite::tungstenite::protocol::CloseFrame;
+use tokio_tungstenite::tungstenite::protocol::{CloseFrame, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Error, Message};
-use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
+use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async, connect_async_with_config};
 use tokio_util::sync::CancellationToken;
 
 use super::World;
@@ -48,7 +48,9 @@ impl LiveServer {
     }
 
     pub(crate) async fn connect(&self) -> Client {
-        let (socket, _) = connect_async(&self.url).await.expect("a connection");
+        // Every poll clears the buffer, which `scripts/count` would count.
+        let config = WebSocketConfig::default().read_buffer_size(4096);
+        let (socket, _) = connect_async_with_config(&self.url, Some(config), false).await.expect("a connection");
         Client { socket, id: 0 }
     }
 
