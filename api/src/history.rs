@@ -12,6 +12,7 @@ use std::time::Duration;
 use axum::body::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use plenary_directory::changes::Changes;
 use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
 use plenary_directory::model::{Author, MeetingId, StoredObject, Timestamp};
 use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, Content, ContentKind, Need, Rejection, State};
@@ -141,7 +142,8 @@ impl History {
     pub(crate) async fn restore_for(&self, meeting: MeetingId, need: Need) -> Result<(), ProposeError> {
         let archives = self.directory.read_local().archives_for(meeting, need);
         for (place, archive) in archives.iter().enumerate() {
-            self.restore_one(archive, (place == 0).then_some(need)).await?;
+            // This future is large and rarely needed. Without the box, every write would copy it.
+            Box::pin(self.restore_one(archive, (place == 0).then_some(need))).await?;
         }
         Ok(())
     }
@@ -211,7 +213,7 @@ impl History {
             }
             let outdated: Vec<ArchiveObject> = archives.iter().filter(|one| state.is_outdated(one)).cloned().collect();
             let size = archives.iter().map(|one| one.object.size).sum();
-            let load = self.cache.get_or_load(&archives, size, self.load(&archives));
+            let load = self.cache.get_or_load(&archives, size, Box::pin(self.load(&archives)));
             state = if !outdated.is_empty() {
                 for archive in &outdated {
                     self.restore_one(archive, Some(Need::Everything)).await?;
@@ -269,7 +271,7 @@ impl History {
     /// it promises.
     async fn with_current_subject(&self, state: Arc<State>) -> Arc<State> {
         let Some((meeting, kinds)) = Subject::to_reload(&state) else { return Subject::view(state) };
-        match self.find(Arc::clone(&state), meeting, &kinds).await {
+        match Box::pin(self.find(Arc::clone(&state), meeting, &kinds)).await {
             Ok(found) => Subject::update(found),
             Err(_) => Subject::view(state),
         }
@@ -327,6 +329,10 @@ impl Directory for History {
             let state = state.whole();
             Ok(self.find(Arc::clone(state), meeting, &state.kinds_for(meeting, need)).await?.view(meeting))
         })
+    }
+
+    fn changes(&self) -> &Changes {
+        self.directory.changes()
     }
 
     fn revisions(&self) -> watch::Receiver<u64> {

@@ -2,17 +2,19 @@
 //! each meeting.
 //!
 //! Each subscriber has a bounded queue. If the queue is full, the subscriber misses events and later gets
-//! [`MeetingUpdate::Reset`], after which it must read the complete state of the meeting.
+//! [`MeetingUpdate::Reset`], after which it must read the complete state of the meeting. Other meetings can't cause that:
+//! the hub follows only the meetings with subscribers, and each has its own queue in the [`Feed`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use plenary_directory::changes::{Batch, Feed, Topic};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::MeetingId;
-use plenary_directory::state::{Event, EventKind};
+use plenary_directory::state::Event;
 use plenary_protocol::{Push, VERSION};
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
@@ -71,6 +73,9 @@ pub(super) fn push_frame(seq: u64, push: &str) -> String {
 /// Distributes events. There is one hub for each node.
 pub(crate) struct Hub {
     directory: Arc<dyn Directory>,
+    feed: Arc<Feed>,
+    /// The meetings with a subscriber that waits for a reset.
+    behind: Mutex<BTreeSet<MeetingId>>,
     subscribers: Mutex<BTreeMap<MeetingId, BTreeMap<u64, Subscriber>>>,
     next: AtomicU64,
     /// The revision at which a node was last registered, went down or was removed.
@@ -103,6 +108,8 @@ impl Hub {
     #[must_use]
     pub(crate) fn new(directory: Arc<dyn Directory>) -> Arc<Self> {
         Arc::new(Self {
+            feed: directory.changes().feed(|_, _| false),
+            behind: Mutex::default(),
             directory,
             subscribers: Mutex::default(),
             next: AtomicU64::new(0),
@@ -115,7 +122,9 @@ impl Hub {
     pub(crate) fn subscribe(self: &Arc<Self>, meeting: MeetingId) -> Subscription {
         let (queue, updates) = mpsc::channel(QUEUE_CAPACITY);
         let key = self.next.fetch_add(1, Ordering::Relaxed);
-        self.subscribers.lock().entry(meeting).or_default().insert(key, Subscriber { queue, behind: false });
+        let mut subscribers = self.subscribers.lock();
+        subscribers.entry(meeting).or_default().insert(key, Subscriber { queue, behind: false });
+        self.feed.follow(meeting);
         Subscription { hub: Arc::clone(self), meeting, key, updates }
     }
 
@@ -127,21 +136,19 @@ impl Hub {
 
     /// Follows the directory until cancelled.
     pub(crate) async fn run(&self, cancelled: CancellationToken) {
-        let mut revisions = self.directory.revisions();
-        let mut followed = self.directory.read_local().revision();
+        let mut nodes = self.directory.changes().watch(Topic::Nodes);
         loop {
             tokio::select! {
+                biased;
                 () = cancelled.cancelled() => return,
-                changed = revisions.changed() => if changed.is_err() { return },
+                Ok(()) = nodes.changed() => {
+                    self.nodes_changed.send_replace(*nodes.borrow());
+                }
+                () = self.feed.ready() => {}
                 () = tokio::time::sleep(RESET_RETRY_INTERVAL), if self.has_subscriber_behind() => {}
             }
-            let state = self.directory.read_local();
-            let notified = match state.events_since(followed) {
-                Ok(events) => self.publish(events),
-                Err(_) => self.reset_all(),
-            };
-            followed = state.revision();
-            self.send_reset();
+            let notified = self.publish(self.feed.take());
+            self.send_resets();
             tokio::select! {
                 () = cancelled.cancelled() => return,
                 () = tokio::time::sleep(BATCH_WINDOW.max(INTERVAL_PER_SUBSCRIBER * notified)) => {}
@@ -149,46 +156,36 @@ impl Hub {
         }
     }
 
-    /// Sends events to the subscribers of their meetings. Returns how many subscribers were notified.
-    fn publish<'a>(&self, events: impl Iterator<Item = &'a Event>) -> u32 {
+    /// Sends updates to the subscribers of their meetings. Returns how many subscribers were notified.
+    fn publish(&self, Batch { events, missed, .. }: Batch) -> u32 {
+        let updates = events.into_iter().map(|(meeting, events)| {
+            (meeting, MeetingUpdate::Events(events.iter().map(|event| Event::clone(event).into()).collect()))
+        });
         let mut notified = 0;
-        let mut subscribers = self.subscribers.lock();
-        let mut by_meeting: BTreeMap<MeetingId, Vec<SharedEvent>> = BTreeMap::new();
-        for event in events {
-            if matches!(event.kind, EventKind::NodeChanged { .. }) {
-                self.nodes_changed.send_replace(event.revision);
-            }
-            if let Some(meeting) = event.kind.meeting().filter(|meeting| subscribers.contains_key(meeting)) {
-                by_meeting.entry(meeting).or_default().push(event.clone().into());
-            }
-        }
-        for (meeting, events) in by_meeting {
-            let events: Arc<[SharedEvent]> = events.into();
+        for (meeting, update) in updates.chain(missed.into_iter().map(|meeting| (meeting, MeetingUpdate::Reset))) {
+            let mut subscribers = self.subscribers.lock();
             for subscriber in subscribers.get_mut(&meeting).into_iter().flat_map(BTreeMap::values_mut) {
-                subscriber.send(MeetingUpdate::Events(Arc::clone(&events)));
+                subscriber.send(update.clone());
                 notified += 1;
+                if subscriber.behind {
+                    self.behind.lock().insert(meeting);
+                }
             }
         }
         notified
     }
 
-    /// Marks all subscribers for a reset. Returns their number.
-    fn reset_all(&self) -> u32 {
-        self.nodes_changed.send_replace(self.directory.read_local().revision());
-        self.subscribers
-            .lock()
-            .values_mut()
-            .flat_map(BTreeMap::values_mut)
-            .map(|one| one.behind = true)
-            .fold(0, |all, ()| all + 1)
-    }
-
     fn has_subscriber_behind(&self) -> bool {
-        self.subscribers.lock().values().flat_map(BTreeMap::values).any(|one| one.behind)
+        !self.behind.lock().is_empty()
     }
 
-    fn send_reset(&self) {
-        self.subscribers.lock().values_mut().flat_map(BTreeMap::values_mut).for_each(Subscriber::send_reset);
+    fn send_resets(&self) {
+        let mut subscribers = self.subscribers.lock();
+        self.behind.lock().retain(|meeting| {
+            let Some(here) = subscribers.get_mut(meeting) else { return false };
+            here.values_mut().for_each(Subscriber::send_reset);
+            here.values().any(|one| one.behind)
+        });
     }
 }
 
@@ -215,6 +212,7 @@ impl Drop for Subscription {
             here.remove(&self.key);
             if here.is_empty() {
                 subscribers.remove(&self.meeting);
+                self.hub.feed.unfollow(self.meeting);
             }
         }
     }
@@ -224,6 +222,8 @@ impl Drop for Subscription {
 mod tests {
     use plenary_directory::clock::Clock;
     use plenary_directory::local::Local;
+    use plenary_directory::model::{Device, NodeId, ParticipantId, Role, RoomId, SessionId};
+    use plenary_directory::state::{Command, EventKind, NewMeeting, Proposal, ProposalId, State};
     use plenary_protocol::{PushFrame, ServerFrame};
     use tokio::task::JoinSet;
     use tokio::time::timeout;
@@ -252,9 +252,9 @@ mod tests {
         let mut subscription = hub.subscribe(meeting);
         let tenant = "t".parse().expect("a tenant");
         let kind = EventKind::MeetingChanged { meeting, tenant, status: None };
-        let event = Event { revision: 1, ordinal: 0, kind };
+        let events = BTreeMap::from([(meeting, vec![Arc::new(Event { revision: 1, ordinal: 0, kind })])]);
         for _ in 0..=QUEUE_CAPACITY {
-            assert_eq!(hub.publish(std::iter::once(&event)), 1);
+            assert_eq!(hub.publish(Batch { events: events.clone(), ..Batch::default() }), 1);
         }
         assert!(hub.has_subscriber_behind());
 
@@ -271,5 +271,61 @@ mod tests {
         let reset = timeout(DEADLINE, subscription.updates.recv()).await.expect("reminded");
         assert_eq!(reset, Some(MeetingUpdate::Reset));
         assert!(!hub.has_subscriber_behind());
+    }
+
+    fn meeting(n: u128) -> MeetingId {
+        MeetingId::from_uuid(Uuid::from_u128(n))
+    }
+
+    /// A directory with the live meetings `0..=rooms`. All but the first have `size` sessions on node 1.
+    fn filled(rooms: u128, size: u128) -> Arc<Local> {
+        let directory = Local::single(Clock::system(), 1);
+        let (mut state, node, node_epoch) = (State::clone(&directory.read_local()), NodeId::new(1), directory.epoch());
+        let mut run = |command| {
+            let index = state.revision() + 1;
+            let id = ProposalId { proposer: node, epoch: 0, sequence: index };
+            state.apply(index, &Proposal { id, time: state.now(), command, author: None });
+        };
+        for n in 0..=rooms {
+            let (room, tenant, creator) = (RoomId::from_uuid(Uuid::from_u128(n)), "t".parse(), "ada".parse());
+            let new = NewMeeting::new(meeting(n), room, tenant.unwrap(), creator.unwrap(), "Standup");
+            run(Command::CreateMeeting(Arc::new(new)));
+            run(Command::StartMeeting { meeting: meeting(n) });
+        }
+        for n in 1..=rooms {
+            let join = |id| {
+                let (meeting, participant) = (meeting(n), ParticipantId::from_uuid(id));
+                let (name, role, session) = ("Bob".to_owned(), Role::Attendee, SessionId::from_uuid(id));
+                let (user, email, device) = (None, None, Device::default());
+                [
+                    Command::JoinMeeting { meeting, participant, user, email, name, role, device, waits: false },
+                    Command::OpenSession { meeting, participant, session, node, node_epoch, worker: 0 },
+                ]
+            };
+            let joins = (n * size..(n + 1) * size).map(Uuid::from_u128).flat_map(join);
+            run(Command::Batch(joins.map(|command| (command, None)).collect()));
+        }
+        directory.restore(Arc::new(state));
+        Arc::new(directory)
+    }
+
+    #[tokio::test]
+    async fn the_death_of_a_node_with_5000_sessions_resets_nobody() {
+        let (directory, node) = (filled(250, 20), NodeId::new(1));
+        assert_eq!(directory.read_local().sessions_on(node), 5_000);
+        let hub = Hub::new(Arc::clone(&directory) as _);
+        let (other, affected) = (hub.subscribe(meeting(0)), hub.subscribe(meeting(1)));
+        // The hub has not delivered this event yet when the outbox overflows.
+        let ended = directory.propose(None, Command::EndMeeting { meeting: meeting(0) }).await.unwrap();
+        directory.propose(None, Command::NodeDown { node, epoch: directory.epoch() }).await.unwrap();
+        assert!(directory.read_local().events_since(ended.revision).is_err());
+
+        let mut tasks = JoinSet::new();
+        tasks.spawn(async move { hub.run(CancellationToken::new()).await });
+        for (mut subscription, count) in [(other, 1), (affected, 20)] {
+            let update = timeout(DEADLINE, subscription.updates.recv()).await.expect("delivered");
+            assert!(matches!(&update, Some(MeetingUpdate::Events(events)) if events.len() == count), "{update:?}");
+            assert!(subscription.updates.is_empty());
+        }
     }
 }

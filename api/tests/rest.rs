@@ -10,6 +10,7 @@ use futures_util::future::{BoxFuture, FutureExt};
 use plenary_api::settings::{Limits, Settings};
 use plenary_api::{Server, Services};
 use plenary_directory::clock::Clock;
+use plenary_directory::changes::Changes;
 use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
 use plenary_directory::local::Local;
 use plenary_directory::model::{Author, MeetingId, Timestamp};
@@ -52,6 +53,10 @@ impl Directory for DeletingDirectory {
 
     fn read_linearizable(&self) -> BoxFuture<'_, Result<Arc<State>, ReadError>> {
         self.directory.read_linearizable()
+    }
+
+    fn changes(&self) -> &Changes {
+        self.directory.changes()
     }
 
     fn revisions(&self) -> watch::Receiver<u64> {

@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 use plenary_api::auth::Ticket;
 use plenary_api::ports::media::{Media, MediaCommand};
 use plenary_api::settings::Settings;
+use plenary_directory::changes::Changes;
 use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
 use plenary_directory::local::Local;
 use plenary_directory::model::versions::FORMAT;
@@ -268,6 +269,10 @@ impl Directory for LateDirectory {
 
     fn read_linearizable(&self) -> BoxFuture<'_, Result<Arc<State>, ReadError>> {
         self.directory.read_linearizable()
+    }
+
+    fn changes(&self) -> &Changes {
+        self.directory.changes()
     }
 
     fn revisions(&self) -> watch::Receiver<u64> {

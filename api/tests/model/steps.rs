@@ -2,7 +2,7 @@
 
 use fastrand::Rng;
 use plenary_directory::directory::Directory as _;
-use plenary_directory::state::{Command, PersonalRoomCommand};
+use plenary_directory::state::{Command, DesertedMeetings};
 use serde_json::{Value, json};
 
 use super::Outcome;
@@ -259,8 +259,9 @@ impl School {
         }
         // In a cluster, the leader does this.
         let state = self.world.directory.read_local();
-        for meeting in state.finished_visits(self.world.services.clock.now()) {
-            self.propose(Command::PersonalRoom(PersonalRoomCommand::EndVisit { meeting })).await?;
+        let due = DesertedMeetings::default().due(&state, self.world.services.clock.now());
+        for end in due.into_iter().filter(|end| matches!(end, Command::PersonalRoom(_))) {
+            self.propose(end).await?;
         }
         Ok(())
     }

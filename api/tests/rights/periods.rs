@@ -5,7 +5,7 @@ use std::sync::Arc;
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{ElementVersion, NodeId, Timestamp};
 use plenary_directory::state::{
-    Command, DrawnElement, PersonalRoomCommand, Proposal, ProposalId, State, WhiteboardCommand,
+    Command, DesertedMeetings, DrawnElement, PersonalRoomCommand, Proposal, ProposalId, State, WhiteboardCommand,
 };
 use serde_json::{Value, json};
 
@@ -246,9 +246,9 @@ async fn a_personal_room_has_no_acting_host_and_a_deserted_visit_ends() {
     let ends_after = |millis: i64| {
         let mut state = State::clone(&call.server.world.directory.read_local());
         let time = Timestamp::from_millis(state.now().millis() + millis);
-        let is_due = state.finished_visits(time).eq([meeting]);
         let id = ProposalId { proposer: NodeId::new(1), epoch: 0, sequence: 0 };
         let command = Command::PersonalRoom(PersonalRoomCommand::EndVisit { meeting });
+        let is_due = DesertedMeetings::default().due(&state, time) == std::slice::from_ref(&command);
         state.apply(state.revision() + 1, &Proposal { id, time, command, author: None });
         assert_eq!(state.meeting(meeting).unwrap().ended_at.is_some(), is_due);
         is_due

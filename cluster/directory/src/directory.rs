@@ -9,6 +9,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use tokio::sync::watch;
 
+use crate::changes::Changes;
 use crate::model::{Author, MeetingId, NodeId};
 use crate::state::{Applied, Command, Need, Rejection, State};
 
@@ -56,6 +57,7 @@ pub struct RaftStatus {
     /// Index of the last entry that this node has applied.
     pub applied: u64,
     pub voters: Vec<NodeId>,
+    /// [`Directory::status`] leaves this empty, because timers call it and there can be hundreds.
     pub learners: Vec<NodeId>,
     /// Whether this node believes that a quorum is available. A follower only needs to know a leader; the leader needs
     /// recent responses from a quorum.
@@ -101,8 +103,12 @@ pub trait Directory: Send + Sync + 'static {
         Box::pin(std::future::ready(Ok(state)))
     }
 
-    /// Notifies the receiver of each applied revision. [`State::events_since`] returns the changes.
+    /// Notifies the receiver of each applied revision. That is every write of the cluster, so lasting tasks use
+    /// [`Directory::changes`] instead.
     fn revisions(&self) -> watch::Receiver<u64>;
+
+    /// Notifications about single topics and meetings.
+    fn changes(&self) -> &Changes;
 
     fn status(&self) -> RaftStatus;
 }

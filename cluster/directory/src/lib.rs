@@ -18,6 +18,7 @@ macro_rules! planted {
     };
 }
 
+pub mod changes;
 pub mod clock;
 pub mod directory;
 pub mod format;

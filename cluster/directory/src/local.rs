@@ -10,10 +10,11 @@ use futures_util::future::{BoxFuture, FutureExt, ready};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::changes::Changes;
 use crate::clock::Clock;
 use crate::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
 use crate::model::{Author, MeetingId, NodeAddresses, NodeId};
-use crate::state::{Applied, Command, Proposal, ProposalId, State};
+use crate::state::{Applied, Command, Event, Proposal, ProposalId, State};
 
 /// The retry delay that is returned while the directory is unavailable.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -27,6 +28,7 @@ pub struct Local {
     writing: Mutex<()>,
     state: ArcSwap<State>,
     revisions: watch::Sender<u64>,
+    changes: Changes,
     sequence: AtomicU64,
     available: AtomicBool,
 }
@@ -43,6 +45,7 @@ impl Local {
             writing: Mutex::new(()),
             state: ArcSwap::from_pointee(state),
             revisions: watch::Sender::new(0),
+            changes: Changes::default(),
             sequence: AtomicU64::new(0),
             available: AtomicBool::new(true),
         }
@@ -80,9 +83,13 @@ impl Local {
     /// Replaces the state, so that a test can run several cases from the same starting point.
     pub fn restore(&self, state: Arc<State>) {
         let _writing = self.writing.lock();
-        let revision = state.revision();
-        self.state.store(state);
-        self.revisions.send_replace(revision);
+        self.publish(&state, None);
+    }
+
+    fn publish(&self, state: &Arc<State>, events: Option<&[Arc<Event>]>) {
+        self.state.store(Arc::clone(state));
+        self.changes.publish(state, events);
+        self.revisions.send_replace(state.revision());
     }
 
     fn is_available(&self) -> bool {
@@ -98,9 +105,9 @@ impl Local {
         let _writing = self.writing.lock();
         let mut state = State::clone(&self.state.load());
         let revision = state.revision() + 1;
-        let applied = state.apply(revision, &Proposal { id, time: self.clock.now(), command, author });
-        self.state.store(Arc::new(state));
-        self.revisions.send_replace(revision);
+        let (proposal, mut events) = (Proposal { id, time: self.clock.now(), command, author }, Vec::new());
+        let applied = state.apply_and_collect(revision, &proposal, &mut events);
+        self.publish(&Arc::new(state), Some(&events));
         match applied {
             Applied::Rejected(rejection) => Err(ProposeError::Rejected(rejection)),
             Applied::Done
@@ -111,7 +118,7 @@ impl Local {
             | Applied::RoleSet { .. }
             | Applied::Mailed { .. }
             | Applied::Recording { .. } => Ok(Written { revision, applied }),
-            Applied::Replayed { .. } => Ok(Written { revision, applied }),
+            Applied::Replayed { .. } | Applied::Batch(_) => Ok(Written { revision, applied }),
         }
     }
 
@@ -141,6 +148,10 @@ impl Directory for Local {
 
     fn read_linearizable(&self) -> BoxFuture<'_, Result<Arc<State>, ReadError>> {
         ready(self.read()).boxed()
+    }
+
+    fn changes(&self) -> &Changes {
+        &self.changes
     }
 
     fn revisions(&self) -> watch::Receiver<u64> {

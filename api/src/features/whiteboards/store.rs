@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, WhiteboardId};
 use plenary_directory::state::{Command, DrawnElement, State, WhiteboardCommand};
@@ -46,7 +47,7 @@ impl Whiteboards {
     /// Runs until cancelled, and then stores the remaining elements. Cancel it only after the last client has
     /// disconnected.
     pub(crate) async fn run(&self, directory: Arc<dyn Directory>, cancelled: CancellationToken) {
-        let (mut revisions, mut requests) = (directory.revisions(), FuturesUnordered::new());
+        let (mut revisions, mut requests) = (directory.changes().watch(Topic::Whiteboards), FuturesUnordered::new());
         let (mut store, mut read_at) = (interval(STORE_INTERVAL), now());
         store.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut is_idle = false;
@@ -56,7 +57,7 @@ impl Whiteboards {
                 revisions.changed().await
             };
             tokio::select! {
-                changed = changed => {
+                changed = changed, if !is_idle => {
                     if changed.is_err() {
                         return;
                     }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::{Ballot, Event, EventKind, Resync, State};
 use crate::model::{MeetingId, ParticipantId};
 
-/// The maximum number of stored events. A node that lags further behind must read the whole state again. The events
-/// take about a megabyte in total, and cover a few seconds of a very busy cluster.
+/// The maximum number of stored events, which take about a megabyte. A reader of [`State::events_since`] that lags further
+/// behind must read the whole state again. Calls get their events from [`crate::changes`] instead.
 pub const OUTBOX_CAP: usize = 4096;
 
 /// The bytes of message and caption text that the events keep when content is archived. Long texts would otherwise hold
@@ -25,11 +25,20 @@ impl State {
     /// # Errors
     /// [`Resync`] if some of them were already trimmed.
     pub fn events_since(&self, revision: u64) -> Result<impl Iterator<Item = &Event>, Resync> {
+        Ok(self.shared_events_since(revision)?.map(|event| &**event))
+    }
+
+    pub(crate) fn shared_events_since(&self, revision: u64) -> Result<impl Iterator<Item = &Arc<Event>>, Resync> {
         if revision < self.trimmed {
             return Err(Resync { revision: self.revision });
         }
         let first = (revision.saturating_add(1), 0);
-        Ok(self.outbox.range(first..).map(|(_, event)| &**event))
+        Ok(self.outbox.range(first..).map(|(_, event)| event))
+    }
+
+    /// An event as later entries have left it; `None` if they have superseded or erased it.
+    pub(crate) fn current_event<'e>(&'e self, event: &'e Arc<Event>) -> Option<&'e Arc<Event>> {
+        if event.revision <= self.trimmed { Some(event) } else { self.outbox.get(&(event.revision, event.ordinal)) }
     }
 
     /// Adds an event to the entry that is being applied.

@@ -184,7 +184,7 @@ impl State {
             && self.segments(id).next().is_none()
             && !self.has_expired_recording(id, now)
             && !self.participants(id).any(|one| is_present(one) || one.wait.is_some())
-            && !self.nodes.keys().any(|node| self.audiences.contains_key(&(*node, id)))
+            && self.audience_nodes(id).next().is_none()
             && !self.recordings(id).any(has_work)
             && self.polls_to_unlink.prefixed(&id, None).next().is_none()
             && !self.unsent_since(id).is_some_and(|since| is_unsent_too_long(since, now))

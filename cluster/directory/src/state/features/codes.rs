@@ -95,13 +95,8 @@ impl State {
         }
     }
 
-    /// The visits that are over, but whose meetings are still live.
-    pub fn finished_visits(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
-        let live = self.index.homes.iter().filter_map(|(_, room)| Some(self.room(*room)?.meeting));
-        live.filter(move |meeting| self.is_finished_visit(*meeting, now))
-    }
-
-    fn is_finished_visit(&self, meeting: MeetingId, now: Timestamp) -> bool {
+    /// Whether a visit is over, but its meeting is still live.
+    pub(crate) fn is_finished_visit(&self, meeting: MeetingId, now: Timestamp) -> bool {
         self.connected_count(meeting) == 0
             && self.keeps_visitors_apart(meeting)
             && self.meeting(meeting).is_some_and(|record| self.is_deserted(record, now))

@@ -45,7 +45,7 @@ pub enum LiveKitCommand {
         meeting: MeetingId,
         metadata: String,
     },
-    /// Ends a meeting, if it is still one of [`State::idle_livekit_rooms`].
+    /// Ends a meeting, if it has been empty for its room's timeout.
     EndIdleRoom {
         meeting: MeetingId,
     },

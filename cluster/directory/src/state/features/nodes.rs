@@ -1,21 +1,25 @@
 //! Commands that admit, register and remove nodes, or mark them as down.
 
+pub(crate) mod index;
 pub(crate) mod settings;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use uuid::Uuid;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::versions::FORMAT;
 use crate::model::{
-    DiskStatus, Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, ParticipantId, RoomId, SessionId,
+    DiskStatus, Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, RoomId, SessionId,
     Timestamp,
 };
 use crate::placement;
 use crate::state::{Applied, EventKind, Rejection, State};
+use index::{Clients, Summary};
 
 /// The id of the node that bootstrapped the cluster. All other ids are log indices, which are larger.
 const FIRST_NODE: NodeId = NodeId::new(1);
@@ -54,6 +58,23 @@ impl State {
     /// All nodes that have registered and were not removed, by id.
     pub fn nodes(&self) -> impl Iterator<Item = &Node> {
         self.nodes.values()
+    }
+
+    /// The number of [`State::nodes`].
+    #[must_use]
+    pub fn node_count(&self) -> usize {
+        self.nodes.len()
+    }
+
+    /// The epoch of each node that is up. States share the allocation until the record of a node changes.
+    #[must_use]
+    pub fn up_nodes(&self) -> &Arc<BTreeMap<NodeId, u64>> {
+        &self.index.nodes.summary.up
+    }
+
+    fn put_node(&mut self, node: Node) {
+        self.nodes.insert(node.id, node);
+        self.index.nodes.summary = Summary::of(self);
     }
 
     /// The control address of a node, taken from its registration, or from its admission if it has not registered.
@@ -139,8 +160,7 @@ impl State {
             .get(&id)
             .map(|node| (node.host.clone(), node.url.clone(), node.names.clone(), node.disk))
             .unwrap_or_default();
-        self.nodes.insert(
-            id,
+        self.put_node(
             Node {
                 id,
                 epoch,
@@ -172,7 +192,7 @@ impl State {
         }
         let is_moved = node.url != url;
         let node = Node { host: host.to_owned(), url: url.to_owned(), ..node.clone() };
-        self.nodes.insert(id, node);
+        self.put_node(node);
         if is_moved {
             self.emit(EventKind::NodeChanged { node: id });
         }
@@ -182,7 +202,7 @@ impl State {
     pub(crate) fn report_disk(&mut self, id: NodeId, disk: DiskStatus) -> Result<Applied, Rejection> {
         let node = self.nodes.get(&id).ok_or(Rejection::NodeNotCurrent)?;
         let node = Node { disk, ..node.clone() };
-        self.nodes.insert(id, node);
+        self.put_node(node);
         self.emit(EventKind::NodeChanged { node: id });
         Ok(Applied::Done)
     }
@@ -198,7 +218,7 @@ impl State {
         let until = self.now.millis().saturating_add(i64::try_from(time_ms).unwrap_or(i64::MAX));
         let drain = Drain { since: self.now, until: Timestamp::from_millis(until), rate };
         let node = Node { drain: Some(drain), ..node.clone() };
-        self.nodes.insert(id, node);
+        self.put_node(node);
         self.reassign_homes(Some(id));
         self.emit(EventKind::NodeChanged { node: id });
         Ok(Applied::Done)
@@ -215,7 +235,7 @@ impl State {
             return Err(Rejection::TooLarge);
         }
         let node = Node { addresses: addresses.clone(), names: names.clone(), ..node.clone() };
-        self.nodes.insert(id, node);
+        self.put_node(node);
         self.emit(EventKind::NodeChanged { node: id });
         Ok(Applied::Done)
     }
@@ -224,7 +244,7 @@ impl State {
         let node = self.nodes.get(&id).ok_or(Rejection::NodeNotFound)?;
         if node.drain.is_some() {
             let node = Node { drain: None, ..node.clone() };
-            self.nodes.insert(id, node);
+            self.put_node(node);
             self.emit(EventKind::NodeChanged { node: id });
         }
         Ok(Applied::Done)
@@ -239,7 +259,7 @@ impl State {
             return Ok(Applied::Done);
         }
         let node = Node { status: NodeStatus::Down, ..node.clone() };
-        self.nodes.insert(id, node);
+        self.put_node(node);
         self.lose_sessions_on(id);
         self.reassign_homes(Some(id));
         self.emit(EventKind::NodeChanged { node: id });
@@ -257,6 +277,7 @@ impl State {
             return Err(Rejection::NodeUp);
         }
         self.nodes.remove(&id);
+        self.index.nodes.summary = Summary::of(self);
         self.admitted.remove(&id);
         self.shared_settings.remove(&id);
         self.removed.insert(id, self.now);
@@ -281,7 +302,7 @@ impl State {
     /// The newest cluster version that all nodes support, including nodes that are down.
     #[must_use]
     pub fn supported_version(&self) -> u8 {
-        self.nodes.values().map(Node::supported_version).min().unwrap_or(1)
+        self.index.nodes.summary.supported_version.unwrap_or(1)
     }
 
     fn may_register(&self, id: NodeId) -> bool {
@@ -314,28 +335,27 @@ impl State {
     /// The number of participants with a session on a node.
     #[must_use]
     pub fn sessions_on(&self, node: NodeId) -> usize {
-        let first = (node, MeetingId::from_uuid(Uuid::nil()), ParticipantId::from_uuid(Uuid::nil()));
-        let last = (node, MeetingId::from_uuid(Uuid::max()), ParticipantId::from_uuid(Uuid::max()));
-        self.index.sessions.range(first..=last).count()
+        self.index.nodes.clients(node).sessions
     }
 
     /// The number of people connected to a node: participants, viewers and waiting clients.
     #[must_use]
     pub fn people_on(&self, node: NodeId) -> usize {
-        let first = (node, MeetingId::from_uuid(Uuid::nil()), ParticipantId::from_uuid(Uuid::nil()));
-        let last = (node, MeetingId::from_uuid(Uuid::max()), ParticipantId::from_uuid(Uuid::max()));
-        let participants = self.sessions_on(node);
-        let waiting = self.index.waiting_clients.range(first..=last).count();
-        let viewers = self.audiences.range((first.0, first.1)..=(last.0, last.1)).map(|(_, size)| *size);
-        participants + waiting + viewers.map(|size| usize::try_from(size).unwrap_or(usize::MAX)).sum::<usize>()
+        let Clients { sessions, waiting, viewers } = self.index.nodes.clients(node);
+        sessions + waiting + viewers
+    }
+
+    /// The meetings with a session on a node.
+    pub fn meetings_on(&self, node: NodeId) -> impl Iterator<Item = MeetingId> {
+        let mut last = None;
+        self.index.sessions.prefixed(&node).map(|key| key.1).filter(move |id| last.replace(*id) != Some(*id))
     }
 
     /// The home node that placement currently selects for a room. A node that is draining or short of disk space is
     /// selected only if there is no other.
     pub(crate) fn home_for(&self, room: RoomId) -> Option<NodeId> {
-        let up = || self.nodes.values().filter(|node| node.status == NodeStatus::Up);
-        placement::home(room, up().filter(|node| node.is_available()).map(|node| node.id))
-            .or_else(|| placement::home(room, up().map(|node| node.id)))
+        placement::home(room, self.index.nodes.summary.available.iter().copied())
+            .or_else(|| placement::home(room, self.up_nodes().keys().copied()))
     }
 
     /// Chooses new homes for all rooms of live meetings whose home is `old`. A room gets a new home epoch even if the
@@ -363,7 +383,7 @@ impl State {
                 let time = drain.until.millis().saturating_sub(drain.since.millis());
                 Drain { since, until: Timestamp::from_millis(since.millis().saturating_add(time)), ..drain }
             });
-            self.nodes.insert(node.id, Node { registered_at: node.registered_at.min(to), drain, ..node });
+            self.put_node(Node { registered_at: node.registered_at.min(to), drain, ..node });
         }
     }
 }

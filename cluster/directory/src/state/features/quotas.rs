@@ -6,6 +6,7 @@
 mod content;
 mod guests;
 pub(crate) mod ledger;
+pub(crate) mod peaks;
 mod pressure;
 mod usage;
 

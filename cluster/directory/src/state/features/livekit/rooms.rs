@@ -33,12 +33,9 @@ impl State {
         named.or_else(|| name.parse().ok().filter(is_own))
     }
 
-    /// The meetings that keys have created, and that have been empty for their room's timeout at `now`.
-    pub fn idle_livekit_rooms(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
-        self.livekit_rooms().filter(move |(meeting, room)| self.is_idle(*meeting, room, now)).map(|(id, _)| id)
-    }
-
-    fn is_idle(&self, meeting: MeetingId, room: &LiveKitRoom, now: Timestamp) -> bool {
+    /// Whether a key has created this meeting, and it has been empty for its room's timeout at `now`.
+    pub(crate) fn is_idle_room(&self, meeting: MeetingId, now: Timestamp) -> bool {
+        let Some(room) = self.livekit_room(meeting) else { return false };
         let is_agent = |one: &Participant| one.livekit().is_some_and(|client| client.is_agent);
         // The participants in the call come first, because there are fewer of them than records.
         if room.key.is_none() || !self.connected(meeting).all(is_agent) {
@@ -95,7 +92,7 @@ impl State {
     }
 
     pub(super) fn end_idle_room(&mut self, meeting: MeetingId) -> Result<(), Rejection> {
-        if self.livekit_room(meeting).is_some_and(|room| self.is_idle(meeting, room, self.now)) {
+        if self.is_idle_room(meeting, self.now) {
             self.end_meeting(meeting)?;
         }
         Ok(())

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{ClientChange, DispatchChange, LIVEKIT_KEYS_MAX, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand};
 use crate::model::{KeyId, LiveKitClient, LiveKitKey, LiveKitRoom, MeetingStatus};
+use crate::state::DesertedMeetings;
 use crate::state::tests::*;
 
 fn key(n: u128) -> KeyId {
@@ -45,7 +46,8 @@ fn connect(log: &mut Log, n: u128, client: LiveKitClient) {
 }
 
 fn is_idle_after(log: &Log, seconds: i64) -> bool {
-    log.state.idle_livekit_rooms(Timestamp::from_millis(log.state.now().millis() + seconds * 1_000)).next().is_some()
+    let now = Timestamp::from_millis(log.state.now().millis() + seconds * 1_000);
+    !DesertedMeetings::default().due(&log.state, now).is_empty()
 }
 
 #[test]

@@ -18,7 +18,7 @@ pub enum ScheduleCommand {
     Start { meeting: MeetingId },
     /// Ends a meeting. Before its start time, it stays scheduled.
     End { meeting: MeetingId },
-    /// Ends a meeting, if it is still one of [`State::abandoned_rehearsals`].
+    /// Ends a rehearsal, if everyone has left it and stayed away.
     EndAbandoned { meeting: MeetingId },
     /// Lets an ended meeting start again. Succeeds without effect if it has not ended.
     Reopen { meeting: MeetingId },
@@ -56,12 +56,7 @@ fn is_early(meeting: &Meeting, now: Timestamp) -> bool {
 }
 
 impl State {
-    /// The rehearsals that everyone has left.
-    pub fn abandoned_rehearsals(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
-        self.rehearsals.keys().copied().filter(move |id| self.is_abandoned_rehearsal(*id, now))
-    }
-
-    fn is_abandoned_rehearsal(&self, id: MeetingId, now: Timestamp) -> bool {
+    pub(super) fn is_abandoned_rehearsal(&self, id: MeetingId, now: Timestamp) -> bool {
         let is_long_ago = |at: Timestamp| now.millis_since(at) >= ABANDONED_MS;
         let is_gone = |one: &Participant| !is_present(one) && one.left_at.is_none_or(is_long_ago);
         self.rehearsals.get(&id).copied().is_some_and(is_long_ago)

@@ -144,9 +144,12 @@ impl State {
 
     /// Gives successors their previous role back, since a host is connected again.
     pub(crate) fn end_succession(&mut self, meeting: MeetingId) {
-        let theirs = self.index.successions.iter().filter(|(_, of, _)| *of == meeting);
-        let successors: Vec<Participant> =
-            theirs.filter_map(|(_, _, id)| self.participant(meeting, *id)).cloned().collect();
+        if self.index.successions.get_min().is_none() {
+            return;
+        }
+        let theirs = self.participants(meeting).filter(|one| one.succession.is_some());
+        let mut successors: Vec<Participant> = theirs.cloned().collect();
+        successors.sort_by_key(|one| one.succession.map(|succession| succession.since));
         for successor in successors {
             self.put_and_notify(without_succession(successor));
         }

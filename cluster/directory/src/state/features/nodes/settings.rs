@@ -67,7 +67,12 @@ impl State {
         let running: Vec<_> = self.nodes().filter(|node| node.status == NodeStatus::Up).filter_map(report).collect();
         let is_current =
             running.iter().all(|(epoch, own)| own.epoch == *epoch && own.secret_id == running[0].1.secret_id);
-        is_current && !self.nodes().any(|node| self.setting_differences(node.id).into_keys().any(is_retention_key))
+        let mut first_seen = BTreeMap::new();
+        is_current
+            && self.shared_settings.values().all(|report| {
+                let mut digests = report.digests.iter().filter(|(key, _)| is_retention_key(key));
+                digests.all(|(key, digest)| *first_seen.entry((report.secret_id, key)).or_insert(digest) == digest)
+            })
     }
 
     fn comparable_settings(&self, own: &SharedSettings) -> impl Iterator<Item = (NodeId, &SharedSettings)> {

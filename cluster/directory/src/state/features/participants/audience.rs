@@ -1,7 +1,9 @@
 //! Viewers: people who watch a meeting without participating. They have no participant records and don't appear in the
 //! roster. Each node reports only how many it serves, so thousands of viewers cause only an occasional update.
 
-use crate::model::{MeetingId, Node, NodeId, ParticipantId};
+use std::collections::BTreeSet;
+
+use crate::model::{MeetingId, Node, NodeId};
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::{Applied, EventKind, Rejection, State};
@@ -10,22 +12,26 @@ impl State {
     /// The number of viewers of a meeting on all nodes.
     #[must_use]
     pub fn audience(&self, meeting: MeetingId) -> u32 {
-        let sizes = self.nodes.keys().filter_map(|node| self.audiences.get(&(*node, meeting)));
+        let sizes = self.audience_nodes(meeting).filter_map(|node| self.audiences.get(&(node, meeting)));
         sizes.fold(0, |sum, size| sum.saturating_add(*size))
     }
 
     /// The nodes that serve viewers of a meeting.
     pub fn audience_nodes(&self, meeting: MeetingId) -> impl Iterator<Item = NodeId> + '_ {
-        self.nodes.keys().copied().filter(move |node| self.audiences.contains_key(&(*node, meeting)))
+        self.index.nodes.audiences.prefixed(&meeting).map(|key| key.1)
     }
 
     /// The nodes that serve participants or viewers of a meeting.
     pub fn nodes_serving(&self, meeting: MeetingId) -> impl Iterator<Item = &Node> {
-        let id = ParticipantId::from_uuid;
-        self.nodes.values().filter(move |node| {
-            let all = (node.id, meeting, id(uuid::Uuid::nil()))..=(node.id, meeting, id(uuid::Uuid::max()));
-            self.index.sessions.range(all).next().is_some() || self.audiences.contains_key(&(node.id, meeting))
-        })
+        let mut nodes: BTreeSet<NodeId> = self.audience_nodes(meeting).collect();
+        // Search the shorter of the two lists.
+        if self.connected_count(meeting) as usize <= self.nodes.len() {
+            nodes.extend(self.connected(meeting).filter_map(|one| Some(one.session.as_ref()?.node)));
+        } else {
+            let serves = |node: &NodeId| self.index.sessions.prefixed(&(*node, meeting)).next().is_some();
+            nodes.extend(self.nodes().map(|node| node.id).filter(serves));
+        }
+        nodes.into_iter().filter_map(|node| self.node(node))
     }
 
     pub(crate) fn set_audience(
@@ -69,6 +75,7 @@ impl State {
             self.audiences.insert((node, meeting), size)
         };
         if before.unwrap_or(0) != size {
+            self.index.nodes.change_audience(node, meeting, before.unwrap_or(0), size);
             self.emit(EventKind::AudienceChanged { meeting, size: self.audience(meeting) });
         }
     }

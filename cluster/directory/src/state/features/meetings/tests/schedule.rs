@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::model::{Meeting, MeetingStatus, Role, Timestamp};
 use crate::state::tests::*;
-use crate::state::{NewMeeting, ScheduleCommand};
+use crate::state::{DesertedMeetings, NewMeeting, ScheduleCommand};
 
 /// The planned start in seconds. Each log entry takes one second.
 const START: u32 = 1_000;
@@ -45,12 +45,14 @@ fn a_meeting_stays_scheduled_only_if_it_ends_before_its_time() {
 fn a_rehearsal_ends_two_minutes_after_everyone_has_left() {
     let (mut log, end) = (rehearsal(), ScheduleCommand::EndAbandoned { meeting: meeting(1) });
     assert_eq!(status_after(&mut log, 200, end.clone()), MeetingStatus::Live);
+    let (mut deserted, later) = (DesertedMeetings::default(), Timestamp::from_millis(500_000));
+    assert_eq!(deserted.due(&log.state, later), []);
     log.close(1, true);
     assert_eq!(status_after(&mut log, 100, end.clone()), MeetingStatus::Live);
-    let later = Timestamp::from_millis(500_000);
-    assert_eq!(log.state.abandoned_rehearsals(later).collect::<Vec<_>>(), [meeting(1)]);
+    assert_eq!(deserted.due(&log.state, log.state.now()), []);
+    assert_eq!(deserted.due(&log.state, later), [Command::Schedule(end.clone())]);
     assert_eq!(status_after(&mut log, 20, end), MeetingStatus::Scheduled);
-    assert_eq!(log.state.abandoned_rehearsals(later).count(), 0);
+    assert_eq!(deserted.due(&log.state, later), []);
 }
 
 #[test]
