@@ -4,23 +4,32 @@
 //! On an idle node, every period should be a multiple of half a second. The time between two ticks can be shorter than
 //! the period, so don't use these timers to measure rates.
 
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep_until};
 
-static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
+static ORIGIN: OnceLock<Instant> = OnceLock::new();
+
+/// Makes all periods count from `uptime` ago, like those of consensus. Call this before any timer starts.
+pub(crate) fn align(uptime: Duration) {
+    ORIGIN.get_or_init(|| Instant::now() - uptime);
+}
+
+fn origin() -> Instant {
+    *ORIGIN.get_or_init(Instant::now)
+}
 
 /// Ticks immediately, and then at each multiple of `period`.
 pub(crate) fn interval(period: Duration) -> Interval {
-    let mut ticks = interval_at(latest(*ORIGIN, Instant::now(), period), period);
+    let mut ticks = interval_at(latest(origin(), Instant::now(), period), period);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     ticks
 }
 
 /// Sleeps until the next multiple of `period`.
 pub(crate) async fn next(period: Duration) {
-    sleep_until(latest(*ORIGIN, Instant::now(), period) + period).await;
+    sleep_until(latest(origin(), Instant::now(), period) + period).await;
 }
 
 /// The latest multiple of `period` since `origin`.

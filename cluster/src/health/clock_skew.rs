@@ -16,6 +16,9 @@ use plenary_directory::model::{NodeId, Timestamp};
 /// The largest offset at which a clock still counts as correct. NTP steps, leap seconds and report delays are smaller.
 const MAX_DIFFERENCE: Duration = Duration::from_secs(10);
 
+/// The most by which the delays of two readings of one clock usually differ.
+const MAX_JITTER: Duration = Duration::from_secs(1);
+
 /// How long a reading is valid. An older reading means that its node is down, or that this process was suspended and
 /// its monotonic clock stopped.
 const READING_TTL: Duration = Duration::from_secs(10);
@@ -42,6 +45,8 @@ pub(crate) struct SkewDetector {
     ahead_since: Option<Duration>,
     /// The agreed time after its last step, with the uptime then.
     steady_since: Option<(Timestamp, Duration)>,
+    /// The reading of this node's clock at the last comparison, if a majority agreed with it.
+    trusted: Option<(Timestamp, Duration)>,
 }
 
 /// The time that the nodes' clocks agree on.
@@ -68,7 +73,16 @@ pub(crate) struct Findings {
 impl SkewDetector {
     /// Records the time that the clock of another node shows.
     pub(crate) fn record(&mut self, node: NodeId, time: Timestamp, uptime: Duration) {
-        self.readings.insert(node, (time, uptime));
+        if !self.readings.insert(node, (time, uptime)).is_some_and(|last| continues(last, time, uptime)) {
+            self.trusted = None;
+        }
+    }
+
+    /// The time of [`SkewDetector::agreement`]. The leader needs it for every write, so unless a clock has stepped since
+    /// the last comparison, the readings are not visited.
+    pub(crate) fn time(&self, own: Timestamp, uptime: Duration, cluster: impl FnOnce() -> Timestamp) -> Timestamp {
+        let is_trusted = self.trusted.is_some_and(|reading| continues(reading, own, uptime));
+        if is_trusted { own } else { self.agreement(own, uptime, cluster).time }
     }
 
     /// The time that this node's clock (`own`) and the others agree on. Without a majority, it picks the earliest
@@ -104,6 +118,7 @@ impl SkewDetector {
         nodes: usize,
     ) -> Findings {
         let Agreement { time, majority_of } = self.agreement(own, uptime, || cluster);
+        self.trusted = (time == own && majority_of.is_some()).then_some((own, uptime));
         let all: Vec<(NodeId, Timestamp)> = self.others(uptime).chain([(node, own)]).collect();
         let error = |shown: Timestamp| shown.millis().saturating_sub(time.millis());
         let mut findings = Findings { own_error: error(own), ..Findings::default() };
@@ -160,6 +175,12 @@ impl SkewDetector {
     }
 }
 
+/// Whether a clock that shows `time` has run without a step since a valid reading.
+fn continues((then, at): (Timestamp, Duration), time: Timestamp, uptime: Duration) -> bool {
+    let passed = uptime.saturating_sub(at);
+    time >= then && passed <= READING_TTL && Duration::from_millis(time.millis_since(then)).abs_diff(passed) <= MAX_JITTER
+}
+
 /// Whether two clock readings are so far apart that one of them must be wrong.
 fn differ(a: Timestamp, b: Timestamp) -> bool {
     u128::from(a.millis().abs_diff(b.millis())) > MAX_DIFFERENCE.as_millis()
@@ -168,6 +189,17 @@ fn differ(a: Timestamp, b: Timestamp) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_step_of_a_clock_counts_before_the_next_comparison() {
+        let (mut clocks, uptime) = (SkewDetector::default(), Duration::ZERO);
+        let [earlier, later] = [1_000_000, 2_000_000].map(Timestamp::from_millis);
+        (2..=3).for_each(|other| clocks.record(NodeId::new(other), earlier, uptime));
+        clocks.compare(NodeId::new(1), earlier, uptime, earlier, 3);
+        assert_eq!([earlier, later].map(|own| clocks.time(own, uptime, || earlier)), [earlier; 2]);
+        (2..=3).for_each(|other| clocks.record(NodeId::new(other), later, uptime));
+        assert_eq!(clocks.time(earlier, uptime, || earlier), later);
+    }
 
     #[test]
     fn a_second_clock_or_a_steady_day_confirms_the_time() {

@@ -12,13 +12,13 @@
 //! many nodes stop responding simultaneously, none is declared down for a while. In both cases the fault is more likely
 //! to be local.
 //!
-//! Timeouts grow by the round trip to the observed node. In an idle cluster, an observer rests for half a second each
+//! Timeouts grow by the round trip to the observed node. In an idle cluster, an observer rests for up to a second each
 //! time that all of its nodes have responded.
 //!
 //! Declaring a node down ends its sessions, whereas replacing a leader costs nothing. The timeout for a leader is
 //! therefore shorter. As in any election, a majority of the voters must agree to replace it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plenary_directory::model::NodeId;
@@ -56,17 +56,20 @@ const AGREEMENT_DELAY: Duration = Duration::from_millis(100);
 /// How long a reported suspicion stays valid, which is a few ticks.
 const SUSPICION_TTL: Duration = Duration::from_millis(350);
 
-/// The maximum interval between two reports from an observer.
+/// The maximum interval between two reports from an observer, unless the cluster is idle.
 pub(crate) const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 
+/// The interval of probes in an idle cluster.
+pub(crate) const REST_INTERVAL: Duration = Duration::from_secs(1);
+
 /// How long a report counts as evidence that a node is alive.
-const ALIVE_TTL: Duration = Duration::from_millis(1500);
+const ALIVE_TTL: Duration = Duration::from_millis(2100);
 
 /// How long to wait before declaring any node down if more than [`max_simultaneous_failures`] nodes are suspected. By
 /// then a short local fault is ruled out, and committing the change requires a quorum anyway.
 const MASS_FAILURE_DELAY: Duration = Duration::from_secs(5);
 
-const _: () = assert!(ALIVE_TTL.as_millis() > 2 * REPORT_INTERVAL.as_millis());
+const _: () = assert!(ALIVE_TTL.as_millis() > 2 * REST_INTERVAL.as_millis());
 
 /// Nodes by id, each with its epoch.
 pub(crate) type Epochs = BTreeMap<NodeId, u64>;
@@ -148,11 +151,8 @@ impl Observer {
         Self { me, observed: BTreeMap::new(), last_tick: None }
     }
 
-    /// Begins a tick. Takes the nodes that are up, and optionally one node that must always be observed. The caller
-    /// then probes [`Observer::observed`]. Returns the time since the previous tick if that was unusually long.
-    pub(crate) fn handle_tick(&mut self, now: Duration, up: &Epochs, additional: Option<NodeId>) -> Option<Duration> {
-        let since = self.last_tick.map(|last| now.saturating_sub(last));
-        self.last_tick = Some(now);
+    /// Chooses which of the nodes that are up to observe, including an `additional` one. Call this when either changes.
+    pub(crate) fn choose_nodes(&mut self, now: Duration, up: &Epochs, additional: Option<NodeId>) {
         self.observed.retain(|node, _| up.contains_key(node));
         for (node, epoch) in up.iter().filter(|(node, _)| **node != self.me) {
             if additional != Some(*node) && !observes(self.me, *node, up) {
@@ -165,7 +165,12 @@ impl Observer {
                 *observed = ObservedNode { round_trip: observed.round_trip, ..ObservedNode::new(*epoch, now) };
             }
         }
-        let since = since?;
+    }
+
+    /// Begins a tick. The caller then probes [`Observer::observed`]. Returns the time since the previous tick if that was
+    /// unusually long.
+    pub(crate) fn handle_tick(&mut self, now: Duration) -> Option<Duration> {
+        let since = now.saturating_sub(self.last_tick.replace(now)?);
         let suspended = since > MAX_TICK_GAP;
         let paused = if suspended { now } else { since.saturating_sub(PROBE_INTERVAL) };
         self.observed
@@ -231,6 +236,8 @@ impl Observer {
 #[derive(Debug, Default)]
 pub(crate) struct ObserverReports {
     reports: BTreeMap<NodeId, Report>,
+    /// The observers whose report has suspects.
+    suspecting: BTreeSet<NodeId>,
     /// The nodes that enough observers suspect, each with its epoch and the time when the observers first agreed.
     agreed: BTreeMap<NodeId, (u64, Duration)>,
     /// When the current mass failure began, that is, when too many nodes first became suspected simultaneously.
@@ -252,19 +259,42 @@ impl Report {
 impl ObserverReports {
     /// Whether any observer currently suspects a node.
     pub(crate) fn has_suspicions(&self, now: Duration) -> bool {
-        self.reports.values().any(|report| !report.suspects.is_empty() && report.is_fresh(now))
+        self.suspicions(now).next().is_some()
+    }
+
+    /// The fresh reports that have suspects, by observer.
+    fn suspicions(&self, now: Duration) -> impl Iterator<Item = (&NodeId, &Report)> {
+        let reports = self.suspecting.iter().filter_map(|from| self.reports.get_key_value(from));
+        reports.filter(move |(_, report)| report.is_fresh(now))
+    }
+
+    /// Forgets the reports of nodes that are not up.
+    pub(crate) fn retain_observers(&mut self, up: &Epochs) {
+        self.reports.retain(|from, _| up.contains_key(from));
+        self.suspecting.retain(|from| up.contains_key(from));
     }
 
     /// Replaces the observer's previous report.
     pub(crate) fn handle_report(&mut self, now: Duration, from: NodeId, suspects: Epochs) {
+        if suspects.is_empty() {
+            self.suspecting.remove(&from);
+        } else {
+            self.suspecting.insert(from);
+        }
         self.reports.insert(from, Report { at: now, suspects });
+    }
+
+    /// Records that an observer was running at `at`. It reports suspicions separately, so a fresh report stays.
+    pub(crate) fn handle_sign_of_life(&mut self, at: Duration, from: NodeId) {
+        if !self.reports.get(&from).is_some_and(|report| report.is_fresh(at)) {
+            self.handle_report(at, from, Epochs::new());
+        }
     }
 
     /// The nodes in `up` that their observers consider down.
     pub(crate) fn failed_nodes(&mut self, now: Duration, up: &Epochs) -> Epochs {
-        self.reports.retain(|from, _| up.contains_key(from));
         let mut suspected: BTreeMap<(NodeId, u64), usize> = BTreeMap::new();
-        for (from, report) in self.reports.iter().filter(|(_, report)| report.is_fresh(now)) {
+        for (from, report) in self.suspicions(now) {
             for (node, epoch) in &report.suspects {
                 if up.get(node) == Some(epoch) && observes(*from, *node, up) {
                     *suspected.entry((*node, *epoch)).or_default() += 1;

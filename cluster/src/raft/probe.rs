@@ -15,9 +15,10 @@ use plenary_directory::model::{NodeId, NodeStatus};
 use plenary_directory::state::{Command, State};
 
 use super::config::ELECTION_MAX;
+use super::idle::Activity;
 use super::node::RaftNode;
 use super::wire::{Kind, ObserverReport, decode_reply, encode_request};
-use crate::health::failure_detector::{Epochs, Observer, PROBE_INTERVAL, REPORT_INTERVAL, SUSPICION_TIMEOUT};
+use crate::health::failure_detector::{Epochs, Observer, PROBE_INTERVAL, REPORT_INTERVAL, REST_INTERVAL, SUSPICION_TIMEOUT};
 use crate::runtime::{Instant, now, sleep_until};
 
 /// The timeout of a probe. A later response would be useless, because the node is already suspected by then.
@@ -34,14 +35,13 @@ const ELECTION_STAGGER: Duration = Duration::from_millis(150);
 /// The interval between two elections started by the same voter. Each needs a pre-vote round and a vote round.
 const ELECTION_INTERVAL: Duration = Duration::from_millis(100);
 
-/// A cluster without sessions is idle after this long without a write. It then detects failures up to 500 ms later.
-const IDLE_AFTER: Duration = Duration::from_secs(5);
-
 pub(super) async fn run(node: Weak<RaftNode>) {
     let Some((id, mut revisions)) = node.upgrade().map(|node| (node.id, node.view.revisions())) else { return };
     let mut detector = FailureDetector {
         observer: Observer::new(id),
-        last_write: (0, now()),
+        activity: Activity::default(),
+        up: Arc::default(),
+        leader: None,
         is_idle: false,
         last_report: None,
         suspected_leader: None,
@@ -74,7 +74,7 @@ pub(super) async fn run(node: Weak<RaftNode>) {
             }
         }
         if detector.is_idle && rests_until.is_none() && detector.observer.may_rest(node.uptime()) {
-            next_tick = detector.last_report.unwrap_or_else(now) + REPORT_INTERVAL;
+            next_tick = node.next_tick(REST_INTERVAL);
             rests_until = Some(node.uptime() + next_tick.saturating_duration_since(now()));
         }
     }
@@ -90,8 +90,10 @@ enum Outcome {
 
 struct FailureDetector {
     observer: Observer,
-    /// The latest revision, and when it was first seen.
-    last_write: (u64, Instant),
+    activity: Activity,
+    /// The nodes that were up, and the observed leader, when the observer last chose its nodes.
+    up: Arc<Epochs>,
+    leader: Option<NodeId>,
     /// Whether the cluster was idle, with no node suspected, at the last tick.
     is_idle: bool,
     /// When this node last sent a report to the voters.
@@ -107,8 +109,13 @@ struct FailureDetector {
 impl FailureDetector {
     fn tick(&mut self, node: &Arc<RaftNode>) {
         let (state, uptime) = (node.read_state(), node.uptime());
-        let up_nodes = up_nodes(&state);
-        if let Some(late) = self.observer.handle_tick(uptime, &up_nodes, node.observed_leader()) {
+        let (up, leader) = (state.up_nodes(), node.observed_leader());
+        if !Arc::ptr_eq(up, &self.up) || leader != self.leader {
+            (self.up, self.leader) = (Arc::clone(up), leader);
+            self.observer.choose_nodes(uptime, up, leader);
+            node.observer_reports.lock().retain_observers(up);
+        }
+        if let Some(late) = self.observer.handle_tick(uptime) {
             tracing::info!(?late, "this process was suspended and checks whether it was declared down");
             if !node.catching_up.swap(true, Ordering::SeqCst) {
                 self.start(catch_up(Arc::clone(node)));
@@ -120,13 +127,9 @@ impl FailureDetector {
         }
         let suspects = self.observer.suspects(uptime);
         self.report(node, &suspects);
-        let failed = node.observer_reports.lock().failed_nodes(uptime, &up_nodes);
+        let failed = node.observer_reports.lock().failed_nodes(uptime, up);
         self.act(node, &failed);
-        if state.revision() != self.last_write.0 {
-            self.last_write = (state.revision(), now());
-        }
-        self.is_idle = state.sessions() == 0
-            && self.last_write.1.elapsed() >= IDLE_AFTER
+        self.is_idle = self.activity.is_idle(&state)
             && !node.observer_reports.lock().has_suspicions(uptime);
     }
 
@@ -147,10 +150,15 @@ impl FailureDetector {
     /// [`REPORT_INTERVAL`].
     fn report(&mut self, node: &Arc<RaftNode>, suspects: &Epochs) {
         node.observer_reports.lock().handle_report(node.uptime(), node.id, suspects.clone());
-        if suspects.is_empty() && self.last_report.is_some_and(|at| at.elapsed() < REPORT_INTERVAL) {
+        // An idle observer reports after every second rest.
+        let interval = if self.is_idle { REST_INTERVAL + REPORT_INTERVAL } else { REPORT_INTERVAL };
+        if suspects.is_empty() && self.last_report.is_some_and(|at| at.elapsed() < interval) {
             return;
         }
         self.last_report = Some(now());
+        if suspects.is_empty() && node.reports_progress() {
+            return;
+        }
         let clock = (node.read_state().cluster_version() >= 2).then(|| node.clock.now());
         let report = ObserverReport { suspects: suspects.clone(), clock };
         let Ok(request) = encode_request(Kind::Suspects, &report) else { return };
@@ -231,11 +239,6 @@ async fn declare_down(node: Arc<RaftNode>, dead: NodeId, epoch: u64) -> Outcome 
     Outcome::Declared(dead, epoch)
 }
 
-/// The nodes that are up in the state.
-pub(super) fn up_nodes(state: &State) -> Epochs {
-    state.nodes().filter(|node| node.status == NodeStatus::Up).map(|node| (node.id, node.epoch)).collect()
-}
-
 impl RaftNode {
     /// Handles an observer's report.
     pub(super) fn handle_report(&self, from: NodeId, suspects: Epochs) {
@@ -244,7 +247,7 @@ impl RaftNode {
 
     /// Whether an observer with a recent report gets responses from `node`.
     pub(super) fn is_reported_alive(&self, node: NodeId, state: &State) -> bool {
-        self.observer_reports.lock().is_reported_alive(self.uptime(), node, &up_nodes(state))
+        self.observer_reports.lock().is_reported_alive(self.uptime(), node, state.up_nodes())
     }
 
     /// Whether a member responds to a probe.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_directory::clock::Clock;
-use plenary_directory::model::{NodeId, NodeStatus, Timestamp};
+use plenary_directory::model::{NodeId, Timestamp};
 use plenary_directory::state::{Command, State};
 
 use super::node::RaftNode;
@@ -17,7 +17,7 @@ impl RaftNode {
     /// The time of this node's clock, unless a majority of the other clocks disagrees.
     #[must_use]
     pub fn time(&self) -> Timestamp {
-        self.clocks.lock().agreement(self.clock.now(), self.uptime(), || self.read_state().now()).time
+        self.clocks.lock().time(self.clock.now(), self.uptime(), || self.read_state().now())
     }
 
     /// A clock that returns [`RaftNode::time`] for as long as this node exists.
@@ -41,7 +41,7 @@ impl RaftNode {
     /// Reports wrong clocks: the leader reports those of all nodes, and other nodes only their own. The leader also
     /// sets the cluster time back if it is ahead of the clocks, and confirms a jump that is real.
     pub(super) async fn check_clocks(&self, state: &State, leads: bool) {
-        let up = state.nodes().filter(|node| node.status == NodeStatus::Up).count();
+        let up = state.up_nodes().len();
         let found = self.clocks.lock().compare(self.id, self.clock.now(), self.uptime(), state.now(), up);
         let seconds =
             i32::try_from(found.own_error / 1000).unwrap_or(if found.own_error > 0 { i32::MAX } else { i32::MIN });

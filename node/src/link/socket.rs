@@ -102,8 +102,8 @@ pub(crate) fn control_transport(max_streams: u16) -> Arc<TransportConfig> {
     let mut transport = TransportConfig::default();
     transport
         .max_idle_timeout(Some(VarInt::from_u32(2_000).into()))
-        // Longer than the interval of the failure detector's reports, which keep the connections to voters alive.
-        .keep_alive_interval(Some(Duration::from_millis(600)))
+        // Longer than the interval of the failure detector's probes in an idle cluster, which keep their connections alive.
+        .keep_alive_interval(Some(Duration::from_millis(1_100)))
         .initial_rtt(INITIAL_RTT)
         .max_concurrent_bidi_streams(max_streams.into())
         .max_concurrent_uni_streams(VarInt::from_u32(0))

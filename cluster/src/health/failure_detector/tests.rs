@@ -16,7 +16,8 @@ fn observers(node: NodeId, up: &Epochs) -> BTreeSet<NodeId> {
 
 /// Begins a tick of an observer whose nodes are nearby.
 fn tick(observer: &mut Observer, now: Duration, up: &Epochs) -> Option<Duration> {
-    let late = observer.handle_tick(now, up, None);
+    observer.choose_nodes(now, up, None);
+    let late = observer.handle_tick(now);
     up.keys().for_each(|node| observer.set_round_trip(*node, Duration::ZERO));
     late
 }
@@ -172,7 +173,7 @@ fn any_voter_can_observe_the_leader() {
     let mut observer = Observer::new(*stranger.expect("five do not observe it"));
     tick(&mut observer, ms(0), &up);
     assert!(observer.observed().all(|other| other != node));
-    observer.handle_tick(ms(50), &up, Some(node));
+    observer.choose_nodes(ms(50), &up, Some(node));
     assert!(observer.observed().any(|other| other == node));
 }
 
@@ -192,7 +193,8 @@ fn timeouts_grow_by_the_round_trip() {
     let (up, far, unconnected) = (up(1..=3), NodeId::new(2), NodeId::new(3));
     let mut observer = Observer::new(NodeId::new(1));
     for now in (0..=500).step_by(50) {
-        observer.handle_tick(ms(now), &up, None);
+        observer.choose_nodes(ms(now), &up, None);
+        observer.handle_tick(ms(now));
         observer.set_round_trip(far, ms(300));
     }
     assert_eq!([550, 551].map(|now| observer.suspects_leader(ms(now), far)), [false, true]);
