@@ -25,6 +25,10 @@ use crate::ticks;
 /// How often memory is measured. The margin above [`Level::Critical`] must absorb what is written in this time.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
+/// Measuring reads several files. It is done this seldom while three quarters of the limit and [`AMPLE_BYTES`] are free.
+const RELAXED_INTERVAL: Duration = Duration::from_secs(2);
+const AMPLE_BYTES: u64 = 2_000_000_000;
+
 /// Open whiteboards may take the memory limit divided by this number.
 const WHITEBOARD_DIVISOR: u64 = 4;
 
@@ -86,6 +90,9 @@ impl MemoryGuard {
             measured.notify_one();
             set_metrics(reading, level);
             self.whiteboards.limit_memory(usize::try_from(reading.limit / WHITEBOARD_DIVISOR).unwrap_or(usize::MAX));
+            if reading.limit.saturating_sub(reading.used) > AMPLE_BYTES && reading.used < reading.limit / 4 {
+                ticks::next(RELAXED_INTERVAL).await;
+            }
         }
     }
 

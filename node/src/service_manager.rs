@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use crate::ticks;
 
 /// How often the status is checked for changes.
-const STATUS_INTERVAL: Duration = Duration::from_millis(500);
+const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Whether the node has started, and handles signals itself.
 static IS_READY: AtomicBool = AtomicBool::new(false);

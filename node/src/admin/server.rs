@@ -298,7 +298,7 @@ impl AdminServer {
         let state = self.directory.read_local();
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let loads = self.loads.reports().into_iter();
-        let raft = self.directory.status();
+        let raft = self.directory.status_with_learners();
         let mut warnings = warnings::collect(&state, &raft, &self.memory);
         for (node, message) in certificates::warnings(&state, node, self.certificates.as_deref()) {
             warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::Certificate, message });

@@ -13,7 +13,7 @@ use plenary_cluster::raft::Rpc;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{
-    AcmeAccount, CertificateOrders, Domain, IssuedCertificate, Node, NodeStatus, Timestamp,
+    AcmeAccount, CertificateOrders, Domain, IssuedCertificate, Node, NodeId, NodeStatus, Timestamp,
 };
 use plenary_directory::state::{CertificateCommand, Command, State};
 use tokio::time::Instant;
@@ -82,7 +82,7 @@ impl Orderer {
         let order_for_ever = async {
             loop {
                 ticks::next(CHECK_INTERVAL).await;
-                let names = self.names();
+                let names = if self.is_in_charge() { self.names() } else { continue };
                 notes.retain(|name, _| names.contains(name));
                 for name in names {
                     // An order takes a while, so this node may no longer be the one that orders.
@@ -105,8 +105,9 @@ impl Orderer {
     /// Whether this node orders. If the leader does not use ACME, the first node that does takes its place.
     fn is_in_charge(&self) -> bool {
         let (raft, state) = (self.directory.status(), self.directory.read_local());
-        let users = || live_nodes(&state).map(|node| node.id).filter(|node| !state.domains_of(*node).is_empty());
-        let chosen = raft.leader.and_then(|leader| users().find(|node| *node == leader).or_else(|| users().next()));
+        let up = state.up_nodes();
+        let uses = |node: &NodeId| up.contains_key(node) && !state.domains_of(*node).is_empty();
+        let chosen = raft.leader.and_then(|leader| Some(leader).filter(uses).or_else(|| up.keys().copied().find(uses)));
         chosen == Some(raft.node) && state.domains_of(raft.node) == self.certificates.acme_domains()
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::IssuedCertificate;
 use plenary_directory::state::{CertificateCommand, Command, State};
@@ -41,6 +42,7 @@ impl Upkeep {
     async fn report_names(&self) {
         let (node, domains) = (self.identity.node(), self.certificates.as_ref().map(|own| own.acme_domains()));
         let domains = domains.unwrap_or_default();
+        let mut changes = self.directory.changes().watch(Topic::Certificates);
         loop {
             let state = self.directory.read_local();
             // A restore leaves names behind that no node has reported. A report deletes them, so they are kept
@@ -55,9 +57,12 @@ impl Upkeep {
                 let command = CertificateCommand::SetDomains { node, domains: domains.to_vec() };
                 if let Err(error) = self.directory.propose(None, Command::Certificate(command)).await {
                     tracing::debug!(%error, "could not report this node's DNS names yet");
+                    changes.mark_changed();
                 }
             }
             drop(state);
+            // The directory outlives this task.
+            let _ = changes.changed().await;
             ticks::next(CHECK_INTERVAL).await;
         }
     }
@@ -66,13 +71,18 @@ impl Upkeep {
         let Some(certificates) = &self.certificates else { return };
         certificates.directory.get_or_init(|| Arc::clone(&self.directory));
         let (mut loaded, mut reported) = (Loaded::new(), Vec::new());
+        let (mut changes, mut is_complete) = (self.directory.changes().watch(Topic::Certificates), false);
         loop {
             if certificates.files.is_some() {
                 let certificates = Arc::clone(certificates);
                 // An error means that the runtime is stopping.
                 let _ = tokio::task::spawn_blocking(move || certificates.reload_files()).await;
-            } else {
+            } else if changes.borrow_and_update().has_changed() || !is_complete {
                 certificates.served.send_replace(self.load(&certificates.domains, &mut loaded));
+                // A certificate may be sealed with a key that has yet to reach this node.
+                let state = self.directory.read_local();
+                let issued = state.domains().filter_map(|(_, domain)| domain.certificate.as_ref());
+                is_complete = issued.eq(loaded.values().map(|(issued, _)| issued));
             }
             let statuses = certificates.status();
             statuses.iter().filter(|status| !reported.contains(*status)).for_each(report);

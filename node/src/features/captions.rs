@@ -92,7 +92,7 @@ impl Captioner {
     /// On the leader, assigns a node to each meeting that needs one.
     async fn assign(&self, state: &State) {
         let status = self.directory.status();
-        if status.leader != Some(status.node) {
+        if status.leader != Some(status.node) || state.recognized_meetings().next().is_none() {
             return;
         }
         // A node loads its model only after its first assignment, and that can fail.

@@ -3,6 +3,8 @@
 //! Each pass looks only at the state, so a new leader continues where the old one stopped. After an upgrade, the same
 //! passes migrate the existing meetings.
 
+mod candidates;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,14 +13,14 @@ use futures_util::{StreamExt, stream};
 use plenary_api::History;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{Meeting, MeetingId, Timestamp};
-use plenary_directory::state::State;
+use plenary_directory::model::{MeetingId, Timestamp};
 use tokio::sync::{Mutex, MutexGuard};
 use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::ticks;
+use candidates::Candidates;
 
 /// The interval between two passes.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -27,17 +29,21 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// ended for longer.
 const PASS_MAX: Duration = Duration::from_secs(5);
 
-/// Scans are this many times their own duration apart, so that many scheduled meetings don't keep the leader busy.
+/// Scans are this many times their own duration apart, so that a long backlog does not keep the leader busy.
 const SCAN_SPACING: u32 = 100;
 
 /// The longest interval between two scans. With the default delay, a meeting is then archived within a minute.
 const SCAN_INTERVAL_MAX: Duration = Duration::from_secs(15);
 
+/// The additional time between two scans while nothing is written.
+const QUIET_PAUSE: Duration = Duration::from_secs(5);
+
 /// How long to wait before a meeting is tried again whose archive could not be read or written.
 const RETRY_AFTER: Duration = Duration::from_secs(15);
 
-/// The number of meetings that are worked on concurrently. Each mostly waits for disks and for the log.
-const CONCURRENCY: usize = 8;
+/// The number of meetings that are worked on concurrently. Each mostly waits for disks and for the log, and with a
+/// million participants, more than a hundred meetings end each second.
+const CONCURRENCY: usize = 32;
 
 /// The maximum number of meetings that are restored in one pass.
 const RESTORES_MAX: usize = 1_000;
@@ -52,6 +58,9 @@ pub(crate) struct Archiver {
     delay: Duration,
     /// When each archivable meeting is due.
     due: BTreeMap<MeetingId, Instant>,
+    candidates: Candidates,
+    /// The revision at the last scan.
+    scanned: Option<u64>,
     next_scan: Instant,
     /// When to try again to restore each meeting whose archive could not be read.
     unreadable: HashMap<MeetingId, Instant>,
@@ -66,6 +75,8 @@ impl Archiver {
             clock,
             delay,
             due: BTreeMap::new(),
+            candidates: Candidates::default(),
+            scanned: None,
             next_scan: Instant::now(),
             unreadable: HashMap::new(),
             large: Mutex::new(()),
@@ -89,10 +100,14 @@ impl Archiver {
         self.report();
         let status = self.history.status();
         if !status.quorum || status.leader != Some(status.node) {
+            self.candidates = Candidates::default();
             return self.due.clear();
         }
         self.restore_due().await;
-        if self.next_scan <= Instant::now() {
+        let revision = Some(self.history.read_local().revision());
+        let pause = if revision == self.scanned { QUIET_PAUSE } else { Duration::ZERO };
+        if self.next_scan + pause <= Instant::now() {
+            self.scanned = revision;
             self.scan().await;
         }
         self.seal_due().await;
@@ -138,11 +153,13 @@ impl Archiver {
         self.unreadable.extend(failed.into_iter().flatten().map(|id| (id, Instant::now() + RETRY_AFTER)));
     }
 
-    /// Looks through the resident meetings for those that can be archived.
+    /// Looks for the meetings that can be archived.
     async fn scan(&mut self) {
         let (state, now, started) = (self.history.read_local(), self.now(), Instant::now());
-        let find = move || state.meetings().filter(|one| has_work(&state, one, now)).map(|one| one.id).collect();
-        let Ok(archivable): Result<Vec<MeetingId>, _> = spawn_blocking(find).await else { return };
+        let mut candidates = std::mem::take(&mut self.candidates);
+        let find = move || (candidates.search(&state, now), candidates);
+        let Ok((archivable, candidates)) = spawn_blocking(find).await else { return };
+        self.candidates = candidates;
         let due_at = |id: MeetingId| (id, self.due.get(&id).copied().unwrap_or(started + self.delay));
         self.due = archivable.into_iter().map(due_at).collect();
         self.next_scan = started + (started.elapsed() * SCAN_SPACING).min(SCAN_INTERVAL_MAX);
@@ -186,13 +203,6 @@ async fn restore(history: &History, meeting: MeetingId, now: Timestamp) -> bool 
         seal(history, meeting, now).await;
     }
     is_complete
-}
-
-/// Whether a resident meeting has anything to archive.
-fn has_work(state: &State, meeting: &Meeting, now: Timestamp) -> bool {
-    state.can_archive(meeting, now)
-        || !state.kinds_to_seal(meeting, now).is_empty()
-        || state.has_leftover_segments(meeting)
 }
 
 /// Archives what can be archived of a meeting. Returns `false` if that failed.

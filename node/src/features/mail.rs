@@ -25,6 +25,7 @@ use plenary_api::auth::{CodeKey, Tokens};
 use plenary_api::features::mail::Writer;
 use plenary_calendar::occurrences::next_start;
 use plenary_directory::clock::Clock;
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Mail, MailKind, MailPause, Meeting, MeetingStatus, RESET_MAIL_LIFETIME, Timestamp};
 use plenary_directory::state::{Applied, Command, Need, State};
@@ -33,6 +34,7 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::{self, Config};
+use crate::ticks;
 use delivery::{Delivery, Failure};
 use oauth::TokenSource;
 use refusal::Meaning;
@@ -42,6 +44,9 @@ use server::MailServer;
 
 /// How often the leader looks for meetings that start soon.
 const REMINDER_INTERVAL: Duration = Duration::from_secs(30);
+
+/// How often a node checks whether it has become the leader. Only the leader watches the queue.
+const LEADER_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How soon to retry when the cluster does not respond.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -162,7 +167,7 @@ impl Mailer {
 
     /// Sends emails and creates reminders until cancelled.
     pub(crate) async fn run(mut self, cancelled: CancellationToken) {
-        let mut revisions = self.directory.revisions();
+        let mut revisions = self.directory.changes().watch(Topic::Mail);
         let (mut checks, mut reminders) = (interval(REMINDER_INTERVAL), Reminders::default());
         checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -175,7 +180,8 @@ impl Mailer {
                 _ = checks.tick() => {
                     cancelled.run_until_cancelled(self.create_reminders(&mut reminders)).await;
                 }
-                changed = revisions.changed() => if changed.is_err() { return },
+                changed = revisions.changed(), if self.is_leader() => if changed.is_err() { return },
+                () = ticks::next(LEADER_CHECK_INTERVAL) => {}
                 () = sleep(pause) => {}
             }
         }
@@ -190,6 +196,7 @@ impl Mailer {
     /// Adds reminders for meetings that start soon to the outbox.
     async fn create_reminders(&self, reminders: &mut Reminders) {
         if self.remind_before.is_zero() || !self.is_leader() {
+            *reminders = Reminders::default();
             return;
         }
         // Use a blocking thread, because the first check evaluates the rules of all recurring meetings.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_directory::directory::Directory;
-use plenary_directory::state::{Command, Quota, QuotaCommand, State};
+use plenary_directory::state::{Command, Quota, QuotaCommand, State, UsagePeaks};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Quotas;
@@ -13,24 +13,31 @@ use crate::ticks;
 /// How often the settings are compared and the totals are reported.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The quotas are measured at every 60th check, because that reads the usage of all meetings.
+/// While writes keep coming, the quotas are measured at every 60th check, so that a busy meeting is examined only once.
 const CHECKS_PER_MEASUREMENT: u32 = 60;
 
 /// Runs until cancelled.
 pub(crate) async fn run(directory: Arc<dyn Directory>, quotas: Quotas, cancelled: CancellationToken) {
     let mut checks = ticks::interval(CHECK_INTERVAL);
-    let (mut settings, mut until_measurement, mut reached) = (Quota::ALL.map(|_| None), 0, Vec::new());
+    let (mut settings, mut waited) = (Quota::ALL.map(|_| None), 0);
+    let (mut peaks, mut reached) = (UsagePeaks::default(), Vec::new());
+    // The revisions at the last check and at the last measurement.
+    let (mut checked, mut measured) = (None, None);
     while cancelled.run_until_cancelled(checks.tick()).await.is_some() {
         cancelled.run_until_cancelled(propose_settings(&*directory, &quotas)).await;
         let state = directory.read_local();
         report_totals(&state);
         let current = Quota::ALL.map(|quota| state.quota_setting(quota));
-        if until_measurement == 0 || current != settings {
-            (settings, until_measurement) = (current, CHECKS_PER_MEASUREMENT);
-            let measurement = tokio::task::spawn_blocking(move || report_quotas(&state, &reached));
-            reached = measurement.await.unwrap_or_default();
+        let is_quiet = checked.replace(state.revision()).is_none_or(|last| last == state.revision());
+        if checked == measured {
+            continue;
         }
-        until_measurement -= 1;
+        waited += 1;
+        if is_quiet || waited == CHECKS_PER_MEASUREMENT || current != settings {
+            (settings, waited, measured) = (current, 0, checked);
+            let measurement = tokio::task::spawn_blocking(move || (report_quotas(&state, &mut peaks, &reached), peaks));
+            (reached, peaks) = measurement.await.unwrap_or_default();
+        }
     }
 }
 
@@ -55,12 +62,12 @@ fn report_totals(state: &State) {
 }
 
 /// Returns the quotas that someone has used up, and logs those that are not in `known`.
-fn report_quotas(state: &State, known: &[Quota]) -> Vec<Quota> {
+fn report_quotas(state: &State, peaks: &mut UsagePeaks, known: &[Quota]) -> Vec<Quota> {
     let mut reached = Vec::new();
     for quota in Quota::ALL {
         let (key, is_enforced) = (quota.key(), state.quota(quota).is_some());
         let limit = state.quota_setting(quota).map_or(0, |setting| setting.limit);
-        let used = if limit == 0 { 0 } else { state.highest_usage(quota) };
+        let used = if limit == 0 { 0 } else { peaks.highest(state, quota) };
         metrics::gauge!("plenary_quota_used_ratio", "quota" => key).set(used as f64 / limit.max(1) as f64);
         metrics::gauge!("plenary_quota_enforced", "quota" => key).set(u8::from(is_enforced));
         if limit == 0 || used < limit {
@@ -100,8 +107,9 @@ mod tests {
         let (id, room) = (MeetingId::from_uuid(Uuid::nil()), RoomId::from_uuid(Uuid::nil()));
         let new = NewMeeting::new(id, room, "campus".parse().expect("a tenant"), "ada".parse().expect("a user"), "A");
         directory.propose(None, Command::CreateMeeting(Arc::new(new))).await.expect("created");
-        assert_eq!(report_quotas(&directory.read_local(), &[]), []);
+        let mut peaks = UsagePeaks::default();
+        assert_eq!(report_quotas(&directory.read_local(), &mut peaks, &[]), []);
         propose_settings(&directory, &Quotas { user_meetings: Some(1), ..Quotas::default() }).await;
-        assert_eq!(report_quotas(&directory.read_local(), &[]), [Quota::UserMeetings]);
+        assert_eq!(report_quotas(&directory.read_local(), &mut peaks, &[]), [Quota::UserMeetings]);
     }
 }

@@ -27,16 +27,17 @@ mod parts;
 mod testing;
 mod whiteboard;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_api::ports::storage::Storage;
 use plenary_directory::clock::Clock;
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, NodeId, Recording, RecordingId, StorageQuota};
-use plenary_directory::state::{Command, RecordingCommand, Rejection, State};
+use plenary_directory::state::{Command, RecordingCommand, RecordingCursor, Rejection, State};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -146,10 +147,12 @@ impl Recorder {
     async fn record(self: &Arc<Self>, cancelled: &CancellationToken) {
         // One tokio task for each `Task`.
         let (mut running, mut busy) = (JoinSet::new(), BTreeMap::new());
-        let mut revisions = self.directory.revisions();
+        let mut revisions = self.directory.changes().watch(Topic::Recordings);
+        let (mut cursor, mut own) = (RecordingCursor::default(), BTreeSet::new());
         while !cancelled.is_cancelled() {
             let state = self.directory.read_local();
-            for task in self.tasks(&state).filter(|task| !busy.contains_key(task)).collect::<Vec<Task>>() {
+            self.update_tasks(&mut own, &state, &mut cursor);
+            for task in own.iter().copied().filter(|task| !busy.contains_key(task)).collect::<Vec<Task>>() {
                 let (recorder, cancelled) = (Arc::clone(self), cancelled.clone());
                 let started = running.spawn(async move { recorder.work(task, &cancelled).await });
                 busy.insert(task, started.id());
@@ -168,11 +171,11 @@ impl Recorder {
         while running.join_next().await.is_some() {}
     }
 
-    /// The recordings that this node has to capture or finish.
-    fn tasks<'s>(&self, state: &'s State) -> impl Iterator<Item = Task> + use<'s> {
-        let node = self.node;
-        let unfinished = state.running_recordings().chain(state.recordings_to_process());
-        unfinished.filter(move |one| one.recorder.is_some_and(|recorder| recorder.node == node)).filter_map(Task::of)
+    /// Updates the set of recordings that this node has to capture or finish.
+    fn update_tasks(&self, tasks: &mut BTreeSet<Task>, state: &State, cursor: &mut RecordingCursor) {
+        let is_own = |one: &Arc<Recording>| one.recorder.is_some_and(|recorder| recorder.node == self.node);
+        tasks.extend(cursor.advance(state).into_iter().filter(is_own).filter_map(|one| Task::of(&one)));
+        tasks.retain(|task| task.find(state).is_some_and(|one| one.status.is_running() || one.needs_processing()));
     }
 
     /// Captures a recording while it is assigned to this node, then finishes it.

@@ -17,6 +17,7 @@ use std::time::Duration;
 use plenary_api::LiveKitEvent;
 use plenary_api::features::webhooks::payload;
 use plenary_directory::clock::Clock;
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, Timestamp, WebhookId};
 use plenary_directory::state::{AttemptResult, Command, Delivery, DeliveryAttempt, State, Webhook, WebhookCommand};
@@ -24,7 +25,7 @@ use tokio::task::{Id, JoinError, JoinSet};
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::config;
+use crate::{config, ticks};
 use receiver::{Outcome, Receivers, Request};
 use schedule::Schedule;
 
@@ -34,6 +35,9 @@ const MAX_REQUESTS: usize = 250;
 
 /// The maximum number of results in one log entry, which has to fit into one value of the store.
 const MAX_RESULTS_PER_ENTRY: usize = 16;
+
+/// How often a node checks whether it has become the leader. Only the leader watches the queue.
+const LEADER_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How soon to retry when the cluster does not respond.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -80,7 +84,7 @@ impl WebhookSender {
 
     /// Sends events until cancelled.
     pub(crate) async fn run(mut self, cancelled: CancellationToken) {
-        let mut revisions = self.directory.revisions();
+        let mut revisions = self.directory.changes().watch(Topic::Webhooks);
         let mut upkeep = interval(UPKEEP_INTERVAL);
         upkeep.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -101,7 +105,8 @@ impl WebhookSender {
                 _ = upkeep.tick() => {
                     cancelled.run_until_cancelled(self.maintain()).await;
                 }
-                changed = revisions.changed() => if changed.is_err() { break },
+                changed = revisions.changed(), if self.is_leader() => if changed.is_err() { break },
+                () = ticks::next(LEADER_CHECK_INTERVAL) => {}
                 () = sleep(wait) => {}
             }
         }

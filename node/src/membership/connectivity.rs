@@ -15,7 +15,7 @@ use crate::link::{ControlLink, Silence};
 use crate::ticks;
 
 /// How often connectivity is checked for changes to log.
-const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A loss of contact is logged after this time, which is longer than an election.
 const LOG_AFTER: Duration = Duration::from_secs(3);

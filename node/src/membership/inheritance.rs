@@ -79,7 +79,7 @@ impl Inheritance {
         let mut followed = None;
         let follow_for_ever = async {
             loop {
-                let oldest = others.directory.read_local().nodes().min_by_key(|node| node.id).cloned();
+                let oldest = others.directory.read_local().nodes().next().cloned();
                 let oldest = oldest.filter(|node| node.id != others.node && node.supported_version() >= ANSWERS_SINCE);
                 if let Some(node) = oldest.filter(|node| followed != Some(node.epoch)) {
                     let request = Bytes::from_static(&[request_tag::SETTINGS]);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_cluster::raft::{RaftNode, Registration};
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::state::Command;
 use tokio_util::sync::CancellationToken;
@@ -13,6 +14,9 @@ use crate::workers::media_adapter::MediaAdapter;
 
 /// The delay between attempts to register while the cluster has no leader.
 const REGISTER_RETRY: Duration = Duration::from_millis(200);
+
+/// The delay before a failed announcement of names or addresses is repeated.
+const ANNOUNCE_RETRY: Duration = Duration::from_secs(1);
 
 /// Registers at startup, and again whenever the cluster has declared the node down. Also announces changes of address
 /// and host name.
@@ -29,7 +33,7 @@ pub(crate) struct Registrar {
 
 impl Registrar {
     pub(crate) async fn run(self, cancelled: CancellationToken) -> anyhow::Result<()> {
-        let (mut revisions, mut moves) = (self.directory.revisions(), self.advertised.changes());
+        let (mut revisions, mut moves) = (self.directory.changes().watch(Topic::Nodes), self.advertised.changes());
         loop {
             if self.directory.must_register() {
                 tracing::warn!("the cluster declared this node down; registering again");
@@ -55,6 +59,7 @@ impl Registrar {
             tokio::select! {
                 () = cancelled.cancelled() => return Ok(()),
                 changed = revisions.changed() => if changed.is_err() { return Ok(()) },
+                () = tokio::time::sleep(ANNOUNCE_RETRY), if self.must_announce_host() || self.due_move().is_some() => {}
                 changed = moves.changed() => if changed.is_err() { return Ok(()) },
             }
         }
@@ -74,7 +79,7 @@ impl Registrar {
     }
 
     /// Announces this machine's name and public URL. The command is rejected while any node still runs Plenary 0.1, and
-    /// is retried on every change of the state.
+    /// is retried until it succeeds.
     async fn announce_host(&self) {
         let command = Command::NameNode { node: self.directory.id(), host: self.host.clone(), url: self.url.clone() };
         if let Err(error) = self.directory.propose(None, command).await {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_cluster::raft::RaftNode;
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeId;
 use tokio_util::sync::CancellationToken;
@@ -75,7 +76,7 @@ impl Removals {
 
     /// Closes the connections of every node that was removed.
     pub(crate) async fn disconnect_removed(self, cancelled: CancellationToken) {
-        let mut revisions = self.directory.revisions();
+        let mut revisions = self.directory.changes().watch(Topic::Nodes);
         let mut disconnected = BTreeSet::new();
         loop {
             let state = self.directory.read_local();

@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use aws_lc_rs::hmac;
 use plenary_cluster::raft::RaftNode;
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::SharedSettings;
 use plenary_directory::state::{Command, SettingDifferences, is_retention_key};
 use serde_json::Value;
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
@@ -29,11 +31,15 @@ pub(crate) struct SettingsCheck {
     values: BTreeMap<&'static str, Value>,
     /// The differences that were last logged.
     logged: Option<String>,
+    changes: watch::Receiver<u64>,
+    agrees_on_retention: bool,
 }
 
 impl SettingsCheck {
     pub(crate) fn new(directory: Arc<RaftNode>, identity: Arc<Identity>, config: &Config) -> Self {
-        Self { directory, identity, values: config.shared_settings(), logged: None }
+        let mut changes = directory.changes().watch(Topic::Settings);
+        changes.mark_changed();
+        Self { directory, identity, values: config.shared_settings(), logged: None, changes, agrees_on_retention: false }
     }
 
     /// Runs until cancelled.
@@ -50,12 +56,19 @@ impl SettingsCheck {
 
     pub(crate) async fn check(&mut self) {
         self.report().await;
+        if self.changes.borrow_and_update().has_changed() {
+            self.compare();
+        }
+        let has_jumped = self.directory.read_local().time_jump(self.directory.time()).is_some();
+        metrics::gauge!("plenary_clock_jump_unconfirmed").set(u8::from(has_jumped));
+        metrics::gauge!("plenary_retention_paused").set(u8::from(has_jumped || !self.agrees_on_retention));
+    }
+
+    fn compare(&mut self) {
         let state = self.directory.read_local();
+        self.agrees_on_retention = state.agrees_on_retention();
         let differences = state.setting_differences(self.directory.id());
         metrics::gauge!("plenary_settings_differing").set(differences.len() as f64);
-        let has_jumped = state.time_jump(self.directory.time()).is_some();
-        metrics::gauge!("plenary_clock_jump_unconfirmed").set(u8::from(has_jumped));
-        metrics::gauge!("plenary_retention_paused").set(u8::from(has_jumped || !state.agrees_on_retention()));
         let text = describe(&differences);
         if text != self.logged {
             match &text {
@@ -73,9 +86,11 @@ impl SettingsCheck {
         if state.cluster_version().max(state.supported_version()) < REPORTS_SINCE {
             return;
         }
-        let settings = digests(&self.identity.secret().hmac_key(), self.directory.epoch(), &self.values);
-        if state.shared_settings(node) != Some(&settings) {
-            let command = Command::ReportSettings { node, settings: Arc::new(settings) };
+        let (secret, epoch) = (self.identity.secret().hmac_key(), self.directory.epoch());
+        // The values can't change within an epoch.
+        let secret_id = digests(&secret, epoch, &BTreeMap::new()).secret_id;
+        if state.shared_settings(node).is_none_or(|known| (known.epoch, known.secret_id) != (epoch, secret_id)) {
+            let command = Command::ReportSettings { node, settings: Arc::new(digests(&secret, epoch, &self.values)) };
             if let Err(error) = self.directory.propose(None, command).await {
                 tracing::debug!(%error, "could not report this node's settings yet");
             }

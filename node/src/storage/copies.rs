@@ -12,7 +12,7 @@ const LARGE_CLUSTER: usize = 5;
 
 /// The number of copies that survives as many failed nodes as the quorum does, up to `most`.
 pub(super) fn wanted(state: &State, most: usize) -> usize {
-    wanted_on(state.nodes().count(), state, most)
+    wanted_on(state.node_count(), state, most)
 }
 
 /// Like [`wanted`], if the cluster had this many nodes.

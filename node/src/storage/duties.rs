@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use plenary_directory::changes::Topic;
 use plenary_directory::model::{Node, NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
 use plenary_directory::state::{OBJECT_COPIES, State};
 
@@ -89,9 +90,13 @@ impl Backlog {
         self.lacking.len() + self.surplus.len() + self.misplaced.len()
     }
 
-    /// Whether the last update was for this very state.
-    pub(super) fn is_for(&self, state: &Arc<State>) -> bool {
-        Arc::ptr_eq(&self.state, state)
+    /// Moves on to a state whose nodes and objects are unchanged. Returns `false` if it needs an update instead.
+    pub(super) fn skip_to(&mut self, state: &Arc<State>) -> bool {
+        let is_same = Topic::Objects.is_unchanged(&self.state, state);
+        if is_same {
+            self.state = Arc::clone(state);
+        }
+        is_same
     }
 
     fn add(&mut self, key: RecordKey, object: &StoredObject) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use plenary_directory::model::{NodeId, NodeStatus, ObjectPlace, StoredObject};
-use plenary_directory::state::State;
+use plenary_directory::state::{State, Topic};
 
 use super::copies;
 
@@ -36,14 +36,16 @@ impl Inventory {
         Self { node, max_copies, counted: None, counts: Counts::default() }
     }
 
-    /// Whether the last update was for this very state.
-    pub(super) fn has_counted(&self, state: &Arc<State>) -> bool {
-        self.counted.as_ref().is_some_and(|counted| Arc::ptr_eq(counted, state))
+    /// Moves on to a state whose nodes and objects are unchanged. Returns `false` if it needs an update instead.
+    pub(super) fn skip_to(&mut self, state: &Arc<State>) -> bool {
+        let same = self.counted.as_mut().filter(|counted| Topic::Objects.is_unchanged(counted, state));
+        same.map(|counted| counted.clone_from(state)).is_some()
     }
 
     pub(super) fn update(&mut self, state: Arc<State>) -> Counts {
         let rules = |state: &State| (statuses(state), state.cluster_version());
-        match self.counted.take().filter(|counted| rules(counted) == rules(&state)) {
+        let has_same_rules = |old: &Arc<State>| Topic::Nodes.is_unchanged(old, &state) || rules(old) == rules(&state);
+        match self.counted.take().filter(has_same_rules) {
             Some(counted) => {
                 state.objects_changed_since(&counted).for_each(|(.., before)| self.count(&state, before, false));
                 counted.objects_changed_since(&state).for_each(|(.., now)| self.count(&state, now, true));

@@ -9,6 +9,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use futures_util::{FutureExt, StreamExt, stream};
 use plenary_directory::directory::ProposeError;
+use plenary_directory::changes::Topic;
 use plenary_directory::model::{FileId, MeetingId, NodeId, NodeStatus, ObjectId, StoredObject};
 use plenary_directory::state::{Command, Event, EventKind, ObjectCommand, State};
 use tokio::sync::{Mutex, watch};
@@ -69,11 +70,17 @@ struct Absences {
     changed: Option<Instant>,
     /// All nodes as of `changed`.
     nodes: BTreeSet<NodeId>,
+    /// [`State::up_nodes`] at the last update.
+    up: Arc<BTreeMap<NodeId, u64>>,
 }
 
 impl Absences {
     /// Applies the current status of the nodes. Returns whether to check for missing copies now.
     fn update(&mut self, state: &State, now: Instant, after: Duration) -> bool {
+        let before = std::mem::replace(&mut self.up, Arc::clone(state.up_nodes()));
+        if Arc::ptr_eq(&before, &self.up) && self.since.len() == self.gone.len() {
+            return false;
+        }
         let down: BTreeSet<NodeId> =
             state.nodes().filter(|node| node.status == NodeStatus::Down).map(|node| node.id).collect();
         // A node that has returned can take the copies that could not be made while it was down.
@@ -160,7 +167,8 @@ impl Replicator {
             // Only the leader deletes from the bucket.
             let bucket = self.storage.bucket.as_ref().filter(|_| self.is_leader()).map(|bucket| &bucket.backend);
             let (now, before) = (Arc::clone(&state), Arc::clone(&seen));
-            let changed = compute(move || changed_records(&now, &before)).await;
+            let is_same = Topic::Objects.is_unchanged(&before, &now);
+            let changed = if is_same { Vec::new() } else { compute(move || changed_records(&now, &before)).await };
             let new = state.events_since(seen.revision()).into_iter().flatten().filter_map(deleted_object);
             let unseen: Vec<(MeetingId, FileId, ObjectId)> = new.collect();
             for task in changed.iter().filter(|task| task.object.place.nodes().contains(&self.storage.node)) {
@@ -219,7 +227,7 @@ impl Replicator {
         loop {
             ticks.tick().await;
             let state = self.storage.directory.read_local();
-            if !inventory.has_counted(&state) {
+            if !inventory.skip_to(&state) {
                 (counts, inventory) = compute(move || (inventory.update(state), inventory)).await;
             }
             let Counts { held, held_bytes, lacking, unavailable } = counts;
@@ -245,7 +253,7 @@ impl Replicator {
             let state = self.storage.directory.read_local();
             let is_changed = absences.update(&state, now, self.timing.absence);
             let mut has_news = false;
-            if is_changed || !backlog.is_for(&state) {
+            if is_changed || !backlog.skip_to(&state) {
                 let (gone, max_copies) = (absences.gone.clone(), self.storage.max_copies);
                 (has_news, backlog) = compute(move || (backlog.update(&state, &gone, max_copies), backlog)).await;
             }

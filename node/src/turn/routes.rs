@@ -12,6 +12,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use plenary_directory::changes::Topic;
 use plenary_directory::model::{NodeId, NodeStatus};
 
 use super::LocalWorkers;
@@ -51,7 +52,7 @@ type Run = (NodeId, u64);
 
 /// Keeps `routes` in line with the nodes that are up. Returns when the directory stops.
 pub(super) async fn follow(routes: &ArcSwap<Routes>, local: &LocalWorkers, others: &OtherNodes) {
-    let mut revisions = others.directory.revisions();
+    let mut revisions = others.directory.changes().watch(Topic::Nodes);
     let mut known: BTreeMap<Run, Vec<SocketAddr>> = BTreeMap::new();
     let mut requests = FuturesUnordered::new();
     revisions.mark_changed();
@@ -85,11 +86,17 @@ fn running(others: &OtherNodes) -> BTreeMap<Run, SocketAddr> {
     up.map(|node| ((node.id, node.epoch), node.addresses.control)).collect()
 }
 
+/// The control address of a node, while it is up in this epoch.
+fn address_of(others: &OtherNodes, (node, epoch): Run) -> Option<SocketAddr> {
+    let state = others.directory.read_local();
+    state.control_address(node).filter(|_| state.is_current(node, epoch))
+}
+
 /// Asks until the node answers, or is no longer up in this epoch.
 async fn ask(others: &OtherNodes, run: Run) -> Option<(Run, Vec<SocketAddr>)> {
     let mut pause = MIN_RETRY;
     loop {
-        let (node, address) = (run.0, running(others).remove(&run)?);
+        let (node, address) = (run.0, address_of(others, run)?);
         let request = Bytes::from_static(&[request_tag::WORKER_ADDRESSES]);
         let response = others.rpc.call(node, address, request, REQUEST_TIMEOUT).await;
         match response.map_err(|error| error.to_string()).and_then(|bytes| LocalWorkers::decode(&bytes)) {

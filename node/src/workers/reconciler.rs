@@ -1,7 +1,7 @@
 //! Reconciles this node's media workers and links with the replicated state: `desired = f(state)`.
 //!
-//! The loop follows the directory's events. For each meeting that changed, it computes which workers need a view of the
-//! main room and the breakout rooms, which room each session belongs to, and which media links this node needs.
+//! The loop follows the events of this node's meetings. For each one that changed, it computes which workers need a view of
+//! the main room and the breakout rooms, which room each session belongs to, and which media links this node needs.
 //! Undelivered updates are retried, so nothing depends on a single call.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,9 +9,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use plenary_directory::changes::{Batch, Feed, Topic};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, NodeId, NodeStatus, Participant, RoomId};
-use plenary_directory::state::{EventKind, State};
+use plenary_directory::state::State;
 use plenary_media::io::{Command, MemberView, RoomView};
 use plenary_media::relay::ingress_worker;
 use tokio::time::Instant;
@@ -23,8 +24,10 @@ use super::media_adapter::MediaAdapter;
 use crate::link::MediaLink;
 
 mod cascade;
+mod events;
 
 use cascade::{cascade, linked_nodes};
+use events::{affects_view, listens, makes_listener};
 
 /// How soon an update that could not be delivered is sent again.
 const RETRY: Duration = Duration::from_millis(100);
@@ -46,7 +49,11 @@ pub struct Reconciler {
     dirty: BTreeSet<MeetingId>,
     /// The media links that were requested last.
     peers: BTreeMap<NodeId, SocketAddr>,
-    seen_revision: u64,
+    /// Whether the nodes of a room, or their records, have changed since then.
+    has_stale_peers: bool,
+    /// When the former nodes of meetings time out.
+    expiries: BTreeSet<(Instant, MeetingId)>,
+    feed: Arc<Feed>,
     /// The cluster version, which affects how cascades are computed.
     cluster_version: u8,
 }
@@ -78,23 +85,23 @@ impl Reconciler {
         media: Arc<MediaAdapter>,
         links: Arc<MediaLink>,
     ) -> Self {
-        let (sent, dirty, peers) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
-        Self { node, directory, workers, media, links, sent, dirty, peers, seen_revision: 0, cluster_version: 0 }
+        let feed = directory.changes().feed(move |state, event| makes_listener(state, event, node));
+        let (sent, dirty, peers, has_stale_peers, expiries, cluster_version) = Default::default();
+        Self { node, directory, workers, media, links, sent, dirty, peers, has_stale_peers, expiries, feed, cluster_version }
     }
 
     /// Runs until cancelled.
     pub async fn run(mut self, cancelled: CancellationToken) {
-        let mut revisions = self.directory.revisions();
-        self.resync(&self.directory.read_local());
+        let mut nodes = self.directory.changes().watch(Topic::Nodes);
         loop {
-            let state = self.directory.read_local();
-            self.mark_changed_meetings(&state);
+            self.mark_changed_meetings();
             self.mark_expired(now());
-            self.reconcile(&state);
-            let expiry = self.sent.values().flat_map(|sent| sent.former.values()).min().copied();
+            self.reconcile();
+            let expiry = self.expiries.first().map(|(at, _)| *at);
             tokio::select! {
                 () = cancelled.cancelled() => return,
-                changed = revisions.changed() => if changed.is_err() { return },
+                () = self.feed.ready() => {}
+                Ok(()) = nodes.changed() => self.has_stale_peers = true,
                 meetings = self.media.changed_meetings() => self.dirty.extend(meetings),
                 () = tokio::time::sleep(RETRY), if !self.dirty.is_empty() => {}
                 () = tokio::time::sleep_until(expiry.unwrap_or_else(now)), if expiry.is_some() => {}
@@ -104,90 +111,61 @@ impl Reconciler {
 
     /// Marks the meetings whose former nodes have timed out.
     fn mark_expired(&mut self, now: Instant) {
-        let is_expired = |sent: &SentViews| sent.former.values().any(|until| *until <= now);
-        self.dirty.extend(self.sent.iter().filter(|(_, sent)| is_expired(sent)).map(|((meeting, _), _)| *meeting));
+        while self.expiries.first().is_some_and(|(at, _)| *at <= now) {
+            self.dirty.extend(self.expiries.pop_first().map(|(_, meeting)| meeting));
+        }
     }
 
     /// Marks the meetings that changed since the last call.
-    fn mark_changed_meetings(&mut self, state: &State) {
-        match state.events_since(self.seen_revision) {
-            Ok(events) => {
-                let changed: Vec<EventKind> = events.map(|event| event.kind.clone()).collect();
-                for kind in changed {
-                    self.mark_changed(kind);
-                }
-            }
-            Err(resync) => {
-                tracing::info!(
-                    revision = resync.revision,
-                    "this node missed directory events; reading the whole state"
-                );
-                self.resync(state);
-            }
-        }
-        self.seen_revision = state.revision();
-        if std::mem::replace(&mut self.cluster_version, state.cluster_version()) != state.cluster_version() {
-            self.resync(state);
+    fn mark_changed_meetings(&mut self) {
+        let Batch { events, missed, has_gap } = self.feed.take();
+        let changed = events.into_iter().filter(|(_, events)| events.iter().any(|event| affects_view(&event.kind)));
+        self.dirty.extend(changed.map(|(meeting, _)| meeting).chain(missed));
+        let state = self.directory.read_local();
+        if std::mem::replace(&mut self.cluster_version, state.cluster_version()) != state.cluster_version() || has_gap {
+            self.dirty.extend(self.sent.keys().map(|(meeting, _)| *meeting));
+            self.dirty.extend(state.meetings_on(self.node));
+            self.dirty.extend(state.running_recordings().map(|recording| recording.meeting));
+            self.dirty.extend(state.recognized_meetings().map(|(meeting, _)| meeting));
         }
     }
 
-    fn mark_changed(&mut self, kind: EventKind) {
-        match kind {
-            EventKind::MeetingChanged { meeting, .. }
-            | EventKind::ParticipantChanged { meeting, entry: _ }
-            | EventKind::ParticipantLeft { meeting, participant: _ }
-            | EventKind::ParticipantRemoved { meeting, participant: _, reason: _ }
-            | EventKind::AudienceChanged { meeting, size: _ }
-            // Nodes that record or recognise speech need media, just like nodes with participants.
-            | EventKind::RecordingsChanged { meeting }
-            | EventKind::LiveCaptionsChanged { meeting } => {
-                self.dirty.insert(meeting);
-            }
-            // These events affect no view. Node changes only affect the links, which are computed on every pass.
-            EventKind::NodeChanged { node: _ }
-            | EventKind::ParticipantsInvited { .. }
-            | EventKind::MessageSent { .. }
-            | EventKind::MessageChanged { .. }
-            | EventKind::MessageReactionsChanged { .. }
-            | EventKind::WaitingChanged { .. }
-            | EventKind::MuteRequested { .. }
-            | EventKind::Reacted { .. }
-            | EventKind::PollChanged { .. }
-            | EventKind::QuestionChanged { .. }
-            | EventKind::Voted { .. }
-            | EventKind::ListChanged { .. }
-            | EventKind::CaptionsAdded { .. }
-            | EventKind::CaptionsChanged { .. }
-            | EventKind::NewObjectDeleted { .. } => {}
-        }
-    }
-
-    fn resync(&mut self, state: &State) {
-        self.dirty.extend(self.sent.keys().map(|(meeting, _)| *meeting));
-        self.dirty.extend(state.meetings().map(|meeting| meeting.id));
-        self.seen_revision = state.revision();
-    }
-
-    fn reconcile(&mut self, state: &State) {
+    fn reconcile(&mut self) {
+        self.dirty.iter().for_each(|meeting| self.feed.follow(*meeting));
+        let state = self.directory.read_local();
         for meeting in std::mem::take(&mut self.dirty) {
-            if !self.update_meeting(state, meeting) {
+            if !self.update_meeting(&state, meeting) {
                 self.dirty.insert(meeting);
+            } else if !self.serves(&state, meeting) {
+                self.feed.unfollow(meeting);
             }
         }
-        let peers = peers(state, self.sent.values().flat_map(|sent| sent.nodes.iter().chain(sent.former.keys())));
-        if peers != self.peers {
-            self.links.set_peers(&peers);
-            self.peers = peers;
+        if std::mem::take(&mut self.has_stale_peers) {
+            let peers = peers(&state, self.sent.values().flat_map(SentViews::linked));
+            if peers != self.peers {
+                self.links.set_peers(&peers);
+                self.peers = peers;
+            }
         }
+    }
+
+    /// Whether later events of a meeting can concern this node. A session can open before a lagging node knows its room.
+    fn serves(&self, state: &State, meeting: MeetingId) -> bool {
+        self.sent_rooms(meeting).next().is_some() || self.media.has_sessions(meeting) || listens(state, meeting, self.node)
+    }
+
+    fn sent_rooms(&self, meeting: MeetingId) -> impl Iterator<Item = RoomId> {
+        let [first, last] = [Uuid::nil(), Uuid::max()].map(|id| (meeting, RoomId::from_uuid(id)));
+        self.sent.range(first..=last).map(|((_, room), _)| *room)
     }
 
     /// Sends the workers the current views of a meeting's rooms, and moves each session to its room. Returns false if a
     /// worker's queue was full.
     fn update_meeting(&mut self, state: &State, meeting: MeetingId) -> bool {
+        let preview = self.media.preview(state, meeting);
+        let state = preview.as_ref().unwrap_or(state);
         let mut rooms = people_by_room(state, meeting);
-        let first = (meeting, RoomId::from_uuid(Uuid::nil()));
-        let known = self.sent.range(first..).map(|(key, _)| *key).take_while(|(of, _)| *of == meeting);
-        for (_, room) in known {
+        for room in self.sent_rooms(meeting) {
             rooms.entry(room).or_default();
         }
         let mut all_delivered = true;
@@ -210,7 +188,10 @@ impl Reconciler {
             return true;
         }
         let sent = self.sent.entry(key).or_default();
+        let linked: Vec<NodeId> = sent.linked().copied().collect();
         sent.set_nodes(local_room.as_mut(), now());
+        self.has_stale_peers |= !sent.linked().eq(&linked);
+        self.expiries.extend(sent.former.values().map(|until| (*until, meeting)));
         let needed = local_room.map_or_else(BTreeMap::new, |LocalRoom { view, workers, .. }| {
             workers.into_iter().map(|worker| (worker, view.clone())).collect::<BTreeMap<_, _>>()
         });
@@ -240,6 +221,11 @@ impl Reconciler {
 }
 
 impl SentViews {
+    /// The nodes to which this room needs a media link.
+    fn linked(&self) -> impl Iterator<Item = &NodeId> {
+        self.nodes.iter().chain(self.former.keys())
+    }
+
     /// Records the other nodes of the room, and adds recently departed ones to its view, since clients may still be
     /// moving from them. Links also stay open for a while after the room is closed here, because other nodes may still
     /// get media through this one.
@@ -338,7 +324,7 @@ fn peers<'a>(state: &State, others: impl Iterator<Item = &'a NodeId>) -> BTreeMa
 #[cfg(test)]
 mod tests {
     use plenary_directory::model::{NodeAddresses, RecordingId, Timestamp};
-    use plenary_directory::state::{Command as Change, NewMeeting, Proposal, ProposalId, RecordingCommand};
+    use plenary_directory::state::{Command as Change, EventKind, NewMeeting, Proposal, ProposalId, RecordingCommand};
     use plenary_media::relay::Cascade;
 
     use super::*;
@@ -379,6 +365,8 @@ mod tests {
             let workers = workers.iter().copied().collect();
             local_room(&state, record, room, &[], NodeId::new(node), 2, || workers)
         };
+        let is_woken = |node| makes_listener(&state, &EventKind::RecordingsChanged { meeting }, NodeId::new(node));
+        assert_eq!([1, 2].map(is_woken), [true, false]);
         let recorder = serve(1, record.room, &[]).expect("it needs the media");
         assert_eq!(recorder.workers, BTreeSet::from([ingress_worker(record.room, 2)]));
         assert_eq!(serve(1, RoomId::from_uuid(Uuid::from_u128(2)), &[]), None, "that room is not recorded");

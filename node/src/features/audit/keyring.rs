@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use plenary_api::auth::Keyring;
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeStatus;
 use tokio_util::sync::CancellationToken;
@@ -66,7 +67,7 @@ impl KeyringFile {
         cancelled: CancellationToken,
     ) -> anyhow::Result<()> {
         let Some(keyring) = self.keyring.get() else { return Ok(()) };
-        let (mut revisions, mut seen) = (directory.revisions(), None);
+        let (mut revisions, mut seen) = (directory.changes().watch(Topic::Erasures), None);
         loop {
             let forgot_at = directory.read_local().forgot_at();
             if seen != Some(forgot_at) {

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use plenary_directory::changes::Changes;
 use plenary_directory::directory::{RaftStatus, ReadError, Written};
 use plenary_directory::local::Local;
 use plenary_directory::model::{
@@ -77,6 +78,10 @@ impl Directory for NodeDirectory {
 
     fn read_linearizable(&self) -> BoxFuture<'_, Result<Arc<State>, ReadError>> {
         self.directory.read_linearizable()
+    }
+
+    fn changes(&self) -> &Changes {
+        self.directory.changes()
     }
 
     fn revisions(&self) -> watch::Receiver<u64> {
@@ -316,6 +321,18 @@ async fn meetings_of_guests_have_no_reminders() {
     cluster.run(Command::CreateMeeting(Arc::new(by_guest))).await;
     let due = Reminders::default().due(&cluster.directory.read_local(), Timestamp::from_millis(START), DEADLINE * 60);
     assert_eq!(due.into_iter().map(|(id, _)| id).collect::<Vec<_>>(), [meeting()]);
+}
+
+#[tokio::test]
+async fn reminders_follow_the_clock_and_changes_of_their_meeting() {
+    let (cluster, mut reminders) = (Cluster::new(60, usual).await, Reminders::default());
+    let mut due_at = |minutes: i64| {
+        let now = Timestamp::from_millis(START + minutes * 60_000);
+        reminders.due(&cluster.directory.read_local(), now, Duration::from_mins(10)).len()
+    };
+    assert_eq!([0, 55, 61, 55].map(&mut due_at), [0, 1, 0, 1]);
+    cluster.run(Command::StartMeeting { meeting: meeting() }).await;
+    assert_eq!(due_at(56), 0);
 }
 
 #[tokio::test]

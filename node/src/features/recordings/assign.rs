@@ -3,45 +3,64 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{Node, NodeId, NodeStatus, Recording};
 use plenary_directory::state::{Command, RecordingCommand, State};
 
-use super::{Recorder, next_change};
+use super::{Recorder, TICK};
 use crate::ticks;
 
 /// How often the leader checks for expired recordings and repeats failed assignments.
-const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Recorder {
     /// While this node is the leader, assigns recordings that have no node and deletes expired ones.
     pub(super) async fn lead(&self) {
-        let mut revisions = self.directory.revisions();
+        let mut revisions = self.directory.changes().watch(Topic::Recordings);
+        let (mut nodes, mut is_settled) = (self.directory.changes().watch(Topic::Nodes), false);
         loop {
             let status = self.directory.status();
-            if status.leader == Some(status.node) {
-                self.assign(&self.directory.read_local()).await;
+            let leads = status.leader == Some(status.node);
+            is_settled = leads && (is_settled || self.assign(&self.directory.read_local()).await);
+            if leads {
+                self.delete_expired(&self.directory.read_local()).await;
             }
             tokio::select! {
-                () = next_change(&mut revisions) => {}
+                // A new leader must not wait for the next check to replace the recorder that has failed.
+                Ok(()) = nodes.changed(), if !leads => {}
+                Ok(()) = revisions.changed(), if leads => {
+                    is_settled = false;
+                    ticks::next(TICK).await;
+                }
                 () = ticks::next(CHECK_INTERVAL) => {}
             }
         }
     }
 
-    async fn assign(&self, state: &State) {
+    /// Returns whether there was nothing to assign.
+    async fn assign(&self, state: &State) -> bool {
+        let commands = [assignments(state), compositions(state)].concat();
+        let is_settled = commands.is_empty();
+        self.propose_once(commands).await;
+        is_settled
+    }
+
+    async fn delete_expired(&self, state: &State) {
         let now = self.clock.now();
         let has_expired = state.recordings_expired_at(now).any(|one| state.is_recording_resident(one));
-        let is_due = has_expired && state.agrees_on_retention() && state.trusts_time(now);
-        if is_due {
+        if has_expired && state.agrees_on_retention() && state.trusts_time(now) {
             tracing::info!("retention deletes expired recordings; the audit trail names their meetings");
+            self.propose_once(vec![RecordingCommand::DeleteExpired]).await;
         }
-        let expired = is_due.then_some(RecordingCommand::DeleteExpired);
-        for command in assignments(state).into_iter().chain(compositions(state)).chain(expired) {
+    }
+
+    async fn propose_once(&self, commands: Vec<RecordingCommand>) {
+        for command in commands {
             match self.directory.propose(None, Command::Recording(command)).await {
                 // A rejection means that the state has changed in the meantime.
                 Ok(_) | Err(ProposeError::Rejected(_)) => {}
-                Err(error) => return tracing::debug!(%error, "could not assign recordings to nodes yet"),
+                Err(error) => return tracing::debug!(%error, "could not assign or delete recordings yet"),
             }
         }
     }
@@ -74,6 +93,10 @@ fn assign(recording: &Recording, node: NodeId) -> RecordingCommand {
 fn compositions(state: &State) -> Vec<RecordingCommand> {
     let is_available = |node: NodeId| state.node(node).is_some_and(Node::is_available);
     let waiting = || state.recordings_to_compose();
+    let needs_node = |one: &&Recording| one.recorder.is_none_or(|recorder| !is_available(recorder.node));
+    if !waiting().any(|one| needs_node(&one)) {
+        return Vec::new();
+    }
     let composing: BTreeSet<NodeId> = waiting().filter_map(|one| one.recorder).map(|one| one.node).collect();
     let mut recording: BTreeMap<NodeId, usize> = BTreeMap::new();
     state
@@ -82,8 +105,7 @@ fn compositions(state: &State) -> Vec<RecordingCommand> {
         .for_each(|one| *recording.entry(one.node).or_default() += 1);
     let free = state.nodes().filter(|node| node.is_available() && !composing.contains(&node.id));
     let mut free: Vec<NodeId> = free.map(|node| node.id).collect();
-    free.sort_by_key(|node| (recording.get(node).copied(), state.sessions_on(*node)));
-    let needs_node = |one: &&Recording| one.recorder.is_none_or(|recorder| !is_available(recorder.node));
+    free.sort_by_cached_key(|node| (recording.get(node).copied(), state.sessions_on(*node)));
     waiting().filter(needs_node).zip(free).map(|(one, node)| assign(one, node)).collect()
 }
 
@@ -220,7 +242,7 @@ mod tests {
         // The directory's own clock is not ahead, so it deletes nothing. Check for the proposal instead.
         let proposes = async || {
             let before = world.directory.read_local();
-            recorder.assign(&before).await;
+            recorder.delete_expired(&before).await;
             world.directory.read_local().revision() > before.revision()
         };
 
@@ -232,7 +254,7 @@ mod tests {
 
         recorder.clock = after(400);
         let before = world.directory.read_local();
-        recorder.assign(&before).await;
+        recorder.delete_expired(&before).await;
         assert_eq!(world.directory.read_local().revision(), before.revision(), "nor after a jump of the clock");
     }
 

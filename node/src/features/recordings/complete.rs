@@ -3,11 +3,12 @@
 //! stays playable.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use plenary_directory::directory::ProposeError;
-use plenary_directory::model::{Completeness, MeetingId, NodeId, NodeStatus, Recording, RecordingId};
+use plenary_directory::model::{Completeness, MeetingId, NodeId, Recording, RecordingId};
 use plenary_directory::state::{Command, RecordingCommand, State};
 use tokio::time::{Instant, timeout};
 
@@ -31,7 +32,7 @@ const MAX_CONCURRENT_CHECKS: usize = 8;
 #[derive(Debug, Default)]
 struct Schedule {
     /// The nodes that are up, with their epochs.
-    nodes: BTreeMap<NodeId, u64>,
+    nodes: Arc<BTreeMap<NodeId, u64>>,
     /// For each recording, the time of the next check and the backoff delay that follows that check.
     next: BTreeMap<(MeetingId, RecordingId), (Instant, Duration)>,
 }
@@ -39,10 +40,8 @@ struct Schedule {
 impl Schedule {
     /// Updates the schedule. Resets all backoffs when the nodes change, as a returning node may hold any part.
     fn update(&mut self, state: &State) {
-        let up = state.nodes().filter(|node| node.status == NodeStatus::Up);
-        let up: BTreeMap<NodeId, u64> = up.map(|node| (node.id, node.epoch)).collect();
-        if self.nodes != up {
-            (self.nodes, self.next) = (up, BTreeMap::new());
+        if std::mem::replace(&mut self.nodes, Arc::clone(state.up_nodes())) != self.nodes {
+            self.next.clear();
         }
         let is_incomplete = |one: &Recording| one.completeness != Completeness::Complete;
         self.next.retain(|(meeting, id), _| state.recording(*meeting, *id).is_some_and(is_incomplete));
@@ -122,7 +121,7 @@ mod tests {
         assert_eq!(looked(&mut schedule), 4, "after 0, 1, 3 and 7 times the shortest pause");
         assert_eq!(looked(&mut schedule), 0);
         // Pretend that another node was up earlier.
-        schedule.nodes.insert(NodeId::new(9), 1);
+        Arc::make_mut(&mut schedule.nodes).insert(NodeId::new(9), 1);
         schedule.update(&world.directory.read_local());
         assert_eq!(looked(&mut schedule), 4, "somebody has come back");
     }
