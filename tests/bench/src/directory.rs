@@ -72,6 +72,9 @@ pub(crate) struct Directory {
     /// Measure only the growth.
     #[arg(long)]
     only_grow: bool,
+    /// Measure only writes over REST and JSON.
+    #[arg(long, conflicts_with_all = ["only_grow", "grow"])]
+    only_writes: bool,
     /// Discard a measurement if other processes use more than this percentage of all CPUs.
     #[arg(long, default_value_t = 10)]
     foreign: u32,
@@ -128,7 +131,7 @@ impl Directory {
         }
         let mut growths = Vec::new();
         let sizes = self.sizes();
-        if !sizes.is_empty() {
+        if !sizes.is_empty() && !self.only_writes {
             self.grow::<Plenary>(&mut run, &sizes, &mut growths).await?;
             if !self.alone {
                 self.grow::<Etcd>(&mut run, &sizes, &mut growths).await?;
@@ -181,11 +184,13 @@ impl Directory {
                 jobs.extend(counts.iter().map(job));
             }
         }
+        let is_json = |interface| matches!(interface, Interface::Rest | Interface::Gateway);
+        jobs.retain(|job| !self.only_writes || job.work == Work::Write && is_json(job.interface));
         self.abba(run, &jobs).await?;
         let write =
             |interface, rate| Job { interface, work: Work::Write, clients: MANY, shape: self.shape(Some(rate)) };
         let mut jobs = Vec::new();
-        for (ours, theirs) in summary::PAIRS {
+        for (ours, theirs) in summary::PAIRS.iter().filter(|(_, theirs)| !self.only_writes || is_json(*theirs)) {
             let both =
                 [*ours, *theirs].map(|interface| summary::throughput(&run.cells, interface, Work::Write, READERS));
             let slower = both.into_iter().flatten().fold(f64::INFINITY, f64::min);
