@@ -3,6 +3,8 @@
 //! The text form is `<prefix>_<32 hex digits>`, for example `meeting_0193…`; binary encodings contain the 16 bytes. The
 //! proposer of a record chooses the timestamp and the random part, never `apply`.
 
+mod text;
+
 use std::fmt;
 use std::str::FromStr;
 
@@ -171,13 +173,14 @@ uuid_id!(
     DeliveryId, "delivery"
 );
 
+/// Declares an id that is a text. Short ones are stored inline, because these ids are part of many keys and records.
 macro_rules! text_id {
-    ($(#[$doc:meta])* $name:ident, $longest:literal) => {
+    ($(#[$doc:meta])* $name:ident, $longest:literal, inline $inline:literal) => {
         $(#[$doc])*
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, JsonSchema)]
         #[serde(transparent)]
         #[schemars(inline, description = "")]
-        pub struct $name(String);
+        pub struct $name(#[schemars(with = "String")] text::Text<$inline>);
 
         impl $name {
             #[must_use]
@@ -206,7 +209,7 @@ macro_rules! text_id {
                 if text.is_empty() || text.chars().count() > $longest || !printable {
                     return Err(IdError::Text($longest));
                 }
-                Ok(Self(text.to_owned()))
+                Ok(Self(text.into()))
             }
         }
 
@@ -222,7 +225,7 @@ macro_rules! text_id {
 text_id!(
     /// A user id, as issued by the identity provider. The length limit leaves room for `mailto:` plus the longest email
     /// address (RFC 5321 §4.5.3.1.3).
-    UserId, 261
+    UserId, 261, inline 38
 );
 
 impl UserId {
@@ -249,12 +252,12 @@ impl UserId {
 
 text_id!(
     /// The tenant of a token (its `campus_id`).
-    TenantId, 128
+    TenantId, 128, inline 22
 );
 
 text_id!(
     /// Identifies an element of a whiteboard. The id is chosen by the client.
-    ElementId, 64
+    ElementId, 64, inline 22
 );
 
 /// A cluster node. The id is the log index of the node's admission and is never reused.
