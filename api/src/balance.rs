@@ -5,5 +5,5 @@ pub(crate) mod load;
 mod rebalancer;
 pub(crate) mod standbys;
 pub use clients::Clients;
-pub use rebalancer::Rebalancer;
 pub use load::{Load, LoadLimits, LoadReport, Loads, PlacementPolicy};
+pub use rebalancer::Rebalancer;

@@ -7,7 +7,7 @@ import { launchFirefox } from './lib/firefox.mjs';
 import { inBrowser, inNode, receives, startAll, useLiveKit } from './lib/livekit.mjs';
 import { startProxy } from './lib/proxy.mjs';
 
-const shared = useLiveKit(3, ['--set', 'media.placement=room']);
+const shared = useLiveKit(3, ['--set', 'media.placement=room', '--set', 'http.warm_standby=true']);
 let firefox;
 before(async () => (firefox = await launchFirefox()));
 after(async () => firefox?.close());

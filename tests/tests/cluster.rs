@@ -2,8 +2,8 @@
 
 mod cut_off;
 mod failover;
-mod placement;
 mod moving;
+mod placement;
 mod recovery;
 mod service_manager;
 mod start;

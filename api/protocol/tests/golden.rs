@@ -202,7 +202,10 @@ fn replies() {
                 "resume": {"ticket": "eyJ", "standbys": [{"node": 3, "url": "http://192.0.2.13:4500"}, {"node": 5}]},
                 "time": "2025-07-30T10:05:00Z"}),
     );
-    reply(Reply::Prepared { other_zones: vec![], to: None }, &json!({"v": 1, "re": 7, "type": "prepared", "other_zones": []}));
+    reply(
+        Reply::Prepared { other_zones: vec![], to: None },
+        &json!({"v": 1, "re": 7, "type": "prepared", "other_zones": []}),
+    );
     reply(Reply::StandingBy { node: 3, entry: None }, &json!({"v": 1, "re": 7, "type": "standing_by", "node": 3}));
     reply(Reply::Answer { sdp: text("v=0") }, &json!({"v": 1, "re": 7, "type": "answer", "sdp": "v=0"}));
     reply(

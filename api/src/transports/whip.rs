@@ -22,7 +22,7 @@ use plenary_directory::state::{Command, Rejection};
 use plenary_protocol::{
     ClientInfo, ErrorCode, IceServer, Interest, ProtocolError, Reply, Request, TrackInfo, VideoInterest,
 };
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
 use tower_http::cors::{Any, CorsLayer};
 use tower_http::set_header::SetResponseHeaderLayer;
 
@@ -185,11 +185,12 @@ async fn open(
     media: OfferedMedia,
     purpose: Request,
 ) -> Result<Response, Refusal> {
+    let deadline = Instant::now() + ANSWER_TIMEOUT;
     if let Some(response) = forward_offer(&request, protocol).await {
         return Ok(response);
     }
     let client = Client::of(&request, protocol);
-    let opened = timeout(ANSWER_TIMEOUT, async {
+    let opened = timeout_at(deadline, async {
         let OfferRequest {
             app,
             meeting: MeetingPath(meeting),

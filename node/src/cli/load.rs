@@ -265,7 +265,7 @@ impl Load {
             writeln!(out, "\n{}\n", if self.each { "all participants" } else { "the worst participants" })?;
             writeln!(
                 out,
-                "| participant | node | join ms | first frame ms | loss % | delay p50 / p95 / p99 ms | frozen ms | |"
+                "| participant | entry node | join ms | first frame ms | loss % | delay p50 / p95 / p99 ms | frozen ms | |"
             )?;
             writeln!(out, "|---|---|---:|---:|---:|---:|---:|---|")?;
             shown.into_iter().try_for_each(|person| line(&mut out, person))?;

@@ -45,6 +45,7 @@ impl Config {
             tls.acme.email,
             tls.acme.eab_id,
             tls.acme.eab_key => config.tls.acme.eab_key.0,
+            media.placement,
             auth.guest_users,
             auth.issuers => config.auth.issuers.iter().map(issuer).collect::<BTreeSet<_>>(),
             retention.meeting_days,

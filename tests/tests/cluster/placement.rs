@@ -9,7 +9,12 @@ use plenary_protocol::SourceName;
 use plenary_tests::{Cluster, DEADLINE, Meeting};
 
 /// Joins through node `entry`. Returns the participant and the id of their node. They never move.
-async fn join(cluster: &Cluster, entry: usize, meeting: &Meeting, publish: &[SourceName]) -> Result<(Participant, u64)> {
+async fn join(
+    cluster: &Cluster,
+    entry: usize,
+    meeting: &Meeting,
+    publish: &[SourceName],
+) -> Result<(Participant, u64)> {
     let options = cluster.participant_options(entry, meeting, "Guest");
     let options = Options { sources: vec![SourceName::Microphone], publish: publish.to_vec(), ..options };
     let participant = Participant::join(options).await?;

@@ -10,7 +10,7 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, Node, NodeId, Participant, ParticipantStatus};
 use plenary_directory::placement::home;
 use plenary_directory::state::{Command, State};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use super::{JOIN_TIME, Load, Loads, now};
@@ -35,7 +35,7 @@ const MAX_CANDIDATES: usize = 16;
 const CHOICE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Which node serves a person who joins.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum PlacementPolicy {
     /// The node of their meeting.
@@ -184,7 +184,8 @@ impl<'s> MeetingInZone<'s> {
         };
         let all: Vec<_> = self.nodes().filter(|node| !self.people.contains_key(&node.id)).filter_map(class).collect();
         let (best, lowest) = all.iter().map(|(class, planned, _)| (*class, *planned)).min().unwrap_or_default();
-        let good = all.into_iter().filter(|(class, planned, _)| *class == best || planned.abs_diff(lowest) < LOAD_TOLERANCE);
+        let good =
+            all.into_iter().filter(|(class, planned, _)| *class == best || planned.abs_diff(lowest) < LOAD_TOLERANCE);
         good.map(|(.., node)| node).collect()
     }
 

@@ -5,9 +5,7 @@ use std::sync::Arc;
 
 use livekit_protocol::DisconnectReason;
 use parking_lot::Mutex;
-use plenary_directory::model::{
-    MeetingId, MeetingStatus, ParticipantStatus, Session, SessionId, UserId,
-};
+use plenary_directory::model::{MeetingId, MeetingStatus, ParticipantStatus, Session, SessionId, UserId};
 use plenary_directory::state::State;
 use tokio::sync::mpsc;
 

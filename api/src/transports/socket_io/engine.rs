@@ -46,7 +46,7 @@ use crate::http::problem::Problem;
 use crate::input;
 use crate::limits::concurrency::Full;
 use crate::limits::connections::ConnectionPermits;
-use crate::transports::forward::forward;
+use crate::transports::forward::{forward, forward_join};
 use crate::transports::websocket::{Pace, refusal};
 
 /// The maximum length of the response that opens a session.
@@ -182,11 +182,15 @@ impl SocketIo {
     pub(super) async fn handle(&self, request: Request, address: ClientAddress) -> Result<Response, Problem> {
         let query = Query::read(request.uri());
         let (this, _) = self.app.media().node();
-        let node = match (&query.session, named_meeting(request.uri())) {
-            (Some(_), _) => query.node,
-            (None, Some(meeting)) => self.app.assign_node(meeting).await.or_else(|| self.node_for_new()),
-            (None, None) => self.node_for_new(),
-        };
+        let (head, body) = request.into_parts();
+        if let Some(meeting) = named_meeting(&head.uri).filter(|_| query.session.is_none() && head.method == Method::GET) {
+            let copy = Request::from_parts(head.clone(), Body::empty());
+            if let Some((_, response)) = forward_join(&self.app, meeting, copy, address).await {
+                return Ok(response);
+            }
+        }
+        let request = Request::from_parts(head, body);
+        let node = if query.session.is_some() { query.node } else { self.node_for_new() };
         let Some(node) = node.filter(|node| *node != this) else { return self.serve(request, address).await };
         let is_poll = query.session.is_some() && !query.is_websocket && request.method() == Method::GET;
         match self.app.services.peers.open(node).await {

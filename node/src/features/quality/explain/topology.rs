@@ -9,10 +9,11 @@ use plenary_media::relay::Cascade;
 use super::Surveys;
 use super::view::{Relay, ServingNode, ServingWorker};
 
-/// The nodes that get media of a meeting, or are reserved for it.
+/// The nodes that get media of a meeting, or are reserved for it while it is empty.
 pub(super) fn serving_nodes(state: &State, id: MeetingId) -> BTreeSet<NodeId> {
     let with_clients = state.nodes_serving(id).map(|node| node.id);
-    let reserved = state.reserved_nodes(id).filter(|node| node.is_available()).map(|node| node.id);
+    let is_empty = state.nodes_serving(id).next().is_none();
+    let reserved = state.reserved_nodes(id).filter(|node| is_empty && node.is_available()).map(|node| node.id);
     with_clients.chain(state.listeners(id).map(|(_, node)| node)).chain(reserved).collect()
 }
 
@@ -26,10 +27,12 @@ fn placement(state: &State, id: MeetingId, node: NodeId) -> Option<&'static str>
         });
     }
     let serving = state.nodes_serving(id).find(|one| one.id == node)?;
-    Some(if state.nodes().any(|other| other.id != node && other.zone == serving.zone) {
+    Some(if !state.nodes().any(|other| other.id != node && other.zone == serving.zone) {
+        "the only node of its zone"
+    } else if state.node_choices(id).next().is_some() {
         "people arrived at it, or moved to it from another node"
     } else {
-        "the only node of its zone"
+        "people arrived at it or moved to it, and no node is chosen, as with `media.placement = arrival`"
     })
 }
 
