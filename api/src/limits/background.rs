@@ -97,6 +97,8 @@ mod tests {
         assert!(!has_run.load(Ordering::SeqCst));
         release.send(()).unwrap();
         assert_eq!(second.await, Ok(()));
+        // The first thread may have passed on its turn without having ended yet.
+        drop(background.permits.acquire_many(MAX_CONCURRENT.try_into().unwrap()).await);
         background.run_for("last".to_owned(), || ()).await.unwrap();
         assert_eq!(background.turns.lock().len(), 1, "owners without work are forgotten");
     }
