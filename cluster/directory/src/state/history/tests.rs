@@ -232,9 +232,13 @@ pub(super) fn lifecycle() -> impl Strategy<Value = Command> {
 }
 
 /// The deliveries of each meeting in order, without their ids. An erasure reaches archived meetings after resident ones,
-/// which changes the order between meetings.
-fn deliveries(state: &State) -> Vec<Delivery> {
-    let without_id = |one: &Arc<Delivery>| Delivery { id: DeliveryId::from_uuid(Uuid::nil()), ..Delivery::clone(one) };
+/// which changes the order between meetings. `cleared` lists attempts whose response is left out.
+fn deliveries(state: &State, cleared: &[(DeliveryId, u32)]) -> Vec<Delivery> {
+    let without_id = |one: &Arc<Delivery>| {
+        let response_text =
+            if cleared.contains(&(one.id, one.attempts)) { String::new() } else { one.response_text.clone() };
+        Delivery { id: DeliveryId::from_uuid(Uuid::nil()), response_text, ..Delivery::clone(one) }
+    };
     let mut all: Vec<Delivery> = state.deliveries.values().map(without_id).collect();
     all.sort_by_key(|one| one.meeting);
     all
@@ -254,6 +258,7 @@ proptest! {
         let (mut plain, mut archiving) = (log.state.clone(), log.state);
         // Times in archives are corrected later, so setting the time back is not comparable.
         let steps = steps.iter().filter(|step| !matches!(step.command, Command::SetTimeBack { .. }));
+        let (mut before_erasure, mut attempts, mut cleared) = (Vec::new(), Vec::new(), Vec::new());
         for (index, step) in (log.index + 1..).zip(steps) {
             let mut proposal = proposal(step, &plain);
             proposal.id.epoch = 0;
@@ -267,6 +272,18 @@ proptest! {
                 objects.restore_silently(&mut archiving, id);
             }
             prop_assert_eq!(archiving.apply(index, &proposal), plain.apply(index, &proposal), "{:?}", proposal);
+            // An archive can't tell whom a receiver's response is about, so any erasure since the event clears it.
+            let is_erasure = plain.forgot_at() == index;
+            if is_erasure {
+                before_erasure = attempts.iter().map(|(id, _)| *id).collect();
+            }
+            for one in plain.deliveries.values().filter(|one| one.response_status.is_some() && before_erasure.contains(&one.id)) {
+                let is_archived = one.meeting.is_some_and(|id| archiving.archive(id).is_some());
+                if is_archived && (is_erasure || !attempts.contains(&(one.id, one.attempts))) {
+                    cleared.push((one.id, one.attempts));
+                }
+            }
+            attempts = plain.deliveries.values().map(|one| (one.id, one.attempts)).collect();
             let next_deferred = |state: &State| state.archives_with_deferred_work().next();
             while let Some(id) = next_deferred(&archiving) {
                 objects.restore_silently(&mut archiving, id);
@@ -289,13 +306,6 @@ proptest! {
         archiving.trimmed = plain.trimmed;
         let differences = archiving.changes_since(&plain).map(Result::unwrap).filter(|change| ![OUTBOX, DELIVERIES].contains(&change.key[0]));
         prop_assert_eq!(differences.collect::<Vec<_>>(), []);
-        let (found, mut expected) = (deliveries(&archiving), deliveries(&plain));
-        // An archive can't tell whom a receiver's response is about, so any erasure clears it (`reports_erased`).
-        for (found, expected) in found.iter().zip(&mut expected) {
-            if plain.forgot_at() > 0 && found.meeting.is_some() && found.response_text.is_empty() {
-                expected.response_text.clear();
-            }
-        }
-        prop_assert_eq!(found, expected);
+        prop_assert_eq!(deliveries(&archiving, &[]), deliveries(&plain, &cleared));
     }
 }
