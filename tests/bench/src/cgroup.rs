@@ -1,5 +1,5 @@
-//! Measures the CPU time of a server with a control group of its own: this includes all threads and children, even
-//! those that have ended (Linux `cgroup-v1/cpuacct.rst`, `cgroup-v2.rst`).
+//! Measures or limits the CPU time of a server with a control group of its own: this includes all threads and children,
+//! even those that have ended (Linux `cgroup-v1/cpuacct.rst`, `cgroup-v2.rst`).
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,15 +9,16 @@ use anyhow::{Context, Result};
 
 /// The mount point of cgroup v2, and a file that exists only in v2.
 const UNIFIED: (&str, &str) = ("/sys/fs/cgroup", "cgroup.controllers");
-/// The mount point of the cgroup v1 CPU accounting controller.
-const VERSION_1: &str = "/sys/fs/cgroup/cpuacct";
+/// The mount points of the cgroup v1 controllers that measure and that limit CPU time.
+const ACCOUNTING: &str = "/sys/fs/cgroup/cpuacct";
+const BANDWIDTH: &str = "/sys/fs/cgroup/cpu";
 
 /// The prefix of all group names.
 const PREFIX: &str = "plenary-bench-";
 
 /// The parent folder of the groups.
-fn parent() -> &'static Path {
-    Path::new(if is_unified() { UNIFIED.0 } else { VERSION_1 })
+fn parent(controller: &'static str) -> &'static Path {
+    Path::new(if is_unified() { UNIFIED.0 } else { controller })
 }
 
 fn is_unified() -> bool {
@@ -34,7 +35,7 @@ fn create(parent: &Path) -> Result<PathBuf> {
 
 /// Removes the groups left behind by a killed benchmark. Call this only when no other benchmark is running.
 pub(crate) fn remove_stale() {
-    for entry in fs::read_dir(parent()).into_iter().flatten().flatten() {
+    for entry in [ACCOUNTING, BANDWIDTH].into_iter().flat_map(|of| fs::read_dir(parent(of))).flatten().flatten() {
         if entry.file_name().to_string_lossy().starts_with(PREFIX) {
             // A group that still has processes can't be removed.
             let _ = fs::remove_dir(entry.path());
@@ -42,15 +43,23 @@ pub(crate) fn remove_stale() {
     }
 }
 
-/// A control group for CPU accounting. Dropping it removes the group, so its processes must be reaped first.
-pub(crate) struct Account {
+/// A control group. Dropping it removes the group, so its processes must be reaped first.
+pub(crate) struct Group {
     folder: PathBuf,
 }
 
-impl Account {
-    /// Creates an empty group.
+impl Group {
+    /// Creates an empty group that measures CPU time.
     pub(crate) fn new() -> Result<Self> {
-        Ok(Self { folder: create(parent())? })
+        Ok(Self { folder: create(parent(ACCOUNTING))? })
+    }
+
+    /// Creates an empty group that may use `percent` of a core, in each of the kernel's default periods of 100 ms.
+    pub(crate) fn limited(percent: u32) -> Result<Self> {
+        let group = Self { folder: create(parent(BANDWIDTH))? };
+        let file = group.folder.join(if is_unified() { "cpu.max" } else { "cpu.cfs_quota_us" });
+        fs::write(&file, (percent * 1000).to_string()).with_context(|| file.display().to_string())?;
+        Ok(group)
     }
 
     /// The file to which a process writes its id to join the group.
@@ -69,7 +78,7 @@ impl Account {
     }
 }
 
-impl Drop for Account {
+impl Drop for Group {
     fn drop(&mut self) {
         // If a process was not reaped, the empty group remains.
         let _ = fs::remove_dir(&self.folder);

@@ -20,7 +20,7 @@ use super::janus::Janus;
 use super::network::{Network, Path};
 use super::pion::Pion;
 use super::window::ServerProcesses;
-use crate::cgroup::Account;
+use crate::cgroup::Group;
 use crate::directory::system::until_serving;
 
 /// How long a server may take to start and to end.
@@ -94,7 +94,7 @@ pub(crate) struct Server {
     pub(crate) url: String,
     pub(crate) pid: u32,
     child: Child,
-    account: Account,
+    group: Group,
     /// The adapter, for servers other than Plenary.
     _adapter: JoinSet<Result<()>>,
     _folder: TempDir,
@@ -120,8 +120,8 @@ impl Server {
                 vec!["janus".into(), "-F".into(), folder.path().display().to_string()]
             }
         };
-        let account = Account::new()?;
-        let mut child = command(&program, path, network, &account).stdout(Stdio::piped()).spawn()?;
+        let group = Group::new()?;
+        let mut child = command(&program, path, network, &group).stdout(Stdio::piped()).spawn()?;
         let pid = child.id().context("the server has ended")?;
         let stdout = child.stdout.take().context("no standard output")?;
         let mut adapter = JoinSet::new();
@@ -142,7 +142,7 @@ impl Server {
                     .await?
             }
         };
-        Ok(Self { url, pid, child, account, _adapter: adapter, _folder: folder })
+        Ok(Self { url, pid, child, group, _adapter: adapter, _folder: folder })
     }
 }
 
@@ -152,7 +152,7 @@ impl ServerProcesses for Server {
     }
 
     fn cpu_nanos(&self) -> Result<u64> {
-        self.account.nanos()
+        self.group.nanos()
     }
 
     async fn stop(mut self) -> Result<()> {
@@ -204,17 +204,17 @@ async fn open(adapter: &mut JoinSet<Result<()>>, at: IpAddr, backend: impl Backe
 
 /// Runs this binary with these arguments in the environment of a server, and returns its output.
 pub(crate) async fn output_of(arguments: &[String], path: Path, network: &Network) -> Result<String> {
-    let account = Account::new()?;
+    let group = Group::new()?;
     let program = [&[std::env::current_exe()?.display().to_string()], arguments].concat();
-    let output = command(&program, path, network, &account).output().await?;
+    let output = command(&program, path, network, &group).output().await?;
     ensure!(output.status.success(), "{}: {}", arguments[0], output.status);
     Ok(String::from_utf8(output.stdout)?)
 }
 
 /// Builds a command that runs on CPU 0 at the servers' end of the path, with all its CPU time accounted.
-fn command(program: &[String], path: Path, network: &Network, account: &Account) -> Command {
+fn command(program: &[String], path: Path, network: &Network, group: &Group) -> Command {
     let mut command = Command::new("sh");
-    command.args(["-c", r#"echo $$ >"$0" && exec "$@""#]).arg(account.processes());
+    command.args(["-c", r#"echo $$ >"$0" && exec "$@""#]).arg(group.processes());
     // Make the child exit with this process, even if this process is killed.
     command.args(network.prefix(path)).args(["setpriv", "--pdeathsig", "KILL", "taskset", "-c", "0"]).args(program);
     command.stdin(Stdio::null()).kill_on_drop(true);
