@@ -116,6 +116,33 @@ def call(world: World, _: bool) -> Look:
     return look
 
 
+def serving(world: World, count: int) -> Look:
+    """The participants are on this number of nodes."""
+    def look() -> str:
+        nodes = {person["node"] for person in world.people().values()}
+        if len(nodes) != count:
+            raise NotYet(f"the participants are on {len(nodes)} nodes")
+        return f"the participants are on {count} nodes"
+
+    return look
+
+
+def joins(world: World, nodes: str) -> Look:
+    """A new call gets media, with one participant through each of these nodes, and the client of each binary in use."""
+    cluster = world.cluster
+    members = [cluster.node(number) for number in cluster.select(nodes)]
+    options = ["--url", ",".join(f"http://{member['http']}" for member in members), "--user-token", world.admin]
+    options += ["--publishers", "2", "--subscribers", str(max(len(members) - 2, 0)), "--kbps", "50", "--fps", "10"]
+    options += ["--seconds", "1", "--patience", str(round(10 * world.patience))]
+    # These depend on the load of the machine.
+    options += ["--max-loss-percent", "100", "--max-frozen-percent", "100"]
+    for binary in sorted({cluster.known["bin"], *(member["bin"] for member in members if "bin" in member)}):
+        done = subprocess.run([binary, "load", *options], capture_output=True, text=True, stdin=subprocess.DEVNULL, check=False)
+        if done.returncode != 0:
+            raise Never(f"`{binary} load` failed: {done.stdout}{done.stderr}")
+    return lambda: f"a new call works through {len(members)} nodes"
+
+
 def away(world: World, _: str) -> Look:
     """Since the last command, the cluster has not reported anybody as reconnecting or gone."""
     def look() -> str:
@@ -282,6 +309,8 @@ def writes(world: World, _: str) -> Look:
 CHECKS: dict[str, tuple[Callable[[World, Any], Look], Any]] = {
     "working": (working, str),
     "call": (call, (True,)),
+    "serving": (serving, int),
+    "joins": (joins, str),
     "away": (away, ("nobody",)),
     "stable": (stable, duration),
     "leader": (leader, str),
@@ -302,7 +331,7 @@ def check_form(name: str, value: Any) -> None:
         raise Failure(f"unknown expectation: {name}; there are {', '.join(CHECKS)}")
     form = CHECKS[name][1]
     if isinstance(form, type) and not isinstance(value, form):
-        raise Failure(f"{name} = {value!r}: expected a text")
+        raise Failure(f"{name} = {value!r}: expected a {'number' if form is int else 'text'}")
     if isinstance(form, tuple) and value not in form:
         raise Failure(f"{name} = {value!r}: expected {form[0]!r}".replace("True", "true"))
     if form is duration:

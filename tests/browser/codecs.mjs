@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { join, leave, receivesMedia, visit, showsWidth } from './lib/browser.mjs';
-import { useCluster } from './lib/stage.mjs';
+import { useRelayingCluster } from './lib/stage.mjs';
 
 const CODECS = ['VP8', 'VP9', 'H264', 'AV1'];
 
-const shared = useCluster(3);
+const shared = useRelayingCluster(3);
 
 /** Before the page loads: makes its camera use only this codec and, with a mode, a single SVC stream. */
 const only = (codec, scalabilityMode) => (page) =>

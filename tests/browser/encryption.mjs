@@ -9,14 +9,14 @@ import { captureFrames, decodesTo, decrypt, isSeen, joinWithLibrary, workerOf } 
 import { launchFirefox } from './lib/firefox.mjs';
 import { addInterface } from './lib/network.mjs';
 import { ask, post } from './lib/rest.mjs';
-import { useCluster } from './lib/stage.mjs';
+import { useRelayingCluster } from './lib/stage.mjs';
 import { reportDuration } from './lib/times.mjs';
 
 /** The time after which a removed participant decodes nothing. */
 const REMOVAL_MS = 2_000;
 
 addInterface();
-const shared = useCluster(3);
+const shared = useRelayingCluster(3);
 let firefox;
 before(async () => (firefox = await launchFirefox()));
 after(async () => firefox?.close());

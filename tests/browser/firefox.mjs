@@ -6,14 +6,14 @@ import { cuttable, eventually, inbound, join, leave, moves, receivesMedia, visit
 import { COLOURS, crowd } from './lib/crowd.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { addInterface } from './lib/network.mjs';
-import { useCluster } from './lib/stage.mjs';
+import { useRelayingCluster } from './lib/stage.mjs';
 
 /** The minimum duration of the call: longer than the 30 s after which a browser that gets no answers gives up (RFC 7675). */
 const CALL_MS = 40_000;
 const [SPEAKERS, OTHERS] = [Object.keys(COLOURS).slice(0, 3), Object.keys(COLOURS).slice(3, 6)];
 
 addInterface();
-const shared = useCluster(2);
+const shared = useRelayingCluster(2);
 let firefox;
 before(async () => (firefox = await launchFirefox()));
 after(async () => firefox?.close());

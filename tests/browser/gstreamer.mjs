@@ -8,12 +8,12 @@ import { fileURLToPath } from 'node:url';
 
 import { eventually, join, receivesMedia, visit } from './lib/browser.mjs';
 import { addInterface } from './lib/network.mjs';
-import { useCluster } from './lib/stage.mjs';
+import { useRelayingCluster } from './lib/stage.mjs';
 
 const PUBLISHER = fileURLToPath(new URL('lib/gstreamer.py', import.meta.url));
 
 addInterface();
-const shared = useCluster(2);
+const shared = useRelayingCluster(2);
 
 test('media of GStreamer is received on another node', { timeout: 240_000 }, async (t) => {
   const [first, second] = shared.cluster.nodes;

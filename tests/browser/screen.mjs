@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { eventually, join, visit } from './lib/browser.mjs';
-import { useCluster } from './lib/stage.mjs';
+import { useRelayingCluster } from './lib/stage.mjs';
 
 const [WIDTH, HEIGHT] = [1280, 720];
 /** The minimum structural similarity between the original and the received image (Wang et al., 2004); 1 is identical. */
 const MIN_SIMILARITY = 0.95;
 
-const shared = useCluster(3);
+const shared = useRelayingCluster(3);
 
 /** Before the page loads: makes it share a canvas with text. */
 const sharesText = (page) =>

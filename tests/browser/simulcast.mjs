@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { inbound, join, visit, showsWidth } from './lib/browser.mjs';
-import { useCluster } from './lib/stage.mjs';
+import { useRelayingCluster } from './lib/stage.mjs';
 import { reportDuration } from './lib/times.mjs';
 
 /** The maximum time from resizing the window to the first frame of the other size, across two nodes. */
 const SWITCH_MS = 1_500;
 
-const shared = useCluster(2);
+const shared = useRelayingCluster(2);
 
 /** The rids of the layers for which a page sends frames. */
 const sending = (page) =>

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { eventually, join, visit } from './lib/browser.mjs';
-import { useCluster } from './lib/stage.mjs';
+import { useRelayingCluster } from './lib/stage.mjs';
 
 /** The tones of the left and the right channel in Hz. */
 const TONES = [440, 1760];
 /** How much louder the tone of a channel must be than that of the other one; with mono there would be no difference. */
 const MIN_DIFFERENCE_DB = 20;
 
-const shared = useCluster(2);
+const shared = useRelayingCluster(2);
 
 /** Before the page loads: makes it share a tab with a different tone in each channel. */
 const sharesTones = (page) =>

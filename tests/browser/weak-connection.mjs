@@ -7,7 +7,7 @@ import { eventually, hasShown, join, receivesMedia, until, visit } from './lib/b
 import { inspect } from './lib/inspect.mjs';
 import { openPanel, personRow } from './lib/panels.mjs';
 import { loseUplink, removeLoss } from './lib/shape.mjs';
-import { useCluster } from './lib/stage.mjs';
+import { useRelayingCluster } from './lib/stage.mjs';
 import { reportDuration } from './lib/times.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -17,7 +17,7 @@ const NAMED_MS = 10_000;
 const OWN = 'Your connection is weak. Others may not hear or see you well.';
 const ADA = 'Ada has a weak connection. You may not hear or see them well.';
 
-const shared = useCluster(2);
+const shared = useRelayingCluster(2);
 
 /**
  * Makes a page collect the label of every mark that it ever shows.

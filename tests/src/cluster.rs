@@ -336,6 +336,16 @@ impl Cluster {
         of.map_or(Ok(0), |link| bytes(link).context("the link has no counters"))
     }
 
+    /// Checks that media has crossed from node `from` to node `to`.
+    ///
+    /// # Errors
+    /// When it hasn't, or the node does not respond.
+    pub async fn assert_relayed(&self, from: usize, to: usize) -> Result<()> {
+        // Subscriptions and feedback alone stay below this.
+        let has_crossed = async || Ok((self.relayed_bytes(from, to).await? > 20_000).then_some(()));
+        until(&format!("node {from} has relayed media to node {to}"), has_crossed).await
+    }
+
     /// A user token for `user`.
     ///
     /// # Errors

@@ -25,6 +25,9 @@ const NO_LIMITS: &str = "[limits]\nrequests = 0\nmeetings = 0\npeople = 0\nmessa
 /// Disables the load limits. Otherwise, on a busy machine, nodes would redirect or refuse participants.
 const NO_LOAD_LIMITS: &str = "soft_limit = 0\nhard_limit = 0\n";
 
+/// Keeps participants on the node that a test has chosen for them.
+const BY_ARRIVAL: &str = "placement = \"arrival\"\n";
+
 /// The timeout of a request to the admin socket. A healthy node responds much faster, unless the machine is busy.
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -125,9 +128,10 @@ impl Node {
         let [http, control, media_link, media] = self.ports.as_ref().map_or_else(|| self.reserved.ports(), used);
         let limits = if self.settings.contains("[limits]") { "" } else { NO_LIMITS };
         let load_limits = if self.settings.contains("hard_limit") { "" } else { NO_LOAD_LIMITS };
+        let placement = if self.settings.contains("placement") { "" } else { BY_ARRIVAL };
         let text = format!(
             "data_dir = {:?}\n[http]\nlisten = {:?}\n[control]\nlisten = {:?}\n[media_link]\nlisten = {:?}\n\
-             [media]\nlisten = {:?}\ntcp = {:?}\nworkers = {}\n{load_limits}{}[auth]\nguest_users = true\n\
+             [media]\nlisten = {:?}\ntcp = {:?}\nworkers = {}\n{load_limits}{placement}{}[auth]\nguest_users = true\n\
              {limits}[log]\nfilter = \"info\"\nformat = \"text\"\n",
             self.data_dir(),
             at(http),

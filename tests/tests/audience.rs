@@ -43,6 +43,8 @@ async fn view_only_participants_receive_media_and_are_only_counted() -> Result<(
             "the roster must only have the other participants"
         );
     }
+    cluster.assert_relayed(1, 2).await?;
+    cluster.assert_relayed(1, 3).await?;
     until_counted(&cluster, 1, &meeting, 6).await?;
     let report = ada.wait_for(|report| report.audience == 6, DEADLINE).await?;
     assert_eq!(report.roster.len(), 1);

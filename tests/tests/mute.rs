@@ -86,6 +86,8 @@ async fn muted_tracks_are_not_forwarded() -> Result<()> {
     let (microphone, camera) = (SourceName::Microphone, SourceName::Camera);
     let both = [SlotKind::Audio, SlotKind::Video];
     until_received(&subscribers, &both).await?;
+    cluster.assert_relayed(1, 2).await?;
+    cluster.assert_relayed(1, 3).await?;
 
     let declared_after = declare(&publisher, &subscribers, vec![track(microphone, true), track(camera, false)]).await?;
     let last_after = assert_not_forwarded(&publisher, &subscribers, SlotKind::Audio).await?;

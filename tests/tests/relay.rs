@@ -200,6 +200,9 @@ async fn participants_on_three_nodes_receive_each_other() -> Result<()> {
                 .with_context(|| format!("{} does not receive {}", participant.id(), other.id()))?;
         }
     }
+    for (from, to) in [(1, 2), (2, 3), (3, 1)] {
+        cluster.assert_relayed(from, to).await?;
+    }
     for participant in participants {
         let report = participant.leave().await;
         assert!(report.errors.is_empty(), "{:?}", report.errors);

@@ -28,6 +28,8 @@ async fn each_source_of_a_switching_slot_is_announced() -> Result<()> {
         subscriber.set_interest(camera_of(publisher)).await;
         subscriber.wait_for(|report| frames(report) > before + 5, DEADLINE).await.context("a camera is not shown")?;
     }
+    cluster.assert_relayed(1, 2).await?;
+    cluster.assert_relayed(3, 2).await?;
     let publisher = |id: &str| publishers.iter().find(|one| one.id() == id).map(Participant::publisher);
     // The first packet of a source can arrive before its announcement, since they take different connections.
     let report = until("all sources are announced", async || {

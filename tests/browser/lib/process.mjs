@@ -110,6 +110,11 @@ export async function startProcess(args, home, expected, { environment = {}, pre
   };
 }
 
+/** Keeps people on the node that a test has chosen for them. A later `--set` overrides this. */
+const BY_ARRIVAL = ['--set', 'media.placement=arrival'];
+/** Most tests have no use for a second media connection, which takes CPU time. */
+const COLD_STANDBY = ['--set', 'http.warm_standby=false'];
+
 /** Runs `scripts/cluster up` with these options: `nodes[i]` has the number, the origin and the URL of the common meeting. */
 export async function startCluster(count, options = []) {
   const home = await folder('cluster');
@@ -125,7 +130,7 @@ export async function startCluster(count, options = []) {
     spawnSync(CLUSTER, ['down', '--dir', home], { stdio: 'inherit' });
   };
   cleanups.push(takeDown);
-  const { stdout } = await cluster('up', '-n', String(count), '--bin', BINARY, ...options);
+  const { stdout } = await cluster('up', '-n', String(count), '--bin', BINARY, ...BY_ARRIVAL, ...COLD_STANDBY, ...options);
   const nodes = [...stdout.matchAll(/^node (\d+) .*?(http:\/\/\S+)$/gmu)].map(([, number, url]) => ({
     number: Number(number),
     url,
@@ -150,6 +155,11 @@ export async function startCluster(count, options = []) {
     id: async (number) => Number(/^ready .* node=(\d+)$/mu.exec(await readFile(join(home, `node-${number}`, 'out'), 'utf8'))[1]),
     /** The data folder of a node. */
     data: (number) => join(home, `node-${number}`, 'data'),
+    /** The bytes of media that the running nodes have sent to each other. */
+    async relayedBytes() {
+      const statuses = await Promise.all([...running].map((number) => runCommand('cluster', 'status', '--json', '--data-dir', this.data(number))));
+      return statuses.flatMap((text) => JSON.parse(text).links).reduce((sum, link) => sum + link.datagram_bytes_sent, 0);
+    },
     /** Sends a signal to a node. */
     async kill(number, signal = 'KILL') {
       await cluster('kill', String(number), signal);

@@ -1,5 +1,6 @@
 // A cluster and a browser that all tests of a file share.
-import { after, before } from 'node:test';
+import assert from 'node:assert/strict';
+import { after, afterEach, before } from 'node:test';
 
 import { launch } from './browser.mjs';
 import { startCluster } from './process.mjs';
@@ -14,5 +15,17 @@ export function useCluster(nodes, options = []) {
     await shared.browser?.close();
     await shared.cluster?.stop();
   });
+  return shared;
+}
+
+/** Like `useCluster`, for tests of media across nodes: they fail if no media has crossed. */
+export function useRelayingCluster(nodes) {
+  const shared = useCluster(nodes);
+  let bytes = 0;
+  afterEach(async () => {
+    bytes = Math.max(bytes, await shared.cluster.relayedBytes());
+  });
+  // Subscriptions and feedback alone stay below this.
+  after(() => assert.ok(bytes > 20_000, `the nodes have relayed only ${bytes} bytes`));
   return shared;
 }

@@ -41,7 +41,7 @@ async function createNode(office, address, name = '') {
     tls = { domain = "${DOMAIN}", node_domain = "${name}", listen = "${address}:443", redirect_listen = "${address}:80", certificate = "${office.certificate}", key = "${office.key}" }
     control.listen = "${address}:4510"
     media_link.listen = "${address}:4511"
-    media = { listen = "${address}:4520", workers = 1 }
+    media = { listen = "${address}:4520", workers = 1, placement = "arrival" }
     auth.guest_users = true`);
   const processes = [];
   const node = {
