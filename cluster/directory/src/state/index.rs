@@ -4,17 +4,22 @@
 //! records.
 
 pub(crate) mod lookup;
+mod participants;
 mod references;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+use sha2::{Digest as _, Sha256};
 
 use super::State;
 use super::eviction::{EvictionIndex, List};
 use super::features::analytics::engagement::DepartedTotals;
 use super::features::audit::AuditChain;
 use super::features::chat::ChatSize;
+use super::features::nodes::index::NodeIndex;
 use super::features::participants::is_visible;
+use super::features::placement::Reservations;
 use super::features::privacy::holds::Coverage;
 use super::features::webhooks::{StoredDeliveries, WebhookEvent};
 use super::features::whiteboards::WhiteboardSize;
@@ -25,8 +30,8 @@ use super::tables::{Set, SortKey, Table};
 use crate::model::{
     Account, ChatScope, DeliveryId, ElementId, FileId, InvitationId, Mail, MailId, MailKind, MailStatus, Meeting,
     MeetingId, MeetingStatus, Message, MessageId, NodeId, Participant, ParticipantId, ParticipantStatus, Person,
-    PollId, QuestionId, RecordingId, Room, RoomId, Session, Source, SubjectId, Tally, TenantId, Timestamp, UserId,
-    WebhookId, WhiteboardId,
+    PollId, QuestionId, RecordingId, Room, RoomId, SubjectId, Tally, TenantId, Timestamp, UserId, WebhookId,
+    WhiteboardId,
 };
 use lookup::{Lookup, terms_of_mail};
 use references::References;
@@ -42,8 +47,8 @@ pub(crate) struct Index {
     pub(crate) whole: Option<Arc<State>>,
     /// Accounts by lower-case email address. Stored keys always have a tenant; `None` is only used as a range bound.
     pub(crate) accounts: Table<(String, Option<TenantId>), UserId>,
-    /// Users by lower-case email address, which may also be their user id. `None` is only used as a range bound.
-    pub(crate) addresses: Set<(TenantId, String, Option<UserId>)>,
+    /// Users by email address, which may also be their user id.
+    pub(crate) addresses: Set<(AddressDigest, UserId)>,
     /// The number and total size of stored chat messages by meeting.
     pub(crate) messages: Table<MeetingId, ChatSize>,
     /// Chat messages by their id, with the log index of their entry.
@@ -97,6 +102,8 @@ pub(crate) struct Index {
     pub(crate) may_unmute: Set<(MeetingId, ParticipantId)>,
     /// Sessions by the node that serves them.
     pub(crate) sessions: Set<(NodeId, MeetingId, ParticipantId)>,
+    /// The number of sessions by node.
+    pub(crate) nodes: NodeIndex,
     /// Waiting clients by the node that they are connected to.
     pub(crate) waiting_clients: Set<(NodeId, MeetingId, ParticipantId)>,
     /// The waiting clients that need a host to admit them.
@@ -122,8 +129,6 @@ pub(crate) struct Index {
     pub(crate) audit: Set<(AuditChain, u64)>,
     /// The audit entries of each chain, grouped by writer for eviction.
     pub(crate) audit_shares: EvictionIndex<AuditChain>,
-    /// The number of entries in each chain.
-    pub(crate) audit_sizes: Table<AuditChain, u32>,
     /// Acting hosts, by the time of their appointment.
     pub(crate) successions: Set<(Timestamp, MeetingId, ParticipantId)>,
     /// Spotlighted participants, by the start of their spotlight.
@@ -134,6 +139,8 @@ pub(crate) struct Index {
     pub(crate) requests: Set<(u64, u128)>,
     /// Rooms of live meetings by their home node; `None` if no node is up.
     pub(crate) homes: Set<(Option<NodeId>, RoomId)>,
+    /// The people who are expected on each node.
+    pub(crate) reservations: Reservations,
     /// Queued emails, by the time of the next attempt.
     pub(crate) mails: Set<(Timestamp, MailId)>,
     /// The queued emails that are reminders or password resets.
@@ -158,108 +165,6 @@ pub(crate) struct Index {
 }
 
 impl Index {
-    /// Updates the index entries of a participant.
-    fn change_participant(&mut self, old: Option<&Participant>, new: Option<&Arc<Participant>>) {
-        if let Some(old) = old {
-            self.remove_participant(old);
-        }
-        if let Some(new) = new {
-            self.add_participant(new);
-        }
-        let key = |one: &Participant| (one.meeting, one.id);
-        if let Some(new) = new.filter(|new| is_visible(new)) {
-            self.visible.insert(key(new), Arc::clone(new));
-        } else if let Some(old) = old.filter(|old| is_visible(old)) {
-            self.visible.remove(&key(old));
-        }
-        self.change_departed(old, new.map(|new| &**new));
-        self.shares.change_participant(old, new.map(|new| &**new));
-        let raised = |one: &Participant| Some((one.meeting, one.hand_raised_at?, one.id));
-        let (before, now) = (old.and_then(raised), new.and_then(|new| raised(new)));
-        if before != now {
-            before.iter().for_each(|hand| self.hands.remove(hand));
-            now.into_iter().for_each(|hand| self.hands.insert(hand));
-        }
-    }
-
-    fn add_participant(&mut self, participant: &Participant) {
-        let (meeting, id) = (participant.meeting, participant.id);
-        if let Some(session) = &participant.session {
-            self.sessions.insert((session.node, meeting, id));
-            count(&mut self.connected, meeting, true);
-            if session.sends(Source::Screen) {
-                self.sharing.insert((meeting, id));
-            }
-            if is_audible(session) {
-                self.audible.insert((meeting, id));
-            }
-        }
-        if participant.may_unmute {
-            self.may_unmute.insert((meeting, id));
-        }
-        if let Some(wait) = participant.wait {
-            self.waiting_clients.insert((wait.node, meeting, id));
-            if participant.status == ParticipantStatus::Waiting {
-                self.waiting_room.insert((meeting, id));
-            }
-        }
-        if participant.user.is_none() && participant.status == ParticipantStatus::Waiting {
-            self.waiting_guests.insert((meeting, id));
-        }
-        let could_return =
-            participant.user.is_some() || participant.email.is_some() || !participant.blocked_as.is_empty();
-        if could_return && participant.status == ParticipantStatus::Removed {
-            self.blocked.insert((meeting, id));
-        }
-        if let (Some(lost), ParticipantStatus::Reconnecting) = (participant.lost, participant.status) {
-            self.disconnected.insert((lost.at, meeting, id));
-        }
-        if let Some(since) = participant.awaited_since {
-            self.awaited.insert((since, meeting, id));
-        }
-        if let Some(succession) = participant.succession {
-            self.successions.insert((succession.since, meeting, id));
-        }
-        if let Some(since) = participant.spotlighted_at {
-            self.spotlights.insert((meeting, since, id));
-        }
-    }
-
-    fn remove_participant(&mut self, participant: &Participant) {
-        let (meeting, id) = (participant.meeting, participant.id);
-        if let Some(session) = &participant.session {
-            self.sessions.remove(&(session.node, meeting, id));
-            count(&mut self.connected, meeting, false);
-            if session.sends(Source::Screen) {
-                self.sharing.remove(&(meeting, id));
-            }
-            if is_audible(session) {
-                self.audible.remove(&(meeting, id));
-            }
-        }
-        if participant.may_unmute {
-            self.may_unmute.remove(&(meeting, id));
-        }
-        if let Some(wait) = participant.wait {
-            self.waiting_clients.remove(&(wait.node, meeting, id));
-            self.waiting_room.remove(&(meeting, id));
-        }
-        self.waiting_guests.remove(&(meeting, id));
-        self.blocked.remove(&(meeting, id));
-        if let Some(lost) = participant.lost {
-            self.disconnected.remove(&(lost.at, meeting, id));
-        }
-        if let Some(since) = participant.awaited_since {
-            self.awaited.remove(&(since, meeting, id));
-        }
-        if let Some(succession) = participant.succession {
-            self.successions.remove(&(succession.since, meeting, id));
-        }
-        if let Some(since) = participant.spotlighted_at {
-            self.spotlights.remove(&(meeting, since, id));
-        }
-    }
-
     /// Increments or decrements the message counts of a message's readers. Public messages in the main room are counted
     /// by [`ChatSize`] instead.
     pub(crate) fn count_message(&mut self, meeting: MeetingId, message: &Message, is_stored: bool) {
@@ -395,7 +300,8 @@ impl State {
 
     /// Computes the indexes from the records, except for the references and the eviction indexes.
     pub(crate) fn rebuilt_index(&self, references: References) -> Index {
-        let mut index = Index { references, archived: self.rebuilt_archive_lists(), ..Index::default() };
+        let nodes = NodeIndex::without_participants(self);
+        let mut index = Index { references, nodes, archived: self.rebuilt_archive_lists(), ..Index::default() };
         for participant in self.participants.values() {
             index.change_participant(None, Some(participant));
         }
@@ -471,6 +377,7 @@ impl State {
         for (meeting, message) in self.waiting_room_messages.iter() {
             index.change_waiting_room_message(*meeting, None, Some(message));
         }
+        index.reservations = self.rebuilt_reservations();
         index.forgotten = self.forgotten.iter().map(|(subject, at)| (*at, *subject)).collect();
         for room in self.rooms.values() {
             let live = self.meetings.get(&room.meeting).is_some_and(|meeting| is_live(meeting));
@@ -480,21 +387,27 @@ impl State {
     }
 }
 
-fn is_audible(session: &Session) -> bool {
-    session.sends(Source::Microphone) || session.sends(Source::ScreenAudio)
-}
-
 /// Whether the participant has joined but has no connected client.
 fn is_awaited(participant: &Participant) -> bool {
     let has_joined = matches!(participant.status, ParticipantStatus::Joining | ParticipantStatus::Waiting);
     has_joined && participant.wait.is_none()
 }
 
+/// 128 bits of SHA-256 over a tenant and an email address in lower case. Unlike the texts, it is cheap to copy.
+type AddressDigest = (u64, u64);
+
+pub(crate) fn address_digest(tenant: &TenantId, address: &str) -> AddressDigest {
+    let digest = Sha256::new().chain_update(tenant.as_str()).chain_update([0]).chain_update(address.to_lowercase());
+    let bytes: [u8; 32] = digest.finalize().into();
+    let word = |at: usize| u64::from_be_bytes(bytes.as_chunks().0[at]);
+    (word(0), word(1))
+}
+
 /// The entries of a user in [`Index::addresses`].
-fn addresses(person: &Person) -> impl Iterator<Item = (TenantId, String, Option<UserId>)> {
+fn addresses(person: &Person) -> impl Iterator<Item = (AddressDigest, UserId)> {
     let id = Some(person.id.as_str()).filter(|id| id.contains('@'));
     let texts = id.into_iter().chain(person.email.as_deref());
-    texts.map(|text| (person.tenant.clone(), text.to_lowercase(), Some(person.id.clone())))
+    texts.map(|text| (address_digest(&person.tenant, text), person.id.clone()))
 }
 
 /// Increments or decrements a counter. A counter that reaches 0 is removed.

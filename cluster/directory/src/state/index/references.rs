@@ -139,7 +139,11 @@ impl References {
     }
 
     fn change(&mut self, old: impl Iterator<Item = Entry>, new: impl Iterator<Item = Entry>) {
-        let (old, new): (BTreeSet<Entry>, BTreeSet<Entry>) = (old.collect(), new.collect());
+        let old: BTreeSet<Entry> = old.collect();
+        if old.is_empty() {
+            return self.0.extend(new);
+        }
+        let new: BTreeSet<Entry> = new.collect();
         for entry in old.difference(&new) {
             self.0.remove(entry);
         }

@@ -3,7 +3,7 @@
 //! A row consists of a key (the table number, then the record's key in big-endian order) and a [`crate::record`]. There
 //! are no rows for the index, which is derived from the records.
 
-use super::{Key, SortKey, Table};
+use super::{KeyWriter, SortKey, Table};
 use crate::format::examples::{Examples, Lines, add, hex};
 use crate::format::{Layout, struct_layout};
 use crate::model::{
@@ -164,11 +164,9 @@ where
     K: SortKey + Clone + Send + Sync + 'static,
     V: Layout + Clone + PartialEq + Send + Sync + 'static,
 {
-    // Skip values that a command has replaced with an equal value.
-    let changed = new.diff(old).filter(|(_, before, after)| before != after);
-    changed.map(move |(key, before, after)| {
+    new.changes(old).map(move |(key, before, after)| {
         let encoded = |record: Option<&V>| record.map(|record| value(number, record)).transpose();
-        let key = [&[number], key.bytes()].concat();
+        let key = [&[number], KeyWriter::of(key).bytes()].concat();
         Ok(Change { key, before: encoded(before)?, after: encoded(after)? })
     })
 }
@@ -293,7 +291,7 @@ pub fn examples_of_tables(lines: &mut Lines, version: u8) {
         }
         add::<V, _>(lines, &format!("table {name}"), version);
         if version == since {
-            let key = Key::of(&K::example(&mut Examples::default()));
+            let key = KeyWriter::of(&K::example(&mut Examples::default()));
             lines.insert(format!("key of table {name}"), hex(key.bytes()));
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::model::{Person, TenantId, UserId};
+use crate::state::index::address_digest;
 use crate::state::{Applied, Rejection, State};
 
 /// The maximum size of all texts in a person's record, in bytes.
@@ -48,10 +49,8 @@ impl State {
     /// may appear twice.
     pub fn users_at(&self, tenant: &TenantId, address: &str) -> impl Iterator<Item = &UserId> + use<'_> {
         let account = self.account_at(address, tenant).map(|account| &account.id);
-        let (tenant, address) = (tenant.clone(), address.to_lowercase());
-        let later = self.index.addresses.range((tenant.clone(), address.clone(), None)..);
-        let people = later.take_while(move |(of, at, _)| *of == tenant && *at == address);
-        account.into_iter().chain(people.filter_map(|(_, _, user)| user.as_ref()))
+        let people = self.index.addresses.prefixed(&address_digest(tenant, address));
+        account.into_iter().chain(people.map(|(_, user)| user))
     }
 
     /// The names that a user had before, oldest first. They are kept only so that an erasure finds them in texts.
@@ -78,11 +77,11 @@ impl State {
 
     /// Like [`Self::people_since`], for people who are known only from an invitation to create an account.
     pub(crate) fn invited_people_since(&self, old: &Self) -> Vec<[Option<Arc<Person>>; 2]> {
-        let invitations = self.invitations.diff(&old.invitations).flat_map(|(_, before, now)| [before, now]);
+        let invitations = self.invitations.changes(&old.invitations).flat_map(|(_, before, now)| [before, now]);
         let invited = invitations.flatten().map(|one| (&one.tenant, &one.email));
         let people = self
             .people
-            .diff(&old.people)
+            .changes(&old.people)
             .flat_map(|(_, before, now)| [before, now])
             .flatten()
             .map(|one| (&one.tenant, &one.email));

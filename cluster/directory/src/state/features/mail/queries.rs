@@ -11,7 +11,11 @@ impl State {
     /// The emails about a tenant's meetings, oldest first.
     pub fn mails(&self, tenant: &TenantId) -> impl DoubleEndedIterator<Item = &Mail> {
         let found = self.index.lookup.find(&Term::Mails(tenant));
-        found.filter_map(|id| self.mail(MailId::from_uuid(id))).filter(move |mail| mail.tenant == *tenant)
+        found
+            .map(MailId::from_uuid)
+            .filter_map(self.mails.getter())
+            .map(|mail| &**mail)
+            .filter(move |mail| mail.tenant == *tenant)
     }
 
     /// The emails about a tenant's meetings that are older than `before`, newest first, optionally filtered by status.
@@ -27,7 +31,7 @@ impl State {
         let found = self.index.lookup.find_before(&term, before.map(|id| id.uuid())).rev();
         let is_wanted =
             move |mail: &&Mail| mail.tenant == *tenant && kind.is_none_or(|kind| kind == discriminant(&mail.status));
-        found.filter_map(|id| self.mail(MailId::from_uuid(id))).filter(is_wanted)
+        found.map(MailId::from_uuid).filter_map(self.mails.getter()).map(|mail| &**mail).filter(is_wanted)
     }
 
     /// The queued emails about a tenant's meetings, newest first.
@@ -38,7 +42,11 @@ impl State {
     /// The emails about a meeting, oldest first.
     pub(crate) fn mails_about(&self, meeting: MeetingId) -> impl Iterator<Item = &Mail> {
         let found = self.index.lookup.find(&Term::MailsAbout(meeting));
-        found.filter_map(|id| self.mail(MailId::from_uuid(id))).filter(move |mail| mail.meeting == meeting)
+        found
+            .map(MailId::from_uuid)
+            .filter_map(self.mails.getter())
+            .map(|mail| &**mail)
+            .filter(move |mail| mail.meeting == meeting)
     }
 
     /// The tenant's emails that may be addressed to one of `addresses` (lower case) or sent by `user`, oldest first.

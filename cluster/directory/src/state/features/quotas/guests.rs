@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use super::ledger::{Counted, Ledger, OwnedKey, set};
+use super::ledger::{Ledger, OwnedKey, set};
 use crate::model::{Device, MeetingId, Participant, ParticipantId, ParticipantStatus, Timestamp};
 use crate::state::tables::{Set, SortKey, Table};
 use crate::state::{Command, Rejection, State};
@@ -73,34 +73,36 @@ fn departure(guest: &Participant) -> Timestamp {
 }
 
 impl Ledger {
-    /// Updates the index of former guests from the counted tables to `new`.
-    pub(super) fn update_guests(&mut self, new: &Counted) {
-        let mut changes = self.changed_references(new);
+    /// Updates the index of former guests with the uncounted rows.
+    pub(super) fn update_guests(&mut self, state: &State) {
+        let (mut changes, guests) = (self.changed_references(state), &mut self.guests);
         changes.retain(|_, change| *change != 0);
-        for (who, _, _) in new.participants.changes(&self.counted.participants) {
-            changes.entry(*who).or_default();
+        for (who, before, now) in state.participants.uncounted() {
+            before.into_iter().filter(|one| is_former_guest(one)).for_each(|one| guests.remove(one));
+            if now.is_some_and(|one| is_former_guest(one)) {
+                changes.entry(*who).or_default();
+            }
         }
         for (who, change) in changes {
-            let guests = &mut self.guests;
             if change != 0 {
                 let count = guests.references.get(&who).copied().unwrap_or(0).saturating_add_signed(change);
                 set(&mut guests.references, who, count);
             }
-            if let Some(old) = self.counted.participants.get(&who).filter(|old| is_former_guest(old)) {
-                guests.remove(old);
-            }
-            if let Some(now) = new.participants.get(&who).filter(|now| is_former_guest(now)) {
-                guests.add(now);
+            if let Some(guest) = state.participants.get(&who).filter(|one| is_former_guest(one)) {
+                guests.remove(guest);
+                guests.add(guest);
             }
         }
     }
 
     /// How the number of references to each participant has changed.
-    fn changed_references(&self, new: &Counted) -> BTreeMap<Who, i64> {
+    fn changed_references(&self, state: &State) -> BTreeMap<Who, i64> {
         let mut changes = BTreeMap::new();
         macro_rules! references {
             ($($table:ident: $people:expr,)+) => {
-                $(self.add_references(&self.counted.$table, &new.$table, &mut changes, $people);)+
+                $(if state.$table.has_uncounted() {
+                    self.add_references(&state.$table, &mut changes, $people);
+                })+
             };
         }
         references! {
@@ -124,15 +126,14 @@ impl Ledger {
 
     fn add_references<K, V>(
         &self,
-        old: &Table<K, V>,
-        new: &Table<K, V>,
+        table: &Table<K, V>,
         changes: &mut BTreeMap<Who, i64>,
         people: fn(&K, &V) -> Vec<ParticipantId>,
     ) where
         K: OwnedKey + SortKey + Clone + Send + Sync + 'static,
         V: Clone + Send + Sync + 'static,
     {
-        for (key, before, now) in new.changes(old) {
+        for (key, before, now) in table.uncounted() {
             let Some(meeting) = self.meeting_of(key) else { continue };
             for (value, change) in [(before, -1), (now, 1)] {
                 for who in value.map(|value| people(key, value)).unwrap_or_default() {

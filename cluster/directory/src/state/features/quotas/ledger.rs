@@ -1,18 +1,18 @@
-//! The usage counters. No feature reports what it stores: after each command, the ledger compares the tables with the
-//! version that it counted last, and charges every changed row to its meeting.
+//! The usage counters. No feature reports what it stores: after each command, the ledger reads the journals of the
+//! tables, and charges every changed row to its meeting.
 //!
-//! The comparison skips what both versions share, so it costs as much as the command changed. Loading a state compares
-//! it with the empty state. The counters therefore depend only on the rows, and are never stored or sent.
+//! In a state that was just loaded, all rows count as new. The counters therefore depend only on the rows, and are never
+//! stored or sent.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use super::Usage;
 use super::guests::FormerGuests;
+use super::pressure::HEAVY_BYTES_MIN;
 use crate::format::Layout;
 use crate::record::measure;
 use crate::state::invariant::ensure;
-use crate::state::tables::{Key, Set, SortKey};
+use crate::state::tables::{KeyWriter, Set, SortKey};
 // The list of tables needs all types that the state imports.
 use crate::state::*;
 
@@ -23,17 +23,38 @@ const ROW_BYTES: u64 = 256;
 /// The counters, and what is needed to update them. Empty values are omitted, so that equal rows give equal ledgers.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(crate) struct Ledger {
-    pub(super) counted: Counted,
+    /// The version of the archives that the counters describe. It shares its rows with the state.
+    archives: Table<MeetingId, Archive>,
     /// The meeting of each poll, question and whiteboard, because votes and elements don't name their meeting.
     parents: Table<Parent, MeetingId>,
-    /// The size of each meeting's rows in memory and in segments, and of its files.
-    sizes: Table<MeetingId, Size>,
+    pub(super) charges: Table<MeetingId, Charge>,
     pub(super) users: Table<Payer, Usage>,
-    /// The users by [`Usage::memory_bytes`].
+    /// The users by [`Usage::memory_bytes`], from [`HEAVY_BYTES_MIN`] on.
     by_memory: Set<(u64, TenantId, UserId)>,
     pub(super) tenants: Table<TenantId, Usage>,
     pub(super) total: Usage,
     pub(super) guests: FormerGuests,
+}
+
+/// What a meeting is charged, without its archive. The records of its objects and recordings are never archived.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub(super) struct Charge {
+    /// The size of its rows in memory and in segments, and of its files.
+    size: Size,
+    /// `None` unless the meeting is resident.
+    payer: Option<Payer>,
+}
+
+impl Charge {
+    fn usage(&self) -> Usage {
+        let Size { rows, segments, files } = self.size;
+        let (bytes, meetings) = ((rows + segments).cast_unsigned(), self.payer.is_some().into());
+        Usage { meetings, bytes, memory_bytes: rows.cast_unsigned(), file_bytes: files.cast_unsigned() }
+    }
+
+    fn payer(&self, meeting: MeetingId, archives: &Table<MeetingId, Archive>) -> Option<Payer> {
+        self.payer.clone().or_else(|| archives.get(&meeting).map(payer_of_archive))
+    }
 }
 
 /// A size in bytes, or the change of one.
@@ -111,24 +132,21 @@ macro_rules! unless_kept {
 macro_rules! counted_tables {
     ($($(#[$doc:meta])* $number:literal $(since $since:literal)?: $table:ident: $type:ty
         => $fate:ident $(($($argument:ident),+))?,)+) => {
-        /// The version of the tables that the counters describe. It shares its rows with the state.
-        #[derive(Clone, Default)]
-        #[expect(dead_code, reason = "the tables that belong to no meeting stay empty")]
-        pub(super) struct Counted {
-            $(pub(super) $table: $type,)+
-        }
+        impl State {
+            fn mark_tables_counted(&mut self) {
+                $(unless_kept!($fate, self.$table.mark_counted());)+
+            }
 
-        impl Counted {
-            fn of(state: &State) -> Self {
-                let mut counted = Self { archives: state.archives.clone(), ..Self::default() };
-                $(unless_kept!($fate, counted.$table = state.$table.clone());)+
-                counted
+            fn mark_tables_uncounted(&mut self) {
+                $(unless_kept!($fate, self.$table.mark_uncounted());)+
             }
         }
 
         impl Ledger {
-            fn add_changed_rows(&self, new: &Counted, changes: &mut BTreeMap<MeetingId, Size>) {
-                $(unless_kept!($fate, self.add_changes_of(&self.counted.$table, &new.$table, changes));)+
+            fn add_changed_rows(&self, state: &State, changes: &mut BTreeMap<MeetingId, Size>) {
+                $(unless_kept!($fate, if state.$table.has_uncounted() {
+                    self.add_changes_of(&state.$table, changes);
+                });)+
             }
         }
     };
@@ -136,22 +154,9 @@ macro_rules! counted_tables {
 
 for_each_table!(counted_tables);
 
-/// The counted tables are copies of the state's tables, which the state compares and prints itself.
-impl PartialEq for Counted {
-    fn eq(&self, _: &Self) -> bool {
-        true
-    }
-}
-
-impl fmt::Debug for Counted {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Counted").finish_non_exhaustive()
-    }
-}
-
 /// The bytes that are charged for a row.
 fn row_bytes<K: SortKey, V: Layout>(key: &K, value: &V) -> u64 {
-    ROW_BYTES + (Key::of(key).bytes().len() + measure(value).0) as u64
+    ROW_BYTES + (KeyWriter::of(key).bytes().len() + measure(value).0) as u64
 }
 
 fn payer_of_archive(archive: &Archive) -> Payer {
@@ -166,24 +171,19 @@ fn usage_of_archive(archive: &Archive) -> Usage {
 impl Ledger {
     /// Who pays for a meeting, resident or archived; `None` if the meeting does not exist.
     pub(super) fn payer(&self, meeting: MeetingId) -> Option<Payer> {
-        let resident = self.counted.meetings.get(&meeting).map(|one| (one.tenant.clone(), one.creator.clone()));
-        resident.or_else(|| self.counted.archives.get(&meeting).map(payer_of_archive))
+        self.charges.get(&meeting).cloned().unwrap_or_default().payer(meeting, &self.archives)
     }
 
     pub(super) fn usage(&self, meeting: MeetingId) -> Usage {
-        let archived = self.counted.archives.get(&meeting).map(usage_of_archive);
+        let archived = self.archives.get(&meeting).map(usage_of_archive);
         self.resident_usage(meeting) + archived.unwrap_or_default()
     }
 
-    /// The usage of a meeting without its archive. The records of its objects and recordings are never archived.
     fn resident_usage(&self, meeting: MeetingId) -> Usage {
-        let Size { rows, segments, files } = self.sizes.get(&meeting).copied().unwrap_or_default();
-        let (bytes, meetings) =
-            ((rows + segments).cast_unsigned(), self.counted.meetings.contains_key(&meeting).into());
-        Usage { meetings, bytes, memory_bytes: rows.cast_unsigned(), file_bytes: files.cast_unsigned() }
+        self.charges.get(&meeting).map(Charge::usage).unwrap_or_default()
     }
 
-    /// The highest [`Usage::memory_bytes`] of any user.
+    /// The highest [`Usage::memory_bytes`] of any user; 0 if it is below [`HEAVY_BYTES_MIN`].
     pub(super) fn largest_user_memory(&self) -> u64 {
         self.by_memory.iter().next_back().map_or(0, |(bytes, _, _)| *bytes)
     }
@@ -196,69 +196,82 @@ impl Ledger {
         }
     }
 
-    fn update(&mut self, new: Counted) {
+    fn update(&mut self, state: &State) {
         // New parents are needed to count their first rows, and deleted ones to subtract their last rows.
-        let parents = self.changed_parents(&new);
+        let parents = self.changed_parents(state);
         for (parent, meeting) in &parents {
             if let Some(meeting) = meeting {
                 self.parents.insert(*parent, *meeting);
             }
         }
-        let mut changes = self.changed_sizes(&new);
-        self.update_guests(&new);
+        let mut changes = self.changed_sizes(state);
+        self.update_guests(state);
         for (parent, _) in parents.iter().filter(|(_, meeting)| meeting.is_none()) {
             self.parents.remove(parent);
         }
         let mut bookings = Bookings::new();
-        for (meeting, before, now) in new.archives.changes(&self.counted.archives) {
-            for (side, archive) in [before, now].into_iter().enumerate() {
-                archive.iter().for_each(|one| add(&mut bookings, payer_of_archive(one), side, usage_of_archive(one)));
-            }
-            if self.sizes.contains_key(meeting) {
-                changes.entry(*meeting).or_default();
-            }
+        if !state.archives.is_same(&self.archives) {
+            self.add_changed_archives(state, &mut changes, &mut bookings);
         }
-        // Each meeting is subtracted and added as a whole, because an erasure changes who pays for it.
-        changes.keys().for_each(|meeting| self.add_resident(&mut bookings, *meeting, 0));
-        self.counted = new;
         for (meeting, change) in changes {
-            let old = self.sizes.get(&meeting).copied().unwrap_or_default();
-            let (rows, segments) = (old.rows + change.rows, old.segments + change.segments);
-            set(&mut self.sizes, meeting, Size { rows, segments, files: old.files + change.files });
-            self.add_resident(&mut bookings, meeting, 1);
+            self.charge(state, meeting, change, &mut bookings);
         }
+        self.archives.clone_from(&state.archives);
         bookings.into_iter().for_each(|(payer, [old, new])| self.book(payer, old, new));
     }
 
-    fn add_resident(&self, bookings: &mut Bookings, meeting: MeetingId, side: usize) {
-        if let Some(payer) = self.payer(meeting) {
-            add(bookings, payer, side, self.resident_usage(meeting));
+    fn add_changed_archives(&self, state: &State, changes: &mut BTreeMap<MeetingId, Size>, bookings: &mut Bookings) {
+        for (meeting, before, now) in state.archives.changes(&self.archives) {
+            for (side, archive) in [before, now].into_iter().enumerate() {
+                archive.iter().for_each(|one| add(bookings, payer_of_archive(one), side, usage_of_archive(one)));
+            }
+            if self.charges.contains_key(meeting) {
+                changes.entry(*meeting).or_default();
+            }
+        }
+    }
+
+    /// Subtracts and adds a meeting as a whole, because an erasure changes who pays for it.
+    fn charge(&mut self, state: &State, meeting: MeetingId, change: Size, bookings: &mut Bookings) {
+        let old = self.charges.get(&meeting).cloned().unwrap_or_default();
+        let Size { rows, segments, files } = old.size;
+        let size = Size { rows: rows + change.rows, segments: segments + change.segments, files: files + change.files };
+        let payer = if state.meetings.has_uncounted() {
+            state.meetings.get(&meeting).map(|one| (one.tenant.clone(), one.creator.clone()))
+        } else {
+            old.payer.clone()
+        };
+        let new = Charge { size, payer };
+        for (side, (charge, archives)) in [(&old, &self.archives), (&new, &state.archives)].into_iter().enumerate() {
+            charge.payer(meeting, archives).into_iter().for_each(|payer| add(bookings, payer, side, charge.usage()));
+        }
+        if new != old {
+            set(&mut self.charges, meeting, new);
         }
     }
 
     /// The parents that were written, with their meeting, and those that were deleted.
-    fn changed_parents(&self, new: &Counted) -> Vec<(Parent, Option<MeetingId>)> {
+    fn changed_parents(&self, state: &State) -> Vec<(Parent, Option<MeetingId>)> {
         let mut parents = Vec::new();
         let mut add = |owner: Owner, meeting: MeetingId, exists: bool| {
             if let Owner::Parent(parent) = owner {
                 parents.push((parent, exists.then_some(meeting)));
             }
         };
-        let old = &self.counted;
-        new.polls.changes(&old.polls).for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
-        new.questions.changes(&old.questions).for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
-        new.whiteboards.changes(&old.whiteboards).for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
+        state.polls.uncounted().for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
+        state.questions.uncounted().for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
+        state.whiteboards.uncounted().for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
         parents
     }
 
-    fn changed_sizes(&self, new: &Counted) -> BTreeMap<MeetingId, Size> {
+    fn changed_sizes(&self, state: &State) -> BTreeMap<MeetingId, Size> {
         let mut changes = BTreeMap::new();
-        self.add_changed_rows(new, &mut changes);
-        for ((meeting, _), before, now) in new.segments.changes(&self.counted.segments) {
+        self.add_changed_rows(state, &mut changes);
+        for ((meeting, _), before, now) in state.segments.uncounted() {
             let [before, now] = [before, now].map(|segment| segment.map_or(0, |segment| segment.bytes.cast_signed()));
             changes.entry(*meeting).or_default().segments += now - before;
         }
-        let objects = new.objects.changes(&self.counted.objects);
+        let objects = state.objects.uncounted();
         for ((meeting, _), before, now) in objects.filter(|((_, file), ..)| !is_archive_file(*file)) {
             let [before, now] = [before, now].map(|object| object.map_or(0, |object| object.size.cast_signed()));
             changes.entry(*meeting).or_default().files += now - before;
@@ -266,12 +279,12 @@ impl Ledger {
         changes
     }
 
-    fn add_changes_of<K, V>(&self, old: &Table<K, V>, new: &Table<K, V>, changes: &mut BTreeMap<MeetingId, Size>)
+    fn add_changes_of<K, V>(&self, table: &Table<K, V>, changes: &mut BTreeMap<MeetingId, Size>)
     where
         K: OwnedKey + SortKey + Clone + Send + Sync + 'static,
         V: Layout + Clone + Send + Sync + 'static,
     {
-        for (key, before, now) in new.changes(old) {
+        for (key, before, now) in table.uncounted() {
             if let Some(meeting) = self.meeting_of(key) {
                 let bytes = |value: Option<&V>| value.map_or(0, |value| row_bytes(key, value).cast_signed());
                 changes.entry(meeting).or_default().rows += bytes(now) - bytes(before);
@@ -292,7 +305,7 @@ impl Ledger {
         let now = before + new - old;
         set(&mut self.users, payer, now);
         self.by_memory.remove(&(before.memory_bytes, tenant.clone(), user.clone()));
-        if now.memory_bytes > 0 {
+        if now.memory_bytes >= HEAVY_BYTES_MIN {
             self.by_memory.insert((now.memory_bytes, tenant, user));
         }
     }
@@ -320,8 +333,14 @@ where
 impl State {
     /// Brings the counters up to date with the tables.
     pub(crate) fn count_changes(&mut self) {
-        let tables = Counted::of(self);
-        self.ledger.update(tables);
+        // A view keeps the counters of the state that it was made from.
+        if self.index.whole.is_some() {
+            return;
+        }
+        let mut ledger = std::mem::take(&mut self.ledger);
+        ledger.update(self);
+        self.ledger = ledger;
+        self.mark_tables_counted();
     }
 
     /// The bytes of the rows that the current command has removed from a meeting so far.
@@ -337,9 +356,10 @@ impl State {
         if self.records() > 32 && !self.revision.is_multiple_of(16) {
             return Ok(());
         }
-        let (mut updated, mut rebuilt) = (self.ledger.clone(), Ledger::default());
-        updated.update(Counted::of(self));
-        rebuilt.update(Counted::of(self));
+        let (mut updated, mut rebuilt, mut loaded) = (self.ledger.clone(), Ledger::default(), self.clone());
+        updated.update(self);
+        loaded.mark_tables_uncounted();
+        rebuilt.update(&loaded);
         ensure(updated == rebuilt, || "the usage counters match the records".to_owned())
     }
 }

@@ -7,7 +7,7 @@ use crate::state::{Applied, ArchiveObject, Need, Rejection, State};
 
 /// A user whose meetings take fewer bytes of memory than this is never a heavy user. It is enough for a meeting of a
 /// hundred people with two thousand messages.
-const HEAVY_BYTES_MIN: u64 = if cfg!(test) { 10_000 } else { 1_000_000 };
+pub(super) const HEAVY_BYTES_MIN: u64 = if cfg!(test) { 10_000 } else { 1_000_000 };
 
 /// A heavy user takes at least the memory of the largest user divided by this number. Refusing only the largest user
 /// would let two accounts take turns.

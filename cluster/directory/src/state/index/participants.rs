@@ -1,0 +1,62 @@
+//! The index entries of a participant. A change of the record writes only the entries that differ.
+
+use std::sync::Arc;
+
+use super::{Index, count};
+use crate::model::{Participant, ParticipantStatus, Source, Timestamp};
+use crate::state::features::participants::is_visible;
+
+impl Index {
+    pub(super) fn change_participant(&mut self, old: Option<&Participant>, new: Option<&Arc<Participant>>) {
+        let records = [old, new.map(|new| &**new)];
+        let Some(&Participant { meeting, id, .. }) = old.or(records[1]) else { return };
+        if let Some(new) = new.filter(|new| is_visible(new)) {
+            self.visible.insert((meeting, id), Arc::clone(new));
+        } else if old.is_some_and(is_visible) {
+            self.visible.remove(&(meeting, id));
+        }
+
+        let nodes = records.map(|one| Some(one?.session.as_ref()?.node));
+        if nodes[0] != nodes[1] {
+            self.sessions.replace(nodes.map(|node| Some((node?, meeting, id))));
+            for (node, is_more) in nodes.into_iter().zip([false, true]) {
+                if node.is_some() {
+                    count(&mut self.connected, meeting, is_more);
+                }
+            }
+        }
+        self.waiting_clients.replace(records.map(|one| Some((one?.wait?.node, meeting, id))));
+
+        let when = |holds: fn(&Participant) -> bool| records.map(|one| holds(one?).then_some((meeting, id)));
+        self.sharing.replace(when(|one| sends(one, Source::Screen)));
+        self.audible.replace(when(|one| sends(one, Source::Microphone) || sends(one, Source::ScreenAudio)));
+        self.may_unmute.replace(when(|one| one.may_unmute));
+        self.waiting_room.replace(when(|one| one.status == ParticipantStatus::Waiting && one.wait.is_some()));
+        self.waiting_guests.replace(when(|one| one.status == ParticipantStatus::Waiting && one.user.is_none()));
+        self.blocked.replace(when(is_blocked));
+
+        let by_time = |time: fn(&Participant) -> Option<Timestamp>| records.map(|one| Some((time(one?)?, meeting, id)));
+        self.disconnected.replace(by_time(disconnected_at));
+        self.awaited.replace(by_time(|one| one.awaited_since));
+        self.successions.replace(by_time(|one| Some(one.succession?.since)));
+        self.spotlights.replace(records.map(|one| Some((meeting, one?.spotlighted_at?, id))));
+        self.hands.replace(records.map(|one| Some((meeting, one?.hand_raised_at?, id))));
+
+        self.nodes.change_participant(old, records[1]);
+        self.change_departed(old, records[1]);
+        self.shares.change_participant(old, records[1]);
+    }
+}
+
+fn sends(participant: &Participant, source: Source) -> bool {
+    participant.session.as_ref().is_some_and(|session| session.sends(source))
+}
+
+fn disconnected_at(participant: &Participant) -> Option<Timestamp> {
+    participant.lost.filter(|_| participant.status == ParticipantStatus::Reconnecting).map(|lost| lost.at)
+}
+
+fn is_blocked(participant: &Participant) -> bool {
+    let could_return = participant.user.is_some() || participant.email.is_some() || !participant.blocked_as.is_empty();
+    could_return && participant.status == ParticipantStatus::Removed
+}
