@@ -7,7 +7,7 @@
 //! <data>/wal/                the log and the vote: a write-ahead log in chunks (see [`wal`])
 //! <data>/mark                high-water mark: last log index and vote, two slots, each with a checksum
 //! <data>/raft.sled/          the applied state, one sled::Db
-//!   sm          0x00 "applied", 0x00 "member"; rows of the state; their checksum; during a write,
+//!   sm          0x00 "applied", 0x00 "member"; rows of the state, or [`packs`]; their checksum; during a write,
 //!               undo records (see [`rows`])
 //!   meta        "installing"
 //! <data>/raft.sled.<n>/      the same, after it was recreated because a person was erased (see [`erasure`])
@@ -31,6 +31,7 @@ mod layout;
 mod log;
 mod machine;
 mod mark;
+mod packs;
 #[cfg(feature = "simulation")]
 mod planted;
 mod row_writer;
@@ -55,6 +56,8 @@ pub(crate) use copy::copy_log;
 pub(crate) use fingerprint::Fingerprints;
 pub(crate) use log::LogStore;
 pub(crate) use machine::{StateMachine, View};
+#[cfg(test)]
+pub(crate) use packs::PACKED_ABOVE;
 pub(crate) use snapshot::{SnapshotFile, SnapshotWriter, Snapshots};
 pub(crate) use space::DiskSpace;
 #[cfg(feature = "simulation")]

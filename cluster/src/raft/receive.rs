@@ -6,7 +6,7 @@ use plenary_directory::model::NodeId;
 use super::node::RaftNode;
 use super::wire::{ChunkReply, SnapshotChunk};
 use crate::runtime::blocking;
-use crate::store::{SnapshotFile, SnapshotWriter, Snapshots};
+use crate::store::{SnapshotFile, SnapshotWriter};
 use crate::types::SnapshotMeta;
 
 /// The maximum size in bytes of a snapshot.
@@ -27,7 +27,9 @@ impl RaftNode {
             return self.append_chunk(from, transfer, offset, &data).await.map(|()| ChunkReply::Next);
         };
         self.append_chunk(from, transfer, offset, &data).await?;
-        let Some(incoming) = self.incoming.lock().await.take() else {
+        // The lock makes further transfers wait. Each of them would hold another whole state in memory.
+        let mut slot = self.incoming.lock().await;
+        let Some(incoming) = slot.take() else {
             return Err("there is no transfer in progress".to_owned());
         };
         let snapshot = finish(incoming.writer, meta.clone()).await?;
@@ -58,8 +60,7 @@ impl RaftNode {
 async fn finish(writer: SnapshotWriter, meta: SnapshotMeta) -> Result<SnapshotFile, String> {
     let finished = blocking(move || {
         let file = writer.finish(&meta).map_err(|error| error.to_string())?;
-        Snapshots::verify(&file, &meta).map_err(|error| error.to_string())?;
-        Ok(file)
+        file.verified(&meta).map_err(|error| error.to_string())
     });
     finished.await.unwrap_or_else(|| Err("finishing the snapshot was interrupted".to_owned()))
 }

@@ -24,6 +24,7 @@ use tokio::sync::watch;
 
 use super::StorageFault;
 use super::machine::{APPLIED_KEY, MEMBERSHIP_KEY};
+use super::packs;
 use super::rows::Rows;
 use super::sync::Durable;
 use crate::runtime::now;
@@ -54,7 +55,7 @@ pub(super) struct AppliedState {
 pub(super) struct RowWriter {
     rows: Arc<dyn Rows>,
     /// The state that the rows contain. The thread takes it when it starts, so that it does not stay in memory.
-    written: Arc<State>,
+    written: Written,
     /// Tracks how much of the log is durable. Row writes wait for it, so that the state on disk is never ahead of the
     /// log on disk. If `None`, the caller writes the rows immediately.
     durable: Option<Durable>,
@@ -66,7 +67,7 @@ pub(super) struct RowWriter {
 impl RowWriter {
     /// Creates a writer for rows that already contain `written`.
     pub(super) fn new(rows: Arc<dyn Rows>, written: Arc<State>) -> Self {
-        Self { rows, written, durable: None, worker: None, fault: watch::Sender::new(None) }
+        Self { rows, written: Written::Rows(written), durable: None, worker: None, fault: watch::Sender::new(None) }
     }
 
     /// A channel that receives the error once rows can no longer be written.
@@ -85,9 +86,7 @@ impl RowWriter {
     /// When an earlier write has failed.
     pub(super) fn submit(&mut self, newest: AppliedState) -> Result<(), StorageFault> {
         let Some(durable) = &self.durable else {
-            write(&*self.rows, &self.written, &newest)?;
-            self.written = newest.state;
-            return Ok(());
+            return self.written.update(&*self.rows, &newest);
         };
         let (shared, thread) = match &mut self.worker {
             Some(worker) => worker,
@@ -129,9 +128,11 @@ impl RowWriter {
     }
 
     /// Restarts the writer for rows that now contain `written`.
-    pub(super) fn restart(&mut self, written: Arc<State>) {
+    pub(super) fn restart(&mut self, written: Arc<State>) -> Result<(), StorageFault> {
         self.discard();
-        self.written = written;
+        let has_packs = packs::has_packs(&*self.rows)?;
+        self.written = if has_packs { Written::Packs(written.revision()) } else { Written::Rows(written) };
+        Ok(())
     }
 }
 
@@ -152,7 +153,7 @@ struct Shared {
 }
 
 impl Shared {
-    fn run(&self, rows: &dyn Rows, written: Arc<State>, durable: &Durable) {
+    fn run(&self, rows: &dyn Rows, written: Written, durable: &Durable) {
         if let Err(error) = rustix::process::nice(NICENESS) {
             tracing::debug!(%error, "rows are written with normal priority");
         }
@@ -162,10 +163,9 @@ impl Shared {
         }
     }
 
-    fn write_all(&self, rows: &dyn Rows, mut written: Arc<State>, durable: &Durable) -> Result<(), StorageFault> {
+    fn write_all(&self, rows: &dyn Rows, mut written: Written, durable: &Durable) -> Result<(), StorageFault> {
         while let Some(due) = self.next_due(rows, durable)? {
-            write(rows, &written, &due)?;
-            written = Arc::clone(&due.state);
+            written.update(rows, &due)?;
         }
         Ok(())
     }
@@ -212,20 +212,38 @@ fn is_durable(reached: &AppliedState, durable: &Durable) -> bool {
     reached.applied.is_none_or(|applied| durable.covers(applied.index()).unwrap_or(false))
 }
 
-/// Writes the changes since `before`, and the applied log id.
-fn write(rows: &dyn Rows, before: &State, reached: &AppliedState) -> Result<(), StorageFault> {
-    if reached.state.forgot_at() > before.forgot_at() {
-        // A person was erased. Recreate the database, because sled keeps old rows in its files for a long time.
-        rows.recreate()?;
-        return write_changes(rows, &State::default(), reached);
-    }
-    write_changes(rows, before, reached)
+/// What the database contains.
+#[derive(Debug)]
+enum Written {
+    Rows(Arc<State>),
+    /// The state at this log index, in [`packs`].
+    Packs(u64),
 }
 
-fn write_changes(rows: &dyn Rows, before: &State, reached: &AppliedState) -> Result<(), StorageFault> {
-    let metadata_rows = metadata_rows(reached.applied, &reached.membership)?;
-    let changes = reached.state.changes_since(before).map(|change| change.map_err(StorageFault::from));
-    rows.write(&mut changes.chain(metadata_rows.into_iter().map(Ok)))
+impl Default for Written {
+    fn default() -> Self {
+        Self::Rows(Arc::default())
+    }
+}
+
+impl Written {
+    /// Writes a newer state with its applied log id, unless the packs are still recent enough.
+    fn update(&mut self, rows: &dyn Rows, reached: &AppliedState) -> Result<(), StorageFault> {
+        let (state, is_packed) = (&reached.state, packs::is_packed(&reached.state));
+        let before = match self {
+            Self::Packs(revision) if !packs::are_outdated(*revision, state) => return Ok(()),
+            // An erasure needs a new database, because sled keeps old rows in its files for a long time.
+            Self::Rows(before) if !is_packed && state.forgot_at() <= before.forgot_at() => Arc::clone(before),
+            Self::Rows(_) | Self::Packs(_) => rows.recreate().map(|()| Arc::default())?,
+        };
+        let changes = state.changes_since(&before);
+        let changes: Box<dyn Iterator<Item = _>> =
+            if is_packed { Box::new(packs::pack(changes)) } else { Box::new(changes) };
+        let metadata_rows = metadata_rows(reached.applied, &reached.membership)?;
+        rows.write(&mut changes.map(|change| change.map_err(StorageFault::from)).chain(metadata_rows.map(Ok)))?;
+        *self = if is_packed { Self::Packs(state.revision()) } else { Self::Rows(Arc::clone(state)) };
+        Ok(())
+    }
 }
 
 /// Builds the changes that store the applied log id and the membership. Their previous values are not set.
@@ -334,7 +352,7 @@ mod tests {
         let (set_durable, durable) = Durable::of(u64::MAX);
         set_durable(u64::MAX);
         let mut writer = writer(&rows, durable);
-        writer.restart(Arc::clone(&at_start));
+        writer.restart(Arc::clone(&at_start)).expect("restarts");
         writer.submit(state_at(1)).expect("taken");
         until("only this test refers to it", || Arc::strong_count(&at_start) == 1);
     }

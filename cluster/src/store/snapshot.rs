@@ -8,15 +8,17 @@
 use std::fs::{self, File};
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use plenary_directory::record::{decode, encode};
-use plenary_directory::state::{Change, Row, State};
+use plenary_directory::state::{Row, State};
 
 use super::StorageFault;
 use super::erasure::ErasureIndex;
 use super::growth::LogGrowth;
+use super::packs::grouped;
 use crate::types::{LogId, SnapshotMeta};
 
 const MAGIC: &[u8; 8] = b"PLENARY\x01";
@@ -30,10 +32,42 @@ const MAX_FRAME_SIZE: u32 = 1024 * 1024;
 /// The number of snapshots to keep. The older one may still be in transit to a follower when a new one is finished.
 const MAX_SNAPSHOTS: usize = 2;
 
+/// A snapshot is synced after each this many bytes. The log's syncs can have to wait for all unsynced data on the disk.
+const SYNC_BYTES: u64 = 8 * 1024 * 1024;
+
 /// A finished snapshot on disk.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub(crate) struct SnapshotFile {
     pub(crate) path: PathBuf,
+    /// The content, if it has been read already. Reading a large one takes many seconds.
+    state: Option<Arc<State>>,
+}
+
+impl SnapshotFile {
+    const fn at(path: PathBuf) -> Self {
+        Self { path, state: None }
+    }
+
+    /// Checks that a received file is a complete snapshot with these metadata, and keeps its state for the installation.
+    pub(crate) fn verified(self, meta: &SnapshotMeta) -> Result<Self, StorageFault> {
+        let (found, state) = self.read()?;
+        if found != *meta {
+            return Err(StorageFault::Inconsistent("the snapshot is not the one that was announced".to_owned()));
+        }
+        Ok(Self { state: Some(state), ..self })
+    }
+
+    pub(super) fn read(&self) -> Result<(SnapshotMeta, Arc<State>), StorageFault> {
+        let reader = SnapshotReader::open(&self.path)?;
+        Ok((reader.meta.clone(), self.state.clone().map_or_else(|| reader.state().map(Arc::new), Ok)?))
+    }
+}
+
+/// Omits the state, which is large and has personal data.
+impl std::fmt::Debug for SnapshotFile {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SnapshotFile").field("path", &self.path).finish_non_exhaustive()
+    }
 }
 
 /// The folder of snapshots.
@@ -68,7 +102,7 @@ impl Snapshots {
                 Ok(reader.meta)
             });
             match read {
-                Ok(meta) => Some((meta, SnapshotFile { path })),
+                Ok(meta) => Some((meta, SnapshotFile::at(path))),
                 Err(error) => {
                     tracing::warn!(path = %path.display(), %error, "a snapshot can't be read and is ignored");
                     None
@@ -121,19 +155,10 @@ impl Snapshots {
     /// Writes a snapshot of a state and makes it the current one.
     pub(super) fn write(&self, meta: &SnapshotMeta, state: &State) -> Result<SnapshotFile, StorageFault> {
         let mut writer = self.create()?;
-        write_snapshot(&mut writer.file, meta, state)?;
+        write_snapshot(&mut writer, meta, state)?;
         let file = writer.finish(meta)?;
         self.set_current(meta, &file)?;
         Ok(file)
-    }
-
-    /// Checks that a received file is a complete snapshot with these metadata.
-    pub(crate) fn verify(file: &SnapshotFile, meta: &SnapshotMeta) -> Result<(), StorageFault> {
-        let reader = SnapshotReader::open(&file.path)?;
-        if reader.meta != *meta {
-            return Err(StorageFault::Inconsistent("the snapshot is not the one that was announced".to_owned()));
-        }
-        reader.state().map(drop)
     }
 
     /// Creates a file for the caller to write.
@@ -147,7 +172,7 @@ impl Snapshots {
     pub(super) fn set_current(&self, meta: &SnapshotMeta, file: &SnapshotFile) -> io::Result<()> {
         let mut current = self.current.lock();
         if current.as_ref().is_none_or(|(newest, _)| newest.last_log_id <= meta.last_log_id) {
-            *current = Some((meta.clone(), file.clone()));
+            *current = Some((meta.clone(), SnapshotFile::at(file.path.clone())));
             self.growth.reset();
         }
         drop(current);
@@ -170,20 +195,8 @@ impl Snapshots {
 pub(super) fn write_snapshot(to: &mut impl Write, meta: &SnapshotMeta, state: &State) -> Result<(), StorageFault> {
     to.write_all(MAGIC)?;
     write_frame(to, &encode(meta))?;
-    let mut rows: Vec<Row> = Vec::new();
-    let mut size = 0;
-    for change in state.changes_since(&State::default()) {
-        let Change { key, after: Some(value), .. } = change? else { continue };
-        size += key.len() + value.len();
-        rows.push((key, value));
-        if size >= FRAME_SIZE {
-            write_frame(to, &encode(&rows))?;
-            rows.clear();
-            size = 0;
-        }
-    }
-    if !rows.is_empty() {
-        write_frame(to, &encode(&rows))?;
+    for rows in grouped(state.changes_since(&State::default()), FRAME_SIZE) {
+        write_frame(to, &encode(&rows?))?;
     }
     write_frame(to, &encode(&Vec::<Row>::new()))?;
     Ok(())
@@ -225,7 +238,22 @@ impl SnapshotWriter {
         let path = self.path.with_file_name(format!("{index:020}-{term}-{node}.snap"));
         fs::rename(&self.path, &path)?;
         sync_parent(&path)?;
-        Ok(SnapshotFile { path })
+        Ok(SnapshotFile::at(path))
+    }
+}
+
+impl Write for SnapshotWriter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let before = self.written;
+        self.add(bytes)?;
+        if self.written / SYNC_BYTES > before / SYNC_BYTES {
+            self.file.get_ref().sync_data()?;
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush()
     }
 }
 

@@ -12,7 +12,7 @@ use plenary_directory::state::{MembershipStatus, Rejection};
 use tokio::task::JoinSet;
 
 use super::*;
-use crate::raft::config::{ENTRIES_KEPT, SNAPSHOT_INTERVAL};
+use crate::raft::compaction::{ENTRIES_KEPT, SNAPSHOT_ENTRIES};
 use crate::raft::wire::{Kind, encode_request};
 use crate::types::{TypeConfig, Vote};
 
@@ -147,7 +147,7 @@ async fn snapshots_are_written_and_the_log_is_purged() {
     let node = cluster.node(0);
     // Rejected proposals fill the log without enlarging the state.
     let refused = || node.propose(None, Command::DeleteMeeting { meeting: meeting(1) });
-    let mut all = stream::iter(0..*SNAPSHOT_INTERVAL.start() + ENTRIES_KEPT).map(|_| refused()).buffer_unordered(256);
+    let mut all = stream::iter(0..SNAPSHOT_ENTRIES + ENTRIES_KEPT).map(|_| refused()).buffer_unordered(256);
     while let Some(answer) = all.next().await {
         assert!(matches!(answer, Err(ProposeError::Rejected(Rejection::MeetingNotFound))), "{answer:?}");
     }
