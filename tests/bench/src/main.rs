@@ -20,6 +20,7 @@ mod http;
 mod idle;
 mod journal;
 mod media;
+mod million;
 mod profile;
 mod recording;
 mod report;
@@ -53,6 +54,10 @@ enum Command {
     Idle(idle::Idle),
     /// Traffic and CPU time per node and per write in clusters of several sizes.
     Scale(scale::Scale),
+    /// CPU time and capacity of rooms that arrive at three nodes.
+    Placement(media::Placement),
+    /// Memory, join time and catch-up time of a node whose cluster has up to a million participants.
+    Million(million::Million),
     /// Message delivery in a large room, the data that latecomers load, and a flooding client.
     Chat(chat::Chat),
     /// Memory, start-up time and read time of a node with many ended meetings.
@@ -100,6 +105,8 @@ fn main() -> ExitCode {
         Command::Failover(failover) => failover.run(),
         Command::Idle(idle) => block_on(idle.run()),
         Command::Scale(scale) => scale.run(),
+        Command::Placement(placement) => placement.run(),
+        Command::Million(million) => million.run(),
         Command::Chat(chat) => block_on(chat.run()),
         Command::History(history) => block_on(history.run()),
         Command::Agenda(agenda) => block_on(agenda.run()),
