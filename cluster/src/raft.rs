@@ -2,10 +2,11 @@
 //!
 //! [`RaftNode`] is one member. It proposes commands (`propose`), responds to the other members (`serve`), calls them
 //! (`network`) and detects their failures (`probe`). The leader also sends heartbeats (`heartbeat`) and maintains the
-//! membership (`maintenance`). `distance` adapts the group to long round trips, and `disks` keeps it working around a
-//! full disk. If the majority is permanently lost, `recovery` continues with one survivor. openraft's types never leave
-//! this crate.
+//! `membership`. In a large cluster, most nodes get the log through the `tree`. `distance` adapts the group to long round
+//! trips, and `disks` keeps it working around a full disk. If the majority is permanently lost, `recovery` continues with
+//! one survivor. openraft's types never leave this crate.
 
+mod compaction;
 mod compare;
 pub(crate) mod config;
 mod disks;
@@ -14,8 +15,10 @@ mod forward;
 #[doc(hidden)]
 pub mod fuzzing;
 mod heartbeat;
+mod idle;
 mod maintenance;
 mod measure;
+mod membership;
 mod network;
 mod node;
 mod probe;
@@ -27,6 +30,7 @@ mod rpc;
 mod serve;
 mod time;
 mod transfer;
+pub(crate) mod tree;
 mod voters;
 pub(crate) mod wire;
 
@@ -39,3 +43,4 @@ pub use plenary_directory::record::RecordError;
 pub use recovery::{Answer, LogPosition, OtherNode, RecoveryError, Survivor};
 pub use rpc::{Rpc, RpcError};
 pub use transfer::TransferError;
+pub use tree::{NodeLoad, TreeShape};

@@ -10,4 +10,5 @@ mod full_disk;
 mod keys;
 mod membership;
 mod settings;
+mod tree;
 mod unauthorized_peers;

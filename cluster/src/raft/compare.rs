@@ -2,7 +2,8 @@
 //!
 //! Members that apply the same log must reach the same state, but a bug, faulty memory or undetected disk corruption
 //! can make a member diverge. A member therefore stops if a majority of the voters agrees on a different fingerprint.
-//! Without such a majority, the mismatch is logged and counted for an operator to investigate.
+//! Without such a majority, the mismatch is logged and counted for an operator to investigate. A fed node
+//! ([`super::tree`]) asks the voters only if its feeder does not confirm its fingerprint.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
@@ -23,6 +24,9 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// How long to keep collecting the fingerprints for one log index.
 const COLLECT_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// How long a fed node waits for its feeder to compute a fingerprint.
+const FEEDER_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// Deadline of one request.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -30,13 +34,20 @@ pub(super) async fn run(node: Weak<RaftNode>, mut fingerprints: watch::Receiver<
     while fingerprints.changed().await.is_ok() {
         let Some((index, digest)) = fingerprints.borrow_and_update().back().copied() else { continue };
         let mut next = now();
-        let deadline = next + COLLECT_TIMEOUT;
+        let (feeder_deadline, deadline) = (next + FEEDER_TIMEOUT, next + COLLECT_TIMEOUT);
         let mut received = BTreeMap::new();
         // If a newer fingerprint arrives, the outer loop continues with that one.
         while !fingerprints.has_changed().unwrap_or(true) && now() < deadline {
             sleep_until(next).await;
             next = now() + RETRY_INTERVAL;
             let Some(node) = node.upgrade() else { return };
+            if let Some(feeder) = node.feeder() {
+                match node.request_fingerprint(feeder, index).await {
+                    Some(theirs) if theirs == digest => break,
+                    None if now() < feeder_deadline => continue,
+                    Some(_) | None => {}
+                }
+            }
             if node.request_fingerprints(index, &mut received).await {
                 break;
             }
@@ -54,14 +65,17 @@ impl RaftNode {
             if received.contains_key(&voter) {
                 continue;
             }
-            let Ok(request) = encode_request(Kind::Fingerprint, &index) else { return true };
-            let response = self.call(voter, request, REQUEST_TIMEOUT).await;
-            match response.ok().and_then(|reply| decode_reply::<Option<Digest>, _>(&reply).ok()).flatten() {
+            match self.request_fingerprint(voter, index).await {
                 Some(digest) => drop(received.insert(voter, digest)),
                 None => all = false,
             }
         }
         all
+    }
+
+    async fn request_fingerprint(&self, from: NodeId, index: u64) -> Option<Digest> {
+        let reply = self.call(from, encode_request(Kind::Fingerprint, &index).ok()?, REQUEST_TIMEOUT).await.ok()?;
+        decode_reply::<Option<Digest>, _>(&reply).ok()?
     }
 
     fn evaluate(&self, index: u64, own: Digest, received: &BTreeMap<NodeId, Digest>) {

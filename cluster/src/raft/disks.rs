@@ -12,7 +12,7 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::{DiskStatus, Node, NodeId, NodeStatus};
 use plenary_directory::state::{Command, State};
 
-use super::maintenance::is_ready;
+use super::membership::is_ready;
 use super::node::RaftNode;
 use super::wire::ProposeReply;
 use crate::runtime::{Instant, now};

@@ -9,6 +9,7 @@ use plenary_directory::format::Layout;
 use plenary_directory::model::{NodeId, Timestamp};
 use plenary_directory::state::{Digest, Proposal};
 
+use super::tree::messages::{TreeReply, TreeRequest};
 use super::wire::{
     Body, ChunkReply, Kind, ObserverReport, ProposeReply, ReadIndexReply, SnapshotChunk, TransferReply, decode_reply,
     encode_reply, encode_request, split_request,
@@ -28,6 +29,7 @@ pub fn rewrite_request(request: &Bytes) -> Option<Bytes> {
         Kind::Fingerprint => rewrite::<u64, _>(kind, body),
         Kind::RequestTransfer => rewrite::<Option<NodeId>, _>(kind, body),
         Kind::Suspects => rewrite::<ObserverReport, _>(kind, body),
+        Kind::Tree => rewrite::<TreeRequest, _>(kind, body),
         // These requests have no body; trailing bytes are ignored.
         Kind::ReadIndex | Kind::Probe | Kind::Distance => {
             Some(encode_request(kind, &()).expect("nothing can be written"))
@@ -54,6 +56,7 @@ pub fn rewrite_reply(request: &Bytes, reply: &Bytes) -> Option<Bytes> {
         Kind::Fingerprint => rewrite_response::<Option<Digest>, _>(reply),
         Kind::RequestTransfer => rewrite_response::<TransferReply, _>(reply),
         Kind::Suspects => rewrite_response::<Timestamp, _>(reply),
+        Kind::Tree => rewrite_response::<TreeReply, _>(reply),
         Kind::Probe => rewrite_response::<(), _>(reply),
         Kind::Distance => rewrite_response::<Option<u64>, _>(reply),
     }

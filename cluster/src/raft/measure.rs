@@ -1,6 +1,6 @@
 //! Figures about consensus for monitoring.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plenary_directory::directory::{ProposeError, Written};
@@ -23,14 +23,28 @@ pub(super) fn record_proposal(result: &Result<Written, ProposeError>, time: Dura
 }
 
 impl RaftNode {
-    /// How many log entries each other member has not acknowledged yet. Only the leader knows this, so the result is
+    /// How many log entries each other node has not acknowledged yet. Only the leader knows this, so the result is
     /// empty on other nodes.
     #[must_use]
     pub fn replication_lag(&self) -> BTreeMap<NodeId, u64> {
-        self.with_metrics(|metrics| {
-            let last = metrics.last_log_index.unwrap_or(0);
-            let others = metrics.replication.iter().flatten().filter(|(node, _)| **node != self.id);
-            others.map(|(node, matched)| (*node, last.saturating_sub(matched.map_or(0, |id| id.index())))).collect()
-        })
+        let metrics = self.with_metrics(Clone::clone);
+        let Some(replication) = &metrics.replication else { return BTreeMap::new() };
+        let last = metrics.last_log_index.unwrap_or(0);
+        let members = replication.iter().filter(|(node, _)| **node != self.id);
+        let members = members.map(|(node, matched)| (*node, last.saturating_sub(matched.map_or(0, |id| id.index()))));
+        let fed = self.fed_nodes(&self.read_state(), &metrics.membership_config);
+        let progress = self.tree.progress.lock();
+        members.chain(fed.into_iter().map(|node| (node, progress.lag(node, self.uptime(), last)))).collect()
+    }
+
+    /// The nodes that this one calls regularly: the voters, its feeder, and all members if it leads.
+    #[must_use]
+    pub fn regular_peers(&self) -> BTreeSet<NodeId> {
+        let mut peers = self.voters();
+        peers.extend(self.feeder());
+        if self.leader() == Some(self.id) {
+            peers.extend(self.membership().nodes().map(|(id, _)| *id));
+        }
+        peers
     }
 }

@@ -20,6 +20,7 @@ use openraft::raft::{
 use plenary_directory::format::Layout;
 use plenary_directory::model::NodeId;
 
+use super::compaction::install_time;
 use super::config::{ELECTION_MIN, MAX_ROUND_TRIP, SNAPSHOT_CHUNK_TIMEOUT};
 use super::wire::{CHUNK_BYTES, ChunkReply, Kind, MAX_APPEND_SIZE, SnapshotChunk, decode_reply, encode_request};
 use super::{Rpc, RpcError};
@@ -94,7 +95,11 @@ impl Client {
         decode_reply(&reply).map_err(|error| NetworkError::new(&error).into())
     }
 
-    async fn send_snapshot(&self, vote: Vote, snapshot: &SnapshotOf) -> Result<Vote, StreamingError<TypeConfig>> {
+    pub(super) async fn send_snapshot(
+        &self,
+        vote: Vote,
+        snapshot: &SnapshotOf,
+    ) -> Result<Vote, StreamingError<TypeConfig>> {
         let transfer = self.network.transfers.fetch_add(1, Ordering::Relaxed);
         let mut chunks = Chunks::open(&snapshot.snapshot).map_err(|error| file_error(&error))?;
         let mut offset = 0;
@@ -103,7 +108,8 @@ impl Client {
             let length = data.len() as u64;
             let done = last.then(|| snapshot.meta.clone());
             let chunk = SnapshotChunk { vote, transfer, offset, data, done };
-            match self.call(Kind::Snapshot, &chunk, SNAPSHOT_CHUNK_TIMEOUT).await? {
+            let installing = if last { install_time(offset + length) } else { Duration::ZERO };
+            match self.call(Kind::Snapshot, &chunk, SNAPSHOT_CHUNK_TIMEOUT + installing).await? {
                 ChunkReply::Next => offset += length,
                 ChunkReply::Installed(vote) => return Ok(vote),
             }

@@ -14,6 +14,7 @@ use openraft::errors::RaftError;
 use openraft::metrics::RaftMetrics;
 use openraft::storage::RaftLogStorage;
 use parking_lot::Mutex;
+use plenary_directory::changes::Topic;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Node, NodeAddresses, NodeId, NodeStatus};
@@ -30,6 +31,7 @@ use super::maintenance;
 use super::network::Network;
 use super::probe;
 use super::receive::IncomingSnapshot;
+use super::tree::{Tree, TreeShape};
 use super::{Rpc, RpcError};
 use crate::health::clock_skew::SkewDetector;
 use crate::health::failure_detector::ObserverReports;
@@ -104,6 +106,7 @@ pub struct RaftNode {
     pub(super) snapshots: Arc<Snapshots>,
     pub(super) space: Arc<DiskSpace>,
     pub(super) network: Network,
+    pub(super) tree: Tree,
     /// The snapshot that is being received.
     pub(super) incoming: tokio::sync::Mutex<Option<IncomingSnapshot>>,
     /// When the leader's last message arrived.
@@ -145,14 +148,15 @@ impl RaftNode {
         let Store { log, machine } =
             opened.ok_or_else(|| StartError::Raft("opening the store was interrupted".to_owned()))??;
         let config = config().map_err(|error| StartError::Raft(error.to_string()))?;
-        Self::start_on(options, config, log, machine).await.inspect(Self::start_probes)
+        Self::start_on(options, config, TreeShape::default(), log, machine).await.inspect(Self::start_probes)
     }
 
     /// Joins the Raft group with an opened store.
     pub(crate) async fn start_on(
         options: Options,
         config: Config,
-        log: impl RaftLogStorage<TypeConfig>,
+        shape: TreeShape,
+        mut log: impl RaftLogStorage<TypeConfig, LogReader: Clone>,
         machine: StateMachine,
     ) -> Result<Arc<Self>, StartError> {
         let Options { id, data_dir: _, control_address, clock, rpc } = options;
@@ -161,6 +165,7 @@ impl RaftNode {
         let transfers = Arc::new(AtomicU64::new(u64::from(first) << 16));
         let (forward_queue, forward_requests) = mpsc::channel(forward::QUEUE_SIZE);
         let network = Network { rpc, view: Arc::clone(&view), transfers };
+        let tree = Tree::new(shape, log.get_log_reader().await);
         let raft = Raft::new(id, Arc::new(config), network.clone(), log, machine).await;
         let node = Arc::new(Self {
             id,
@@ -170,6 +175,7 @@ impl RaftNode {
             snapshots,
             space,
             network,
+            tree,
             incoming: tokio::sync::Mutex::new(None),
             last_leader_message: Mutex::new(None),
             observer_reports: Mutex::default(),
@@ -191,6 +197,7 @@ impl RaftNode {
         node.tasks.lock().spawn(compare::run(Arc::downgrade(&node), node.view.fingerprints()));
         node.tasks.lock().spawn(heartbeat::run(Arc::downgrade(&node)));
         node.tasks.lock().spawn(distance::run(Arc::downgrade(&node)));
+        Tree::start(&node, &mut node.tasks.lock());
         Ok(node)
     }
 
@@ -229,7 +236,7 @@ impl RaftNode {
     /// proposal ids.
     ///
     /// # Errors
-    /// As for [`Directory::propose`]. A new node gets `Unavailable` until the leader has added it as a learner, and
+    /// As for [`Directory::propose`]. A new node gets `Unavailable` until the leader has contacted it, and
     /// should retry.
     pub async fn register(&self, registration: Registration) -> Result<u64, ProposeError> {
         let Registration { addresses, workers, zone, version, format } = registration;
@@ -249,7 +256,7 @@ impl RaftNode {
     }
 
     /// Whether this process must register: it never did, it was declared down, or its epoch is outdated. Check this
-    /// whenever [`Directory::revisions`] changes.
+    /// whenever [`Topic::Nodes`] changes.
     #[must_use]
     pub fn must_register(&self) -> bool {
         let (epoch, state) = (self.epoch(), self.read_state());
@@ -258,7 +265,7 @@ impl RaftNode {
 
     /// Resolves when this node has applied its own removal from the cluster.
     pub async fn removed(&self) {
-        let mut revisions = self.view.revisions();
+        let mut revisions = self.view.changes.watch(Topic::Nodes);
         while !self.read_state().is_removed(self.id) {
             if revisions.changed().await.is_err() {
                 std::future::pending::<()>().await;
@@ -294,15 +301,11 @@ impl RaftNode {
     }
 
     async fn raft_stopped(&self) -> String {
-        let mut metrics = self.raft.metrics();
-        loop {
-            if let Err(fatal) = &metrics.borrow_watched().running_state {
-                return fatal.to_string();
-            }
-            if metrics.changed().await.is_err() {
-                return "raft has ended".to_owned();
-            }
-        }
+        // All of openraft's channels close when it stops. This one does not wake the caller for every entry.
+        let mut server = self.raft.server_metrics();
+        while server.changed().await.is_ok() {}
+        let fatal = self.with_metrics(|metrics| metrics.running_state.clone().err());
+        fatal.map_or_else(|| "raft has ended".to_owned(), |fatal| fatal.to_string())
     }
 
     /// Makes proposals fail fast instead of retrying for seconds. Call this when the node has been removed from the
@@ -315,6 +318,7 @@ impl RaftNode {
     pub async fn shutdown(&self) {
         let mut tasks = std::mem::take(&mut *self.tasks.lock());
         tasks.shutdown().await;
+        self.tree.close();
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(node = %self.id, %error, "raft did not stop cleanly");
         }
@@ -350,8 +354,9 @@ impl RaftNode {
         self.sequence.fetch_add(1, Ordering::SeqCst)
     }
 
-    /// The time since this process started, as the failure detector uses it.
-    pub(super) fn uptime(&self) -> Duration {
+    /// The time since this process started, as the failure detector uses it. Its timers count from the same instant.
+    #[must_use]
+    pub fn uptime(&self) -> Duration {
         openraft::Instant::elapsed(&self.started)
     }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures_util::future::{BoxFuture, FutureExt};
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::{Instant as _, ReadPolicy};
+use plenary_directory::changes::Changes;
 use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
 use plenary_directory::model::{Author, MeetingId, NodeId};
 use plenary_directory::planted;
@@ -23,6 +24,19 @@ use crate::runtime::{Instant, now, timeout_at};
 const LEASE_TIMEOUT: Duration = HEARTBEAT_INTERVAL.saturating_mul(5);
 
 impl RaftNode {
+    /// [`Directory::status`] with the list of all nodes that have no vote.
+    #[must_use]
+    pub fn status_with_learners(&self) -> RaftStatus {
+        let membership = self.membership();
+        let mut learners = self.fed_nodes(&self.read_state(), &membership);
+        learners.extend(membership.membership().learner_ids());
+        RaftStatus {
+            voters: membership.voter_ids().collect(),
+            learners: learners.into_iter().collect(),
+            ..self.status()
+        }
+    }
+
     /// Waits until the entry at `revision` is applied here.
     pub(super) async fn wait_applied(&self, revision: u64, deadline: Instant) -> Option<Arc<State>> {
         let mut revisions = self.view.revisions();
@@ -76,8 +90,8 @@ impl RaftNode {
         }
     }
 
-    /// Whether this node hears from a leader or, as the leader, from a quorum.
-    fn has_contact(&self) -> bool {
+    /// Whether this node hears from a leader, directly or through the tree, or, as the leader, from a quorum.
+    pub(super) fn has_contact(&self) -> bool {
         let (acknowledged, only_voter) = self.with_metrics(|metrics| {
             let leads = metrics.state.is_leader();
             let only_voter = metrics.membership_config.voter_ids().eq([self.id]);
@@ -88,6 +102,7 @@ impl RaftNode {
             Some(_) if only_voter => true,
             // This time is that of sending the heartbeat.
             Some(at) => at.is_some_and(|at| at.elapsed() < LEASE_TIMEOUT + self.longest_round_trip()),
+            None if !self.tree_lease().is_zero() => true,
             None => self.last_leader_message.lock().is_some_and(|at| at.elapsed() < LEASE_TIMEOUT),
         }
     }
@@ -118,6 +133,10 @@ impl Directory for RaftNode {
         async move { self.linearizable().await.ok_or(UNAVAILABLE) }.boxed()
     }
 
+    fn changes(&self) -> &Changes {
+        &self.view.changes
+    }
+
     fn revisions(&self) -> watch::Receiver<u64> {
         self.view.revisions()
     }
@@ -133,7 +152,7 @@ impl Directory for RaftNode {
                 last_log: metrics.last_log_index.unwrap_or(0),
                 applied: metrics.last_applied.map_or(0, |applied| applied.index()),
                 voters: membership.voter_ids().collect(),
-                learners: membership.learner_ids().collect(),
+                learners: Vec::new(),
                 quorum: quorum && metrics.current_leader.is_some(),
                 full_disk,
             }

@@ -9,7 +9,7 @@ use plenary_directory::planted;
 use plenary_directory::state::{MembershipStatus, Proposal};
 
 use super::node::RaftNode;
-use super::wire::{Body, Kind, ObserverReport, WireError, encode_reply, split_request};
+use super::wire::{Body, Kind, ObserverReport, SnapshotChunk, WireError, encode_reply, split_request};
 use crate::runtime::now;
 use crate::types::TypeConfig;
 
@@ -36,8 +36,11 @@ impl RaftNode {
             Kind::Vote => reply(&self.raft.vote(self.decode_vote_request(body)?).await.map_err(to_text)?),
             Kind::PreVote => reply(&self.raft.pre_vote(self.decode_vote_request(body)?).await.map_err(to_text)?),
             Kind::Snapshot => {
-                self.note_leader_message();
-                reply(&self.handle_chunk(from, body.decode().map_err(to_text)?).await?)
+                let chunk: SnapshotChunk = body.decode().map_err(to_text)?;
+                if chunk.vote.leader_id.node_id == from {
+                    self.note_leader_message();
+                }
+                reply(&self.receive_chunk(from, chunk).await?)
             }
             Kind::TransferLeader => {
                 reply(&self.raft.handle_transfer_leader(body.decode().map_err(to_text)?).await.map_err(to_text)?)
@@ -58,6 +61,7 @@ impl RaftNode {
                 self.handle_report(from, suspects);
                 reply(&self.clock.now())
             }
+            Kind::Tree => reply(&self.serve_tree(from, body.decode().map_err(to_text)?).await?),
             Kind::Probe => reply(&()),
             Kind::Distance => reply(&self.majority_distance()),
             Kind::RequestTransfer => reply(&self.offer_leadership(body.decode().map_err(to_text)?).await),

@@ -7,6 +7,7 @@ mod mesh;
 mod proposals;
 mod recovery;
 mod snapshots;
+mod tree;
 
 use std::future::Future;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -176,10 +177,14 @@ async fn start(mesh: &Mesh, id: u64, folder: &TempDir) -> Arc<RaftNode> {
 }
 
 async fn register(node: &Arc<RaftNode>) -> u64 {
+    register_with_format(node, FORMAT).await
+}
+
+async fn register_with_format(node: &Arc<RaftNode>, format: u8) -> u64 {
     let number = node.id().number();
     let at = |base| address(base + number);
     let registration = Registration {
-        format: FORMAT,
+        format,
         addresses: NodeAddresses { http: at(1000), control: at(2000), media_link: at(3000) },
         workers: 1,
         zone: String::new(),

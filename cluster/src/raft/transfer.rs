@@ -7,7 +7,7 @@ use openraft::metrics::RaftMetrics;
 use plenary_directory::model::{Node, NodeId};
 use plenary_directory::state::State;
 
-use super::maintenance::is_ready;
+use super::membership::is_ready;
 use super::node::RaftNode;
 use super::wire::{Kind, TransferReply, decode_reply, encode_request};
 use crate::runtime::timeout;

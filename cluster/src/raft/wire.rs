@@ -51,10 +51,11 @@ pub(crate) enum Kind {
     Suspects = 10,
     Probe = 11,
     Distance = 12,
+    Tree = 13,
 }
 
 impl Kind {
-    const ALL: [Self; 12] = [
+    const ALL: [Self; 13] = [
         Self::Append,
         Self::Vote,
         Self::PreVote,
@@ -67,6 +68,7 @@ impl Kind {
         Self::Suspects,
         Self::Probe,
         Self::Distance,
+        Self::Tree,
     ];
 }
 
@@ -216,6 +218,8 @@ pub(crate) fn examples_of_messages(lines: &mut Lines, version: u8) {
     add::<ProposeReply, _>(lines, "propose response", version);
     add::<ReadIndexReply, _>(lines, "read index response", version);
     add::<TransferReply, _>(lines, "hand over response", version);
+    add::<super::tree::messages::TreeRequest, _>(lines, "tree request", version);
+    add::<super::tree::messages::TreeReply, _>(lines, "tree response", version);
 }
 
 #[cfg(test)]

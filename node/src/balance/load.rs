@@ -1,30 +1,29 @@
 //! Measures this node's load, shares it with the other nodes, and moves clients to them when it is too high.
 //!
-//! Once a second, each voter sends its load to the other voters, and each learner sends it to each voter in turn. They
-//! respond with all the loads that they know. So every node usually learns every other node's load within three seconds,
-//! without needing a connection to each.
+//! Once a second, each node exchanges the loads that have changed with its neighbours in the replication tree. Before
+//! cluster version 4, it asks the voters for all loads instead.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::join_all;
-use plenary_api::balance::{Clients, Load, LoadReport, Loads};
+use futures_util::future::{join, join_all};
+use plenary_api::balance::{Clients, Load, LoadLimits, LoadReport, Loads};
 use plenary_api::ports::media::Media;
-use plenary_cluster::raft::{RaftNode, Rpc};
+use plenary_cluster::raft::{NodeLoad, RaftNode, Rpc};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{Node, NodeId, NodeStatus};
 use plenary_directory::placement::mix;
 use plenary_directory::state::State;
-use plenary_protocol::MoveReason;
-use tokio::time::{Instant, MissedTickBehavior};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::cpu::CpuUsage;
-use super::shedder::LoadShedder;
+use super::shedder::Balancer;
 use crate::link::ControlLink;
 use crate::link::request_tag;
+use crate::ticks;
 use crate::workers::media_adapter::MediaAdapter;
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -32,7 +31,14 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// How long a voter may take to respond. This allows for one retransmission to a distant one.
 const TIMEOUT: Duration = Duration::from_millis(900);
 
-/// Exchanges load reports with the voters.
+/// Every change reaches every node, so a fed node publishes a smaller one than this only every [`REFRESH_TICKS`].
+const MIN_CHANGE: u32 = Load::FULL / 100;
+const REFRESH_TICKS: u64 = 10;
+
+/// In a cluster without sessions, an exchange every this many ticks keeps the loads from expiring.
+const IDLE_TICKS: u64 = 2;
+
+/// Exchanges load reports with the other nodes.
 pub(crate) struct LoadExchange {
     pub(crate) directory: Arc<RaftNode>,
     pub(crate) control: Arc<ControlLink>,
@@ -44,11 +50,31 @@ pub(crate) struct LoadExchange {
 impl LoadExchange {
     /// Runs until cancelled.
     pub(crate) async fn run(&self, cancelled: CancellationToken) {
-        let mut seconds = tokio::time::interval(INTERVAL);
-        seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut cpu, mut shedder, mut was_full) = (CpuUsage::default(), LoadShedder::default(), false);
+        cancelled.run_until_cancelled(join(self.publish(), self.receive())).await;
+    }
+
+    /// Renews the other nodes' loads after each exchange, so that they expire when this node is cut off.
+    async fn receive(&self) {
+        loop {
+            for (node, NodeLoad { used, per_session }) in self.directory.exchanged_loads().await {
+                self.loads.learn(LoadReport { node, load: Load { used, per_session }, age_ms: 0 });
+            }
+        }
+    }
+
+    async fn publish(&self) {
+        let mut seconds = ticks::interval(INTERVAL);
+        let (mut published, mut measured_at) = (Load::default(), None::<Instant>);
+        let (mut cpu, mut was_full) = (CpuUsage::default(), false);
+        let mut balancer = Balancer::new(self.directory.id(), self.clients.clone(), self.loads.clone());
         let mut choice = mix(self.directory.id().number());
-        while cancelled.run_until_cancelled(seconds.tick()).await.is_some() {
+        loop {
+            seconds.tick().await;
+            // The shared timer can tick twice in quick succession, which would distort the CPU usage.
+            if measured_at.is_some_and(|at| at.elapsed() < INTERVAL / 2) {
+                continue;
+            }
+            measured_at = Some(Instant::now());
             let state = self.directory.read_local();
             let load = self.measure(&state, cpu.used_percent(Instant::now()));
             let is_full = load.used >= self.loads.limits().hard;
@@ -57,10 +83,18 @@ impl LoadExchange {
                 tracing::info!(load_percent, is_full, "this node's load has crossed the hard limit");
                 was_full = is_full;
             }
-            self.shed_load(&state, &mut shedder, load);
+            balancer.tick(&state, Instant::now(), load, self.media.open_sessions());
             choice = choice.wrapping_add(1);
-            if cancelled.run_until_cancelled(self.exchange(&state, load, choice)).await.is_none() {
-                return;
+            let is_due = self.directory.feeder().is_none() || choice.is_multiple_of(REFRESH_TICKS);
+            let has_changed = is_significant(published, load, self.loads.limits());
+            if is_due || has_changed {
+                published = load;
+            }
+            if !self.directory.can_exchange_loads() {
+                self.ask_voters(&state, load, choice).await;
+            } else if has_changed || state.sessions() > 0 || choice.is_multiple_of(IDLE_TICKS) {
+                let Load { used, per_session } = published;
+                self.directory.exchange_loads(NodeLoad { used, per_session }).await;
             }
         }
     }
@@ -77,23 +111,9 @@ impl LoadExchange {
         load
     }
 
-    /// Asks clients to move if this node is overloaded and another one has capacity.
-    fn shed_load(&self, state: &State, shedder: &mut LoadShedder, load: Load) {
-        let now = Instant::now();
-        let most = shedder.moves(now, self.loads.limits(), load.used, self.media.open_sessions());
-        let node = self.directory.id();
-        // A draining node already moves all its clients.
-        if most == 0 || !state.node(node).is_some_and(Node::is_available) || !self.loads.has_room_elsewhere(state, node)
-        {
-            return;
-        }
-        let asked = self.clients.ask_to_move(now.into_std(), most as usize, MoveReason::Overloaded);
-        metrics::counter!("plenary_relief_moves_total").increment(asked as u64);
-    }
-
     /// Sends this node's load to the voters and stores the loads that they return. A learner uses only the voter that
     /// `choice` selects, since each response lists every node.
-    async fn exchange(&self, state: &State, load: Load, choice: u64) {
+    async fn ask_voters(&self, state: &State, load: Load, choice: u64) {
         let this = self.directory.id();
         let mut request = vec![request_tag::LOAD];
         serde_json::to_writer(&mut request, &load).expect("a load is plain data");
@@ -122,9 +142,32 @@ impl LoadExchange {
     }
 }
 
-/// Handles another node's load report.
+/// Whether a change of this node's load can change where the others send clients.
+fn is_significant(before: Load, after: Load, limits: LoadLimits) -> bool {
+    let crosses = |limit| (before.used >= limit) != (after.used >= limit);
+    before.used.abs_diff(after.used) >= MIN_CHANGE
+        || before.per_session.abs_diff(after.per_session) > before.per_session / 4
+        || crosses(limits.soft)
+        || crosses(limits.hard)
+}
+
+/// Handles another node's load report, before cluster version 4.
 pub(crate) fn answer(loads: &Loads, from: NodeId, request: &Bytes) -> Result<Bytes, String> {
     let load: Load = serde_json::from_slice(request.get(1..).unwrap_or_default()).map_err(|error| error.to_string())?;
     loads.learn(LoadReport { node: from, load, age_ms: 0 });
     serde_json::to_vec(&loads.reports()).map(Bytes::from).map_err(|error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_change_is_significant_only_at_a_limit() {
+        let (limits, load) = (LoadLimits { soft: 700_000, hard: 900_000 }, |used| Load { used, per_session: 100 });
+        assert!(!is_significant(load(0), load(MIN_CHANGE - 1), limits));
+        assert!(is_significant(load(0), load(MIN_CHANGE), limits));
+        assert!(is_significant(load(limits.hard - 1), load(limits.hard), limits));
+        assert!(is_significant(Load::default(), load(0), limits), "the first measurement");
+    }
 }

@@ -47,17 +47,17 @@ impl Exporter {
         samples.add("plenary_raft_voters", status.voters.len());
         samples.add("plenary_raft_log_index", status.last_log);
         samples.add("plenary_raft_applied_index", status.applied);
+        samples.add("plenary_raft_feeder", self.raft.feeder().map_or(0, NodeId::number));
         for (peer, entries) in self.raft.replication_lag() {
             samples.add_with("plenary_raft_lag_entries", &[("peer", &peer)], entries);
         }
     }
 
     fn add_links(&self, samples: &mut Samples, status: &RaftStatus, state: &State) {
-        // Every node calls the voters each second, and the leader calls all members. The status of other control links
-        // is that of their last use, which may be long ago.
-        let is_in_use = |peer: NodeId| {
-            status.voters.contains(&peer) || (status.leader == Some(status.node) && state.is_member(peer))
-        };
+        // The status of other control links is that of their last use, which may be long ago.
+        let regular = self.raft.regular_peers();
+        let is_in_use =
+            |peer: NodeId| status.voters.contains(&peer) || (regular.contains(&peer) && state.is_member(peer));
         let control = self.control_link.peers().into_iter().filter(|peer| is_in_use(peer.node));
         let control = control.map(|peer| ("control", peer.node, peer.silence.is_none(), peer.rtt_micros));
         let media = self.media_link.stats().into_iter().filter(|link| self.media_link.needs(link.peer));

@@ -6,7 +6,7 @@ use super::*;
 use crate::raft::{Answer, RecoveryError, Survivor};
 
 /// Opens the store of a node that was just stopped.
-async fn survivor(folder: &TempDir, id: NodeId) -> Result<Survivor, RecoveryError> {
+pub(super) async fn survivor(folder: &TempDir, id: NodeId) -> Result<Survivor, RecoveryError> {
     loop {
         match Survivor::open(folder.path(), id).await {
             // The previous instance closes its store in the background.
