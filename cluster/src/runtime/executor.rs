@@ -80,7 +80,8 @@ struct Core {
     /// The timers, ordered by due time and then by creation order.
     timers: BTreeMap<(Duration, u64), Waker>,
     next_timer: u64,
-    paused: BTreeSet<Group>,
+    /// The paused groups with their ready tasks, which are set aside so that no step has to skip them.
+    paused: BTreeMap<Group, Vec<u64>>,
     current: Group,
     panics: Vec<(Group, String)>,
 }
@@ -134,7 +135,7 @@ impl Executor {
             ready: BTreeSet::new(),
             timers: BTreeMap::new(),
             next_timer: 0,
-            paused: BTreeSet::new(),
+            paused: BTreeMap::new(),
             current: Group::default(),
             panics: Vec::new(),
         }))))
@@ -237,12 +238,14 @@ impl Handle {
 
     /// Suspends all tasks of a group.
     pub fn pause(&self, group: Group) {
-        self.0.lock().paused.insert(group);
+        self.0.lock().paused.entry(group).or_default();
     }
 
     /// Resumes a paused group.
     pub fn resume(&self, group: Group) {
-        self.0.lock().paused.remove(&group);
+        let mut core = self.0.lock();
+        let waiting = core.paused.remove(&group).unwrap_or_default();
+        core.ready.extend(waiting);
     }
 
     /// Drops all tasks of a group. Must not be called by a task in that group.
@@ -323,10 +326,14 @@ impl Handle {
 
 impl Core {
     fn take_random_task(&mut self) -> Option<(u64, Group, BoxFuture<'static, ()>, Arc<TaskWaker>)> {
-        let (tasks, paused) = (&self.tasks, &self.paused);
-        self.ready.retain(|id| tasks.contains_key(id));
-        let able = |id: &&u64| tasks.get(*id).is_some_and(|task| !paused.contains(&task.group));
-        let able: Vec<u64> = self.ready.iter().filter(able).copied().collect();
+        let (tasks, paused) = (&self.tasks, &mut self.paused);
+        self.ready.retain(|id| {
+            let Some(task) = tasks.get(id) else { return false };
+            let Some(waiting) = paused.get_mut(&task.group) else { return true };
+            waiting.push(*id);
+            false
+        });
+        let able: Vec<u64> = self.ready.iter().copied().collect();
         let id = *self.random.pick(&able)?;
         self.ready.remove(&id);
         let task = self.tasks.get_mut(&id)?;

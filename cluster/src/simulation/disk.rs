@@ -434,15 +434,18 @@ pub(super) struct DiskRows {
 }
 
 impl DiskRows {
-    /// Records the applied log id, if these changes contain it.
+    /// Records the applied log id, if these changes contain its membership. That row comes last, and an installation
+    /// can write it in a batch of its own.
     fn record_applied(&self, changes: &[Change]) -> Result<(), StorageFault> {
-        let of = |wanted: &[u8]| changes.iter().find(|change| change.key == wanted);
-        let value = |wanted: &[u8]| of(wanted).and_then(|change| change.after.as_ref());
+        if !changes.iter().any(|change| change.key == MEMBERSHIP_KEY) {
+            return Ok(());
+        }
+        let content = self.disk.content.lock();
+        let value = |key: &[u8]| content.cache.rows.rows.get(key);
         let Some(applied) = value(APPLIED_KEY) else { return Ok(()) };
         let Some(applied) = decode::<Option<types::LogId>, _>(applied)? else { return Ok(()) };
         let membership: StoredMembership =
             value(MEMBERSHIP_KEY).map(|value| decode(value)).transpose()?.unwrap_or_default();
-        let content = self.disk.content.lock();
         self.disk.journal.note(DiskEvent::Applied {
             node: self.disk.node,
             id: LogId::of(&applied),

@@ -11,7 +11,7 @@ use super::events::Ballot;
 use super::log::Log;
 use crate::raft::config::config;
 use crate::raft::wire::{Kind, encode_request, split_request};
-use crate::raft::{Options, RaftNode, StartError};
+use crate::raft::{Options, RaftNode, StartError, TreeShape};
 use crate::store::{Snapshots, StateMachine};
 use crate::types::TypeConfig;
 
@@ -25,6 +25,8 @@ pub struct Tuning {
     /// Whether to run the failure detector. Its probes are most of the messages, so searches through many seeds do
     /// without it.
     pub probes: bool,
+    /// The dimensions of the replication tree.
+    pub tree: TreeShape,
 }
 
 /// Starts a member from the content of its disk. Must be called by a task of the member's group.
@@ -40,7 +42,7 @@ pub async fn start(options: Options, disk: &Disk, tuning: Tuning) -> Result<Arc<
     let mut config = config().map_err(|error| failed(error.to_string()))?;
     config.snapshot_policy = SnapshotPolicy::LogsSinceLast(tuning.snapshot_every);
     config.max_in_snapshot_log_to_keep = tuning.keep_behind;
-    let node = RaftNode::start_on(options, config, Log::start(disk.clone(), generation), machine).await?;
+    let node = RaftNode::start_on(options, config, tuning.tree, Log::start(disk.clone(), generation), machine).await?;
     if tuning.probes {
         node.start_probes();
     }

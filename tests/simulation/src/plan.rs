@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use plenary_cluster::raft::TreeShape;
 use plenary_cluster::simulation::{Latency, Random, Tuning};
 
 /// The plan of one simulation.
@@ -30,7 +31,7 @@ impl Plan {
         let nodes = [3, 3, 4, 5][random.index(4)];
         let millis = Duration::from_millis;
         let most = [millis(3), millis(15), millis(60)][random.index(3)];
-        Self {
+        let mut plan = Self {
             nodes,
             late: if nodes > 3 { random.index(nodes - 2) } else { 0 },
             clients: random.between(3, 6),
@@ -48,9 +49,17 @@ impl Plan {
                 snapshot_every: random.between(10, 80),
                 keep_behind: random.between(0, 20),
                 probes: false,
+                tree: TreeShape::default(),
             },
             skew: [0, 50, 5_000][random.index(3)],
+        };
+        if random.chance(30) {
+            // Only the voters are members, and each node feeds one other, so that ten nodes have two levels.
+            plan.tuning.tree = TreeShape { members: 0, fan_out: 1 };
+            plan.nodes = [4, 7, 10][random.index(3)];
+            plan.late = random.index(2);
         }
+        plan
     }
 
     /// The plan of a cluster of `nodes` with the product's timing, on a reliable network.
@@ -62,7 +71,7 @@ impl Plan {
             between_faults: None,
             loss: 0,
             duplicates: 0,
-            tuning: Tuning { snapshot_every: 10_000, keep_behind: 1_000, probes: true },
+            tuning: Tuning { snapshot_every: 10_000, keep_behind: 1_000, probes: true, tree: TreeShape::default() },
             latency: Latency { least: disk, most: disk, rare: disk },
             ..self
         }

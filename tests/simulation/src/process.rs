@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
-use plenary_cluster::raft::{Options, RaftNode, Registration};
+use plenary_cluster::raft::{NodeLoad, Options, RaftNode, Registration};
 use plenary_cluster::simulation::{Disk, Group, Handle, Tuning, sleep, start};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
@@ -49,6 +49,9 @@ impl Process {
         self.history.record(HistoryEvent::Started { node: self.id, process: self.process });
         if let Some(handle) = Handle::current() {
             drop(handle.spawn(follow(Arc::clone(&node), self.history.clone())));
+            if self.tuning.probes {
+                drop(handle.spawn(exchange_loads(Arc::clone(&node))));
+            }
         }
         let mut revisions = node.revisions();
         let mut first = true;
@@ -132,6 +135,14 @@ async fn follow(node: Arc<RaftNode>, history: History) {
         let events = state.events_since(after).ok().map(|events| events.cloned().collect());
         history.record(HistoryEvent::Followed { node: node.id(), after, upto, events });
         after = upto;
+    }
+}
+
+/// Publishes a load that changes every second, which is the worst case.
+async fn exchange_loads(node: Arc<RaftNode>) {
+    for used in [400_000, 500_000].into_iter().cycle() {
+        sleep(Duration::from_secs(1)).await;
+        node.exchange_loads(NodeLoad { used, per_session: 1_000 }).await;
     }
 }
 

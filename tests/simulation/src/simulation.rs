@@ -3,6 +3,8 @@
 mod archives;
 mod partitions;
 mod scale;
+#[cfg(test)]
+mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -84,6 +86,8 @@ pub struct Counts {
     pub unknown: u64,
     /// Installed snapshots.
     pub installed: u64,
+    /// How often a node applied what it got through the replication tree.
+    pub fed: u64,
     /// Elected leaders.
     pub leaders: u64,
     /// Faults by kind.
@@ -154,6 +158,8 @@ struct Simulation {
     commands: CommandGenerator,
     clients: Clients,
     slots: BTreeMap<NodeId, Slot>,
+    /// The node of each process's task group.
+    groups: BTreeMap<Group, NodeId>,
     disks: BTreeMap<NodeId, Disk>,
     damaged: BTreeSet<NodeId>,
     reference_log: ReferenceLog,
@@ -224,6 +230,7 @@ impl Simulation {
             commands,
             clients,
             slots: BTreeMap::new(),
+            groups: BTreeMap::new(),
             disks: BTreeMap::new(),
             damaged: BTreeSet::new(),
             reference_log: ReferenceLog::default(),
@@ -288,9 +295,8 @@ impl Simulation {
         self.admit_nodes(early - 1);
         let wanted = voters_of(early);
         let up = self.drive(START_DEADLINE, |simulation| {
-            let config =
-                simulation.reference_log.committed_entries().last().map(|committed| Arc::clone(&committed.config));
-            config.is_some_and(|config| config.members.len() == early && voters(&config.voters) == wanted)
+            let last = simulation.reference_log.committed_entries().last();
+            last.is_some_and(|last| voters(&last.config.voters) == wanted && last.state.nodes().count() == early)
         });
         if !up && self.checks.violation.is_none() {
             let message = format!("{early} nodes did not form a cluster within {} s", START_DEADLINE.as_secs());
@@ -336,6 +342,7 @@ impl Simulation {
         self.processes += 1;
         slot.process = self.processes;
         slot.group = Group(PROCESSES + self.processes);
+        self.groups.insert(slot.group, id);
         (slot.up, slot.paused, slot.stopped, slot.member_status) = (true, false, false, None);
         let process = Process {
             id,
@@ -425,7 +432,8 @@ impl Simulation {
         self.trace.add(self.handle.now(), seen);
         match seen {
             DiskEvent::Appended { entry, previous, .. } => self.reference_log.append(entry, *previous),
-            DiskEvent::Applied { id, installed, .. } => {
+            DiskEvent::Applied { node, id, installed, .. } => {
+                self.counts.fed += u64::from(self.feeder(*node).is_some());
                 self.counts.installed += u64::from(*installed);
                 self.commit(*id);
             }
@@ -491,8 +499,8 @@ impl Simulation {
 
     /// Checks whether the node whose task just ran has become leader or has stopped.
     fn check_node(&mut self, group: Group) {
-        let found = self.slots.iter_mut().find(|(_, slot)| slot.up && slot.group == group);
-        let Some((id, slot)) = found else { return };
+        let Some(id) = self.groups.get(&group) else { return };
+        let Some(slot) = self.slots.get_mut(id).filter(|slot| slot.up && slot.group == group) else { return };
         let Some(host) = self.network.host(*id) else { return };
         let now = member_status(&host.node);
         if slot.member_status == Some(now) {
@@ -549,6 +557,10 @@ impl Simulation {
             sleep(time).await;
             recoveries.lock().push(one);
         }));
+    }
+
+    fn feeder(&self, id: NodeId) -> Option<NodeId> {
+        self.network.host(id)?.node.feeder()
     }
 
     fn leader(&self) -> Option<NodeId> {
@@ -681,7 +693,10 @@ impl Simulation {
         let clients = (self.clients.clone(), self.random.fork());
         drop(self.handle.spawn_in(PROBE, probe(clients.0, clients.1)));
         let began = self.handle.now();
-        self.drive(began + within, |simulation| simulation.unrecovered().is_empty());
+        self.drive(began + within, |simulation| {
+            let have_written = simulation.recovered.len() + simulation.damaged.len() >= simulation.slots.len();
+            have_written && simulation.unrecovered().is_empty()
+        });
         self.handle.kill(PROBE);
         self.counts.recoveries += 1;
         self.counts.longest_recovery = self.counts.longest_recovery.max(self.handle.now() - began);

@@ -9,13 +9,16 @@ use crate::runs;
 #[test]
 fn all_invariants_hold_for_the_fixed_seeds() {
     // The full run injects each kind of fault many times.
+    let mut fed = 0;
     for seed in 0..runs(10, 100) {
         let report = simulate(Settings { seed, ..Settings::default() });
         if let Some(violation) = report.violation {
             panic!("seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed} --trace");
         }
         assert!(report.counts.committed > 10, "seed {seed} committed almost nothing");
+        fed += report.counts.fed;
     }
+    assert!(fed > 10, "no seed has used the replication tree");
 }
 
 #[test]
@@ -55,10 +58,14 @@ fn distant_zones_keep_their_leader_and_survive_the_loss_of_any_zone() {
 }
 
 #[test]
-fn a_large_cluster_suspects_only_the_node_that_failed() {
-    let found = measure(0, Scale { nodes: 16, has_zones: false });
-    assert!(found.detection < Duration::from_secs(1), "{found}");
-    assert!(found.idle_learner.messages < 40.0, "probes slow down in an idle cluster: {found}");
+fn a_large_cluster_spares_its_leader_bypasses_failed_feeders_and_suspects_no_other_node() {
+    // 64 nodes have two levels of fed nodes.
+    let [small, large] = [8, runs(16, 64)].map(|nodes| measure(0, Scale { nodes, has_zones: false }));
+    assert!(large.detection < Duration::from_secs(1), "{large}");
+    assert!(large.idle_learner.messages < 40.0, "probes slow down in an idle cluster: {large}");
+    assert!(large.per_write.bytes <= 1.25 * small.per_write.bytes, "{small}\n{large}");
+    assert!(large.idle_leader.bytes <= 2.0 * small.idle_leader.bytes, "{small}\n{large}");
+    assert!(large.bypass.is_some_and(|time| time < Duration::from_millis(1500)), "{large}");
 }
 
 fn measure(seed: u64, scale: Scale) -> Measurements {

@@ -1,4 +1,4 @@
-//! Measures a cluster with the product's timing: its traffic while idle and under writes, and what one failure does.
+//! Measures a cluster with the product's timing: its traffic while idle and under writes, and what failures do.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use plenary_cluster::simulation::{Payload, Random, sleep};
 use plenary_directory::directory::Directory;
-use plenary_directory::model::NodeId;
+use plenary_directory::model::{NodeId, NodeStatus};
 use plenary_directory::state::{Command, Proposal};
 
-use super::{RECOVERY_TIMEOUT, Simulation};
+use super::{RECOVERY_TIMEOUT, START_DEADLINE, Simulation};
 use crate::client::{CLIENTS, Clients, exceeds_limit};
 use crate::history::Request;
 use crate::network::Traffic;
@@ -59,10 +59,16 @@ pub struct Measurements {
     pub false_suspicions: usize,
     /// The time until the failed nodes were declared down.
     pub detection: Duration,
+    /// After one feeder has crashed and another hangs: the time until all other nodes have applied a newer write.
+    pub bypass: Option<Duration>,
 }
 
 impl Simulation {
     pub(super) fn measure(&mut self, scale: Scale) -> Measurements {
+        // Nodes that were admitted before the cluster version rose begin as members, and move to the tree a few at a time.
+        if self.has_surplus_members() {
+            self.drive(self.handle.now() + START_DEADLINE, |simulation| !simulation.has_surplus_members());
+        }
         self.wait(if scale.has_zones { SETTLE_ZONES } else { SETTLE });
         let (leader, leaders) = (self.leader().expect("a cluster without faults has a leader"), self.counts.leaders);
         let voters = self.network.host(leader).expect("the leader runs").node.status().voters;
@@ -77,10 +83,13 @@ impl Simulation {
         let per_write = average(&self.network.take_traffic(), &|id| id == leader, self.counts.requests - requests);
         let (elections, failed_writes) = (self.counts.leaders - leaders, self.counts.unknown - unknown);
 
+        let feeders = if scale.has_zones { Vec::new() } else { self.outer_feeders() };
+        let bypass = self.fail_feeders(&feeders);
+
         let failed = self.victims(scale, leader);
         failed.iter().for_each(|id| self.crash(*id));
         let crashed_at = self.handle.now();
-        self.drive(crashed_at + 2 * PHASE, |simulation| failed.is_subset(&simulation.declared_down().collect()));
+        self.drive(crashed_at + 2 * PHASE, |simulation| failed.iter().all(|id| simulation.is_down(*id)));
         let detection = self.handle.now() - crashed_at;
         self.wait(PHASE);
         self.heal(RECOVERY_TIMEOUT);
@@ -92,13 +101,44 @@ impl Simulation {
             per_write,
             elections,
             failed_writes,
-            false_suspicions: self.declared_down().filter(|id| !failed.contains(id)).count(),
+            false_suspicions: self.declared_down().filter(|id| !failed.contains(id) && !feeders.contains(id)).count(),
             detection,
+            bypass,
         }
     }
 
     fn wait(&mut self, time: Duration) {
         self.drive(self.handle.now() + time, |_| false);
+    }
+
+    /// The oldest feeder, which is a member, and the newest, which is fed itself if the tree has two levels.
+    fn outer_feeders(&self) -> Vec<NodeId> {
+        let mut all: BTreeSet<NodeId> = self.slots.keys().filter_map(|id| self.feeder(*id)).collect();
+        [all.pop_first(), all.pop_last()].into_iter().flatten().collect()
+    }
+
+    /// Suspends the first feeder and kills the others. Returns [`Measurements::bypass`].
+    fn fail_feeders(&mut self, feeders: &[NodeId]) -> Option<Duration> {
+        let (hanging, crashing) = feeders.split_first()?;
+        self.pause(*hanging, PHASE);
+        crashing.iter().for_each(|id| self.crash(*id));
+        let (failed_at, next) = (self.handle.now(), self.reference_log.committed_entries().len() as u64);
+        for (_, host) in self.network.hosts().into_iter().filter(|(id, _)| id != hanging) {
+            self.drive(failed_at + PHASE, |_| host.node.read_local().revision() >= next);
+        }
+        let bypass = self.handle.now() - failed_at;
+        self.drive(failed_at + PHASE, |simulation| feeders.iter().all(|id| simulation.is_down(*id)));
+        Some(bypass)
+    }
+
+    fn has_surplus_members(&self) -> bool {
+        let last = self.reference_log.committed_entries().last();
+        last.is_some_and(|last| last.config.members.len() > self.plan.tuning.tree.members)
+    }
+
+    fn is_down(&self, id: NodeId) -> bool {
+        let node = self.reference_log.committed_entries().last().and_then(|last| last.state.node(id));
+        node.is_some_and(|node| node.status == NodeStatus::Down)
     }
 
     /// The zone that the seed selects, or the leader in a cluster without zones.
@@ -155,6 +195,9 @@ impl fmt::Display for Measurements {
         writeln!(f, "sent per second while idle: leader {idle_leader}; voter {idle_voter}; learner {idle_learner}")?;
         writeln!(f, "sent per write by the leader, in zone {leader_zone}: {per_write}")?;
         writeln!(f, "before the failure: {elections} elections, {failed_writes} failed writes")?;
+        if let Some(bypass) = self.bypass {
+            writeln!(f, "failed feeders bypassed after {} ms", bypass.as_millis())?;
+        }
         write!(f, "declared down after {} ms; {false_suspicions} false suspicions", detection.as_millis())
     }
 }
