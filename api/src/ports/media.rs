@@ -218,6 +218,10 @@ pub trait Media: Send + Sync + 'static {
     /// [`MediaError::Gone`] if the session was evicted already.
     fn reserve(&self, session: SessionId) -> Result<(), MediaError>;
 
+    /// Lets this node's clients receive an open session's tracks before the directory has it. A meeting that fails over
+    /// together thus does not wait for an election.
+    fn expect_resume(&self, _pending: plenary_directory::state::PendingResume) {}
+
     /// The codecs that clients can send and receive.
     fn codecs(&self) -> Codecs;
 

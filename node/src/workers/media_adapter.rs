@@ -13,9 +13,11 @@ use plenary_api::ports::media::{
 };
 use plenary_codec::packet::Codec;
 use plenary_directory::model::{MeetingId, NodeId, ParticipantId, RoomId, SessionId};
+use plenary_directory::state::{PendingResume, State};
 use plenary_media::io::Command;
 use plenary_media::stats::QualityStats;
 use tokio::sync::{Notify, mpsc, oneshot};
+use uuid::Uuid;
 
 use super::conversion::to_command;
 use super::driver::{Mailbox, Message, WorkerGauges, Workers};
@@ -98,6 +100,24 @@ impl MediaAdapter {
         let placement = self.placement.lock();
         let workers = (0..).take(placement.workers.len());
         workers.filter(|worker| placement.shards.contains_key(&(room, *worker))).collect()
+    }
+
+    /// The state with a meeting's sessions that have resumed on this node, if `state` lacks any of them.
+    pub(crate) fn preview(&self, state: &State, meeting: MeetingId) -> Option<State> {
+        let all = (meeting, SessionId::from_uuid(Uuid::nil()))..=(meeting, SessionId::from_uuid(Uuid::max()));
+        let mut placement = self.placement.lock();
+        let resuming = placement.resuming.range(all).map(|(_, one)| one.clone());
+        let (committed, pending): (Vec<_>, Vec<_>) = resuming.partition(|one| one.is_in(state));
+        for one in committed {
+            placement.resuming.remove(&(meeting, one.session));
+        }
+        drop(placement);
+        (!pending.is_empty()).then(|| state.with_resumed(pending))
+    }
+
+    /// Whether a worker has a session of this meeting.
+    pub(crate) fn has_sessions(&self, meeting: MeetingId) -> bool {
+        !self.placement.lock().sessions_of(meeting).is_empty()
     }
 
     /// Moves each session of a meeting to the room that `room_of` returns for its participant. Returns false if a
@@ -194,6 +214,15 @@ impl Media for MediaAdapter {
 
     fn reserve(&self, session: SessionId) -> Result<(), MediaError> {
         if self.placement.lock().reserve(session) { Ok(()) } else { Err(MediaError::Gone) }
+    }
+
+    fn expect_resume(&self, pending: PendingResume) {
+        let mut placement = self.placement.lock();
+        if placement.sessions.contains_key(&pending.session) {
+            placement.changed_meetings.insert(pending.meeting);
+            placement.resuming.insert((pending.meeting, pending.session), pending);
+            self.meetings_changed.notify_one();
+        }
     }
 
     fn codecs(&self) -> Codecs {

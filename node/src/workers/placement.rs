@@ -1,9 +1,10 @@
 //! Assigns each session of this node to a media worker.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use plenary_api::ports::media::{NOBODY, SessionRequest};
 use plenary_directory::model::{MeetingId, ParticipantId, RoomId, SessionId};
+use plenary_directory::state::PendingResume;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
@@ -52,6 +53,8 @@ pub(super) struct Placement {
     /// The meetings in which a room gained its first session on a worker, or lost its last, since the previous call of
     /// `MediaAdapter::changed_meetings`.
     pub(super) changed_meetings: BTreeSet<MeetingId>,
+    /// The resumed sessions that were not seen in the directory yet.
+    pub(super) resuming: BTreeMap<(MeetingId, SessionId), PendingResume>,
 }
 
 /// The participant, room and worker of a session.
@@ -150,6 +153,9 @@ impl Placement {
     pub(super) fn remove(&mut self, session: SessionId) {
         let Some(place) = self.sessions.remove(&session) else { return };
         let index = usize::from(place.worker);
+        if self.resuming.remove(&(place.meeting, session)).is_some() {
+            self.changed_meetings.insert(place.meeting);
+        }
         self.workers[index] -= 1;
         self.prepared[index].remove(&session);
         if let Some(of_meeting) = self.meetings.get_mut(&place.meeting) {
