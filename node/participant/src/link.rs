@@ -32,6 +32,8 @@ pub(crate) struct Link {
     pub(crate) peer: Peer,
     /// The signalling connection; `None` once it was lost.
     pub(crate) signalling: Option<Signalling>,
+    /// When the last signalling frame arrived.
+    pub(crate) signalled_at: Instant,
     socket: MediaSocket,
     /// Requests that were not sent yet.
     requests: Vec<RequestFrame>,
@@ -52,13 +54,25 @@ pub(crate) struct SignallingLost {
 
 impl Link {
     pub(crate) fn new(peer: Peer, signalling: Signalling, socket: impl Into<MediaSocket>) -> Self {
-        Self { peer, signalling: Some(signalling), socket: socket.into(), requests: Vec::new() }
+        Self {
+            peer,
+            signalling: Some(signalling),
+            signalled_at: clock::now(),
+            socket: socket.into(),
+            requests: Vec::new(),
+        }
     }
 
     /// Whether the node still serves the session.
     pub(crate) fn works(&self) -> bool {
         let is_open = self.signalling.is_some() && self.peer.ended().is_none();
         is_open && self.peer.silence(clock::now()) < SILENCE
+    }
+
+    /// The URL of the session's node, if another node forwards the signalling and media still arrives.
+    pub(crate) fn serving_url(&self) -> Option<&String> {
+        let url = self.peer.resumption()?.serving.as_ref()?.url.as_ref();
+        url.filter(|_| self.peer.ended().is_none() && self.peer.silence(clock::now()) < 2 * SILENCE)
     }
 
     /// Waits for the next event, at most until `latest`.
@@ -91,6 +105,7 @@ impl Link {
     }
 
     fn handle_signalling(&mut self, received: Result<Received, SignallingError>) -> Result<(), SignallingLost> {
+        self.signalled_at = clock::now();
         let detail = match received {
             Ok(Received::Frame(frame)) => {
                 self.input(Input::Frame(*frame));

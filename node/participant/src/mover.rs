@@ -30,6 +30,10 @@ use crate::signalling::Signalling;
 /// The timeout for the ping that probes a silent node.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(500);
 
+/// After this long without a frame, a forwarded connection is pinged. Media does not show whether its entry node works.
+const ENTRY_SILENCE: Duration = Duration::from_secs(2);
+const ENTRY_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// The time in which a node must accept a connection, and in which a new session must have a media connection. After
 /// that, the next node is tried.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -50,6 +54,8 @@ pub(crate) struct Mover {
     standby: Standby,
     /// When the node was last pinged.
     probed_at: Option<Instant>,
+    /// When a forwarded connection was last pinged.
+    entry_probed_at: Option<Instant>,
     attempt: Option<Attempt>,
 }
 
@@ -122,7 +128,7 @@ impl Mover {
     /// Creates a mover. With `is_warm`, the standby also connects media. `number` must differ between participants.
     pub(crate) fn new(base_url: String, local_ip: Option<IpAddr>, is_warm: bool, number: u64) -> Self {
         let standby = Standby::new(base_url, local_ip, is_warm, number);
-        Self { local_ip, standby, probed_at: None, attempt: None }
+        Self { local_ip, standby, probed_at: None, entry_probed_at: None, attempt: None }
     }
 
     /// Whether the participant has the data that it needs to resume its session on another node.
@@ -176,8 +182,9 @@ impl Mover {
     pub(crate) async fn update(&mut self, link: &mut Link, buffer: &mut [u8; DATAGRAM]) {
         let now = clock::now();
         let is_lost = link.peer.ended().map_or_else(|| link.signalling.is_none(), |ended| self.can_continue(ended));
-        if self.attempt.is_none() && is_lost {
-            self.begin(link, None).await;
+        if self.attempt.is_none() && (is_lost || self.is_entry_silent(now, link)) {
+            let serving = link.serving_url().cloned();
+            self.begin(link, serving).await;
         }
         if self.attempt.is_none()
             && self.is_prepared()
@@ -205,6 +212,19 @@ impl Mover {
         if self.attempt.is_none() {
             self.standby.update(now, link).await;
         }
+    }
+
+    /// Whether the node that forwards the signalling has stopped doing so.
+    fn is_entry_silent(&mut self, now: Instant, link: &mut Link) -> bool {
+        if now.saturating_duration_since(link.signalled_at) < ENTRY_SILENCE || link.serving_url().is_none() {
+            self.entry_probed_at = None;
+            return false;
+        }
+        let probed_at = *self.entry_probed_at.get_or_insert_with(|| {
+            link.input(crate::peer::Input::Command(crate::peer::Command::Request(Request::Ping)));
+            now
+        });
+        now.saturating_duration_since(probed_at) >= ENTRY_TIMEOUT
     }
 
     /// Whether the node has stopped responding. Reads pending datagrams first, since this process may have been slow.

@@ -46,6 +46,13 @@ describe('with one name for all nodes', () => {
     await waitFor(() => expect(joins()).toEqual(['1 ws://proxy/ws', expected]));
   });
 
+  it('moves to the node whose own URL is that of the page, and not to its standby', async () => {
+    await join([1, 2, 3]);
+    await standsBy(2);
+    FakeSocket.all[0]?.push({ type: 'move', reason: 'overloaded', to: { node: 3, url: 'http://proxy' } });
+    await waitFor(() => expect(joins()).toEqual(['1 ws://proxy/ws', '3 ws://proxy/ws']));
+  });
+
   it('leaves a drained node to which the name always leads', async () => {
     await join([]);
     Object.assign(FakeSocket, { drained: 1, to });

@@ -28,7 +28,7 @@ import { connectAhead } from './planned-move';
 import { needsNewConnection, Preparation } from './preparation';
 import type { PreparedPeer } from './prepared-peer';
 import { Session, type SessionEvents } from './session';
-import { isForwarded, serverOf, serversOf, Standby, type Move, type Route } from './standby';
+import { isForwarded, serverOf, serversOf, Standby, targetOf, type Move, type Route } from './standby';
 import { Pause } from './wait';
 
 export class Connection {
@@ -225,8 +225,10 @@ export class Connection {
 
   /** Connects media to a node that the call may move to. */
   #prepareMove(route: Route, lost?: () => void): PreparedPeer | undefined {
-    const { access } = this;
-    return access && this.#dialer.connectMedia(route, route.iceServers ?? access.iceServers, !this.#isViewer(), lost);
+    const servers = this.access && (route.iceServers ?? this.access.iceServers);
+    const prepared = servers && this.#dialer.connectMedia(route, servers, !this.#isViewer(), lost);
+    void prepared?.settled.then(() => this.received.prepare(prepared.reception));
+    return prepared;
   }
 
   /** Returns the route for the join of a planned move. */
@@ -277,6 +279,7 @@ export class Connection {
       );
     } catch (error) {
       session.dispose();
+      if (prepared !== undefined) this.received.update();
       throw this.#rejection === undefined ? error : new SignalError(this.#rejection);
     } finally {
       if (this.#starting === session) {
@@ -380,7 +383,8 @@ export class Connection {
     if (isReplaced && this.#starting !== undefined) return;
     if (close !== undefined && (isReplaced ? !this.#last.takeBack() : !close.rejoin)) return this.end(close);
     if (GONE_ERRORS.includes(close?.code ?? '')) this.#forgetParticipant();
-    void this.#continue();
+    const to = this.session?.survivesOn;
+    void this.#continue(to && { type: 'move', reason: 'node_down', to });
   }
 
   /** Continues the call in a new session. Prefers the target of `move`, then the standby, then any node. */
@@ -391,11 +395,8 @@ export class Connection {
     // Limit the rate of moves: a proxy can route us back to the node that requested the move.
     const tooSoon = this.#isLost() ? 0 : this.#joinedAt + MOVE_INTERVAL_MS - performance.now();
     let redirect: StandbyNode | undefined;
-    for (
-      let attempt = 0;
-      this.#isIn('live', 'reconnecting') && (this.#isLost() || attempt < MOVE_ATTEMPTS);
-      attempt++
-    ) {
+    const goesOn = (attempt: number): boolean => this.#isLost() || attempt < MOVE_ATTEMPTS;
+    for (let attempt = 0; this.#isIn('live', 'reconnecting') && goesOn(attempt); attempt++) {
       await this.#pause.wait(Math.max(attempt === 0 ? tooSoon : 0, backoffMs(attempt, Math.random())));
       if (!this.#isIn('live', 'reconnecting')) break;
       try {
@@ -424,24 +425,24 @@ export class Connection {
   async #startElsewhere(attempt: number, move: Move | undefined, redirect: StandbyNode | undefined): Promise<void> {
     const { access } = this;
     const { ticket } = this.#last;
-    const target = serverOf(move?.to, this.#home);
+    const target = targetOf(move?.to, this.#home);
     const to = target === undefined ? undefined : move?.to;
     const servers = this.#last.servers(to, this.#home, this.#server);
     const server = serverOf(redirect, this.#home) ?? servers[attempt % servers.length] ?? this.#home;
     // Close the standby: it was prepared for our old participant, and a fresh join may create a new one.
     if (access === undefined && this.options.warmStandby) this.#standby.close();
-    // Any node will do for a drain, and a direct connection does not depend on a second node.
-    const takesAny = move?.reason === 'draining' && target !== undefined && isForwarded(target, this.#home);
+    // If any node will do for a drain, prefer a direct connection, which does not depend on a second node.
+    const takesAny = move?.reason === 'draining' && !this.#last.movesTogether && isForwarded(target ?? '', this.#home);
     let route =
       (attempt === 0 ? this.#standby.take(takesAny ? undefined : to?.node) : undefined) ?? this.#dialer.route(server);
     if (access === undefined) return this.#start(this.#fetchAccess(), route, reconnectTimeoutMs(attempt, false));
     const isPlanned = move !== undefined && move.reason !== 'node_down' && !this.#isLost();
     if (isPlanned && ticket !== undefined) route = await this.#connectAhead(route, ticket, access);
-    await this.#start(
-      { ...access, accessToken: ticket ?? access.accessToken },
-      route,
-      reconnectTimeoutMs(attempt, ticket !== undefined),
-    );
+    if (!isPlanned && route.prepared !== undefined) this.received.hear(route.prepared.reception);
+    // Let the page unmute its players first: attaching the camera can block it.
+    await Promise.resolve();
+    const accessToken = ticket ?? access.accessToken;
+    await this.#start({ ...access, accessToken }, route, reconnectTimeoutMs(attempt, ticket !== undefined));
   }
 
   /** Handles a failed attempt: prepares a retry and returns true, or ends the call and returns false. */

@@ -42,11 +42,12 @@ export class Handover {
     let heard = false;
     this.#timer = setInterval(() => {
       const time = performance.now();
+      const hasFailed = last.isClosed && last.survivesOn === undefined;
       if (now.isConnected()) connectedAt ??= time;
       const connectedMs = time - (connectedAt ?? time);
       if (
         !heard &&
-        (last.isClosed || (connectedAt !== undefined && now.playsSpeakersOf(old)) || connectedMs > AUDIO_TIMEOUT_MS)
+        (hasFailed || (connectedAt !== undefined && now.playsSpeakersOf(old)) || connectedMs > AUDIO_TIMEOUT_MS)
       ) {
         heard = true;
         this.received.hear(now);
@@ -54,7 +55,7 @@ export class Handover {
       const isReplaced =
         heard &&
         connectedAt !== undefined &&
-        (last.isClosed || connectedMs > OVERLAP_MS) &&
+        (hasFailed || connectedMs > OVERLAP_MS) &&
         this.received.isReplaced(old);
       if (isReplaced || time - from > (last.isClosed ? FAILED_TIMEOUT_MS : TIMEOUT_MS)) this.stop();
     }, INTERVAL_MS);

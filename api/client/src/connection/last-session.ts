@@ -1,10 +1,10 @@
 // The data needed to resume a call's last session on another node.
 import type { Joined, Resumption, StandbyNode } from '../protocol/messages';
 import { LATE_JOIN_MS } from './backoff';
-import { serversOf } from './standby';
+import { serversOf, standbysOf } from './standby';
 
 export class LastSession {
-  #last: { session: string; participant: string; ticket: string | undefined; standbys: StandbyNode[] } | undefined;
+  #last: { session: string; participant: string; ticket: string | undefined; nodes: Resumption } | undefined;
   /** The time of the last join that timed out. */
   #abandonedAt = -Infinity;
 
@@ -13,13 +13,18 @@ export class LastSession {
     return this.#last?.ticket;
   }
 
+  /** Whether the clients of the meeting move to the same node. */
+  get movesTogether(): boolean {
+    return this.#last?.nodes.preferred !== undefined;
+  }
+
   joined({ session, participant, resume }: Joined): void {
-    this.#last = resume && { session, participant, ...resume };
+    this.#last = resume && { session, participant, ticket: resume.ticket, nodes: resume };
   }
 
   /** Stores a new ticket and new standbys. Returns false if there is no session to resume. */
-  update({ ticket, standbys }: Resumption): boolean {
-    this.#last &&= { ...this.#last, ticket, standbys };
+  update(nodes: Resumption): boolean {
+    this.#last &&= { ...this.#last, ticket: nodes.ticket, nodes };
     return this.#last !== undefined;
   }
 
@@ -38,7 +43,7 @@ export class LastSession {
 
   /** The servers to try, in order of preference. `home` is the site's URL, and `server` that of the last session. */
   servers(to: StandbyNode | undefined, home: string, server: string): string[] {
-    const servers = serversOf([...(to === undefined ? [] : [to]), ...(this.#last?.standbys ?? [])], home);
+    const servers = serversOf([...(to === undefined ? [] : [to]), ...standbysOf(this.#last?.nodes)], home);
     // Without a session we know no standbys. Also try `server`, since the site's own node may have failed.
     return this.#last === undefined ? [...new Set([...servers, server])] : servers;
   }

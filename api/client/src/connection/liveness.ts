@@ -15,6 +15,11 @@ export class Liveness {
     this.#heard = now;
   }
 
+  /** Whether the node was pinged, and has sent nothing since. */
+  get isInDoubt(): boolean {
+    return this.#asked !== undefined;
+  }
+
   /** Records that data arrived from the node at this time. */
   heard(at: number): void {
     if (at <= this.#heard) return;

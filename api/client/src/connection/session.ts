@@ -14,6 +14,7 @@ import type {
   Request,
   ResumedSession,
   SourceName,
+  StandbyNode,
   TrackInfo,
 } from '../protocol/messages';
 import type { ReplyTo, SignalingClient } from '../protocol/signal';
@@ -60,6 +61,8 @@ export interface JoinParameters {
 
 /** The ping interval. Pings keep proxies from closing an idle connection, and detect a dead connection. */
 const PING_INTERVAL_MS = 10_000;
+/** The same for a forwarded connection: arriving media does not show that its entry node works. */
+const FORWARDED_PING_INTERVAL_MS = 2_000;
 const PING_TIMEOUT_MS = 5_000;
 /** The ping timeout while `publish` is pending: replies arrive in order, and `publish` waits for a quorum. */
 const PUBLISHING_TIMEOUT_MS = 30_000;
@@ -80,6 +83,10 @@ const PUBLISH_RETRY_MS = 1000;
 export class Session {
   /** The number of offers sent. Participants joining or leaving must not cause a new offer. */
   offers = 0;
+  /** The session's node, if only the entry node that forwarded the signalling has failed. Media then continues. */
+  survivesOn: StandbyNode | undefined;
+  /** The session's node, if the signalling is forwarded. */
+  #serving: StandbyNode | undefined;
   #peer: Peer | undefined;
   readonly #publishQueue: LatestQueue<TrackInfo[]>;
   readonly #interestQueue: LatestQueue<Interest>;
@@ -121,7 +128,7 @@ export class Session {
     private readonly encryption: CallEncryption | undefined,
     private readonly prepared?: PreparedPeer,
   ) {
-    signaling.handOver({ push: (push) => this.#pushed(push), closed: () => this.#fail() });
+    signaling.handOver({ push: (push) => this.#pushed(push), closed: () => this.#loseSignaling() });
     this.#publishQueue = new LatestQueue(async (tracks) => this.#sendPublish(tracks));
     this.#interestQueue = new LatestQueue(async (interest) =>
       this.request({ type: 'interest', ...interest }).then(ignore, ignoreFailedRequest),
@@ -294,7 +301,9 @@ export class Session {
         () => this.events.mediaProblem(explainIceFailure(this.#turnErrors)),
         MEDIA_TIMEOUT_MS,
       );
-    this.#pingTimer = setInterval(() => void this.#ping(), PING_INTERVAL_MS);
+    this.#serving = joined.resume?.serving;
+    const intervalMs = this.#serving === undefined ? PING_INTERVAL_MS : FORWARDED_PING_INTERVAL_MS;
+    this.#pingTimer = setInterval(() => void this.#ping(), intervalMs);
     const patience = this.reception === undefined ? PATIENCE_WITHOUT_MEDIA : 1;
     this.#liveness = new Liveness(performance.now(), PATIENCE_MS * patience);
     this.#watchTimer = setInterval(() => void this.#watch(), WATCH_INTERVAL_MS * patience);
@@ -398,7 +407,13 @@ export class Session {
       (error: unknown) => error instanceof SignalError && error.code !== 'CONNECTION_LOST',
     );
     const timeoutMs = this.#isPublishing ? PUBLISHING_TIMEOUT_MS : PING_TIMEOUT_MS;
-    if (!(await Promise.race([alive, waitInSteps(timeoutMs).then(() => false)]))) this.#fail();
+    if (!(await Promise.race([alive, waitInSteps(timeoutMs).then(() => false)]))) this.#loseSignaling();
+  }
+
+  #loseSignaling(): void {
+    const hasMedia = this.#liveness?.isInDoubt === false && this.reception?.isConnected() === true;
+    if (!this.#closed && hasMedia) this.survivesOn = this.#serving;
+    this.#fail();
   }
 
   /** Checks whether the node sends anything: media, responses to connectivity checks, or messages. */

@@ -30,6 +30,26 @@ it('tries again when a proxy leads to the node that serves the session', async (
   expect(opened).toEqual(['https://site/', 'https://site/', 'https://site/']);
 });
 
+it('follows the standby of its meeting, but not through the node that serves the session', async () => {
+  const replies = [{ node: 2 }, { node: 3, entry: 1 }, { node: 3, entry: 2 }];
+  const opened: string[] = [];
+  const open = (server: string): SignalingClient => {
+    opened.push(server);
+    const reply = replies.shift();
+    return { request: () => Promise.resolve(reply), close: () => undefined } as unknown as SignalingClient;
+  };
+  const standby = new Standby('https://site/', open, () => undefined);
+  const prefer = (node: number): void => {
+    const preferred = { node, url: `https://site/node/${String(node)}` };
+    standby.update({ ticket: 'ticket', standbys: [{ node: 2 }, { node: 3 }], preferred }, 1);
+  };
+  prefer(2);
+  await vi.waitUntil(() => standby.answers(), 30_000);
+  prefer(3);
+  await waitFor(() => expect(standby.take(3)).toBeDefined());
+  expect(opened).toEqual(['https://site/node/2/', 'https://site/node/3/', 'https://site/node/3/']);
+});
+
 it('prepares media again after a while where that was refused, with longer and longer pauses', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   try {

@@ -39,6 +39,15 @@ const PREPARE_AFTER_MS = [1_000, 3_000] as const;
 const PREPARE_AGAIN_MS = [30_000, 16 * 60_000] as const;
 /** The number of failed attempts to find a standby, after which the search stops until the list of nodes changes. */
 const MAX_ATTEMPTS = 10;
+/** How often the meeting's standby is retried. It may be starting, or be forwarded by the serving node. */
+const PREFERRED_RETRIES = 3;
+/** The ping interval of a forwarded standby, which can't tell us that its entry node has failed. */
+const PING_INTERVAL_MS = 10_000;
+
+/** The standbys in order of preference. */
+export function standbysOf({ preferred, standbys = [] }: Partial<Resumption> = {}): StandbyNode[] {
+  return preferred === undefined ? standbys : [preferred, ...standbys];
+}
 
 /**
  * The servers through which a call can continue, in order of preference. `home` is the site's URL; behind a proxy, it
@@ -55,6 +64,11 @@ export function serversOf(standbys: readonly StandbyNode[] = [], home: string): 
 /** The server of a node that we are sent to, if this page can use it. */
 export function serverOf(to: StandbyNode | undefined, home: string): string | undefined {
   return to && serversOf([to], home).find((server) => server !== home);
+}
+
+/** Like `serverOf`, but also for the node whose own URL the page was loaded from. */
+export function targetOf(to: StandbyNode | undefined, home: string): string | undefined {
+  return withSlash(to?.url ?? '') === home ? home : serverOf(to, home);
 }
 
 /** Whether a server is reached through the site's URL, from which any node forwards the connection to it. */
@@ -79,6 +93,7 @@ export class Standby {
   readonly #unreachable = new Map<number, { at: number; pauseMs: number }>();
   #attempt = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #pingTimer: ReturnType<typeof setInterval> | undefined;
 
   constructor(
     private readonly home: string,
@@ -89,12 +104,14 @@ export class Standby {
 
   /** Applies a new ticket, new standbys or a new serving node. */
   update(resumption: Resumption, serving = this.#serving): void {
+    const preferred = resumption.preferred?.node;
+    const followsMeeting = ![undefined, this.#resumption.preferred?.node, this.#node].includes(preferred);
     this.#resumption = resumption;
     if (serving !== this.#serving) this.#unreachable.clear();
     this.#serving = serving;
     this.#attempt = 0;
     const isStandby = resumption.standbys.some(({ node }) => node === this.#node);
-    if (this.#route === undefined || (this.#node !== undefined && !isStandby)) this.#connect();
+    if (this.#route === undefined || followsMeeting || (this.#node !== undefined && !isStandby)) this.#connect();
     else void this.#standBy(this.#route);
   }
 
@@ -115,6 +132,7 @@ export class Standby {
     // Discard the route: the node would expect the session on the prepared media connection, which is down.
     if (route?.prepared?.isConnected === false) return void this.close();
     clearTimeout(this.#timer);
+    clearInterval(this.#pingTimer);
     [this.#route, this.#node] = [undefined, undefined];
     return route;
   }
@@ -129,6 +147,7 @@ export class Standby {
   }
 
   close(): void {
+    clearInterval(this.#pingTimer);
     clearTimeout(this.#timer);
     const route = this.#route;
     [this.#route, this.#node] = [undefined, undefined];
@@ -139,10 +158,11 @@ export class Standby {
   /** Connects to the next candidate server. */
   #connect(): void {
     this.close();
-    const { standbys } = this.#resumption;
+    const standbys = standbysOf(this.#resumption);
     if (standbys.length === 0 || this.#attempt >= MAX_ATTEMPTS) return;
     const servers = serversOf(standbys, this.home);
-    const server = servers[this.#attempt % servers.length] ?? this.home;
+    const retries = this.#resumption.preferred === undefined ? 0 : PREFERRED_RETRIES;
+    const server = servers[Math.max(0, this.#attempt - retries) % servers.length] ?? this.home;
     const isCurrent = (): boolean => this.#route === route;
     const events: SignalEvents = {
       push: (push) => {
@@ -160,13 +180,13 @@ export class Standby {
   }
 
   async #standBy(route: Route): Promise<void> {
-    const node = await route.signaling.request({ type: 'stand_by', ticket: this.#resumption.ticket }).then(
-      (reply) => reply.node,
-      () => undefined,
-    );
+    const { node, entry } = await route.signaling
+      .request({ type: 'stand_by', ticket: this.#resumption.ticket })
+      .catch(() => ({ node: undefined, entry: undefined }));
     if (this.#route !== route) return;
     // A proxy can route to the same node that serves the session.
-    if (node === undefined || node === this.#serving) return this.#retry();
+    if (node === undefined || node === this.#serving || entry === this.#serving) return this.#retry();
+    if (entry !== undefined) this.#watch(route);
     clearTimeout(this.#timer);
     this.#node = node;
     this.#attempt = 0;
@@ -177,6 +197,16 @@ export class Standby {
       () => this.#prepareMedia(route),
       Math.max(soonest + Math.random() * (latest - soonest), pauseMs),
     );
+  }
+
+  #watch({ signaling }: Route): void {
+    let pingedAt = -Infinity;
+    clearInterval(this.#pingTimer);
+    this.#pingTimer = setInterval(() => {
+      if (signaling.lastHeard < pingedAt) return this.#retry();
+      pingedAt = performance.now();
+      signaling.request({ type: 'ping' }).catch(() => undefined);
+    }, PING_INTERVAL_MS);
   }
 
   #prepareMedia(route: Route): void {

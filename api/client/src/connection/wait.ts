@@ -17,6 +17,8 @@ export class Pause {
   #end: (() => void) | undefined;
 
   wait(ms: number): Promise<void> {
+    // Even a timer of 0 ms lets the page render first, which delays a failover.
+    if (ms <= 0) return Promise.resolve();
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, ms);
       this.#end = () => {

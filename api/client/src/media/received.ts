@@ -26,14 +26,21 @@ export class ReceivedMedia {
   whenHidden: (key: string) => Promise<void> = () => Promise.resolve();
   /** Oldest session first. */
   #receptions: Reception[] = [];
+  /** Connections that have no session yet. */
+  #prepared: Reception[] = [];
   #heard: Reception | undefined;
 
   constructor(private readonly changed: () => void) {}
 
+  /** Adds the audio of a connection that may take over, so that its players only have to be unmuted then. */
+  prepare(reception: Reception): void {
+    this.#prepared.push(reception);
+    this.update();
+  }
+
   /** Adds a new session's slots alongside those of the previous session. */
   begin(reception: Reception): void {
     this.#receptions.push(reception);
-    this.#heard ??= reception;
     this.update();
   }
 
@@ -46,12 +53,12 @@ export class ReceivedMedia {
   /** Removes the slots of a session that has ended. */
   end(reception: Reception): void {
     this.#receptions = this.#receptions.filter((one) => one !== reception);
-    if (this.#heard === reception) this.#heard = this.#receptions.at(-1);
     this.update();
   }
 
   clear(): void {
     this.#receptions = [];
+    this.#prepared = [];
     this.#heard = undefined;
     this.update();
   }
@@ -59,7 +66,14 @@ export class ReceivedMedia {
   /** Call this when a session's slots or announcements change. */
   update(): void {
     const all = this.#receptions;
-    const streams = all.flatMap((reception) => reception.streams.map((slot) => this.#streamOf(reception, slot)));
+    this.#prepared = this.#prepared.filter((one) => !all.includes(one) && one.pc?.connectionState !== 'closed');
+    const known = [...all, ...this.#prepared];
+    if (!known.some((one) => one === this.#heard)) this.#heard = all.at(-1);
+    const streams = known.flatMap((reception) =>
+      reception.streams
+        .filter(({ kind }) => kind === 'audio' || all.includes(reception))
+        .map((slot) => this.#streamOf(reception, slot)),
+    );
     // Unchanged values keep their object identity, so that pages can skip re-rendering them.
     if (streams.length !== this.streams.length || streams.some((stream, index) => stream !== this.streams[index]))
       this.streams = streams;

@@ -86,7 +86,10 @@ impl Standby {
         let standbys = self.resumption.as_ref().map_or(&[][..], |resumption| &resumption.standbys);
         // A participant that has joined over HTTPS must not send its ticket unencrypted.
         let is_usable = |url: &&String| url.starts_with("https:") || !self.base_url.starts_with("https:");
-        let urls: Vec<&String> = standbys.iter().filter_map(|node| node.url.as_ref()).filter(is_usable).collect();
+        let preferred = self.resumption.iter().flat_map(|resumption| &resumption.preferred);
+        let mut urls: Vec<&String> =
+            preferred.chain(standbys).filter_map(|node| node.url.as_ref()).filter(is_usable).collect();
+        urls.dedup();
         if urls.is_empty() { self.base_url.clone() } else { urls[tried % urls.len()].clone() }
     }
 

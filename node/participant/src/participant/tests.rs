@@ -88,7 +88,7 @@ async fn serve_session(stream: TcpStream, behavior: Behavior, standby: Option<St
                 if let Some(mut reply) = answer(&mut echo, behavior, &text) {
                     if let Reply::Joined(joined) = &mut reply.reply {
                         let standbys = vec![StandbyNode { node: 2, url: standby.clone() }];
-                        joined.resume = standby.as_ref().map(|_| Resumption { ticket: "ticket".to_owned(), standbys });
+                        joined.resume = standby.as_ref().map(|_| Resumption { ticket: "ticket".to_owned(), standbys, ..Resumption::default() });
                     }
                     let has_joined = matches!(reply.reply, Reply::Joined(_));
                     messages.send(Message::text(serde_json::to_string(&reply).unwrap())).await.unwrap();
@@ -216,7 +216,7 @@ async fn refuse_join(listener: TcpListener) {
             let is_join = matches!(request, Request::Join { .. });
             let (code, message, errors) = (ErrorCode::MeetingFull, "full".to_owned(), Vec::new());
             let refusal = Reply::Error(ProtocolError { code, message, errors, retry_after_ms: None, to: None });
-            let reply = if is_join { refusal } else { Reply::StandingBy { node: 2 } };
+            let reply = if is_join { refusal } else { Reply::StandingBy { node: 2, entry: None } };
             let reply = serde_json::to_string(&ReplyFrame { v: VERSION, re: id, reply }).unwrap();
             messages.send(Message::text(reply)).await.unwrap();
             if is_join {

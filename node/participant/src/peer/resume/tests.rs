@@ -66,7 +66,7 @@ fn reply(peer: &mut Peer, to: u64, reply: Reply) {
 fn with_standby(now: Instant) -> (Peer, Peer) {
     let mut peer = Peer::new(now, options(None)).unwrap();
     let standbys = vec![StandbyNode { node: 2, url: None }];
-    let resume = Some(Resumption { ticket: "ticket".to_owned(), standbys });
+    let resume = Some(Resumption { ticket: "ticket".to_owned(), standbys, ..Resumption::default() });
     reply(&mut peer, 1, Reply::Joined(Box::new(plenary_protocol::Joined { resume, ..joined() })));
     let standby = peer.standby(now, "192.0.2.1:5001".parse().unwrap()).unwrap().unwrap();
     (peer, standby)
