@@ -9,10 +9,10 @@ const NAMES = ['Ada', 'Bob', 'Cleo'];
  * Before the page loads: a continuous tone in place of the microphone, and `window.watched` for what happens to the call. With
  * `isWarm`, the page keeps an idle media connection to another node.
  */
-const prepare = (isWarm) => (page) =>
+export const prepare = (isWarm) => (page) =>
   page.addInitScript((warm) => {
     // Scripts of the page run after this event.
-    document.addEventListener('readystatechange', () => warm && document.getElementById('app')?.setAttribute('data-warm-standby', ''), { once: true });
+    document.addEventListener('readystatechange', () => document.getElementById('app')?.toggleAttribute('data-warm-standby', warm), { once: true });
     const connections = [];
     window.RTCPeerConnection = class extends window.RTCPeerConnection {
       constructor(...args) {
@@ -21,7 +21,7 @@ const prepare = (isWarm) => (page) =>
       }
     };
     const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
-    window.watched = { prompts: 0, requests: [], gaps: { packets: 0, audio: 0, video: 0 }, fewest: Infinity };
+    window.watched = { prompts: 0, requests: [], gaps: { audio: 0, video: 0 }, fewest: Infinity };
     window.connected = () => connections.filter(({ connectionState }) => connectionState === 'connected').length;
     navigator.mediaDevices.getUserMedia = async (wanted) => {
       window.watched.prompts += 1;
@@ -44,7 +44,11 @@ const prepare = (isWarm) => (page) =>
       constructor(...args) {
         super(...args);
         this.addEventListener('message', ({ data }) => {
+          if (data.includes('"ticket"')) window.watched.standbys = (JSON.parse(data).resume ?? JSON.parse(data)).standbys.map(({ node }) => node);
+          if (data.includes('"standing_by"')) window.watched.standby = JSON.parse(data).node;
           if (!data.includes('"joined"')) return;
+          window.watched.standby = undefined;
+          window.watched.isForwarded = JSON.parse(data).resume.serving !== undefined;
           window.watched.node = JSON.parse(data).node;
           window.watched.firstNode ??= window.watched.node;
         });
@@ -57,8 +61,8 @@ const prepare = (isWarm) => (page) =>
       }
     };
     /**
-     * The smallest number of tiles, and the longest gaps: in the audio of any speaker and in all video, as they are played, and in the
-     * audio packets of the present connection. They are ages of the latest packet, so that a busy page does not look like a gap.
+     * The smallest number of tiles, and the longest gaps: in the audio of any speaker and in all video, as they are played.
+     * They are ages of the latest packet, so a busy page underestimates them. Benchmarks use `gaps.mjs`.
      */
     window.watch = () => {
       const { watched } = window;
@@ -76,13 +80,6 @@ const prepare = (isWarm) => (page) =>
         age('video', now);
         for (const speaker of latest.keys()) if (typeof speaker === 'number') age('audio', now, speaker);
       }, 20);
-      setInterval(async () => {
-        const now = performance.timeOrigin + performance.now();
-        for (const entry of (await window.plenary.pc.getStats()).values()) {
-          if (entry.type === 'inbound-rtp' && entry.kind === 'audio') saw('packets', entry.lastPacketReceivedTimestamp ?? 0);
-        }
-        age('packets', now);
-      }, 50);
     };
   }, isWarm);
 

@@ -26,11 +26,11 @@ const PYTHON = { ...process.env, PYTHONPATH: path('../../../.run/browser/require
 export const socketUrl = (origin) => origin.replace('http', 'ws');
 
 /** Starts a cluster that has a key, a browser and the site of `page.mjs` before the first test; ends them after the last. */
-export function useLiveKit(nodes) {
+export function useLiveKit(nodes, options = []) {
   const shared = {};
   before(async () => {
     addInterface();
-    [shared.cluster, shared.browser, shared.site] = await Promise.all([startCluster(nodes), launch(), servePage('page.mjs')]);
+    [shared.cluster, shared.browser, shared.site] = await Promise.all([startCluster(nodes, options), launch(), servePage('page.mjs')]);
     shared.origins = shared.cluster.nodes.map(({ origin }) => origin);
     shared.key = await createKey(shared.cluster);
   });
