@@ -4,13 +4,21 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The data that a client needs to resume its session on another node if its current connection fails.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Resumption {
     /// Identifies the client to any node. Send it as `ticket` in `stand_by`, and as `token` in a `join` with `resume`.
     /// It is valid for ten minutes; the `standbys` notification delivers a new ticket every few minutes.
     pub ticket: String,
     /// The fallback nodes, in order of preference. Empty if the cluster has no other node.
     pub standbys: Vec<StandbyNode>,
+    /// The first standby, if the other clients of the meeting go there too. Unlike in `standbys`, its URL may lead
+    /// through another node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub preferred: Option<StandbyNode>,
+    /// The session's own node, if another node forwards this connection. If the connection fails while media still
+    /// arrives, resume the session there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub serving: Option<StandbyNode>,
 }
 
 /// A node that a client can move to.
@@ -32,6 +40,6 @@ pub enum MoveReason {
     Draining,
     /// The node is down, or has lost the session.
     NodeDown,
-    /// The node is overloaded.
+    /// The node is overloaded, or saves load by bringing the meeting together on another node.
     Overloaded,
 }

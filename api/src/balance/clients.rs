@@ -1,18 +1,22 @@
 //! The clients connected to this node. When the node is drained or overloaded, they are asked to move to other nodes in
 //! small batches. Clients whose connections it only forwards to other nodes have to move only when it stops.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use plenary_directory::model::{MeetingId, NodeId, ParticipantId};
 use plenary_protocol::MoveReason;
 use tokio::sync::watch;
 use uuid::Uuid;
 
 /// How long to wait for a client to move before asking it to try a different node.
-const MOVE_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const MOVE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Up to this many clients of a meeting always move to the same node, and simultaneously.
+pub(super) const SMALL_ROOM: usize = 25;
 
 /// All clients that have a session on this node or are waiting for one.
 #[derive(Debug, Clone, Default)]
@@ -36,6 +40,8 @@ struct Connected {
     passing: BTreeMap<u64, Client>,
     /// The clients that other nodes forward to this one, by the id of the forwarded connection.
     forwarded: BTreeMap<Uuid, u64>,
+    /// The clients that move together. Empty if people stay where they arrive.
+    rooms: BTreeMap<MeetingId, BTreeSet<u64>>,
     /// When clients were last asked to move because of this node's load.
     shed_at: Option<Instant>,
 }
@@ -46,6 +52,39 @@ struct Client {
     /// Whether the client can be asked to move.
     is_movable: bool,
     asked_at: Option<Instant>,
+    /// Set if the client is in `rooms`.
+    member: Option<(MeetingId, ParticipantId)>,
+}
+
+impl Client {
+    const fn new(orders: watch::Sender<Order>, is_movable: bool) -> Self {
+        Self { orders, is_movable, asked_at: None, member: None }
+    }
+
+    /// Whether the client can be asked to move now.
+    fn is_due(&self, now: Instant) -> bool {
+        self.is_movable && self.asked_at.is_none_or(|at| now.saturating_duration_since(at) >= MOVE_TIMEOUT)
+    }
+
+    fn ask(&mut self, now: Instant, reason: MoveReason) {
+        self.asked_at = Some(now);
+        self.orders.send_modify(|order| {
+            let attempt = match *order {
+                Order::Move { attempt, .. } => attempt + 1,
+                Order::Stay | Order::Shed(_) | Order::Gather(_) | Order::Reconnect | Order::Close => 0,
+            };
+            *order = Order::Move { reason, attempt };
+        });
+    }
+}
+
+/// One of the clients of a meeting.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Member {
+    id: u64,
+    pub(super) participant: ParticipantId,
+    pub(super) is_movable: bool,
+    pub(super) asked_at: Option<Instant>,
 }
 
 /// An instruction for a client.
@@ -59,6 +98,10 @@ pub(crate) enum Order {
         /// How many times the client has already been asked to move, without effect.
         attempt: usize,
     },
+    /// Continue on the given node with the rest of the meeting, because this one is overloaded.
+    Shed(NodeId),
+    /// Continue on the given node, which serves other people of the meeting.
+    Gather(NodeId),
     /// Continue on a new connection, because the node that forwards this one stops.
     Reconnect,
     /// Close the session, because the deadline for moving has passed.
@@ -101,31 +144,59 @@ impl Clients {
         self.0.count.send_replace(connected.clients.len());
     }
 
-    /// Asks up to `most` clients to move to other nodes, oldest connections first. Returns how many were asked.
+    /// Asks `most` clients to move to other nodes, oldest connections first. A drain takes one meeting after the other,
+    /// and asks more clients rather than split a small one. Returns how many were asked.
     pub fn ask_to_move(&self, now: Instant, most: usize, reason: MoveReason) -> usize {
-        let mut connected = self.0.connected.lock();
-        let is_due = |client: &&mut Client| {
-            let waits = client.asked_at.is_some_and(|at| now.saturating_duration_since(at) < MOVE_TIMEOUT);
-            client.is_movable && !waits
-        };
-        let mut due: Vec<&mut Client> = connected.clients.values_mut().filter(is_due).collect();
+        let connected = &mut *self.0.connected.lock();
+        let rooms = Some(&connected.rooms).filter(|_| reason == MoveReason::Draining);
+        let oldest_in_room = |client: &Client| rooms?.get(&client.member?.0)?.first().copied();
+        let due = connected.clients.iter_mut().filter(|(_, client)| client.is_due(now));
+        let mut due: Vec<_> = due.map(|(id, client)| (oldest_in_room(client).unwrap_or(*id), client)).collect();
         // Clients that were never asked go first, so that those who ignore the request can't block the others.
-        due.sort_by_key(|client| client.asked_at);
-        due.truncate(most);
-        let asked = due.len();
-        for client in due {
-            client.asked_at = Some(now);
-            client.orders.send_modify(|order| {
-                *order = match order {
-                    Order::Move { attempt, .. } => Order::Move { reason, attempt: *attempt + 1 },
-                    Order::Stay | Order::Reconnect | Order::Close => Order::Move { reason, attempt: 0 },
-                }
-            });
+        due.sort_by_key(|(room, client)| (client.asked_at, *room));
+        let mut asked = 0;
+        for room in due.chunk_by_mut(|(one, _), (other, _)| one == other) {
+            if asked >= most {
+                break;
+            }
+            let count = if room.len() <= SMALL_ROOM { room.len() } else { room.len().min(most - asked) };
+            room[..count].iter_mut().for_each(|(_, client)| client.ask(now, reason));
+            asked += count;
         }
         if asked > 0 && reason == MoveReason::Overloaded {
             connected.shed_at = Some(now);
         }
         asked
+    }
+
+    /// The meetings whose clients move together, oldest first.
+    pub(super) fn meetings(&self) -> Vec<MeetingId> {
+        self.0.connected.lock().rooms.keys().copied().collect()
+    }
+
+    /// The number of a meeting's clients.
+    pub(super) fn count_of(&self, meeting: MeetingId) -> usize {
+        self.0.connected.lock().rooms.get(&meeting).map_or(0, BTreeSet::len)
+    }
+
+    pub(super) fn members_of(&self, meeting: MeetingId) -> Vec<Member> {
+        let connected = self.0.connected.lock();
+        let member = |id: &u64| {
+            let Client { is_movable, asked_at, member, .. } = *connected.clients.get(id)?;
+            Some(Member { id: *id, participant: member?.1, is_movable, asked_at })
+        };
+        connected.rooms.get(&meeting).into_iter().flatten().filter_map(member).collect()
+    }
+
+    /// Asks one client to move, unless it has left.
+    pub(super) fn send(&self, now: Instant, member: &Member, order: Order) {
+        let mut connected = self.0.connected.lock();
+        let Some(client) = connected.clients.get_mut(&member.id) else { return };
+        client.asked_at = Some(now);
+        client.orders.send_replace(order);
+        if matches!(order, Order::Shed(_)) {
+            connected.shed_at = Some(now);
+        }
     }
 
     /// Whether clients may still be moving away because of this node's load.
@@ -175,7 +246,7 @@ impl Clients {
         let connected = &mut *self.0.connected.lock();
         connected.last += 1;
         let clients = if self.is_stopping() { &mut connected.clients } else { &mut connected.passing };
-        clients.insert(connected.last, Client { orders: sender, is_movable: true, asked_at: None });
+        clients.insert(connected.last, Client::new(sender, true));
         self.0.count.send_replace(connected.clients.len());
         Presence { clients: self.clone(), id: connected.last, forwarded: None, orders }
     }
@@ -190,7 +261,7 @@ impl Clients {
         }
         connected.last += 1;
         let id = connected.last;
-        connected.clients.insert(id, Client { orders: sender, is_movable, asked_at: None });
+        connected.clients.insert(id, Client::new(sender, is_movable));
         connected.forwarded.extend(forwarded.map(|forwarded| (forwarded, id)));
         self.0.count.send_replace(connected.clients.len());
         Presence { clients: self.clone(), id, forwarded, orders }
@@ -205,6 +276,20 @@ impl Clients {
 }
 
 impl Presence {
+    /// Lets the client move together with the others of its meeting.
+    pub(crate) fn enter(&self, meeting: MeetingId, participant: ParticipantId) {
+        let connected = &mut *self.clients.0.connected.lock();
+        if let Some(client) = connected.clients.get_mut(&self.id) {
+            client.member = Some((meeting, participant));
+            connected.rooms.entry(meeting).or_default().insert(self.id);
+        }
+    }
+
+    /// Whether the client was last asked to move to the other people of its meeting.
+    pub(crate) fn is_gathered(&self) -> bool {
+        matches!(*self.orders.borrow(), Order::Gather(_))
+    }
+
     /// Whether the client may stay on this node.
     pub(crate) fn stays(&self) -> bool {
         *self.orders.borrow() == Order::Stay
@@ -222,7 +307,14 @@ impl Presence {
 impl Drop for Presence {
     fn drop(&mut self) {
         let mut connected = self.clients.0.connected.lock();
-        connected.clients.remove(&self.id);
+        if let Some((meeting, _)) = connected.clients.remove(&self.id).and_then(|client| client.member)
+            && let Some(room) = connected.rooms.get_mut(&meeting)
+        {
+            room.remove(&self.id);
+            if room.is_empty() {
+                connected.rooms.remove(&meeting);
+            }
+        }
         connected.passing.remove(&self.id);
         if let Some(forwarded) = &self.forwarded {
             connected.forwarded.remove(forwarded);
@@ -257,6 +349,23 @@ mod tests {
         assert_eq!(clients.count(), 3);
         drop(connected);
         assert_eq!(clients.count(), 0);
+    }
+
+    #[test]
+    fn a_drain_asks_small_meetings_as_a_whole_and_large_ones_at_its_pace() {
+        let clients = Clients::default();
+        let enter = |meeting| {
+            let client = clients.add(true, None);
+            client.enter(MeetingId::from_uuid(Uuid::from_u128(meeting)), ParticipantId::from_uuid(Uuid::nil()));
+            client
+        };
+        let (small, large) = ([2, 1, 2, 1, 2].map(enter), [3; SMALL_ROOM + 2].map(enter));
+        let ask = |most| clients.ask_to_move(tokio::time::Instant::now().into_std(), most, DRAINING);
+        assert_eq!([0, 1].map(ask), [0, 3]);
+        assert_eq!(small.each_ref().map(Presence::stays), [false, true, false, true, false]);
+        assert_eq!([3, 1, 1].map(ask), [3, 1, SMALL_ROOM]);
+        drop((small, large));
+        assert_eq!(clients.meetings(), []);
     }
 
     #[test]

@@ -5,11 +5,11 @@ use std::cmp::Reverse;
 
 use uuid::Uuid;
 
-use crate::model::{Node, NodeId, ObjectId, RoomId, SessionId};
+use crate::model::{MeetingId, Node, NodeId, ObjectId, RoomId, SessionId};
 
 /// The number of standby nodes per session. One is not enough, because it can fail together with the session's own
 /// node.
-const STANDBYS: usize = 3;
+pub const STANDBYS: usize = 3;
 
 /// Selects the home node of `room`: the node with the highest rendezvous weight. When a node joins or leaves, only the
 /// rooms that it gains or loses move. Returns `None` if there are no nodes.
@@ -27,6 +27,15 @@ pub fn standbys(session: SessionId, nodes: impl IntoIterator<Item = NodeId>) -> 
     let mut ranked: Vec<NodeId> = nodes.into_iter().collect();
     ranked.sort_unstable_by_key(|node| Reverse((weight(session.uuid(), *node), *node)));
     ranked.truncate(STANDBYS);
+    ranked
+}
+
+/// Ranks the nodes that can take over a meeting's people in `zone`. They all get the same order, so they stay together,
+/// while a node's meetings are spread over all other nodes of the zone.
+#[must_use]
+pub fn for_meeting<'n>(meeting: MeetingId, zone: &str, nodes: impl IntoIterator<Item = &'n Node>) -> Vec<&'n Node> {
+    let mut ranked: Vec<&Node> = nodes.into_iter().collect();
+    ranked.sort_by_cached_key(|node| (node.zone != zone, Reverse((weight(meeting.uuid(), node.id), node.id))));
     ranked
 }
 

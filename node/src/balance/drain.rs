@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use plenary_api::balance::Clients;
 use plenary_cluster::raft::RaftNode;
+use plenary_directory::changes::Topic;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{Drain, Node};
 use plenary_directory::state::Command;
@@ -72,7 +73,7 @@ impl Drainer {
 
     /// Carries out requests until cancelled.
     pub(crate) async fn run(&self, cancelled: CancellationToken) {
-        let (mut revisions, mut stops_at) = (self.directory.revisions(), self.stops_at.subscribe());
+        let (mut revisions, mut stops_at) = (self.directory.changes().watch(Topic::Nodes), self.stops_at.subscribe());
         let mut progress: Option<Progress> = None;
         let mut epoch = self.directory.epoch();
         loop {
@@ -257,11 +258,12 @@ impl Pace {
         // Cap the saved budget, so that an idle period is not followed by a burst.
         self.saved = self.saved.min(1.0 + rate * 2.0 * INTERVAL.as_secs_f64());
         self.since = now;
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "never negative, and small")]
-        let due = self.saved as usize;
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "not negative, and small")]
+        let due = self.saved.max(0.0) as usize;
         due
     }
 
+    /// A meeting moves as a whole, so this can be more than was due. The next moves then wait longer.
     fn spend(&mut self, moved: usize) {
         self.saved -= f64::from(u32::try_from(moved).unwrap_or(u32::MAX));
     }

@@ -1,8 +1,10 @@
-//! Load shedding: decides how many clients must move away from an overloaded node.
+//! Decides when clients leave a node that keeps running: to shed load, or to join the rest of their meeting.
 
 use std::time::Duration;
 
-use plenary_api::balance::LoadLimits;
+use plenary_api::balance::{Clients, Load, LoadLimits, Loads, Rebalancer};
+use plenary_directory::model::{Node, NodeId};
+use plenary_directory::state::State;
 use tokio::time::Instant;
 
 /// How long a node must be full before clients are moved. People who leave meanwhile may free enough capacity.
@@ -14,10 +16,37 @@ const SESSIONS_PER_MOVE: u32 = 50;
 /// The maximum number of moves per second.
 const MAX_MOVES: u32 = 20;
 
+/// Asks clients to move to other nodes.
+pub(crate) struct Balancer {
+    this: NodeId,
+    loads: Loads,
+    shedder: LoadShedder,
+    rebalancer: Rebalancer,
+}
+
+impl Balancer {
+    pub(crate) fn new(this: NodeId, clients: Clients, loads: Loads) -> Self {
+        Self { this, rebalancer: Rebalancer::new(this, clients, loads.clone()), loads, shedder: LoadShedder::default() }
+    }
+
+    /// Call this every second, with this node's load and its number of open sessions.
+    pub(crate) fn tick(&mut self, state: &State, now: Instant, load: Load, sessions: u32) {
+        let count = self.shedder.moves(now, self.loads.limits(), load.used, sessions);
+        // A draining node already moves all its clients.
+        let is_available = state.node(self.this).is_some_and(Node::is_available);
+        if count > 0 && is_available && self.loads.has_room_elsewhere(state, self.this) {
+            let asked = self.rebalancer.shed(state, now.into_std(), count as usize);
+            metrics::counter!("plenary_relief_moves_total").increment(asked as u64);
+        }
+        let asked = self.rebalancer.gather(state, now.into_std());
+        metrics::counter!("plenary_gather_moves_total").increment(asked as u64);
+    }
+}
+
 /// Starts shedding at the hard limit and stops below the soft limit. This hysteresis keeps clients from moving back and
 /// forth.
 #[derive(Debug, Default)]
-pub(crate) struct LoadShedder {
+struct LoadShedder {
     /// When the load reached the hard limit; `None` while it is below.
     full_since: Option<Instant>,
     is_active: bool,
@@ -25,7 +54,7 @@ pub(crate) struct LoadShedder {
 
 impl LoadShedder {
     /// Returns how many open sessions should move now. Call this every second with the current load.
-    pub(crate) fn moves(&mut self, now: Instant, limits: LoadLimits, used: u32, sessions: u32) -> u32 {
+    fn moves(&mut self, now: Instant, limits: LoadLimits, used: u32, sessions: u32) -> u32 {
         if used < limits.hard {
             self.full_since = None;
         } else if now.saturating_duration_since(*self.full_since.get_or_insert(now)) >= GRACE_PERIOD {
@@ -40,8 +69,6 @@ impl LoadShedder {
 
 #[cfg(test)]
 mod tests {
-    use plenary_api::balance::Load;
-
     use super::*;
 
     #[test]

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use plenary_directory::directory::{ProposeError, Written};
 use plenary_directory::model::{MeetingId, Node, ParticipantId, PublishedTrack, SessionId};
-use plenary_directory::state::{Command, Rejection, State};
+use plenary_directory::state::{Command, PendingResume, Rejection, State};
 use plenary_protocol::{MoveReason, ProtocolError, Resumption, StandbyNode};
 use tokio_util::sync::CancellationToken;
 
 use super::wire::propose_error;
 use crate::app::App;
 use crate::auth::{Grant, Ticket};
+use crate::balance::standbys::shared_standbys;
 use crate::client_address::ClientAddress;
 use crate::http::origin::url_of;
 
@@ -40,10 +41,19 @@ pub(super) fn resumption(app: &App, grant: &Grant, session: SessionId, client: C
     let (node, node_epoch) = app.media().node();
     let ticket = Ticket { grant: Grant { inside: true, ..grant.clone() }, session, node, node_epoch };
     let ticket = app.tokens.issue_ticket(&ticket, app.services.clock.now()).unwrap_or_default();
-    Resumption { ticket, standbys: standbys(app, session, client) }
+    let shared = standbys_of_meeting(app, grant.meeting, client);
+    let preferred = shared.iter().flatten().next().cloned();
+    Resumption { ticket, standbys: shared.unwrap_or_else(|| standbys(app, session, client)), preferred, serving: None }
 }
 
-/// The nodes to which the client of a session can move.
+/// The nodes to which this node's clients of a meeting can move, if they stay together.
+pub(super) fn standbys_of_meeting(app: &App, meeting: MeetingId, client: ClientAddress) -> Option<Vec<StandbyNode>> {
+    let state = app.directory().read_local();
+    let nodes = shared_standbys(&state, &app.services.loads, &app.clients, app.media().node().0, meeting)?;
+    Some(nodes.into_iter().map(|node| standby(node, client)).collect())
+}
+
+/// The nodes to which the client of a session can move on its own.
 pub(super) fn standbys(app: &App, session: SessionId, client: ClientAddress) -> Vec<StandbyNode> {
     let state = app.directory().read_local();
     let (node, _) = app.media().node();
@@ -71,6 +81,7 @@ impl ResumedSession {
     /// Returns the revision of the change.
     pub(super) async fn register(self, app: App, disconnected: CancellationToken) -> Result<u64, ProtocolError> {
         loop {
+            app.media().expect_resume(self.pending(&app));
             let fault = match self.propose(&app).await {
                 Ok(revision) => return Ok(revision),
                 Err(fault) => fault,
@@ -85,6 +96,12 @@ impl ResumedSession {
                 () = tokio::time::sleep(retry_after) => {}
             }
         }
+    }
+
+    fn pending(&self, app: &App) -> PendingResume {
+        let (node, node_epoch) = app.media().node();
+        let Self { meeting, participant, continues, session, worker, tracks } = self.clone();
+        PendingResume { meeting, participant, continues, session, node, node_epoch, worker, tracks }
     }
 
     /// Proposes the new session once, and returns the revision of the change.

@@ -1,14 +1,22 @@
 //! Clients that move to another node, and standby connections of clients on other nodes.
 
-use plenary_directory::model::SessionId;
-use plenary_protocol::{ErrorCode, MoveReason, ProtocolError, StandbyNode};
+use plenary_directory::model::{NodeId, SessionId};
+use plenary_directory::state::Command;
+use plenary_protocol::{ErrorCode, MoveReason, ProtocolError, Resumption, StandbyNode};
 use uuid::Uuid;
 
 use super::{Connection, JOIN_TIMEOUT, now};
-use crate::balance::clients::Order;
+use crate::balance::clients::{Order, Presence};
+use crate::transports::node_url::ForwardedId;
 use crate::transports::websocket::admission::{node_full, node_stopping, verify_ticket};
-use crate::transports::websocket::resume::{must_move, resumption, standby, standbys};
+use crate::transports::websocket::resume::{
+    SUPERSEDED_TIMEOUT, must_move, resumption, standby, standbys, standbys_of_meeting,
+};
+use crate::transports::websocket::session::Admission;
 use crate::transports::websocket::wire::error;
+
+/// The first cluster version in which a standby tells its client which node forwards the connection.
+const ENTRY_SINCE_VERSION: u8 = 4;
 
 impl<Tx, Rx> Connection<Tx, Rx> {
     /// Registers the client, so that it is asked to move before the node stops. Internal clients can't move.
@@ -16,6 +24,47 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let (clients, is_movable) = (&self.app.clients, self.permits.is_some());
         let forwarded = self.forwarded.map(|id| id.0);
         self.presence.get_or_insert_with(|| clients.add(is_movable, forwarded));
+    }
+
+    /// Registers a client whose session has opened, and completes what it needs to continue elsewhere.
+    pub(super) fn register_session(&mut self, admission: &mut Admission) {
+        self.register_presence();
+        if let Some(presence) = self.presence.as_ref().filter(|_| self.app.services.loads.keeps_rooms_together()) {
+            presence.enter(admission.meeting, admission.participant);
+        }
+        admission.joined.resume = admission.joined.resume.take().map(|resumption| self.announce(resumption));
+    }
+
+    /// Adds what depends on how the client has reached this node, and remembers the standbys.
+    fn announce(&mut self, resumption: Resumption) -> Resumption {
+        self.standbys.clone_from(&resumption.standbys);
+        let names_entry = self.app.directory().read_local().cluster_version() >= ENTRY_SINCE_VERSION;
+        let preferred = resumption.preferred.filter(|_| names_entry).map(|node| self.reachable(node));
+        let serving = self.forwarded.and_then(|_| self.target(self.app.media().node().0));
+        Resumption { preferred, serving: serving.map(|node| self.reachable(node)), ..resumption }
+    }
+
+    fn target(&self, node: NodeId) -> Option<StandbyNode> {
+        self.app.directory().read_local().node(node).map(|node| standby(node, self.address))
+    }
+
+    fn current_standbys(&self, session: SessionId) -> Vec<StandbyNode> {
+        let shared = self.opened.and_then(|(meeting, ..)| standbys_of_meeting(&self.app, meeting, self.address));
+        shared.unwrap_or_else(|| standbys(&self.app, session, self.address))
+    }
+
+    /// Handles a session that the client has resumed on another connection.
+    pub(super) fn superseded(&mut self) {
+        self.superseded_until = Some(now() + SUPERSEDED_TIMEOUT);
+        let is_gathered = self.asked_to_move_at.is_some() && self.presence.as_ref().is_some_and(Presence::is_gathered);
+        let Some((meeting, participant, _)) = self.opened.filter(|_| is_gathered) else { return };
+        let app = self.app.clone();
+        self.app.sessions.spawn(async move {
+            let command = Command::ForgetMove { meeting, participant, from: app.media().node().0 };
+            if let Err(error) = app.directory().propose(Some(meeting), command).await {
+                tracing::debug!(%error, "a planned move stays recorded as a lost connection");
+            }
+        });
     }
 
     /// Carries out an order to move or to close.
@@ -29,11 +78,16 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             Order::Move { reason, attempt } => {
                 let waits = self.waiting.as_ref().map(|waiting| waiting.id);
                 let Some(session) = self.opened.map(|(.., session)| session).or(waits) else { return };
-                let mut nodes = standbys(&self.app, session, self.address);
+                let mut nodes = self.current_standbys(session);
                 let to = (!nodes.is_empty()).then(|| nodes.swap_remove(attempt % nodes.len()));
                 self.ask_to_move(reason, to);
             }
-            Order::Reconnect => self.ask_to_move(MoveReason::Draining, None),
+            // Released clients know no other reason for a move that is optional.
+            Order::Shed(node) | Order::Gather(node) => self.ask_to_move(MoveReason::Overloaded, self.target(node)),
+            Order::Reconnect => {
+                let stays = self.app.services.loads.keeps_rooms_together() && !self.app.clients.is_draining();
+                self.ask_to_move(MoveReason::Draining, self.target(self.app.media().node().0).filter(|_| stays));
+            }
             Order::Close => {
                 self.is_sent_away = true;
                 self.session.handle_shutdown();
@@ -47,8 +101,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let (loads, state) = (&self.app.services.loads, self.app.directory().read_local());
         let Some(node) = loads.migration_target(&state, self.app.media().node().0, Some(meeting)) else { return };
         loads.expect(meeting, participant, node);
-        let to = state.node(node).map(|node| standby(node, self.address));
-        self.ask_to_move(MoveReason::Overloaded, to);
+        self.ask_to_move(MoveReason::Overloaded, self.target(node));
     }
 
     fn ask_to_move(&mut self, reason: MoveReason, to: Option<StandbyNode>) {
@@ -99,7 +152,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             self.stands_by = Some(ticket);
             Ok(self.app.media().node().0.number())
         });
-        self.session.handle_standing_by(decided);
+        self.session.handle_standing_by(decided, self.forwarded.and_then(ForwardedId::entry).map(NodeId::number));
         self.check_standby();
     }
 
@@ -117,15 +170,22 @@ impl<Tx, Rx> Connection<Tx, Rx> {
     /// Sends the list of standby nodes to the client if it has changed.
     pub(super) fn refresh_standbys(&mut self) {
         let Some((_, _, session)) = self.opened else { return };
-        if standbys(&self.app, session, self.address) != self.standbys {
+        if self.current_standbys(session) != self.standbys {
             self.renew_resumption();
+        }
+    }
+
+    /// Shared standbys depend on loads, so clients that joined at different times would otherwise disagree.
+    pub(super) fn refresh_shared_standbys(&mut self) {
+        if self.app.services.loads.keeps_rooms_together() {
+            self.refresh_standbys();
         }
     }
 
     pub(super) fn renew_resumption(&mut self) {
         if let (Some((_, _, session)), Some((grant, _))) = (self.opened, &self.granted) {
             let resumption = resumption(&self.app, grant, session, self.address);
-            self.standbys.clone_from(&resumption.standbys);
+            let resumption = self.announce(resumption);
             self.session.handle_standbys(resumption);
         }
     }

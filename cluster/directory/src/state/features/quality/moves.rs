@@ -4,8 +4,8 @@
 //! corrected when the node is declared down or reports that it was overloaded.
 
 use crate::model::{MeetingId, MoveCause, NodeId, NodeMove, Participant, ParticipantId, ParticipantStatus};
-use crate::state::State;
 use crate::state::index::is_live;
+use crate::state::{Applied, State};
 
 /// The maximum number of moves per participant. The oldest are deleted first.
 pub(super) const MOVES_MAX: usize = 20;
@@ -71,6 +71,25 @@ impl State {
                 last
             }
         });
+    }
+
+    /// Deletes a participant's last move if it has just brought them from `node` to the rest of their meeting.
+    pub(crate) fn forget_move(&mut self, meeting: MeetingId, id: ParticipantId, node: NodeId) -> Applied {
+        let is_planned = |last: &NodeMove| {
+            (last.from, last.cause) == (node, MoveCause::ConnectionLost)
+                && self.now.millis_since(last.at) <= CORRECTION_MS
+        };
+        match self.moves_of(meeting, id) {
+            [last] if is_planned(last) => {
+                self.node_moves.remove(&(meeting, id));
+            }
+            [earlier @ .., last] if is_planned(last) => {
+                let earlier = earlier.iter().copied().collect();
+                self.node_moves.insert((meeting, id), earlier);
+            }
+            _ => {}
+        }
+        Applied::Done
     }
 
     fn change_last_move(&mut self, key: (MeetingId, ParticipantId), change: impl FnOnce(NodeMove) -> NodeMove) {
