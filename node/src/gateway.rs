@@ -123,8 +123,11 @@ impl Gateway {
 }
 
 /// Runs `serve` in a new task for each connection.
-async fn accept_until<F>(closed: CancellationToken, mut listener: ClientListener, serve: impl Fn(TcpStream, SocketAddr) -> F)
-where
+async fn accept_until<F>(
+    closed: CancellationToken,
+    mut listener: ClientListener,
+    serve: impl Fn(TcpStream, SocketAddr) -> F,
+) where
     F: Future<Output = ()> + Send + 'static,
 {
     let mut connections = JoinSet::new();

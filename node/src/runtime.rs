@@ -38,8 +38,8 @@ use crate::balance::drain::Drainer;
 use crate::config::Config;
 use crate::data_folder;
 use crate::gateway::Gateway;
-use crate::membership::{identity, nat};
 use crate::membership::inheritance::Inheritance;
+use crate::membership::{identity, nat};
 use crate::storage::ObjectStorage;
 use listeners::{bind_gateway, bind_http, bind_socket_io};
 use metrics_port::MetricsPort;
@@ -70,6 +70,7 @@ impl Node {
         let identity_folder = identity::folder(&config.data_dir);
         let inheritance = Inheritance::apply(&mut config, identity_folder, crate::features::check_config)?;
         config.apply_tls()?;
+        listeners::warn_of_unlimited_trust(&config);
         let (listener, http) = bind_http(&config).await?;
         let tls_ports = bind_gateway(&mut config)?;
         let socket_io_listener = bind_socket_io(&config).await?;

@@ -5,6 +5,8 @@ import { before, test } from 'node:test';
 
 import { join, receivesMedia, until, visit } from './lib/browser.mjs';
 import { addNetwork, startInternet } from './lib/cloud.mjs';
+import { camera } from './lib/devices.mjs';
+import { longestGap, recordGaps } from './lib/gaps.mjs';
 import { interrupt, startCall } from './lib/interruption.mjs';
 import { errorLines, folder, runCommand, startProcess } from './lib/process.mjs';
 import { reportDuration } from './lib/times.mjs';
@@ -103,13 +105,16 @@ test('a call uses UDP and continues when its machine goes silent', TIMEOUT, asyn
   t.after(() => browser.close());
   const meeting = await startMeeting(nodes[0]);
   assert.deepEqual(await faults(nodes[0]), []);
-  const pages = await startCall(browser, `https://${SHARED}/m/${meeting}`);
+  // All pages have a warm standby, which is the default. Three large cameras would overload the machine of the test.
+  const setUp = (page) => Promise.all([camera({ width: 320, height: 180, frameRate: 15 })(page), recordGaps(page)]);
+  const pages = await startCall(browser, `https://${SHARED}/m/${meeting}`, 3, setUp);
   const lost = await commonNode(pages, nodes, 'udp');
   t.diagnostic(`the room is on node ${lost.id}, and node ${(await raft(lost)).leader} leads`);
+  await longestGap(pages);
 
-  const gaps = await interrupt(pages, lost.cut);
+  await interrupt(pages, lost.cut);
 
-  reportDuration(t, 'the longest gap in audio', Math.max(...gaps.map(({ audio }) => audio)), 3000);
+  reportDuration(t, 'the longest gap in audio', await longestGap(pages), 3000);
   const others = nodes.filter((node) => node !== lost);
   const home = await commonNode(pages, others, 'udp');
   const entry = others.find((node) => node !== home);

@@ -28,7 +28,10 @@ impl Doctor {
 fn judge_unnamed(names: &[Name], machines: &[IpAddr], others_have_names: bool) -> Finding {
     let mut shared = names.iter().filter(|name| name.key != "http.advertise");
     if !others_have_names && !shared.any(|name| machines.iter().any(|ip| name.leads_clients_to(*ip))) {
-        return Finding::skipped(CHECK, "the shared name seems to lead to a load balancer, which must avoid dead nodes");
+        return Finding::skipped(
+            CHECK,
+            "the shared name seems to lead to a load balancer, which must avoid dead nodes",
+        );
     }
     Finding::warning(
         CHECK,

@@ -80,7 +80,13 @@ pub(crate) struct Advertised {
 
 impl Advertised {
     /// Resolves names for the first time. A name without an address is tried again later.
-    pub(crate) async fn new(http: Listener, control: Listener, media_link: Listener, public_host: Option<String>, resolver: &Resolver) -> Self {
+    pub(crate) async fn new(
+        http: Listener,
+        control: Listener,
+        media_link: Listener,
+        public_host: Option<String>,
+        resolver: &Resolver,
+    ) -> Self {
         let (http_address, control_address, media_address) =
             join!(http.address(resolver, None), control.address(resolver, None), media_link.address(resolver, None));
         let names = NodeNames {

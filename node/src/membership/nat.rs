@@ -16,6 +16,9 @@ use crate::workers::driver::primary_address;
 /// How long a lookup may delay the start. The system's resolver repeats a lost query after five seconds.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(6);
 
+/// The pause after a failed lookup. Right after a boot, the resolver may not run yet.
+const RETRY_DELAY: Duration = Duration::from_millis(500);
+
 /// How long a datagram may take to the router and back.
 const HAIRPIN_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -55,7 +58,15 @@ async fn resolve(name: &str) -> Vec<IpAddr> {
     if name.is_empty() {
         return Vec::new();
     }
-    let Ok(Ok(found)) = timeout(LOOKUP_TIMEOUT, lookup_host((name, 0))).await else { return Vec::new() };
+    let lookup = async {
+        loop {
+            if let Ok(found) = lookup_host((name, 0)).await {
+                return found;
+            }
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
+    };
+    let Ok(found) = timeout(LOOKUP_TIMEOUT, lookup).await else { return Vec::new() };
     found.map(|address| address.ip()).filter(|ip| ip.is_ipv4() && is_public(*ip)).collect()
 }
 

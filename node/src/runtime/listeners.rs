@@ -91,6 +91,15 @@ fn warn_without_route(config: &Config) {
     }
 }
 
+/// Warns of a list of proxies or balancers that includes every address.
+pub(super) fn warn_of_unlimited_trust(Config { http, .. }: &Config) {
+    for (key, ranges) in [("http.proxies", &http.proxies), ("http.proxy_protocol", &http.proxy_protocol)] {
+        if ranges.iter().any(|range| range.prefix_len() == 0) {
+            tracing::warn!(key, "any client can claim another address and evade its limits: list only your own proxies");
+        }
+    }
+}
+
 /// Binds a UDP socket, returns its address and closes the socket.
 fn check_port(key: &str, listen: SocketAddr) -> anyhow::Result<SocketAddr> {
     let socket = UdpSocket::bind(listen).map_err(|error| bind_error(key, listen, &error))?;

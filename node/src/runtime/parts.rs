@@ -26,12 +26,12 @@ use crate::gateway::{Gateway, Ports};
 use crate::link::peer_streams::PeerStreams;
 use crate::link::{ControlLink, Identity, LinkThreads, MediaLink, Roster, StreamKind};
 use crate::membership::advertised::{Advertised, Listener};
-use crate::membership::{bootstrap, nat};
 use crate::membership::connectivity::Connectivity;
 use crate::membership::identity::{self, Origin};
 use crate::membership::inheritance::Inheritance;
 use crate::membership::locator::Locator;
 use crate::membership::removal::Removals;
+use crate::membership::{bootstrap, nat};
 use crate::memory::MemoryStatus;
 use crate::telemetry;
 use crate::turn::LocalWorkers;
@@ -119,7 +119,10 @@ impl Parts {
                 peers: config.control.peers.clone(),
             }),
             bootstrap: bootstrap::responder(&config, &identity, &raft, &connectivity),
-            loads: Loads::with_policy(LoadLimits::percent(config.media.soft_limit, config.media.hard_limit), config.media.placement),
+            loads: Loads::with_policy(
+                LoadLimits::percent(config.media.soft_limit, config.media.hard_limit),
+                config.media.placement,
+            ),
             quality: Measurements::default(),
             weak_connections: WeakConnections::default(),
             whiteboards: Whiteboards::new(room_bus.clone()),

@@ -75,7 +75,7 @@ impl Default for Http {
             proxies: Vec::new(),
             proxy_protocol: Vec::new(),
             idle_timeout: 75,
-            warm_standby: false,
+            warm_standby: true,
             is_listen_set: false,
         }
     }

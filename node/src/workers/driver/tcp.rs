@@ -148,7 +148,11 @@ pub(super) struct BoundListener {
 
 impl BoundListener {
     /// Binds `listen`. Announces `advertise` (where port 0 means the bound port), or else the bound address.
-    pub(super) fn bind(listen: SocketAddr, advertise: Option<SocketAddr>, balancers: &[IpNet]) -> Result<Self, SocketError> {
+    pub(super) fn bind(
+        listen: SocketAddr,
+        advertise: Option<SocketAddr>,
+        balancers: &[IpNet],
+    ) -> Result<Self, SocketError> {
         let fault = |source| SocketError { address: listen, source };
         let listener = std::net::TcpListener::bind(listen).map_err(fault)?;
         listener.set_nonblocking(true).map_err(fault)?;

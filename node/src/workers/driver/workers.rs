@@ -205,7 +205,12 @@ fn bind(config: &Media, worker: u16) -> Result<Vec<BoundSocket>, SocketError> {
 }
 
 /// Binds one listener per address, however many workers there are, because firewalls open few ports.
-fn bind_tcp(config: &Media, shared: Option<SharedPort>, balancers: &[IpNet], udp: &[SocketAddr]) -> Result<Vec<BoundListener>, SocketError> {
+fn bind_tcp(
+    config: &Media,
+    shared: Option<SharedPort>,
+    balancers: &[IpNet],
+    udp: &[SocketAddr],
+) -> Result<Vec<BoundListener>, SocketError> {
     let listeners = config.tcp_addresses().iter().enumerate().map(|(index, listen)| {
         let same_as_udp = || advertised_ip(config, index, listen.ip()).filter(|_| config.tcp.is_empty());
         let advertise = config.tcp_advertise.get(index).copied();
