@@ -38,6 +38,10 @@ pub(crate) const MEMBERSHIP_KEY: &[u8] = b"\0member";
 /// The number of rows per write when the whole state is replaced.
 const INSTALL_BATCH: usize = 512;
 
+/// The number of events beyond which a backlog of entries is announced like a snapshot. A node that catches up applies
+/// its whole backlog in one call, and the events take several times the size of the log.
+const MAX_COLLECTED_EVENTS: usize = 250_000;
+
 /// The data that the state machine shares with readers.
 #[derive(Debug)]
 pub(crate) struct View {
@@ -241,9 +245,13 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         S: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
         let mut state = State::clone(&self.view.state());
-        let (mut responses, mut events) = (Vec::new(), Vec::new());
+        let (mut responses, mut events, mut has_all_events) = (Vec::new(), Vec::new(), true);
         while let Some(item) = entries.next().await {
             let (entry, responder) = item?;
+            if events.len() > MAX_COLLECTED_EVENTS {
+                events.clear();
+                has_all_events = false;
+            }
             let index = entry.log_id.index();
             let outcome = match entry.payload {
                 EntryPayload::Normal(proposal) => {
@@ -269,7 +277,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let (state, applied, membership) = (Arc::new(state), self.applied, self.membership.clone());
         self.snapshots.erasure_index().raise(state.forgot_at());
         self.writer.submit(AppliedState { state: Arc::clone(&state), applied, membership })?;
-        self.view.publish(&state, Some(&events));
+        self.view.publish(&state, has_all_events.then_some(events.as_slice()));
         for (responder, outcome) in responses {
             responder.send(outcome);
         }
