@@ -22,8 +22,12 @@ use crate::config::{Log, LogFormat};
 /// Log targets of openraft that report harmless conditions as errors: a membership change that has passed to a new
 /// leader, and calls that arrive while Raft stops. Plenary logs the relevant cases itself. The STUN parser warns of
 /// every malformed message, with which strangers could fill the log. `raft-log` reports every sync as INFO.
-const SILENCED_TARGETS: [&str; 4] =
-    ["openraft::raft::api::management=off", "openraft::raft::raft_inner=off", "stun_types=off", "raft_log::raft_log::state_machine::payload_cache=off"];
+const SILENCED_TARGETS: [&str; 4] = [
+    "openraft::raft::api::management=off",
+    "openraft::raft::raft_inner=off",
+    "stun_types=off",
+    "raft_log::raft_log::state_machine::payload_cache=off",
+];
 
 pub(crate) fn log_filter(config: &Log) -> anyhow::Result<EnvFilter> {
     EnvFilter::try_new(&config.filter).map_err(|error| {

@@ -81,7 +81,10 @@ impl Cluster {
         }
         let room = RoomId::from_uuid(Uuid::nil());
         let new = NewMeeting::new(MEETING, room, "campus".parse().unwrap(), "ada".parse().unwrap(), "Planning");
-        local.propose(None, Command::CreateMeeting(Arc::new(NewMeeting { max_participants: 90, ..new }))).await.unwrap();
+        local
+            .propose(None, Command::CreateMeeting(Arc::new(NewMeeting { max_participants: 90, ..new })))
+            .await
+            .unwrap();
         local.propose(None, Command::StartMeeting { meeting: MEETING }).await.unwrap();
         Arc::new(Self { local, gate: tokio::sync::Mutex::default(), is_full: CancellationToken::new() })
     }

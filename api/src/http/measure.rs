@@ -9,7 +9,10 @@ use tokio::time::Instant;
 const METHODS: [&str; 7] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 
 /// Records a request once the head of its response is ready. Sending the body depends on the client, and is not timed.
-pub(crate) async fn measure<F: Future<Output = Response>>(request: Request, respond: impl FnOnce(Request) -> F) -> Response {
+pub(crate) async fn measure<F: Future<Output = Response>>(
+    request: Request,
+    respond: impl FnOnce(Request) -> F,
+) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("unmatched", MatchedPath::as_str).to_owned();
     let (method, started) = (method_label(request.method()), Instant::now());
     let response = respond(request).await;

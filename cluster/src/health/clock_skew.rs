@@ -178,7 +178,9 @@ impl SkewDetector {
 /// Whether a clock that shows `time` has run without a step since a valid reading.
 fn continues((then, at): (Timestamp, Duration), time: Timestamp, uptime: Duration) -> bool {
     let passed = uptime.saturating_sub(at);
-    time >= then && passed <= READING_TTL && Duration::from_millis(time.millis_since(then)).abs_diff(passed) <= MAX_JITTER
+    time >= then
+        && passed <= READING_TTL
+        && Duration::from_millis(time.millis_since(then)).abs_diff(passed) <= MAX_JITTER
 }
 
 /// Whether two clock readings are so far apart that one of them must be wrong.

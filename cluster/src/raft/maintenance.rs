@@ -13,7 +13,8 @@ use openraft::Instant as _;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{NodeId, NodeStatus, Timestamp};
 use plenary_directory::state::{
-    BATCH_MAX, BreakoutCommand, Command, DesertedMeetings, FileCommand, OUTCOMES_CAP, PollCommand, State, UNSENT_FILES_KEPT_MS,
+    BATCH_MAX, BreakoutCommand, Command, DesertedMeetings, FileCommand, OUTCOMES_CAP, PollCommand, State,
+    UNSENT_FILES_KEPT_MS,
 };
 
 use super::compaction::Compaction;

@@ -18,7 +18,9 @@ use super::config::ELECTION_MAX;
 use super::idle::Activity;
 use super::node::RaftNode;
 use super::wire::{Kind, ObserverReport, decode_reply, encode_request};
-use crate::health::failure_detector::{Epochs, Observer, PROBE_INTERVAL, REPORT_INTERVAL, REST_INTERVAL, SUSPICION_TIMEOUT};
+use crate::health::failure_detector::{
+    Epochs, Observer, PROBE_INTERVAL, REPORT_INTERVAL, REST_INTERVAL, SUSPICION_TIMEOUT,
+};
 use crate::runtime::{Instant, now, sleep_until};
 
 /// The timeout of a probe. A later response would be useless, because the node is already suspected by then.
@@ -129,8 +131,7 @@ impl FailureDetector {
         self.report(node, &suspects);
         let failed = node.observer_reports.lock().failed_nodes(uptime, up);
         self.act(node, &failed);
-        self.is_idle = self.activity.is_idle(&state)
-            && !node.observer_reports.lock().has_suspicions(uptime);
+        self.is_idle = self.activity.is_idle(&state) && !node.observer_reports.lock().has_suspicions(uptime);
     }
 
     fn start(&self, task: impl Future<Output = Outcome> + Send + 'static) {

@@ -33,8 +33,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_api::ports::storage::Storage;
-use plenary_directory::clock::Clock;
 use plenary_directory::changes::Topic;
+use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, NodeId, Recording, RecordingId, StorageQuota};
 use plenary_directory::state::{Command, RecordingCommand, RecordingCursor, Rejection, State};

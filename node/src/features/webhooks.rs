@@ -16,8 +16,8 @@ use std::time::Duration;
 
 use plenary_api::LiveKitEvent;
 use plenary_api::features::webhooks::payload;
-use plenary_directory::clock::Clock;
 use plenary_directory::changes::Topic;
+use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, Timestamp, WebhookId};
 use plenary_directory::state::{AttemptResult, Command, Delivery, DeliveryAttempt, State, Webhook, WebhookCommand};

@@ -39,7 +39,14 @@ impl SettingsCheck {
     pub(crate) fn new(directory: Arc<RaftNode>, identity: Arc<Identity>, config: &Config) -> Self {
         let mut changes = directory.changes().watch(Topic::Settings);
         changes.mark_changed();
-        Self { directory, identity, values: config.shared_settings(), logged: None, changes, agrees_on_retention: false }
+        Self {
+            directory,
+            identity,
+            values: config.shared_settings(),
+            logged: None,
+            changes,
+            agrees_on_retention: false,
+        }
     }
 
     /// Runs until cancelled.

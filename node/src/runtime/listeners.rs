@@ -95,7 +95,10 @@ fn warn_without_route(config: &Config) {
 pub(super) fn warn_of_unlimited_trust(Config { http, .. }: &Config) {
     for (key, ranges) in [("http.proxies", &http.proxies), ("http.proxy_protocol", &http.proxy_protocol)] {
         if ranges.iter().any(|range| range.prefix_len() == 0) {
-            tracing::warn!(key, "any client can claim another address and evade its limits: list only your own proxies");
+            tracing::warn!(
+                key,
+                "any client can claim another address and evade its limits: list only your own proxies"
+            );
         }
     }
 }

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use futures_util::{FutureExt, StreamExt, stream};
-use plenary_directory::directory::ProposeError;
 use plenary_directory::changes::Topic;
+use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{FileId, MeetingId, NodeId, NodeStatus, ObjectId, StoredObject};
 use plenary_directory::state::{Command, Event, EventKind, ObjectCommand, State};
 use tokio::sync::{Mutex, watch};

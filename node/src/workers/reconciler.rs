@@ -87,7 +87,20 @@ impl Reconciler {
     ) -> Self {
         let feed = directory.changes().feed(move |state, event| makes_listener(state, event, node));
         let (sent, dirty, peers, has_stale_peers, expiries, cluster_version) = Default::default();
-        Self { node, directory, workers, media, links, sent, dirty, peers, has_stale_peers, expiries, feed, cluster_version }
+        Self {
+            node,
+            directory,
+            workers,
+            media,
+            links,
+            sent,
+            dirty,
+            peers,
+            has_stale_peers,
+            expiries,
+            feed,
+            cluster_version,
+        }
     }
 
     /// Runs until cancelled.
@@ -151,7 +164,9 @@ impl Reconciler {
 
     /// Whether later events of a meeting can concern this node. A session can open before a lagging node knows its room.
     fn serves(&self, state: &State, meeting: MeetingId) -> bool {
-        self.sent_rooms(meeting).next().is_some() || self.media.has_sessions(meeting) || listens(state, meeting, self.node)
+        self.sent_rooms(meeting).next().is_some()
+            || self.media.has_sessions(meeting)
+            || listens(state, meeting, self.node)
     }
 
     fn sent_rooms(&self, meeting: MeetingId) -> impl Iterator<Item = RoomId> {

@@ -53,10 +53,7 @@ export class Handover {
         this.received.hear(now);
       }
       const isReplaced =
-        heard &&
-        connectedAt !== undefined &&
-        (hasFailed || connectedMs > OVERLAP_MS) &&
-        this.received.isReplaced(old);
+        heard && connectedAt !== undefined && (hasFailed || connectedMs > OVERLAP_MS) && this.received.isReplaced(old);
       if (isReplaced || time - from > (last.isClosed ? FAILED_TIMEOUT_MS : TIMEOUT_MS)) this.stop();
     }, INTERVAL_MS);
   }

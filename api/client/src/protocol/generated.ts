@@ -629,8 +629,8 @@ export type RecordingState =
 export type Reply =
   | { type: 'ok' }
   | (Joined & { type: 'joined' })
-  | { other_zones: StandbyNode[]; type: 'prepared' }
-  | { node: number; type: 'standing_by' }
+  | { other_zones: StandbyNode[]; to?: StandbyNode; type: 'prepared' }
+  | { entry?: number; node: number; type: 'standing_by' }
   | { sdp: string; type: 'answer' }
   | { body: unknown; retry_after_ms?: number; status: number; type: 'response' }
   | (ProtocolError & { type: 'error' });
@@ -674,6 +674,10 @@ export interface ResumedSession {
 
 /** The data that a client needs to resume its session on another node if its current connection fails. */
 export interface Resumption {
+  /** The first standby, if the other clients of the meeting go there too. Unlike in `standbys`, its URL may lead through another node. */
+  preferred?: StandbyNode;
+  /** The session's own node, if another node forwards this connection. If the connection fails while media still arrives, resume the session there. */
+  serving?: StandbyNode;
   /** The fallback nodes, in order of preference. Empty if the cluster has no other node. */
   standbys: StandbyNode[];
   /** Identifies the client to any node. Send it as `ticket` in `stand_by`, and as `token` in a `join` with `resume`. It is valid for ten minutes; the `standbys` notification delivers a new ticket every few minutes. */

@@ -95,7 +95,8 @@ export class FakeSocket {
     if (frame.type === 'stand_by' && FakeSocket.hasTurn)
       this.push({ type: 'ice_servers', ice_servers: this.#iceServers() });
     if (frame.type === 'stand_by') return { type: 'standing_by', node: this.node };
-    if (frame.type === 'prepare') return { type: 'prepared', other_zones: FakeSocket.otherZones, to: FakeSocket.roomNode };
+    if (frame.type === 'prepare')
+      return { type: 'prepared', other_zones: FakeSocket.otherZones, to: FakeSocket.roomNode };
     if (frame.type === 'offer') return { type: 'answer', sdp: 'v=0' };
     if (frame.type !== 'join') return { type: 'ok' };
     if (FakeSocket.refusal !== undefined)

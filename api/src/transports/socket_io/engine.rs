@@ -183,7 +183,9 @@ impl SocketIo {
         let query = Query::read(request.uri());
         let (this, _) = self.app.media().node();
         let (head, body) = request.into_parts();
-        if let Some(meeting) = named_meeting(&head.uri).filter(|_| query.session.is_none() && head.method == Method::GET) {
+        if let Some(meeting) =
+            named_meeting(&head.uri).filter(|_| query.session.is_none() && head.method == Method::GET)
+        {
             let copy = Request::from_parts(head.clone(), Body::empty());
             if let Some((_, response)) = forward_join(&self.app, meeting, copy, address).await {
                 return Ok(response);

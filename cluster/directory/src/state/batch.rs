@@ -98,7 +98,8 @@ impl State {
     pub(super) fn execute_batch(&mut self, entry: &Proposal, commands: &[BatchedCommand]) -> Applied {
         let results = commands.iter().enumerate().map(|(place, (command, author))| {
             debug_assert!(command.is_batchable(), "{command:?} needs an entry of its own");
-            let proposal = Proposal { id: entry.id, time: entry.time, command: command.clone(), author: author.clone() };
+            let proposal =
+                Proposal { id: entry.id, time: entry.time, command: command.clone(), author: author.clone() };
             let applied = self.execute_once(&proposal);
             // Counting is expensive, so it waits until a command needs the counters, or until the end of the entry.
             if !commands[place..].iter().take(2).all(|(command, _)| command.ignores_usage()) {

@@ -29,7 +29,8 @@ fn call(n: u128, node: NodeId, node_epoch: u64) -> Vec<Command> {
 
 impl Simulation {
     fn with_three_nodes() -> Self {
-        let mut simulation = Self::new(Settings { scale: Some(Scale { nodes: 3, has_zones: false }), ..Settings::default() });
+        let mut simulation =
+            Self::new(Settings { scale: Some(Scale { nodes: 3, has_zones: false }), ..Settings::default() });
         simulation.start_cluster();
         simulation.drive(simulation.handle.now() + Duration::from_secs(2), |_| false);
         simulation

@@ -90,7 +90,8 @@ where
         disconnected.cancel();
         let stays = presence.as_ref().is_none_or(Presence::stays);
         let moves = session.is_asked_to_move() && !stays && !is_sent_away;
-        let mut cleanup = Cleanup { app, operations, is_in_doubt, responses, opened, viewer, waiting, moves, is_sent_away };
+        let mut cleanup =
+            Cleanup { app, operations, is_in_doubt, responses, opened, viewer, waiting, moves, is_sent_away };
         let ((), lost) = tokio::join!(close_handshake(sink, stream, close), cleanup.run(left));
         drop(presence);
         if let Some(leave) = lost
@@ -248,5 +249,8 @@ async fn propose_until_decided(app: &App, command: Command) {
             Err(ProposeError::Unavailable { retry_after }) => tokio::time::sleep(retry_after).await,
         }
     }
-    tracing::warn!(meeting = meeting.map(tracing::field::display), "the end of a session could not be recorded in the directory");
+    tracing::warn!(
+        meeting = meeting.map(tracing::field::display),
+        "the end of a session could not be recorded in the directory"
+    );
 }

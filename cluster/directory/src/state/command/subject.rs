@@ -74,7 +74,11 @@ impl Command {
             Self::Consent(one) => meeting_of!(one, ConsentCommand: Answer),
             Self::Caption(one) => meeting_of!(one, CaptionCommand: Add | SetLive | AssignRecognizer | Permit | Delete),
             // These also work while their meeting is archived.
-            Self::DeleteMeeting { .. } | Self::Object(_) | Self::Archive(_) | Self::RecordQuality { .. } | Self::ForgetMove { .. } => None,
+            Self::DeleteMeeting { .. }
+            | Self::Object(_)
+            | Self::Archive(_)
+            | Self::RecordQuality { .. }
+            | Self::ForgetMove { .. } => None,
             // Each of its commands is checked when it is executed.
             Self::Batch(_) => None,
             Self::AdmitNode { .. }

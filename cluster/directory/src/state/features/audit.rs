@@ -193,7 +193,9 @@ impl State {
     /// Whether every chain is within its limit.
     pub(crate) fn is_audit_bounded(&self) -> bool {
         let is_bounded = |((_, number), size): (&AuditChain, &Size)| {
-            AuditCategory::ALL.into_iter().any(|category| category as u32 == *number && size.count <= cap(category) as usize)
+            AuditCategory::ALL
+                .into_iter()
+                .any(|category| category as u32 == *number && size.count <= cap(category) as usize)
         };
         let undivided = self.audit.len() - self.index.audit.len();
         let is_total_bounded = self.index.audit.len() <= TOTAL_CAP;

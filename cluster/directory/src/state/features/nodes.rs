@@ -14,8 +14,7 @@ use uuid::Uuid;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::versions::FORMAT;
 use crate::model::{
-    DiskStatus, Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, RoomId, SessionId,
-    Timestamp,
+    DiskStatus, Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, RoomId, SessionId, Timestamp,
 };
 use crate::placement;
 use crate::state::{Applied, EventKind, Rejection, State};
@@ -160,23 +159,21 @@ impl State {
             .get(&id)
             .map(|node| (node.host.clone(), node.url.clone(), node.names.clone(), node.disk))
             .unwrap_or_default();
-        self.put_node(
-            Node {
-                id,
-                epoch,
-                addresses: addresses.clone(),
-                workers: workers.max(1),
-                zone: zone.to_owned(),
-                version: version.to_owned(),
-                status: NodeStatus::Up,
-                registered_at: self.now,
-                host,
-                url,
-                drain: None,
-                names,
-                disk,
-            },
-        );
+        self.put_node(Node {
+            id,
+            epoch,
+            addresses: addresses.clone(),
+            workers: workers.max(1),
+            zone: zone.to_owned(),
+            version: version.to_owned(),
+            status: NodeStatus::Up,
+            registered_at: self.now,
+            host,
+            url,
+            drain: None,
+            names,
+            disk,
+        });
         self.begin_epoch(id, epoch, registration);
         self.lose_sessions_on(id);
         self.reassign_homes(Some(id));
