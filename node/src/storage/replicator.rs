@@ -353,17 +353,21 @@ impl Replicator {
         Err(failure.or(all_damaged).unwrap_or(Fault::Missing))
     }
 
-    /// Records that this node no longer has a copy. [`Self::delete_removed`] then deletes it.
-    async fn release(&self, Task { meeting, file, object }: Task) -> bool {
+    /// Records that this node no longer has a copy, and deletes it.
+    async fn release(&self, task: Task) -> bool {
+        let (meeting, file, object) = (task.meeting, task.file, &task.object);
         // Another copy may have been lost since the plan was made.
-        if self.storage.directory.read_local().object(meeting, file) != Some(&object) {
+        if self.storage.directory.read_local().object(meeting, file) != Some(object) {
             return true;
         }
-        if !self.is_intact_elsewhere(&object).await {
+        if !self.is_intact_elsewhere(object).await {
             return false;
         }
         let (object, node) = (object.id, self.storage.node);
-        self.propose(ObjectCommand::RemoveCopy { meeting, file, object, node, is_lost: false }).await == Ok(true)
+        let released = self.propose(ObjectCommand::RemoveCopy { meeting, file, object, node, is_lost: false }).await;
+        // `delete_removed` misses a copy that was made and released between two of its states.
+        self.delete_unneeded(&task).await;
+        released == Ok(true)
     }
 
     /// Whether the other nodes deliver all of an object. The records don't show damage that nobody has noticed yet.
