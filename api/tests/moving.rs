@@ -77,7 +77,7 @@ async fn join(server: &LiveServer, meeting: &str, count: usize) -> Vec<(Client, 
 }
 
 fn first_standbys(people: &[(Client, Value)]) -> BTreeSet<u64> {
-    people.iter().map(|(_, joined)| joined["resume"]["standbys"][0]["node"].as_u64().unwrap()).collect()
+    people.iter().map(|(_, joined)| joined["resume"]["standbys"][0]["node"].as_u64().expect("a node id")).collect()
 }
 
 #[tokio::test]
