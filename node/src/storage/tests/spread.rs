@@ -6,7 +6,7 @@ impl Cluster {
     /// Writes objects through the first node. Their ids are fixed, so that the spread is the same in each run.
     async fn store_many(&self) -> Vec<StoredObject> {
         let mut objects = Vec::new();
-        for number in 1..=40 {
+        for number in 1..=70 {
             let (id, content) = (ObjectId::from_uuid(Uuid::from_u128(number)), stream::iter([Ok(Bytes::from("text"))]));
             objects.push(
                 self.record(self.storages[0].write_object(id, content.boxed(), None).await.expect("stored")).await,
