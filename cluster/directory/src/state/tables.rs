@@ -260,7 +260,7 @@ impl<K: SortKey + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 'stati
 
     fn find(&self, key: &K) -> Found<'_, (K, V)> {
         let Some(pages) = self.pages() else { return (None, &[], Err(0)) };
-        let Cursor { bound, page, .. } = pages.find(KeyWriter::of(key).bytes());
+        let Cursor { bound, page, .. } = pages.only().unwrap_or_else(|| pages.find(KeyWriter::of(key).bytes()));
         let entries = page.entries::<(K, V)>();
         (bound, entries, entries.binary_search_by(|(other, _)| other.compare(key)))
     }

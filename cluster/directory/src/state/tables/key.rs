@@ -38,7 +38,8 @@ impl Key {
     fn padded(bytes: &[u8], padding: u8) -> Self {
         let ((start, rest), mut head) = (bytes.split_at(bytes.len().min(HEAD)), [padding; HEAD]);
         head[..start.len()].copy_from_slice(start);
-        let word = |at: usize| u64::from_be_bytes(head.as_chunks().0[at]);
+        let (words, _) = head.as_chunks();
+        let word = |at: usize| u64::from_be_bytes(words[at]);
         Self { head: (word(0), word(1), word(2), word(3)), tail: (!rest.is_empty()).then(|| Arc::new(rest.to_vec())) }
     }
 }
@@ -159,7 +160,7 @@ macro_rules! text_id_keys {
             /// Writes the id and a zero terminator. Ids contain no control characters, so an id sorts before any longer
             /// id that starts with it.
             fn write(&self, to: &mut KeyWriter) {
-                to.add(self.as_str().as_bytes());
+                to.add(self.as_bytes());
                 to.add(&[0]);
             }
 

@@ -153,6 +153,11 @@ impl Pages {
         self.start_of(key.and_then(|key| self.bounded.get_next(&key)))
     }
 
+    /// The start of the page, if there is only one. A search then needs no encoded key.
+    pub(super) fn only(&self) -> Option<Cursor<'_>> {
+        self.highest_bound.is_none().then(|| self.start_of(None))
+    }
+
     fn first(&self) -> Cursor<'_> {
         self.start_of(self.bounded.get_min().map(|(bound, page)| (bound, page)))
     }
