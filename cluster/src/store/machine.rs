@@ -38,9 +38,9 @@ pub(crate) const MEMBERSHIP_KEY: &[u8] = b"\0member";
 /// The number of rows per write when the whole state is replaced.
 const INSTALL_BATCH: usize = 512;
 
-/// The number of events beyond which a backlog of entries is announced like a snapshot. A node that catches up applies
+/// The number of events beyond which a backlog of entries is published in parts. A node that catches up applies
 /// its whole backlog in one call, and the events take several times the size of the log.
-const MAX_COLLECTED_EVENTS: usize = 250_000;
+pub(super) const MAX_COLLECTED_EVENTS: usize = 10_000;
 
 /// The data that the state machine shares with readers.
 #[derive(Debug)]
@@ -230,6 +230,15 @@ impl StateMachine {
         drop(changes);
         self.rows.set_installing(None)
     }
+
+    /// Hands the applied state to the writer of rows and to the readers.
+    fn publish(&mut self, state: State, events: &[Arc<Event>]) -> Result<(), io::Error> {
+        let (state, applied, membership) = (Arc::new(state), self.applied, self.membership.clone());
+        self.snapshots.erasure_index().raise(state.forgot_at());
+        self.writer.submit(AppliedState { state: Arc::clone(&state), applied, membership })?;
+        self.view.publish(&state, Some(events));
+        Ok(())
+    }
 }
 
 impl RaftStateMachine<TypeConfig> for StateMachine {
@@ -245,12 +254,12 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         S: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
         let mut state = State::clone(&self.view.state());
-        let (mut responses, mut events, mut has_all_events) = (Vec::new(), Vec::new(), true);
+        let (mut responses, mut events) = (Vec::new(), Vec::new());
         while let Some(item) = entries.next().await {
             let (entry, responder) = item?;
             if events.len() > MAX_COLLECTED_EVENTS {
+                self.publish(state.clone(), &events)?;
                 events.clear();
-                has_all_events = false;
             }
             let index = entry.log_id.index();
             let outcome = match entry.payload {
@@ -274,10 +283,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             self.fingerprinter.update(&state);
             responses.extend(responder.map(|responder| (responder, outcome)));
         }
-        let (state, applied, membership) = (Arc::new(state), self.applied, self.membership.clone());
-        self.snapshots.erasure_index().raise(state.forgot_at());
-        self.writer.submit(AppliedState { state: Arc::clone(&state), applied, membership })?;
-        self.view.publish(&state, has_all_events.then_some(events.as_slice()));
+        self.publish(state, &events)?;
         for (responder, outcome) in responses {
             responder.send(outcome);
         }

@@ -10,11 +10,13 @@ use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::vote::RaftLeaderId;
-use plenary_directory::model::Timestamp;
-use plenary_directory::state::{Command, Proposal, ProposalId};
+use plenary_directory::model::{MeetingId, RoomId, Timestamp};
+use plenary_directory::state::{Command, NewMeeting, Proposal, ProposalId};
 use tempfile::TempDir;
 use tokio::time::{Instant, interval};
+use uuid::Uuid;
 
+use super::machine::MAX_COLLECTED_EVENTS;
 use super::*;
 use crate::types::{Entry, LogId, TypeConfig, Vote};
 
@@ -292,4 +294,36 @@ async fn a_backlog_of_several_reads_is_streamed_in_order() {
     store.log.blocking_append((0..100).map(entry)).await.expect("appended");
     let indices = store.log.entries_stream(3..97).await.map_ok(|entry| entry.log_id.index());
     assert_eq!(indices.try_collect::<Vec<_>>().await.expect("read"), Vec::from_iter(3..97));
+}
+
+/// Appends commands to the log, and applies them in one call.
+async fn catch_up(store: &mut Store, commands: impl IntoIterator<Item = Command>) {
+    let entries = (store.machine.view().state().revision() + 1..).zip(commands).map(|(index, command)| {
+        let id = ProposalId { proposer: NodeId::new(1), epoch: 0, sequence: index };
+        Entry::new_normal(log_id(index), Proposal { id, time: Timestamp::from_millis(1000), command, author: None })
+    });
+    let entries: Vec<Entry> = entries.collect();
+    store.log.blocking_append(entries.clone()).await.expect("appended");
+    apply(store, entries).await;
+}
+
+#[tokio::test]
+async fn a_backlog_beyond_the_event_bound_delivers_every_event() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut store = fill(folder.path(), 0).await;
+    store.log.blocking_append([entry(1)]).await.expect("appended");
+    apply(&mut store, vec![entry(1)]).await;
+    let (meeting, room) = (MeetingId::from_uuid(Uuid::from_u128(1)), RoomId::from_uuid(Uuid::from_u128(1)));
+    let new = NewMeeting::new(meeting, room, "campus".parse().unwrap(), "ada".parse().unwrap(), "Class");
+    catch_up(&mut store, [Command::CreateMeeting(Arc::new(new)), Command::StartMeeting { meeting }]).await;
+    let view = store.machine.view();
+    let feed = view.changes.feed(|_, _| false);
+    feed.follow(meeting);
+    // Each command causes one event.
+    let commands = (1..).map(|size| Command::SetAudience { meeting, node: NodeId::new(1), node_epoch: 1, size });
+    let expected: Vec<u64> = (view.state().revision() + 1..).take(MAX_COLLECTED_EVENTS + 10).collect();
+    catch_up(&mut store, commands.take(expected.len())).await;
+    let batch = feed.take();
+    assert!(batch.missed.is_empty() && !batch.has_gap);
+    assert!(batch.events[&meeting].iter().map(|event| event.revision).eq(expected));
 }
