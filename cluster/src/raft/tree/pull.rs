@@ -161,6 +161,8 @@ impl Puller {
         match reply {
             Some(TreeReply::Entries(batch)) => self.handle_batch(node, batch).await?,
             Some(TreeReply::SnapshotFollows) => self.wait_for_snapshot(node).await?,
+            // The chunks can delay a response, and another feeder would begin its snapshot from the start.
+            None if self.waiting_since.is_some() => self.wait_for_snapshot(node).await?,
             Some(TreeReply::Invited(_) | TreeReply::Recorded(_) | TreeReply::Loads { .. }) | None => {
                 return Err("it does not respond");
             }
