@@ -135,6 +135,19 @@ async fn whole_meetings_are_shed_at_the_requested_rate() {
 }
 
 #[tokio::test]
+async fn a_new_overload_sheds_a_meeting_at_once() {
+    let mut cluster = Cluster::new().await;
+    let mut meetings = Vec::new();
+    for _ in 0..2 {
+        meetings.push(join(&cluster.here, &cluster.meeting().await, 3).await);
+        cluster.report(10);
+        assert_eq!(cluster.rebalancer.shed(&cluster.here.world.directory.read_local(), cluster.start, 1), 3);
+        cluster.rebalancer.end_overload();
+    }
+    drop(meetings);
+}
+
+#[tokio::test]
 async fn a_meeting_is_split_if_it_can_not_be_shed_as_a_whole() {
     let mut cluster = Cluster::new().await;
     let _people = join(&cluster.here, &cluster.meeting().await, 4).await;

@@ -70,8 +70,13 @@ impl Client {
         self.asked_at = Some(now);
         self.orders.send_modify(|order| {
             let attempt = match *order {
-                Order::Move { attempt, .. } => attempt + 1,
-                Order::Stay | Order::Shed(_) | Order::Gather(_) | Order::Reconnect | Order::Close => 0,
+                Order::Move { reason: before, attempt } if before == reason => attempt + 1,
+                Order::Stay
+                | Order::Move { .. }
+                | Order::Shed(_)
+                | Order::Gather(_)
+                | Order::Reconnect
+                | Order::Close => 0,
             };
             *order = Order::Move { reason, attempt };
         });
@@ -330,6 +335,16 @@ mod tests {
     use super::*;
 
     const DRAINING: MoveReason = MoveReason::Draining;
+
+    #[tokio::test]
+    async fn an_earlier_overload_does_not_count_as_an_attempt_to_drain() {
+        let clients = Clients::default();
+        let mut client = clients.add(true, None);
+        let start = tokio::time::Instant::now().into_std();
+        assert_eq!(clients.ask_to_move(start, 1, MoveReason::Overloaded), 1);
+        assert_eq!(clients.ask_to_move(start + MOVE_TIMEOUT, 1, DRAINING), 1);
+        assert_eq!(client.ordered().await, Order::Move { reason: DRAINING, attempt: 0 });
+    }
 
     #[tokio::test]
     async fn clients_are_asked_to_move_a_few_at_a_time_and_again_if_they_stay() {

@@ -71,6 +71,11 @@ impl Rebalancer {
         if asked > 0 { asked } else { self.clients.ask_to_move(now, due, MoveReason::Overloaded) }
     }
 
+    /// Ends an overload. Clients that were shed ahead of time must not delay the response to the next one.
+    pub const fn end_overload(&mut self) {
+        self.shed_ahead = 0;
+    }
+
     fn shed_meeting(&self, state: &State, now: Instant, meeting: MeetingId) -> Option<usize> {
         let members = self.clients.members_of(meeting);
         let is_recent = |at| now.saturating_duration_since(at) < SHED_AGAIN_AFTER;

@@ -34,7 +34,9 @@ impl Balancer {
         let count = self.shedder.moves(now, self.loads.limits(), load.used, sessions);
         // A draining node already moves all its clients.
         let is_available = state.node(self.this).is_some_and(Node::is_available);
-        if count > 0 && is_available && self.loads.has_room_elsewhere(state, self.this) {
+        if count == 0 {
+            self.rebalancer.end_overload();
+        } else if is_available && self.loads.has_room_elsewhere(state, self.this) {
             let asked = self.rebalancer.shed(state, now.into_std(), count as usize);
             metrics::counter!("plenary_relief_moves_total").increment(asked as u64);
         }
