@@ -15,12 +15,13 @@ use crate::support::{World, offer};
 /// Three nodes of one zone, and a fourth in another zone. Each has its own view of the loads.
 pub(crate) async fn cluster(policy: PlacementPolicy) -> [LiveServer; 4] {
     let far = World::new();
-    let start = async |mut world: World| {
-        world.services.loads = Loads::with_policy(LoadLimits::percent(70, 90), policy);
-        LiveServer::with(world).await
-    };
-    let near = async || start(far.second_node().await).await;
-    [near().await, near().await, near().await, start(far).await]
+    let near = async || serve(far.second_node().await, policy).await;
+    [near().await, near().await, near().await, serve(far, policy).await]
+}
+
+async fn serve(mut world: World, policy: PlacementPolicy) -> LiveServer {
+    world.services.loads = Loads::with_policy(LoadLimits::percent(70, 90), policy);
+    LiveServer::with(world).await
 }
 
 fn id(node: &LiveServer) -> u64 {
@@ -61,6 +62,19 @@ async fn reply_to_join(node: &LiveServer, meeting: &str, user: &str) -> Value {
     node.connect().await.ask(join_request(node, meeting, user).await).await
 }
 
+/// Joins as user `n`, and follows at most one redirect.
+async fn join_via(entry: &LiveServer, nodes: &[&LiveServer], meeting: &str, n: usize) -> Client {
+    let request = join_request(entry, meeting, &format!("user{n}")).await;
+    let mut client = entry.connect().await;
+    let mut reply = client.ask(request.clone()).await;
+    if let Some(node) = nodes.iter().find(|node| reply["to"]["node"] == id(node)) {
+        client = node.connect().await;
+        reply = client.ask(request).await;
+    }
+    assert_eq!(reply["type"], "joined", "{reply}");
+    client
+}
+
 #[tokio::test]
 async fn simultaneous_first_joins_agree_despite_different_views_of_the_load() {
     let [a, b, c, far] = &cluster(PlacementPolicy::Room).await;
@@ -73,6 +87,19 @@ async fn simultaneous_first_joins_agree_despite_different_views_of_the_load() {
     assert!(all.iter().all(|(_, node)| *node == all[0].1));
     assert_eq!(prepare(far, &meeting).await.1, id(far), "people stay in their zone");
     assert!(a.world.directory.read_local().revision() <= before + 3, "at most one proposal for each node");
+}
+
+#[tokio::test]
+async fn a_meeting_uses_one_node_in_each_zone() {
+    let [a, b, c, x] = &cluster(PlacementPolicy::Room).await;
+    let y = &serve(x.world.neighbour().await, PlacementPolicy::Room).await;
+    let (nodes, meeting) = ([a, x, b, y, c], start(a, json!({})).await);
+    let join = |n: usize| join_via(nodes[n % nodes.len()], &nodes, &meeting, n);
+    let used = |zone: &[&LiveServer]| zone.iter().copied().map(sessions).filter(|n| *n > 0).collect::<Vec<_>>();
+    let _first = join_all((0..5).map(join)).await;
+    assert_eq!((used(&[a, b, c]), used(&[x, y])), (vec![3], vec![2]), "simultaneous first joins");
+    let _later = join_all((5..10).map(join)).await;
+    assert_eq!((used(&[a, b, c]), used(&[x, y])), (vec![6], vec![4]));
 }
 
 #[tokio::test]

@@ -235,7 +235,23 @@ impl World {
 
     /// Another node of the same cluster.
     pub(crate) async fn second_node(&self) -> Self {
-        let media = Arc::new(FakeMedia::of(self.add_node().await));
+        self.on_node(self.add_node().await)
+    }
+
+    /// Another node in the zone of this one.
+    pub(crate) async fn neighbour(&self) -> Self {
+        let (node, _) = self.add_node().await;
+        let state = self.directory.read_local();
+        let [this, new] = [self.media.node().0, node].map(|id| state.node(id).expect("registered").clone());
+        let (addresses, zone, version) = (new.addresses, this.zone, new.version);
+        let register = Command::RegisterNode { node, addresses, workers: 1, zone, version };
+        let registered = self.directory.propose(None, register).await;
+        let Ok(Written { applied: Applied::Registered { epoch }, .. }) = registered else { panic!("{registered:?}") };
+        self.on_node((node, epoch))
+    }
+
+    fn on_node(&self, node: (NodeId, u64)) -> Self {
+        let media = Arc::new(FakeMedia::of(node));
         let services = Services { media: Arc::clone(&media) as _, ..self.services.clone() };
         let (settings, whiteboards) = (self.settings.clone(), self.whiteboards.clone());
         let router = Server::new(settings.clone(), services.clone(), whiteboards.clone()).router();

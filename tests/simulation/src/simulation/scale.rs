@@ -64,11 +64,15 @@ pub struct Measurements {
 }
 
 impl Simulation {
-    pub(super) fn measure(&mut self, scale: Scale) -> Measurements {
-        // Nodes that were admitted before the cluster version rose begin as members, and move to the tree a few at a time.
+    /// Nodes that were admitted before the cluster version rose begin as members, and move to the tree a few at a time.
+    pub(super) fn wait_for_tree(&mut self) {
         if self.has_surplus_members() {
             self.drive(self.handle.now() + START_DEADLINE, |simulation| !simulation.has_surplus_members());
         }
+    }
+
+    pub(super) fn measure(&mut self, scale: Scale) -> Measurements {
+        self.wait_for_tree();
         self.wait(if scale.has_zones { SETTLE_ZONES } else { SETTLE });
         let (leader, leaders) = (self.leader().expect("a cluster without faults has a leader"), self.counts.leaders);
         let voters = self.network.host(leader).expect("the leader runs").node.status().voters;

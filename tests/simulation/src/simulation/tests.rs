@@ -28,10 +28,11 @@ fn call(n: u128, node: NodeId, node_epoch: u64) -> Vec<Command> {
 }
 
 impl Simulation {
-    fn with_three_nodes() -> Self {
+    fn with_nodes(nodes: usize) -> Self {
         let mut simulation =
-            Self::new(Settings { scale: Some(Scale { nodes: 3, has_zones: false }), ..Settings::default() });
+            Self::new(Settings { scale: Some(Scale { nodes, has_zones: false }), ..Settings::default() });
         simulation.start_cluster();
+        simulation.wait_for_tree();
         simulation.drive(simulation.handle.now() + Duration::from_secs(2), |_| false);
         simulation
     }
@@ -47,9 +48,11 @@ impl Simulation {
 
 #[test]
 fn the_death_of_a_node_with_5000_sessions_disturbs_no_other_meeting() {
-    let mut simulation = Simulation::with_three_nodes();
+    let size: usize = std::env::var_os("SIMULATED_NODES").map_or(3, |n| n.to_string_lossy().parse().expect("a number"));
+    let mut simulation = Simulation::with_nodes(size);
     let nodes: Vec<_> = simulation.network.hosts().into_iter().map(|(id, host)| (id, host.node.epoch())).collect();
-    let ((survivor, own_epoch), (victim, epoch)) = (nodes[1], nodes[2]);
+    // In a large cluster, the newest nodes are fed through the replication tree.
+    let ((survivor, own_epoch), (victim, epoch)) = (nodes[size - 2], nodes[size - 1]);
     let mut commands = call(0, survivor, own_epoch);
     commands.extend((1..=100).flat_map(|n| call(n, victim, epoch)));
     let clients = simulation.clients.clone();
@@ -78,7 +81,7 @@ fn the_death_of_a_node_with_5000_sessions_disturbs_no_other_meeting() {
 
 #[test]
 fn an_idle_cluster_keeps_its_quorum_and_replaces_a_dead_leader() {
-    let mut simulation = Simulation::with_three_nodes();
+    let mut simulation = Simulation::with_nodes(3);
     let (leader, end) = (simulation.leader().expect("elected"), simulation.handle.now() + Duration::from_secs(20));
     simulation.drive(end, |simulation| {
         assert!(simulation.network.hosts().iter().all(|(_, host)| host.node.status().leader == Some(leader)));

@@ -1,5 +1,7 @@
 //! Choices of nodes for meetings.
 
+use super::Reservations;
+use crate::state::history::tests::Objects;
 use crate::state::tests::*;
 
 /// Nodes 1 to 3, and live meetings 1 to 6.
@@ -32,12 +34,35 @@ fn expected(log: &Log) -> [u64; 3] {
     [1, 2, 3].map(|node| log.state.expected_on(NodeId::new(node)))
 }
 
+/// Whether no choice is left in the table or in its index.
+fn has_no_choices(log: &Log) -> bool {
+    log.state.node_choices.is_empty() && log.state.index.reservations == Reservations::default()
+}
+
 #[test]
 fn the_first_of_simultaneous_proposals_decides() {
     let mut log = cluster();
     log.run(place(1, &[2], 4));
     log.run(place(1, &[1, 3], 4));
     assert_eq!((reserved(&log, 1), expected(&log)), (vec![2], [0, 4, 0]));
+}
+
+#[test]
+fn simultaneous_proposals_choose_one_node_in_each_zone() {
+    let mut log = cluster();
+    let [x, y] = [4, 5].map(|token| {
+        log.run(Command::AdmitNode { token, expires: Timestamp::from_millis(1 << 40), control: address(2) });
+        let (node, mut command) = (log.index, register(log.index));
+        if let Command::RegisterNode { zone, .. } = &mut command {
+            *zone = "south".to_owned();
+        }
+        log.run(command);
+        node
+    });
+    for nodes in [[2, 1], [y, x], [3, 1], [x, y]] {
+        log.run(place(1, &nodes, 4));
+    }
+    assert_eq!(reserved(&log, 1), [2, y]);
 }
 
 #[test]
@@ -74,4 +99,55 @@ fn a_choice_needs_an_available_node_and_does_not_survive_its_restart() {
     assert_eq!(reserved(&log, 1), [3]);
     log.run(register(3));
     assert!(reserved(&log, 1).is_empty());
+}
+
+#[test]
+fn a_choice_uses_no_quota_and_is_gone_before_its_meeting_is_deleted_or_archived() {
+    let (mut log, mut objects) = (cluster(), Objects::default());
+    let usage = log.state.total_usage();
+    log.run(place(1, &[1], 4));
+    log.run(place(2, &[2], 4));
+    assert_eq!((log.state.total_usage(), expected(&log)), (usage, [4, 4, 0]));
+    assert_eq!(log.run(Command::DeleteMeeting { meeting: meeting(1) }), refused(Rejection::MeetingLive));
+    assert!(!log.state.can_archive(log.state.meeting(meeting(2)).unwrap(), log.state.now()));
+
+    for n in [1, 2] {
+        log.run(Command::EndMeeting { meeting: meeting(n) });
+    }
+    assert!(has_no_choices(&log));
+    assert_eq!(log.run(Command::DeleteMeeting { meeting: meeting(1) }), Applied::Done);
+    log.seal(&mut objects, 2);
+    for n in [1, 2] {
+        assert!(matches!(log.run(place(n, &[1], 4)), Applied::Rejected(_)), "a late proposal");
+    }
+    log.restore(&objects, 2);
+    assert!(has_no_choices(&log));
+}
+
+#[test]
+fn the_choice_of_a_removed_node_is_ignored_and_ends_with_the_meeting() {
+    let mut log = cluster();
+    log.run(place(1, &[2], 4));
+    assert_eq!(log.run(Command::RemoveNode { node: NodeId::new(2), while_up: true }), Applied::Done);
+    log.run(place(1, &[2, 3], 4));
+    assert_eq!(reserved(&log, 1), [3]);
+    log.run(Command::EndMeeting { meeting: meeting(1) });
+    assert!(has_no_choices(&log));
+}
+
+#[test]
+fn a_choice_survives_a_snapshot_and_is_ignored_in_a_restored_backup() {
+    let mut log = cluster();
+    log.run(place(1, &[2], 4));
+    let empty = State::default();
+    let rows = log.state.changes_since(&empty).map(|change| change.map(|row| (row.key, row.after.unwrap())));
+    let mut log = Log { state: State::from_rows(rows).expect("rows decode"), index: log.index };
+    assert_eq!((reserved(&log, 1), expected(&log)), (vec![2], [0, 4, 0]));
+
+    let node = log.state.restore(address(9), 4, Timestamp::from_millis(1 << 40)).expect("restored").number();
+    log.index = log.state.revision();
+    log.run(place(1, &[node], 4));
+    assert_eq!(reserved(&log, 1), [node]);
+    log.run(Command::EndMeeting { meeting: meeting(1) });
+    assert!(has_no_choices(&log));
 }
