@@ -189,7 +189,8 @@ class Node(launcher.Node):
         super().__init__(binary, testbed.folder / f"node-{number}")
         self.testbed, self.address = testbed, testbed.network.address(number)
         self.wrapper = ["ip", "netns", "exec", testbed.network.namespace(number)]
-        self.settings = launcher.NO_LOAD_LIMITS
+        # A call must hold a connection with each node's certificate.
+        self.settings = {**launcher.NO_LOAD_LIMITS, "media.placement": "arrival"}
 
     def start(self, *arguments: str, **environment: str) -> int:
         """Starts the node. It inherits neither proxies nor settings."""
