@@ -25,6 +25,8 @@ use crate::report::{median, print_progress, say};
 const NODES: usize = 3;
 /// The default settings, which test clusters would otherwise override.
 const BY_ROOM: &str = "placement = \"room\"\nsoft_limit = 70\nhard_limit = 90\n";
+/// A node takes three seconds to notice its load. With load limits, the capacity would show how many joined meanwhile.
+const ADMIT_ALL: &str = "placement = \"room\"\nsoft_limit = 0\nhard_limit = 0\n";
 const BY_ARRIVAL: &str = "placement = \"arrival\"\n";
 /// The number of rooms and their size, for the comparison of CPU time.
 const ROOMS: [(usize, usize); 2] = [(6, 4), (3, 10)];
@@ -50,7 +52,7 @@ pub(crate) struct Placement {
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=100))]
     rounds: u16,
     /// The CPU limit of each node for `capacity`, in percent of a core.
-    #[arg(long, default_value_t = 15, value_parser = clap::value_parser!(u32).range(5..=33))]
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(5..=33))]
     limit: u32,
     /// Keeps an idle media connection to a second node, as the web client does. It counts as a session there.
     #[arg(long)]
@@ -70,6 +72,8 @@ enum Arrival {
     Together,
     /// They arrive at all nodes, which place them by room.
     Placed,
+    /// Like `Placed`, but nobody is refused, so that only quality limits the capacity.
+    Unlimited,
     /// They arrive at all nodes, and stay there.
     Scattered,
 }
@@ -164,7 +168,8 @@ impl Placement {
         let three = self.capacity(NODES, NODES * one.trial.rooms, journal).await?;
         // Each participant receives as much as in a small room, and there are more of them than one node carried.
         let (publishers, subscribers) = (SMALL_ROOM - 1, 2 * SMALL_ROOM * one.trial.rooms);
-        let large = self.measure(Trial { rooms: 1, publishers, subscribers, ..three.trial }, journal).await?;
+        let large = Trial { arrival: Arrival::Placed, rooms: 1, publishers, subscribers, ..three.trial };
+        let large = self.measure(large, journal).await?;
         say(
             "| rooms | sessions per node | nodes, % of a core | generator, % | failed | loss, % | frozen, % | p95 delay, ms |",
         );
@@ -175,7 +180,7 @@ impl Placement {
 
     /// The trial with the most rooms at good quality. The search steps up or down from `rooms`.
     async fn capacity(&self, nodes: usize, mut rooms: usize, journal: &mut Journal) -> Result<Outcome> {
-        let (limit, arrival) = (Some(self.limit), Arrival::Placed);
+        let (limit, arrival) = (Some(self.limit), Arrival::Unlimited);
         let (mut best, mut has_failed) = (None, false);
         while rooms > 0 && !(has_failed && best.is_some()) {
             let trial = Trial { nodes, limit, arrival, rooms, publishers: SMALL_ROOM, subscribers: 0 };
@@ -193,7 +198,11 @@ impl Placement {
     async fn measure(&self, trial: Trial, journal: &mut Journal) -> Result<Outcome> {
         // Declared before the cluster, since a group can be removed only after its process has ended.
         let groups = (0..trial.nodes).filter_map(|_| trial.limit).map(Group::limited).collect::<Result<Vec<_>>>()?;
-        let settings = if trial.arrival == Arrival::Placed { BY_ROOM } else { BY_ARRIVAL };
+        let settings = match trial.arrival {
+            Arrival::Placed => BY_ROOM,
+            Arrival::Unlimited => ADMIT_ALL,
+            Arrival::Together | Arrival::Scattered => BY_ARRIVAL,
+        };
         let cluster = on_servers_cpu(Cluster::start_with(trial.nodes, 1, settings)).await?;
         for (node, group) in cluster.nodes().iter().zip(&groups) {
             std::fs::write(group.processes(), node.pid()?.to_string())?;
@@ -243,7 +252,8 @@ impl Trial {
             publishers: self.publishers,
             subscribers: self.subscribers,
             spare: 0,
-            joins_per_second: 4.0 * nodes.len() as f64,
+            // The rate is per node in use, and lower for one that has only a fraction of a core.
+            joins_per_second: if self.limit.is_some() { 2.0 } else { 4.0 } * nodes.len().min(self.rooms) as f64,
             hold: Duration::ZERO,
             video: Some(Video { bitrate: 500_000, ..Video::default() }),
             pictures: 4,
