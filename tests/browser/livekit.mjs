@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 
-import { RoomServiceClient } from 'livekit-server-sdk';
+import { RoomServiceClient, TrackType } from 'livekit-server-sdk';
 
 import { eventually, join, receivesMedia, visit } from './lib/browser.mjs';
 import { crowd } from './lib/crowd.mjs';
@@ -33,6 +33,16 @@ const noneIsWrong = (clients) =>
     assert.deepEqual(wrong, [], `${name} got frames under the wrong participant`);
   });
 
+/** Subscribes the clients to each other's microphones, or unsubscribes them. */
+async function hearEachOther(room, clients, subscribe) {
+  const rooms = new RoomServiceClient(shared.origins[0], shared.key.id, shared.key.secret);
+  const people = (await rooms.listParticipants(room)).filter(({ name }) => name in clients);
+  for (const one of people) {
+    const microphones = people.flatMap((other) => (other === one ? [] : other.tracks)).filter(({ type }) => type === TrackType.AUDIO);
+    await rooms.updateSubscriptions(room, one.identity, microphones.map(({ sid }) => sid), subscribe);
+  }
+}
+
 test("five of LiveKit's clients and Plenary's page receive each other, while publishers come and go", TIMEOUT, async (t) => {
   const { site, origins } = shared;
   firefox = await launchFirefox();
@@ -47,6 +57,8 @@ test("five of LiveKit's clients and Plenary's page receive each other, while pub
   });
   await allReceive(clients);
 
+  // Twenty audio streams leave no CPU time for a sixth participant on two cores.
+  await hearEachOther(room, clients, false);
   // Chromium's fake camera is green.
   const page = await join(await visit(shared.browser, shared.cluster.nodes[2].url), 'green');
   await each(clients, (client, name) => receives(client, name, ['green'], ['frames', 'loud']));
@@ -63,6 +75,7 @@ test("five of LiveKit's clients and Plenary's page receive each other, while pub
     await each(clients, (client, name) => receives(client, name, [visitor], ['frames']));
     await Promise.all([visit.close(), each(clients, (client) => client.republish())]);
   }
+  await hearEachOther(room, clients, true);
   await allReceive(clients);
   await noneIsWrong(clients);
 });
