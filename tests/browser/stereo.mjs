@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { eventually, join, visit } from './lib/browser.mjs';
-import { useRelayingCluster } from './lib/stage.mjs';
+import { eventually, join, until, visit } from './lib/browser.mjs';
+import { MIN_RELAYED_BYTES, useRelayingCluster } from './lib/stage.mjs';
 
 /** The tones of the left and the right channel in Hz. */
 const TONES = [440, 1760];
@@ -63,5 +63,6 @@ test('tab audio arrives in stereo', { timeout: 240_000 }, async (t) => {
   await eventually('the channels are different', listener, (least) => window.apart().some((ears) => ears.every((apart) => apart > least)), MIN_DIFFERENCE_DB);
   const heard = (await listener.evaluate(() => window.apart())).filter((ears) => ears.every(Number.isFinite));
   t.diagnostic(`the tones differ by ${heard.map((ears) => ears.map(Math.round).join(' and ')).join('; ')} dB (goal ${MIN_DIFFERENCE_DB})`);
+  await until('the nodes have relayed the audio', async () => (await shared.cluster.relayedBytes()) > MIN_RELAYED_BYTES);
   for (const page of [sharer, listener]) assert.deepEqual(page.faults, []);
 });

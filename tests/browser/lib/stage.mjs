@@ -18,6 +18,9 @@ export function useCluster(nodes, options = []) {
   return shared;
 }
 
+/** Subscriptions and feedback alone stay below this. */
+export const MIN_RELAYED_BYTES = 20_000;
+
 /** Like `useCluster`, for tests of media across nodes: they fail if no media has crossed. */
 export function useRelayingCluster(nodes) {
   const shared = useCluster(nodes);
@@ -25,7 +28,6 @@ export function useRelayingCluster(nodes) {
   afterEach(async () => {
     bytes = Math.max(bytes, await shared.cluster.relayedBytes());
   });
-  // The shortest test relays less than a second of audio.
-  after(() => assert.ok(bytes > 1000, `the nodes have relayed only ${bytes} bytes`));
+  after(() => assert.ok(bytes > MIN_RELAYED_BYTES, `the nodes have relayed only ${bytes} bytes`));
   return shared;
 }
