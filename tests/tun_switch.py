@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Emulates a network between real processes, with delay, jitter, loss, reordering and duplication per direction.
+"""Emulates a network between real processes, with a rate, delay, jitter, loss, reordering and duplication per direction.
 
     tests/tun_switch.py --name NAME --hosts a,b,c [--seed 7]
 
@@ -11,12 +11,19 @@ Reads commands from stdin and writes responses to stdout, one JSON object per li
 
     {"links": [["a", "b"]], "set": {"delay_ms": 25, "jitter_ms": 5, "loss": 0.05, "reorder": 0.01, "duplicate": 0.01}}
     {"links": "all", "set": {"loss": 1.0}}
+    {"links": "all", "set": {"kbps": 2500, "queue_ms": 300, "loss": 0.1, "burst_ms": 80, "stall": 0.1, "stall_ms": 100}}
+    {"seed": 2}
+    {"move": "b", "to": "10.77.1.2"}
     {"stats": true}
 
 Each command has a response of one line, `{"ok": true, …}` or `{"error": "…"}`. Before the first command, a line says that
 the hosts are ready. A link has one direction. Jitter does not reorder packets; a reordered packet is delayed by additional
 `reorder_ms`, so that later ones overtake it. The same seed and the same packets give the same result. The end of stdin,
 SIGINT or SIGTERM end the process, which then removes the namespaces.
+
+`kbps` is a bottleneck behind a drop-tail queue of `queue_ms`. With `burst_ms`, `loss` is the share of the time in which
+all packets are lost. `stall` is the share of the time in which the link holds all packets back, as Wi-Fi does. `move`
+tells the switch that a host has another IPv4 address.
 """
 
 import argparse
@@ -41,8 +48,25 @@ CLONE_NEWNET = 0x40000000
 MTU = 1500
 QUEUE_PACKETS = 4096  # per direction; enough for 55 Mbit/s with full packets and one second of delay
 READ_BUDGET = 64  # maximum number of packets read from one device at a time, so that all hosts are served
+LATE_SECONDS = 0.01  # a packet that is delivered this long after its time shows that the machine is too busy
 
 LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+class Periods:
+    """Periods of `mean_ms` ± 80 % that fill `share` of the time. They depend on the seed, but not on the traffic."""
+
+    def __init__(self, share=0.0, mean_ms=0.0, seed=0):
+        self.share, self.mean, self.rng = share, mean_ms / 1000, random.Random(seed)
+        self.start = self.end = time.monotonic()
+
+    def remaining(self, now):
+        """The seconds until the present period ends, or 0 between periods."""
+        while self.share and self.mean and self.end <= now:
+            length = self.mean * self.rng.uniform(0.2, 1.8)
+            self.start = self.end + length * (1 / self.share - 1) * self.rng.uniform(0.5, 1.5)
+            self.end = self.start + length
+        return self.end - now if self.start <= now < self.end else 0.0
 
 
 @dataclasses.dataclass
@@ -55,6 +79,14 @@ class Link:
     reorder: float = 0.0
     reorder_ms: float = 10.0
     duplicate: float = 0.0
+    kbps: float = 0.0
+    queue_ms: float = 300.0
+    burst_ms: float = 0.0
+    stall: float = 0.0
+    stall_ms: float = 0.0
+    bursts: Periods = dataclasses.field(default_factory=Periods)
+    stalls: Periods = dataclasses.field(default_factory=Periods)
+    busy_until: float = 0.0
     last_due: float = 0.0
     queued: int = 0
     forwarded: int = 0
@@ -63,27 +95,34 @@ class Link:
     duplicated: int = 0
     overflowed: int = 0
     octets: int = 0
+    late: int = 0
 
-    SETTINGS = ("delay_ms", "jitter_ms", "loss", "reorder", "reorder_ms", "duplicate")
-    COUNTERS = ("forwarded", "lost", "reordered", "duplicated", "overflowed", "octets")
+    SETTINGS = ("delay_ms", "jitter_ms", "loss", "reorder", "reorder_ms", "duplicate", "kbps", "queue_ms", "burst_ms", "stall", "stall_ms")
+    COUNTERS = ("forwarded", "lost", "reordered", "duplicated", "overflowed", "octets", "late")
 
-    def change(self, settings):
+    def change(self, settings, seed=0):
         for name, value in settings.items():
             if name not in self.SETTINGS:
                 raise ValueError(f"'{name}' is not a setting; expected one of {', '.join(self.SETTINGS)}")
-            top = 60_000 if name.endswith("_ms") else 1
+            top = 60_000 if name.endswith(("_ms", "kbps")) else 1
             if not isinstance(value, (int, float)) or not 0 <= value <= top:
                 raise ValueError(f"{name} = {value}: expected a number from 0 to {top}")
         for name, value in settings.items():
             setattr(self, name, float(value))
+        self.bursts, self.stalls = Periods(self.loss, self.burst_ms, seed), Periods(self.stall, self.stall_ms, seed + 1)
 
-    def delivery_times(self, now, rng):
+    def delivery_times(self, now, size, rng):
         """Yields when each copy of a packet that arrived at `now` must be delivered; nothing if it is lost."""
-        if self.loss and rng.random() < self.loss:
+        if self.kbps and self.busy_until - now > self.queue_ms / 1000:
+            self.overflowed += 1
+            return
+        transmission = 8 * size / (1000 * self.kbps) if self.kbps else 0.0
+        self.busy_until = max(self.busy_until, now + self.stalls.remaining(now)) + transmission
+        if self.loss and (self.bursts.remaining(now) if self.burst_ms else rng.random() < self.loss):
             self.lost += 1
             return
-        due = now + (self.delay_ms + rng.uniform(-self.jitter_ms, self.jitter_ms)) / 1000
-        due = max(due, now, self.last_due)
+        due = self.busy_until + (self.delay_ms + rng.uniform(-self.jitter_ms, self.jitter_ms)) / 1000
+        due = max(due, self.busy_until, self.last_due + transmission)
         if self.reorder and rng.random() < self.reorder:
             self.reordered += 1
             yield due + self.reorder_ms / 1000
@@ -144,7 +183,7 @@ class Switch:
     """All hosts and the links between them."""
 
     def __init__(self, seed):
-        self.rng = random.Random(seed)
+        self.seed, self.rng = seed, random.Random(seed)
         self.hosts, self.owner, self.links = [], {}, {}
         self.queue, self.order = [], 0
 
@@ -153,6 +192,13 @@ class Switch:
         self.links.update({(other.name, host.name): Link() for other in self.hosts})
         self.hosts.append(host)
         self.owner[host.v4.packed] = self.owner[host.v6.packed] = host
+
+    def move(self, name, address):
+        host = next((host for host in self.hosts if host.name == name), None)
+        if host is None:
+            raise ValueError(f"no host {name}")
+        previous, host.v4 = host.v4, ipaddress.IPv4Address(address)
+        self.owner[host.v4.packed] = self.owner.pop(previous.packed)
 
     def read(self, host, now):
         for _ in range(READ_BUDGET):
@@ -164,7 +210,7 @@ class Switch:
             if to is None or to is host:
                 continue
             link = self.links[host.name, to.name]
-            for due in link.delivery_times(now, self.rng):
+            for due in link.delivery_times(now, len(packet), self.rng):
                 self.enqueue(link, due, to.device, packet)
 
     def enqueue(self, link, due, device, packet):
@@ -177,7 +223,7 @@ class Switch:
 
     def deliver(self, now):
         while self.queue and self.queue[0][0] <= now:
-            _, _, device, packet, link = heapq.heappop(self.queue)
+            due, _, device, packet, link = heapq.heappop(self.queue)
             link.queued -= 1
             try:
                 os.write(device, packet)
@@ -186,6 +232,7 @@ class Switch:
                 continue
             link.forwarded += 1
             link.octets += len(packet)
+            link.late += now - due > LATE_SECONDS
 
     def timeout(self, now):
         return max(0.0, self.queue[0][0] - now) if self.queue else None
@@ -193,12 +240,17 @@ class Switch:
     def answer(self, line):
         try:
             request = json.loads(line)
+            if "seed" in request:
+                self.seed = int(request["seed"])
+                self.rng.seed(self.seed)
+            if "move" in request:
+                self.move(request["move"], request.get("to"))
             if "set" in request:
                 wanted = request.get("links", "all")
                 for link in self.links if wanted == "all" else map(tuple, wanted):
                     if link not in self.links:
                         raise ValueError(f"no link {link}: hosts are {[host.name for host in self.hosts]}")
-                    self.links[link].change(request["set"])
+                    self.links[link].change(request["set"], self.seed)
             counts = {
                 f"{a}>{b}": {name: getattr(link, name) for name in Link.COUNTERS} for (a, b), link in self.links.items()
             }
