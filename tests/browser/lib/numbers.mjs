@@ -6,6 +6,9 @@ export function quantile(values, share) {
 
 export const median = (values) => quantile(values, 0.5);
 
+/** The sum of `value` over the items. */
+export const sum = (items, value = Number) => items.reduce((total, item) => total + value(item), 0);
+
 /** A number from an environment variable, for longer runs: `SWITCHING_SECONDS=120 tests/browser/run switching.mjs`. */
 export function setting(name, fallback) {
   const value = process.env[name];

@@ -1,0 +1,93 @@
+// Compares calls through Plenary with direct calls over the same impaired links: `scripts/bench network`.
+// docs/contributors/benchmarks/network.md explains the method.
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+
+import { startCall, startTestbed } from './network/calls.mjs';
+import { observe } from './network/observe.mjs';
+import { DEFAULTS, directSettings, parseProfiles, PROFILES } from './network/profiles.mjs';
+import { printProgress, printReport } from './network/report.mjs';
+import { DIRECT, isValid, Rows } from './network/rows.mjs';
+
+const FOLDER = fileURLToPath(new URL('../../../.run/bench', import.meta.url));
+const SETUP_TIMEOUT_S = 60;
+const USAGE = `scripts/bench network [PROFILE[:KEY=VALUE,…]]… [KEY=VALUE]… [OPTION]…
+
+  --binary FILE   measure this binary instead of building one
+  --seeds N,…     one call for each; default: 1,2,3
+  --via WAY       only calls through plenary, or only direct ones
+  --out FILE      JSON lines; calls that it has already are not repeated; default: .run/bench/network.jsonl
+  --label NAME    the name of this build in the file; default: the binary's modification time
+  --report        only print what the file has, for all builds or for --label
+
+profiles (default: all): ${Object.keys(PROFILES).join(' ')}
+
+keys (see tests/browser/measure/network/profiles.mjs): ${Object.keys(DEFAULTS).join(' ')}`;
+
+function parseOptions() {
+  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
+  const options = { seeds: text, via: text, out: text, label: text, report: flag, help: { ...flag, short: 'h' } };
+  try {
+    const { values, positionals } = parseArgs({ options, allowPositionals: true });
+    const { seeds = '1,2,3', out = join(FOLDER, 'network.jsonl'), via, label } = values;
+    if (!/^\d+(,\d+)*$/u.test(seeds)) throw new Error(`--seeds ${seeds}: expected numbers such as 1,2,3`);
+    if (![undefined, 'plenary', DIRECT].includes(via)) throw new Error(`--via ${via}: expected plenary or ${DIRECT}`);
+    if (label === DIRECT) throw new Error(`the label '${DIRECT}' is that of direct calls`);
+    const rows = new Rows(out);
+    const profiles = values.report && positionals.length === 0 ? rows.profiles() : parseProfiles(positionals);
+    return { ...values, seeds: seeds.split(',').map(Number), rows, profiles };
+  } catch (error) {
+    console.error(`${error.message}\n\n${USAGE}`);
+    process.exit(2);
+  }
+}
+
+/** Makes one call, and returns its figures or an `error`. */
+async function measure(testbed, row) {
+  const cleanups = [];
+  const { warm_s, impaired_s, after_s } = row.settings;
+  const limit = SETUP_TIMEOUT_S + warm_s + impaired_s + after_s;
+  try {
+    const result = startCall(testbed, row, cleanups).then((call) => observe(call, row.settings));
+    return await Promise.race([result, sleep(limit * 1000, { error: `no result in ${limit} s` })]);
+  } catch (error) {
+    return { error: error.message.split('\n')[0] };
+  } finally {
+    await Promise.allSettled(cleanups.map((cleanup) => cleanup()));
+  }
+}
+
+/** Seeds are the outer loop, so that an interrupted run covers all profiles. */
+function* plan({ seeds, profiles, via }, label) {
+  for (const seed of seeds) {
+    for (const { profile, settings } of profiles) {
+      if (via !== DIRECT) yield { profile, label, seed, settings };
+      // A direct call would need a signalling service to survive a change of address.
+      if (via !== 'plenary' && !settings.move) yield { profile, label: DIRECT, seed, settings: directSettings(settings) };
+    }
+  }
+}
+
+async function run(options) {
+  const { rows, profiles, label = statSync(process.env.PLENARY_BIN).mtime.toISOString().slice(0, 19) } = options;
+  let testbed;
+  for (const planned of plan(options, label)) {
+    if (rows.of(planned.label, planned.settings).some((row) => row.seed === planned.seed && isValid(row))) continue;
+    testbed ??= await startTestbed(FOLDER);
+    const start = Date.now();
+    const row = rows.add({ ...planned, ...(await measure(testbed, planned)), took_s: (Date.now() - start) / 1000 });
+    printProgress(row);
+    if (!isValid(row)) process.exitCode = 1;
+  }
+  printReport(rows, profiles, [label]);
+}
+
+const options = parseOptions();
+if (options.help) console.log(USAGE);
+else if (options.report) printReport(options.rows, options.profiles, options.label ? [options.label] : options.rows.builds());
+else await run(options);
+// The browsers and the switch end with the namespaces.
+process.stdout.write('', () => process.exit());
