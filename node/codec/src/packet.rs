@@ -88,12 +88,12 @@ pub struct Packet {
 }
 
 impl Packet {
-    /// Rebuilds the previous packet from its redundant copy in this packet. That audio started `ticks` earlier.
+    /// Rebuilds a packet from its redundant copy in this one. It was `distance` packets and `ticks` earlier.
     #[must_use]
-    pub fn earlier(&self, ticks: u64, sound: &[u8]) -> Self {
+    pub fn earlier(&self, distance: u64, ticks: u64, sound: &[u8]) -> Self {
         let time = Duration::from_micros(ticks * 1_000_000 / u64::from(self.codec.clock_rate()));
         Self {
-            sequence: self.sequence.saturating_sub(1),
+            sequence: self.sequence.saturating_sub(distance),
             rtp_time: self.rtp_time.saturating_sub(ticks),
             capture: self.capture.checked_sub(time).unwrap_or(self.capture),
             origin_capture: self.origin_capture.saturating_sub(u64::try_from(time.as_micros()).unwrap_or(0)),

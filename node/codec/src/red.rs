@@ -1,6 +1,5 @@
-//! Redundant audio (RFC 2198): a packet also contains the frame of the previous packet, so that the loss of a single
-//! packet does no harm. Redundancy is only used between a node and its clients. Inside the server, packets have one
-//! audio frame each.
+//! Redundant audio (RFC 2198): a packet also contains the frames of earlier packets, so that their loss does no harm.
+//! It is only used between a node and its clients. Inside the server, packets have one audio frame each.
 //!
 //! ```text
 //!  |1| type (7) | timestamp offset (14) | length (10) |   redundant block
@@ -13,42 +12,41 @@ use std::sync::Arc;
 /// The maximum timestamp offset in ticks, and the maximum length in bytes, of a redundant block.
 const MAX_OFFSET: u32 = (1 << 14) - 1;
 const MAX_BLOCK_LENGTH: usize = (1 << 10) - 1;
-/// The maximum number of redundant blocks that are accepted. Browsers send fewer.
-const MAX_BLOCKS: usize = 4;
+/// The maximum number of redundant blocks that are accepted. libwebrtc sends up to nine.
+const MAX_BLOCKS: usize = 16;
 
 /// The audio frames in a packet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RedPayload<'a> {
     /// The packet's own frame.
     pub own: &'a [u8],
-    /// The previous frame, with its timestamp offset in ticks.
-    pub earlier: Option<(u32, &'a [u8])>,
+    /// The headers and the data of the redundant blocks.
+    headers: &'a [[u8; 4]],
+    blocks: &'a [u8],
+}
+
+impl<'a> RedPayload<'a> {
+    /// The earlier frames in the packet's order, usually oldest first, with their timestamp offsets in ticks.
+    #[must_use]
+    pub fn earlier(mut self) -> impl ExactSizeIterator<Item = (u32, &'a [u8])> {
+        self.headers.iter().map(move |header| {
+            let (frame, rest) = self.blocks.split_at(length(*header));
+            self.blocks = rest;
+            (u32::from_be_bytes(*header) >> 10 & MAX_OFFSET, frame)
+        })
+    }
+}
+
+fn length([_, _, high, low]: [u8; 4]) -> usize {
+    usize::from(u16::from_be_bytes([high, low])) & MAX_BLOCK_LENGTH
 }
 
 /// Parses a payload. Returns `None` when it is malformed.
 pub fn read(payload: &[u8]) -> Option<RedPayload<'_>> {
-    let mut rest = payload;
-    let mut earlier = None;
-    let mut before = 0;
-    for _ in 0..=MAX_BLOCKS {
-        let [first, tail @ ..] = rest else { return None };
-        if first & 0x80 == 0 {
-            // Blocks are in header order, so the latest redundant block directly precedes the primary block.
-            let own = tail.get(before..)?;
-            let earlier = match earlier {
-                Some((by, length)) => Some((by, tail.get(before - length..before)?)),
-                None => None,
-            };
-            return Some(RedPayload { own, earlier: earlier.filter(|(by, sound)| *by > 0 && !sound.is_empty()) });
-        }
-        let [high, middle, low, tail @ ..] = tail else { return None };
-        let bits = u32::from_be_bytes([0, *high, *middle, *low]);
-        let length = usize::try_from(bits & 0x3ff).ok()?;
-        earlier = Some((bits >> 10, length));
-        before += length;
-        rest = tail;
-    }
-    None
+    let count = payload.iter().step_by(4).take(MAX_BLOCKS + 1).position(|first| first & 0x80 == 0)?;
+    let (headers, _) = payload[..4 * count].as_chunks();
+    let (blocks, own) = payload[4 * count + 1..].split_at_checked(headers.iter().copied().map(length).sum())?;
+    Some(RedPayload { own, headers, blocks })
 }
 
 /// Builds a payload from a frame and earlier frames (oldest first, with timestamp offsets in ticks). Frames that exceed
@@ -77,12 +75,18 @@ mod tests {
 
     use super::*;
 
+    /// All frames with their offsets; the packet's own is the last.
+    fn frames(payload: &[u8]) -> Vec<(u32, Vec<u8>)> {
+        let red = read(payload).unwrap();
+        red.earlier().chain([(0, red.own)]).map(|(by, frame)| (by, frame.to_vec())).collect()
+    }
+
     #[test]
-    fn the_newest_redundant_frame_is_read() {
+    fn all_frames_are_read() {
         // Two earlier frames of 2 and 3 bytes, 1920 and 960 ticks before.
         let payload = [0x80 | 111, 0x1e, 0x00, 2, 0x80 | 111, 0x0f, 0x00, 3, 111, 1, 1, 2, 2, 2, 3, 3];
-        assert_eq!(read(&payload), Some(RedPayload { own: &[3, 3], earlier: Some((960, &[2, 2, 2])) }));
-        assert_eq!(read(&[111, 9]), Some(RedPayload { own: &[9], earlier: None }));
+        assert_eq!(frames(&payload), [(1_920, vec![1, 1]), (960, vec![2, 2, 2]), (0, vec![3, 3])]);
+        assert_eq!(frames(&[111, 9]), [(0, vec![9])]);
     }
 
     #[test]
@@ -106,7 +110,7 @@ mod tests {
         assert_eq!(write(&[(960, &[2; MAX_BLOCK_LENGTH + 1])]), None);
         assert_eq!(write(&[(0, &[2])]), None);
         let payload = write(&[(MAX_OFFSET + 1, &[2]), (960, &[3])]).unwrap();
-        assert_eq!(read(&payload), Some(RedPayload { own: &[1], earlier: Some((960, &[3])) }));
+        assert_eq!(frames(&payload), [(960, vec![3]), (0, vec![1])]);
     }
 
     proptest! {
@@ -118,12 +122,12 @@ mod tests {
             earlier in proptest::collection::vec(any::<u8>(), 1..=MAX_BLOCK_LENGTH),
         ) {
             let payload = write(pt, &own, [(by, &*earlier)].into_iter()).expect("it fits");
-            prop_assert_eq!(read(&payload), Some(RedPayload { own: &own, earlier: Some((by, &earlier)) }));
+            prop_assert_eq!(frames(&payload), [(by, earlier), (0, own)]);
         }
 
         #[test]
         fn arbitrary_bytes_do_not_panic(payload in proptest::collection::vec(any::<u8>(), 0..64)) {
-            let _ = read(&payload);
+            read(&payload).into_iter().flat_map(RedPayload::earlier).for_each(drop);
         }
     }
 }

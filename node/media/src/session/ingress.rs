@@ -1,6 +1,7 @@
-//! Converts the packets that a client publishes, as str0m receives them, into packets of tracks.
+//! Converts the packets that a client publishes into packets of tracks.
 
 mod loss;
+mod red_decoder;
 pub(crate) mod spatial;
 
 use std::collections::BTreeMap;
@@ -10,22 +11,23 @@ use plenary_codec::av1::dependency::{Descriptor, Structure};
 use plenary_codec::av1::{Chain, Links};
 use plenary_codec::packet::{Codec, Packet};
 use plenary_codec::picture;
-use plenary_codec::red;
+use plenary_codec::red::{self, RedPayload};
 use plenary_codec::size::Size;
 use plenary_codec::spatial::Part;
 use plenary_codec::temporal::Temporal;
 use plenary_codec::vp9;
-use plenary_model::{MediaKind, Source};
-use str0m::media::{Mid, Rid, SenderFeedback};
-use str0m::rtp::{RtpPacket, Ssrc};
+use plenary_model::Source;
+use str0m::media::{Mid, Rid};
 
 use super::output::SessionOutput;
-use super::sdp::formats::PayloadFormat;
+use super::receiver::Received;
 use super::sdp::offer::PublishLine;
 use crate::capture::CaptureClock;
 use crate::forwarder::sequence::RESTART_GAP;
+use crate::rtcp::receiver::SenderInfo;
 use crate::stats::{DirectionStats, SourceStats};
 use loss::LossCounter;
+use red_decoder::RedDecoder;
 use spatial::Splitter;
 
 /// An m-line on which the client publishes a source.
@@ -51,8 +53,8 @@ struct Spatial {
 pub(crate) struct Layer {
     /// The RID (RFC 8852); `None` without simulcast.
     pub(crate) rid: Option<Rid>,
-    ssrc: Option<Ssrc>,
-    /// The offset that is added to str0m's sequence numbers.
+    ssrc: Option<u32>,
+    /// The offset that is added to the SSRC's sequence numbers.
     shift: u64,
     last: u64,
     packets: u64,
@@ -67,6 +69,8 @@ pub(crate) struct Layer {
     temporal: (u64, Temporal),
     /// Only used for AV1.
     chain: Chain,
+    /// Only used for audio with RED.
+    red_decoder: RedDecoder,
 }
 
 impl Publication {
@@ -171,8 +175,6 @@ pub(crate) struct Ingress {
     /// The last sequence number of each source whose m-line was given up. The source continues from it on a new one.
     ended: BTreeMap<Source, u64>,
     clock: CaptureClock,
-    /// The payload types that were negotiated.
-    formats: Vec<PayloadFormat>,
     /// The worker's epoch, from which capture times on relays are counted.
     epoch: Instant,
 }
@@ -183,14 +185,12 @@ impl Ingress {
             publications: Vec::new(),
             ended: BTreeMap::new(),
             clock: CaptureClock::new(now),
-            formats: Vec::new(),
             epoch,
         }
     }
 
     /// Replaces the publish m-lines. Unchanged m-lines keep their state.
-    pub(crate) fn publish(&mut self, lines: Vec<PublishLine>, formats: Vec<PayloadFormat>) {
-        self.formats = formats;
+    pub(crate) fn publish(&mut self, lines: Vec<PublishLine>) {
         let mut before = std::mem::take(&mut self.publications);
         self.publications = lines
             .into_iter()
@@ -220,83 +220,57 @@ impl Ingress {
         })
     }
 
-    /// The m-line that a payload type identifies unambiguously: the only one of its media kind, without simulcast.
-    pub(crate) fn only_line(&self, pt: u8) -> Option<Mid> {
-        let known = self.formats.iter().find(|known| known.pt == pt || known.red == Some(pt))?;
-        let kind = if known.codec.is_audio() { MediaKind::Audio } else { MediaKind::Video };
-        let mut lines = self.publications.iter().filter(|line| line.source.kind() == kind);
-        let line = lines.next().filter(|line| !line.is_simulcast())?;
-        lines.next().is_none().then_some(line.mid)
-    }
-
     /// The m-line of a source.
     pub(crate) fn line(&mut self, source: Source) -> Option<&mut Publication> {
         self.publications.iter_mut().find(|line| line.source == source)
     }
 
     /// Handles a sender report.
-    pub(crate) fn handle_report(&mut self, feedback: &SenderFeedback) {
-        let Some(line) = self.publications.iter().find(|line| line.mid == feedback.mid) else { return };
-        let Some((number, _)) = (0..).zip(&line.layers).find(|(_, layer)| layer.rid == feedback.rid) else { return };
-        let info = &feedback.sender_info;
-        let of = (line.source, number);
-        self.clock.handle_sender_report(feedback.received_at, of, info.ntp_time, low(info.rtp_time.numer()));
+    pub(crate) fn handle_report(&mut self, now: Instant, mid: Mid, rid: Option<Rid>, info: SenderInfo) {
+        let Some(line) = self.publications.iter().find(|line| line.mid == mid) else { return };
+        let Some((number, _)) = (0..).zip(&line.layers).find(|(_, layer)| layer.rid == rid) else { return };
+        self.clock.handle_sender_report(now, (line.source, number), info.time(), info.rtp);
     }
 
     /// Converts a received packet into packets of a track: one per layer that it belongs to. For redundant audio (RFC
-    /// 2198), the previous packet is restored as well if it was lost. `line_of` is called for the mid and the RID of an
-    /// SSRC when it is new.
-    pub(crate) fn handle_packet(
-        &mut self,
-        now: Instant,
-        rtp: &RtpPacket,
-        line_of: impl FnOnce(Ssrc, Codec) -> Option<(Mid, Option<Rid>)>,
-        outputs: &mut Vec<SessionOutput>,
-    ) -> Option<()> {
-        let ssrc = rtp.header.ssrc;
-        let pt = *rtp.header.payload_type;
-        let PayloadFormat { codec, red, .. } =
-            *self.formats.iter().find(|known| known.pt == pt || known.red == Some(pt))?;
-        let (at, layer_index) = match self.find(|_, layer| layer.ssrc == Some(ssrc)) {
-            Some(known) => known,
-            None => {
-                let (mid, rid) = line_of(ssrc, codec)?;
-                self.assign_ssrc(ssrc, *rtp.seq_no, mid, rid)?
-            }
-        };
+    /// 2198), lost packets are restored as well. Returns how many packets directly before this one need no NACK.
+    pub(crate) fn handle_packet(&mut self, now: Instant, rtp: &Received, outputs: &mut Vec<SessionOutput>) -> Option<usize> {
+        let codec = rtp.format.codec;
+        let known = self.find(|line, layer| layer.ssrc == Some(rtp.ssrc) && line.mid == rtp.mid);
+        let (at, layer_index) = known.or_else(|| self.assign_ssrc(rtp.ssrc, rtp.sequence, rtp.mid, rtp.rid))?;
         let Publication { source, layers, spatial, .. } = &mut self.publications[at];
         let simulcast = layers.len() > 1;
         let (source, layer) = (*source, &mut layers[layer_index]);
         let number = u8::try_from(layer_index).ok()?;
-        let sequence = (*rtp.seq_no).wrapping_add(layer.shift);
-        let follows = sequence == layer.last + 2;
+        let sequence = rtp.sequence.wrapping_add(layer.shift);
         layer.count(now, sequence, rtp.payload.len());
-        let rtp_time = rtp.time.numer();
+        let rtp_time = rtp.time;
         let capture = self.clock.handle_packet(now, (source, number), rtp_time, codec.clock_rate());
         let origin_capture = capture.saturating_duration_since(self.epoch).as_micros();
-        let extensions = &rtp.header.ext_vals;
         let mut packet = Packet {
             sequence,
             rtp_time,
             capture,
             origin_capture: u64::try_from(origin_capture).unwrap_or(0),
-            marker: rtp.header.marker,
+            marker: rtp.marker,
             codec,
             keyframe: false,
             temporal: Temporal::default(),
             down_switch: false,
-            audio_level: extensions.audio_level.map(|level| level.unsigned_abs().min(127)),
-            voice: extensions.voice_activity,
+            audio_level: rtp.audio_level,
+            voice: rtp.voice,
             payload: rtp.payload.clone(),
         };
         let mut emit = |layer, packet| outputs.push(SessionOutput::Packet(source, layer, packet));
-        if red == Some(pt) {
-            let red_payload = red::read(&rtp.payload)?;
-            // Restore the previous packet, which was lost. If it was only late, it will be dropped as a duplicate.
-            if let Some((by, frame)) = red_payload.earlier.filter(|_| follows) {
-                emit(number, packet.earlier(u64::from(by), frame));
+        let mut present = 0;
+        if rtp.format.red.is_some() {
+            let mut frames = RedPayload::default();
+            if rtp.is_red {
+                frames = red::read(&rtp.payload)?;
+                packet.payload = frames.own.into();
             }
-            packet.payload = red_payload.own.into();
+            // If a restored packet was only late, its original will be dropped as a duplicate.
+            present = layer.red_decoder.handle_packet(&packet, frames.earlier(), |restored| emit(number, restored));
         }
         packet.keyframe = picture::starts_keyframe(codec, &packet.payload);
         if let Some(temporal) = picture::temporal(codec, &packet.payload) {
@@ -319,9 +293,9 @@ impl Ingress {
         if simulcast || codec.is_audio() {
             emit(number, packet);
         } else {
-            spatial.split(packet, extensions.user_values.get(), emit);
+            spatial.split(packet, rtp.descriptor.as_ref(), emit);
         }
-        Some(())
+        Some(present)
     }
 
     /// Finds the first matching layer. Returns the index of its m-line, and its index there.
@@ -331,7 +305,7 @@ impl Ingress {
     }
 
     /// Assigns a new SSRC to its layer.
-    fn assign_ssrc(&mut self, ssrc: Ssrc, sequence: u64, mid: Mid, rid: Option<Rid>) -> Option<(usize, usize)> {
+    fn assign_ssrc(&mut self, ssrc: u32, sequence: u64, mid: Mid, rid: Option<Rid>) -> Option<(usize, usize)> {
         let found = self.find(|line, layer| line.mid == mid && layer.rid == rid)?;
         let publication = &mut self.publications[found.0];
         let layer = &mut publication.layers[found.1];
@@ -341,9 +315,4 @@ impl Ingress {
         layer.ssrc = Some(ssrc);
         Some(found)
     }
-}
-
-#[expect(clippy::cast_possible_truncation, reason = "a sender report carries the low 32 bits")]
-const fn low(rtp_time: u64) -> u32 {
-    rtp_time as u32
 }
