@@ -154,10 +154,11 @@ impl Shard {
         handle: u32,
         nacked: &[u64],
     ) {
-        let Some(layer) = self.layer(id) else { return };
+        let Some(layer) = self.layer_mut(id) else { return };
         if !layer.downstream.contains(&Downstream { peer: from, handle }) {
             return;
         }
+        layer.audio_copies.handle_nack(context.now, from, nacked, &layer.ring);
         for packet in nacked.iter().filter_map(|sequence| layer.ring.find(context.now, *sequence)) {
             context.effects.stats.relay_resent += 1;
             context.effects.relay(from, Frame::Media { handle, packet: packet.clone() });

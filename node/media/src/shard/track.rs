@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use plenary_model::{NodeId, ParticipantId, Source};
 
+use super::audio_copies::AudioCopies;
 use super::keyframe::KeyframeArbiter;
 use super::meter::LayerMeter;
 use super::quality::FreezeDetector;
@@ -83,6 +84,7 @@ pub(super) struct Layer {
     pub(super) arbiter: KeyframeArbiter,
     /// Recent packets, kept while a peer may send NACKs or a slot is waiting for a keyframe.
     pub(super) ring: Ring,
+    pub(super) audio_copies: AudioCopies,
     /// The highest sequence number so far.
     pub(super) highest: u64,
     /// Measures the layer if its publisher is local.

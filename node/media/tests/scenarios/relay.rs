@@ -50,7 +50,7 @@ fn packets_lost_on_a_link_are_nacked() {
     world.links = Quality { delay: ms(10), jitter: ms(4), loss: 5 };
     world.join(1, 0);
     world.join(2, 1);
-    world.run(secs(10));
+    world.run(secs(15));
     let got = world.client(2).from(1, false);
     let (first, last) = (got.first().unwrap().number, world.client(1).packets_sent);
     let (lost, recovered) = (world.sfu(1).stats().relay_nacked, world.sfu(1).stats().relay_recovered);

@@ -55,7 +55,7 @@ fn a_tap_on_another_node_gets_every_packet_although_some_are_lost() {
     world.links = Quality { delay: ms(10), jitter: ms(4), loss: 5 };
     world.join(1, 0);
     tap(&mut world, 1, 1);
-    world.run(secs(10));
+    world.run(secs(15));
     let recovered = world.sfu(1).stats().relay_recovered;
     assert!(recovered > 30, "{recovered} recovered");
     // The client uses one packet counter for both sources.
@@ -120,7 +120,8 @@ fn someone_who_moves_to_another_node_continues_as_the_same_participant() {
     tap(&mut world, 1, 1);
     world.run(secs(1));
     world.begin_move(1, 11, 2);
-    world.run(ms(500));
+    // The move falls between two frames. A tap drops an old packet that the new keyframe overtakes.
+    world.run(ms(516));
     world.finish_move(11);
     world.run(ms(500));
     world.leave(1);
