@@ -36,25 +36,31 @@ after(async () => {
   await node?.stop();
 });
 
-/** The audio statistics of a page so far: samples, concealed samples, lost packets, received packets, duplicates. */
+/** The audio statistics of a page so far: samples, concealed samples, received packets, duplicates. */
 async function audioStats(page) {
   const voices = (await inbound(page)).filter(({ kind, packetsReceived }) => kind === 'audio' && packetsReceived > 0);
   const sum = (key) => voices.reduce((total, voice) => total + voice[key], 0);
-  return { all: sum('totalSamplesReceived'), concealed: sum('concealedSamples'), lost: sum('packetsLost'), packets: sum('packetsReceived'), twice: sum('packetsDiscarded') };
+  return { all: sum('totalSamplesReceived'), concealed: sum('concealedSamples'), packets: sum('packetsReceived'), twice: sum('packetsDiscarded') };
 }
 
-/** For each page during some time: the fraction of concealed samples, and of lost packets. */
+/** The packets that the firewall has dropped on their way to the pages. `packetsLost` omits those that were resent. */
+async function dropped() {
+  const { stdout } = await run('iptables', ['-nvxL', 'INPUT']);
+  return Number.parseInt(stdout.split('\n').find((rule) => rule.includes('spt:')), 10);
+}
+
+/** For each page during some time: the fraction of concealed samples, and the audio packets received. */
 async function listen(pages) {
   const before = await Promise.all(pages.map(audioStats));
   await new Promise((resolve) => setTimeout(resolve, SECONDS * 1000));
   const later = await Promise.all(pages.map(audioStats));
-  return later.map(({ all, concealed, lost, packets }, index) => ({
+  return later.map(({ all, concealed, packets }, index) => ({
     share: (concealed - before[index].concealed) / (all - before[index].all),
-    missing: (lost - before[index].lost) / (lost - before[index].lost + packets - before[index].packets),
+    packets: packets - before[index].packets,
   }));
 }
 
-const summary = ({ missing, share }) => `${(missing * 100).toFixed(1)} % of packets lost, ${(share * 100).toFixed(2)} % of audio concealed (limit ${MAX_CONCEALED * 100} %)`;
+const summary = ({ share }) => `${(share * 100).toFixed(2)} % of audio concealed (limit ${MAX_CONCEALED * 100} %)`;
 
 test('with packet loss, audio is sent twice and little is concealed', { timeout: 240_000 }, async (t) => {
   const pages = [];
@@ -62,9 +68,12 @@ test('with packet loss, audio is sent twice and little is concealed', { timeout:
   await Promise.all(pages.map((page) => receivesMedia(page, 'each page')));
   // After losses have been reported, each audio packet is sent twice, and the receiver discards one of the two.
   for (const page of pages) await until('audio is sent twice', async () => (await audioStats(page)).twice >= 50);
-  for (const stats of await listen(pages)) {
+  const droppedBefore = await dropped();
+  const heard = await listen(pages);
+  const lostPerPage = ((await dropped()) - droppedBefore) / pages.length;
+  for (const stats of heard) {
     t.diagnostic(summary(stats));
-    assert.ok(stats.missing > 0.5 / LOSS_INTERVAL, 'no packets were lost');
+    assert.ok(lostPerPage > stats.packets / LOSS_INTERVAL, 'no packets were lost');
     assert.ok(stats.share < MAX_CONCEALED, summary(stats));
   }
 

@@ -146,15 +146,18 @@ fn session_statistics_describe_the_path() {
         stats.slots.iter().find(|slot| slot.shows.is_some_and(|shown| shown.track.source == Source::Camera)).unwrap();
     assert_eq!(video.shows.unwrap().track.session, publisher);
     assert!(video.counts.packets > 500 && video.counts.nacked > 10 && video.counts.resent > 10, "{video:?}");
-    // Check an audio slot, since late retransmissions inflate the jitter of video.
+    let stats = world.sfu(0).session_stats(publisher).unwrap();
+    let camera = stats.sources.iter().find(|source| source.source == Source::Camera).unwrap();
+    assert!(camera.packets > 500 && camera.bytes > 500_000 && camera.keyframes_asked > 0, "{camera:?}");
+    assert!(camera.lost < camera.packets / 50, "repaired: {camera:?}");
+    // Repaired packets are late and inflate the jitter, so check it without loss.
+    world.access.loss = 0;
+    world.run(secs(7));
+    let stats = world.sfu(0).session_stats(viewer).unwrap();
     let sound = stats
         .slots
         .iter()
         .find(|slot| slot.shows.is_some_and(|shown| shown.track.source == Source::Microphone))
         .unwrap();
     assert!(sound.jitter > Duration::ZERO && sound.jitter < ms(5), "{sound:?}");
-    let stats = world.sfu(0).session_stats(publisher).unwrap();
-    let camera = stats.sources.iter().find(|source| source.source == Source::Camera).unwrap();
-    assert!(camera.packets > 500 && camera.bytes > 500_000 && camera.keyframes_asked > 0, "{camera:?}");
-    assert!(camera.lost < camera.packets / 50, "repaired: {camera:?}");
 }

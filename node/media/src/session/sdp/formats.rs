@@ -26,6 +26,8 @@ pub(crate) struct PayloadFormat {
 pub(crate) fn enable(config: &mut CodecConfig) {
     config.clear();
     config.enable_opus(true, true);
+    // Chromium does not offer NACK for audio, but uses it if the answer has it.
+    config.iter_mut().for_each(|opus| opus.set_fb_nack(true));
     config.enable_vp8(true);
     let main = FormatParams { profile_id: Some(0), ..FormatParams::default() };
     config.add_config(98.into(), Some(99.into()), Format::Vp9, Frequency::NINETY_KHZ, None, main);

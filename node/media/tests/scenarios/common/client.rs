@@ -18,9 +18,11 @@ use str0m::{Candidate, Event, Input, Output, Rtc, RtcConfig};
 
 mod channels;
 mod encoder;
+mod red;
 
 pub(crate) use channels::ReceivedMessage;
 use encoder::Encoder;
+use red::Red;
 
 /// Identifies the publisher of a synthetic payload.
 pub(crate) type Tag = u8;
@@ -82,6 +84,9 @@ pub(crate) struct Client {
     pub(crate) closed_channels: usize,
     /// Set when the client behaves like a publishing application instead of a browser.
     pub(crate) encoder: Option<Encoder>,
+    /// Whether the client requests lost audio packets, as Chromium does.
+    pub(crate) nacks_audio: bool,
+    red: Option<Red>,
     channels: Vec<(ChannelId, Lane)>,
     microphone: Mid,
     camera: Mid,
@@ -99,11 +104,12 @@ impl Client {
         address: SocketAddr,
         ids: (SessionId, ParticipantId),
         encodes: bool,
+        uses_red: bool,
     ) -> Self {
         let mut rtc = RtcConfig::new()
             .set_crypto_provider(Arc::new(str0m::crypto::from_feature_flags()))
             .clear_codecs()
-            .enable_opus(true, false)
+            .enable_opus(true, uses_red)
             .enable_vp8(true)
             .set_rtp_mode(true)
             .enable_raw_packets(encodes)
@@ -130,6 +136,8 @@ impl Client {
             messages: Vec::new(),
             closed_channels: 0,
             encoder: encodes.then(Encoder::default),
+            nacks_audio: false,
+            red: uses_red.then(Red::default),
             channels: Vec::new(),
             microphone: Mid::new(),
             camera: Mid::new(),
@@ -193,6 +201,12 @@ impl Client {
             number: 0,
             keyframe: true,
         });
+    }
+
+    /// Lets the camera retransmit more than str0m's default of 15 % of its bytes, as browsers do.
+    pub(crate) fn lift_retransmission_limit(&mut self) {
+        let mut api = self.rtc.direct_api();
+        api.stream_tx_by_mid(self.camera, None).unwrap().set_rtx_cache(1_024, Duration::from_secs(3), None);
     }
 
     /// Makes the camera omit its next frames.
@@ -277,16 +291,18 @@ impl Client {
         let mid = self.rtc.direct_api().stream_rx(&packet.header.ssrc).unwrap().mid();
         let audio = self.rtc.media(mid).unwrap().kind() == MediaKind::Audio;
         let tag_at = if audio { 1 } else { 7 };
-        let number = packet.payload[tag_at + 1..tag_at + 5].try_into().map(u32::from_be_bytes).unwrap();
-        self.received.push(Received {
-            at: now,
-            mid,
-            audio,
-            sequence: *packet.seq_no,
-            timestamp: packet.time.numer(),
-            from: packet.payload[tag_at],
-            number,
-        });
+        if audio && self.nacks_audio {
+            self.rtc.direct_api().stream_rx(&packet.header.ssrc).unwrap().suppress_nack(false);
+        }
+        let frames = match self.red.as_mut().filter(|_| audio) {
+            Some(red) => red.unpack(packet),
+            None => vec![(packet.time.numer(), &*packet.payload)],
+        };
+        for (timestamp, payload) in frames {
+            let number = payload[tag_at + 1..tag_at + 5].try_into().map(u32::from_be_bytes).unwrap();
+            let (sequence, from) = (*packet.seq_no, payload[tag_at]);
+            self.received.push(Received { at: now, mid, audio, sequence, timestamp, from, number });
+        }
     }
 
     fn pt(&self, mid: Mid) -> Pt {
@@ -325,8 +341,11 @@ impl Client {
             voice_activity: Some(publisher.level > -60),
             ..ExtensionValues::default()
         };
-        let write = RtpWrite::new(self.pt(self.microphone), publisher.audio_sequence.into(), time, now, payload)
-            .ext_vals(extensions);
+        let mut pt = self.pt(self.microphone);
+        if let Some(red) = &mut self.red {
+            (pt, payload) = red.pack(pt, payload);
+        }
+        let write = RtpWrite::new(pt, publisher.audio_sequence.into(), time, now, payload).ext_vals(extensions);
         publisher.audio += 1;
         publisher.audio_sequence += 1;
         self.write(self.microphone, write, 80 + 12 + 12);
