@@ -23,6 +23,7 @@ pub mod token;
 
 mod accept;
 pub(crate) mod address_book;
+mod congestion;
 mod control;
 mod keys;
 mod media;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aws_lc_rs::hmac;
-use quinn::congestion::CubicConfig;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use quinn::{
     AckFrequencyConfig, ClientConfig, Endpoint, EndpointConfig, MtuDiscoveryConfig, ServerConfig, TransportConfig,
@@ -14,6 +13,7 @@ use quinn::{
 use quinn_proto::HashedConnectionIdGenerator;
 
 use super::LinkError;
+use super::congestion::LossTolerant;
 use super::identity::Identity;
 use super::tls::Alpn;
 
@@ -25,8 +25,6 @@ const INITIAL_RTT: Duration = Duration::from_millis(5);
 /// The maximum number of bytes that QUIC buffers for handshakes in progress.
 const INCOMING_BUFFER: u64 = 4 << 20;
 
-/// A media link's initial congestion window in bytes: 200 Mbit/s at a 40 ms round trip. Cubic reduces it on loss.
-const MEDIA_WINDOW: u64 = 1 << 20;
 /// The send buffer for media, in bytes: 50 ms at 200 Mbit/s. When it is full, the oldest datagram is dropped.
 pub(crate) const DATAGRAM_SEND_BUFFER: usize = 1_250_000;
 /// The receive buffer for media, in bytes.
@@ -145,8 +143,6 @@ fn stream_transport(window: u32) -> Arc<TransportConfig> {
 ///
 /// A link discovers its path MTU within a few round trips. Larger datagrams are sent on a stream.
 pub(crate) fn media_transport(max_streams: u16) -> Arc<TransportConfig> {
-    let mut congestion = CubicConfig::default();
-    congestion.initial_window(MEDIA_WINDOW);
     let mut discovery = MtuDiscoveryConfig::default();
     discovery.black_hole_cooldown(MTU_RETRY);
     let mut acknowledgements = AckFrequencyConfig::default();
@@ -166,7 +162,7 @@ pub(crate) fn media_transport(max_streams: u16) -> Arc<TransportConfig> {
         .datagram_send_buffer_size(DATAGRAM_SEND_BUFFER)
         .datagram_receive_buffer_size(Some(DATAGRAM_RECEIVE_BUFFER))
         .ack_frequency_config(Some(acknowledgements))
-        .congestion_controller_factory(Arc::new(congestion));
+        .congestion_controller_factory(Arc::new(LossTolerant));
     Arc::new(transport)
 }
 
