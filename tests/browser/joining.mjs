@@ -79,10 +79,13 @@ test('the preview connects unseen and without media, and the join uses that conn
   });
   assert.equal(packets, 0);
   assert.deepEqual((await people()).filter((name) => !before.includes(name)), []);
+  assert.equal(await ada.locator('[data-testid=call], [data-slot-mid]').count(), 0, "the call's view is outside the document");
 
   await join(ada, 'Ada');
   await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(bob, 'Bob')]);
   assert.deepEqual(await ada.evaluate(() => [window.connections.length, window.plenary.pc === window.connections[0]]), [1, true]);
+  const players = await ada.locator('audio[data-slot-mid]').evaluateAll((all) => all.map(({ paused, muted }) => !paused && !muted));
+  assert.deepEqual(players, [true, true, true], 'the players that started during the preview are audible');
   assert.deepEqual([...ada.faults, ...bob.faults], []);
   await Promise.all([leave(ada), leave(bob)]);
   await Promise.all([ada.context().close(), bob.context().close()]);

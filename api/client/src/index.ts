@@ -72,7 +72,7 @@ export {
 export type { ReceivedMedia, ReceivedSlot, ReceivedStream } from './media/received';
 export { Meeting } from './meeting';
 export type { MeetingEvents, Notifications } from './meeting-events';
-export type { JoinOptions, MeetingOptions } from './meeting-options';
+export type { JoinOptions, MeetingOptions, PrepareOptions } from './meeting-options';
 export { Polls, type NamedVote, type PollDraft, type PollEvents } from './features/polls/polls';
 export {
   changePassword,

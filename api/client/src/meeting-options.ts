@@ -22,6 +22,11 @@ export interface MeetingOptions {
   api?: Api;
 }
 
+export interface PrepareOptions extends Pick<JoinOptions, 'audience'> {
+  /** Adds the slots' streams, which are still empty, to `received.streams`, so that their players can start early. */
+  streams?: boolean;
+}
+
 export interface JoinOptions {
   name: string;
   /** The password of the meeting. */

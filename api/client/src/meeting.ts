@@ -27,7 +27,7 @@ import { frameGates } from './media/frame-gates';
 import { ReceivedMedia } from './media/received';
 import { Subscriptions } from './media/subscriptions';
 import { isLibraryEvent, type MeetingEvents } from './meeting-events';
-import type { JoinOptions, MeetingOptions } from './meeting-options';
+import type { JoinOptions, MeetingOptions, PrepareOptions } from './meeting-options';
 import type {
   Close,
   FileInfo,
@@ -232,9 +232,11 @@ export class Meeting extends Emitter<MeetingEvents> {
    * Nobody sees us, and nothing is sent or received. It never fails, gives up after 10 seconds, and has no effect in
    * an encrypted call.
    */
-  async prepare({ audience = false }: Pick<JoinOptions, 'audience'> = {}): Promise<void> {
-    if (this.#encryption === undefined && ['idle', 'ended'].includes(this.phase))
-      await this.#connection.preparation.start(audience, this.#hasMedia ? frameGates.settled : undefined);
+  async prepare({ audience = false, streams = false }: PrepareOptions = {}): Promise<void> {
+    if (this.#encryption !== undefined || !['idle', 'ended'].includes(this.phase)) return;
+    const { preparation } = this.#connection;
+    await preparation.start(audience, this.#hasMedia ? frameGates.settled : undefined);
+    if (streams && preparation.reception !== undefined) this.received.prepare(preparation.reception);
   }
 
   /** Joins the meeting, waiting for admission or the meeting's start if necessary. Throws a `PlenaryError`. */

@@ -26,14 +26,15 @@ function mediaElement(allowed: number): {
 const promisesSettled = (): Promise<void> => new Promise((resolve) => setTimeout(resolve));
 
 it('tries again at each interaction until the browser allows it', async () => {
-  const { element, play } = mediaElement(3);
+  const { element, play } = mediaElement(4);
   playWhenAllowed(element);
   await promisesSettled();
   expect(play).toHaveBeenCalledTimes(1);
   for (const [event, calls] of [
     ['pointerup', 2],
     ['keydown', 3],
-    ['pointerup', 3],
+    ['click', 4],
+    ['pointerup', 4],
   ] as const) {
     page.dispatchEvent(new Event(event));
     await promisesSettled();

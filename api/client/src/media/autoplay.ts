@@ -1,8 +1,11 @@
 // Handles autoplay policies: browsers block sound, and some phones also video, until the user interacts with the page.
 // Operating systems also pause playback for a phone call or when headphones are removed, and don't resume it.
 
-/** Events that can give a page user activation (HTML, "activation triggering input event"). */
-const ACTIVATING_EVENTS = ['pointerup', 'keydown'] as const;
+/**
+ * Events that can give a page user activation (HTML, "activation triggering input event"). Assistive technology may
+ * send only the click.
+ */
+const ACTIVATING_EVENTS = ['pointerup', 'keydown', 'click'] as const;
 /**
  * The delay before a paused element is resumed. Without the delay, a system that pauses the element every time would
  * cause a busy loop.

@@ -21,3 +21,15 @@ it('plays the audio of a standby before its session begins, and the old audio ag
   received.update();
   expect(audible()).toEqual({ '1/audio': true, '1/video': true });
 });
+
+it('has the muted streams of a prepared join, and drops them if the join takes another connection', () => {
+  const [received, prepared] = [new ReceivedMedia(() => undefined), reception(1)];
+  const audible = (): object => Object.fromEntries(received.streams.map((stream) => [stream.key, stream.audible]));
+  received.prepare(prepared);
+  received.prepare(prepared);
+  expect(received.streams).toHaveLength(2);
+  expect([audible(), received.slots]).toEqual([{ '1/audio': false, '1/video': false }, []]);
+  prepared.pc = { connectionState: 'closed' } as RTCPeerConnection;
+  received.begin(reception(2));
+  expect(audible()).toEqual({ '2/audio': true, '2/video': true });
+});

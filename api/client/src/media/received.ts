@@ -32,9 +32,12 @@ export class ReceivedMedia {
 
   constructor(private readonly changed: () => void) {}
 
-  /** Adds the audio of a connection that may take over, so that its players only have to be unmuted then. */
+  /**
+   * Adds the audio of a connection that may take over, so that its players only have to be unmuted then. Before the
+   * first session, it also adds the video.
+   */
   prepare(reception: Reception): void {
-    this.#prepared.push(reception);
+    if (!this.#prepared.includes(reception)) this.#prepared.push(reception);
     this.update();
   }
 
@@ -71,7 +74,7 @@ export class ReceivedMedia {
     if (!known.some((one) => one === this.#heard)) this.#heard = all.at(-1);
     const streams = known.flatMap((reception) =>
       reception.streams
-        .filter(({ kind }) => kind === 'audio' || all.includes(reception))
+        .filter(({ kind }) => kind === 'audio' || all.length === 0 || all.includes(reception))
         .map((slot) => this.#streamOf(reception, slot)),
     );
     // Unchanged values keep their object identity, so that pages can skip re-rendering them.

@@ -44,6 +44,8 @@ import { View } from './stage/view.svelte';
 
 export class Call {
   phase = $state<Phase>('idle');
+  /** The user has been admitted, and has not left. */
+  readonly isJoined = $derived(['live', 'reconnecting'].includes(this.phase));
   meetingName = $state('');
   unavailable = $state.raw<UnavailableTracks>(NONE_UNAVAILABLE);
   /** Why there is no media connection. */
@@ -243,10 +245,10 @@ export class Call {
     meeting.on('media', ({ streams, slots }) => {
       this.streams = streams;
       this.slots = slots;
-      this.#hidden.update(slots);
+      this.#hidden.update(slots, streams);
     });
     meeting.on('problem', (problem) => (this.mediaError = problem && explainMediaProblem(problem)));
-    meeting.on('ended', (close) => (this.close = close));
+    meeting.on('ended', (close) => ([this.close, this.openMenu] = [close, undefined]));
     meeting.on('speakers', ({ speakers }) => this.view.handleSpeakers(speakers, this.roster.selfId));
     meeting.on('paused', ({ pictures }) => (this.unavailable = { ...this.unavailable, paused: pictures }));
     meeting.on('unsupported', ({ tracks }) => (this.unavailable = { ...this.unavailable, unsupported: tracks }));

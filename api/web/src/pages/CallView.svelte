@@ -1,7 +1,11 @@
 <script lang="ts">
   // The page during a call: header, stage, panel and bar.
+  //
+  // It is built during the preview, so that the first picture doesn't wait for it. Until the user is admitted, it stays
+  // outside the document, where neither the keyboard nor screen readers find it. Parts that act on anything but their
+  // own elements must wait for `isJoined`.
   import { canModerate } from '@plenary/client';
-  import { onMount } from 'svelte';
+  import { untrack } from 'svelte';
 
   import { callShortcuts } from '../call/bar/call-shortcuts';
   import CallBar from '../call/bar/CallBar.svelte';
@@ -36,8 +40,10 @@
 
   let { call }: { call: Call } = $props();
 
-  const { chat, captions, recordings, reactions, moderation, roster, permissions, notices } = $derived(call);
+  const { chat, captions, recordings, reactions, moderation, roster, permissions, notices, isJoined } = $derived(call);
 
+  let container: HTMLElement | undefined = $state();
+  let view: HTMLElement | undefined = $state();
   let main: HTMLElement | undefined = $state();
   let indicatorWidth = $state(0);
   let offersInvitation = $state(true);
@@ -50,79 +56,105 @@
   const title = $derived(brand.title(call.meetingName));
   /** Shown in the page title, so that hosts see it from another tab. */
   const waiting = $derived(canModerate(roster.self) ? moderation.waiting : 0);
-  const panel = $derived(PANELS.find(({ name }) => name === call.openPanel));
+  const panel = $derived(PANELS.find(({ name }) => isJoined && name === call.openPanel));
   const { page, pages, isMaximized } = $derived(layout.arrangement);
   const hasHeader = $derived(!isMaximized && (visible === undefined || SHEET.current));
   /** Nobody else is in any room or in the audience, and nothing is being presented. */
   const isAlone = $derived(call.breakouts.everyone.size === 1 && roster.audience === 0 && call.tiles.length === 1);
 
-  onMount(() =>
+  function onJoin(run: () => (() => void) | void): void {
+    $effect(() => (isJoined ? untrack(run) : undefined));
+  }
+
+  $effect(() => {
+    if (isJoined) return;
+    // The browser's first layout of the view is by far its slowest, so force it now. It is never painted.
+    view?.getBoundingClientRect();
+    // eslint-disable-next-line svelte/no-dom-manipulating -- Svelte itself only inserts and removes the container.
+    view?.remove();
+  });
+  // Before the effects of the parts, which may measure or focus their elements.
+  $effect.pre(() => {
+    // eslint-disable-next-line svelte/no-dom-manipulating -- As above.
+    if (isJoined && view?.isConnected === false) container?.append(view);
+  });
+
+  onJoin(() =>
     useShortcuts(
       () => callShortcuts(call).flatMap((group) => group.shortcuts),
       () => lacksCode(call),
     ),
   );
-  onMount(() => keyboard.follow());
+  onJoin(() => keyboard.follow());
   // Focus the stage, because the "Join" button that had focus is gone.
-  onMount(() => main?.focus({ preventScroll: true }));
+  onJoin(() => main?.focus({ preventScroll: true }));
   // Rejoining clears the away status. A reconnect doesn't, because this page stays mounted.
-  onMount(() => void endAway(call.meeting));
+  onJoin(() => void endAway(call.meeting));
 </script>
 
-<svelte:head><title>{waiting === 0 ? title : text.app.withCount(title, waiting)}</title></svelte:head>
+<svelte:head>
+  {#if isJoined}<title>{waiting === 0 ? title : text.app.withCount(title, waiting)}</title>{/if}
+</svelte:head>
 
-<div
-  class="call"
-  class:typing={visible !== undefined}
-  class:maximized={isMaximized}
-  style:top={visible && `${visible.top}px`}
-  style:height={visible && `${visible.height}px`}
-  data-testid="call"
-  {@attach rescueFocus}
->
-  {#if hasHeader}<CallHeader {call} bind:indicatorWidth />{/if}
-  <Notices {notices} bind:openPanel={call.openPanel} start={recordings.current === undefined ? 0 : indicatorWidth} />
-  <div class="middle" class:sheet={SHEET.current}>
-    <main bind:this={main} tabindex="-1" aria-label={text.call.participants} data-region>
-      {#if !hasHeader}<h1 class="visually-hidden">{call.meetingName}</h1>{/if}
-      <div class="banners"><CallBanners {call} /></div>
-      <div class="tiles">
-        <Stage {call} {layout} />
-        {#if isAlone && offersInvitation && panel === undefined}
-          <AloneCard link={call.link} meetingName={call.meetingName} onclose={() => (offersInvitation = false)} />
+<div bind:this={container}>
+  <div
+    bind:this={view}
+    class="call"
+    class:typing={visible !== undefined}
+    class:maximized={isMaximized}
+    style:top={visible && `${visible.top}px`}
+    style:height={visible && `${visible.height}px`}
+    data-testid="call"
+    {@attach rescueFocus}
+  >
+    {#if hasHeader}<CallHeader {call} bind:indicatorWidth />{/if}
+    <Notices {notices} bind:openPanel={call.openPanel} start={recordings.current === undefined ? 0 : indicatorWidth} />
+    <div class="middle" class:sheet={SHEET.current}>
+      <main bind:this={main} tabindex="-1" aria-label={text.call.participants} data-region>
+        {#if !hasHeader}<h1 class="visually-hidden">{call.meetingName}</h1>{/if}
+        <div class="banners"><CallBanners {call} /></div>
+        <div class="tiles">
+          <Stage {call} {layout} />
+          {#if isAlone && offersInvitation && panel === undefined}
+            <AloneCard link={call.link} meetingName={call.meetingName} onclose={() => (offersInvitation = false)} />
+          {/if}
+          {#if isJoined}<PresenceNotice {call} />{/if}
+          <Reactions {reactions} {roster} />
+          <CaptionOverlay {captions} {roster} />
+          <!-- Without the header, the indicator is shown over the tiles. -->
+          {#if !hasHeader}
+            <div class="recording">
+              <RecordingIndicator
+                {recordings}
+                onopen={() => (call.openDialog = 'recording')}
+                bind:width={indicatorWidth}
+              />
+            </div>
+          {/if}
+        </div>
+        {#if isJoined}
+          <CallAnnouncements {call} />
+          <CallDevices {call} />
         {/if}
-        <PresenceNotice {call} />
-        <Reactions {reactions} {roster} />
-        <CaptionOverlay {captions} {roster} />
-        <!-- Without the header, the indicator is shown over the tiles. -->
-        {#if !hasHeader}
-          <div class="recording">
-            <RecordingIndicator
-              {recordings}
-              onopen={() => (call.openDialog = 'recording')}
-              bind:width={indicatorWidth}
-            />
-          </div>
-        {/if}
-      </div>
-      <CallAnnouncements {call} />
-      <CallDevices {call} />
-    </main>
-    {#if panel}
-      <SidePanel {panel} isTyping={visible !== undefined} onclose={() => (call.openPanel = undefined)}>
-        <PanelContent {call} />
-      </SidePanel>
+      </main>
+      {#if panel}
+        <SidePanel {panel} isTyping={visible !== undefined} onclose={() => (call.openPanel = undefined)}>
+          <PanelContent {call} />
+        </SidePanel>
+      {/if}
+    </div>
+    {#if visible === undefined && !isMaximized}
+      <CallBar {call} {page} pages={panel && (SHEET.current || LOW.current) ? 1 : pages} />
     {/if}
+    {#if isJoined}
+      <FileDrop {chat} {permissions} />
+      <OpenDialog {call} />
+      <Subscriptions {call} {layout} />
+    {/if}
+    {#each call.streams as slot (slot.key)}
+      {#if slot.kind === 'audio'}<SlotAudio stream={slot.stream} mid={slot.mid} audible={slot.audible} />{/if}
+    {/each}
   </div>
-  {#if visible === undefined && !isMaximized}
-    <CallBar {call} {page} pages={panel && (SHEET.current || LOW.current) ? 1 : pages} />
-  {/if}
-  <FileDrop {chat} {permissions} />
-  <OpenDialog {call} />
-  <Subscriptions {call} {layout} />
-  {#each call.streams as slot (slot.key)}
-    {#if slot.kind === 'audio'}<SlotAudio stream={slot.stream} mid={slot.mid} audible={slot.audible} />{/if}
-  {/each}
 </div>
 
 <style>

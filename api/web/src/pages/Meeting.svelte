@@ -44,11 +44,14 @@
   /** Undefined until the call's code has loaded, which happens while the user looks at the preview. */
   let loaded = $state.raw<{ call: Call; CallView: typeof CallPage } | undefined>();
   let failedToLoad = $state(false);
+  /** Whether to build the call's view ahead of the join. */
+  let buildsView = $state(false);
   const call = $derived(loaded?.call);
-  const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch, warmUp }) => {
+  const mayJoin = $derived(entry.step === 'ready' && !entry.hasEnded && call?.phase !== 'ended');
+  const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch }) => {
     prefetch();
     // In a later task, so that the preview can start to connect first.
-    setTimeout(warmUp);
+    setTimeout(() => (buildsView = true));
     const call = new Call(linkTo(location.origin, meeting), devices, encryption, api, { warmStandby });
     installDebug(call);
     loaded = { call, CallView };
@@ -161,10 +164,13 @@
   />
 {/snippet}
 
+{#if loaded && (loaded.call.isJoined || (buildsView && mayJoin))}
+  <loaded.CallView call={loaded.call} />
+{/if}
 {#if failedToLoad}
   <NotLoaded />
-{:else if loaded && ['live', 'reconnecting'].includes(loaded.call.phase)}
-  <loaded.CallView call={loaded.call} />
+{:else if call?.isJoined}
+  <!-- The call's view has the whole page. -->
 {:else if encryption.isChanging}
   {@render askForSecret()}
 {:else if call?.hasEndedIt}

@@ -74,7 +74,7 @@
     performance.clearMarks('plenary:prepared');
     const loaded = await whenLoaded.catch(() => undefined);
     // The library gets the secret of an encrypted meeting only with the join.
-    if (preview?.e2ee !== true) await loaded?.meeting.prepare();
+    if (preview?.e2ee !== true) await loaded?.meeting.prepare({ streams: true });
     performance.mark('plenary:prepared');
   });
 

@@ -17,8 +17,8 @@ export const STARTED_AT = '2026-01-01T10:00:00Z';
 
 let revision = 1;
 
-/** Joins the meeting "Weekly" as Me, with this role. Ada is already there. */
-export async function joinAs(role: string): Promise<Call> {
+/** A call to the meeting "Weekly" that is not joined yet. `role` is the one in the user's invitation. */
+export function createCall(role: string): Call {
   FakeSocket.reset();
   revision = 1;
   vi.stubGlobal('WebSocket', FakeSocket);
@@ -29,6 +29,12 @@ export async function joinAs(role: string): Promise<Call> {
   const link = `${location.origin}/m/meeting_1`;
   const call = new Call(link, new DeviceSetup(), new EncryptionState('meeting_1'), new Api('/'));
   onTestFinished(() => call.dispose());
+  return call;
+}
+
+/** Joins the meeting "Weekly" as Me, with this role. Ada is already there. */
+export async function joinAs(role: string): Promise<Call> {
+  const call = createCall(role);
   await Promise.all([call.join('Me', undefined), otherPanels.load()]);
   await server.received(`POST ${MEETING}/join`);
   await setMember('Me', { role });

@@ -15,6 +15,8 @@
   let { call, page, pages }: { call: Call; page: number; pages: number } = $props();
 
   let width = $state(innerWidth);
+  /** Outside the document, the bar measures zero, and must keep its buttons. */
+  const setWidth = (measured: number): void => void (width = measured || width);
 
   const { isWide, hasArrows, room } = $derived(barSpace(width));
   const actions = $derived(actionControls(call));
@@ -43,7 +45,7 @@
   {/if}
 {/snippet}
 
-<footer class:wide={isWide} aria-label={text.controls.toolbar} data-region bind:clientWidth={width}>
+<footer class:wide={isWide} aria-label={text.controls.toolbar} data-region bind:clientWidth={null, setWidth}>
   {#if isWide || pages > 1}
     <div class="start">
       {#if isWide}<Clock />{/if}

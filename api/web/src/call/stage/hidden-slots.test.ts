@@ -55,3 +55,15 @@ it('waits for the screen only if the slot may have shown a video', () => {
   slots.update([{ ...slot(ADA, true), key: '2/4' }]);
   expect(waits).toEqual([1, 3, 3]);
 });
+
+it('does not wait again at the join for a slot that got its element before', () => {
+  const waits: number[] = [];
+  const slots = new HiddenSlots((frames) => Promise.resolve(void waits.push(frames)));
+  const streams = [{ key: '1/4' }];
+  slots.update([], streams);
+  expect(waits).toEqual([1]);
+  for (const shown of [null, ADA]) slots.update([slot(shown, false)], streams);
+  expect(waits).toEqual([1]);
+  slots.update([slot(ADA, true)], streams);
+  expect(waits).toEqual([1, 3]);
+});

@@ -15,8 +15,8 @@ export class HiddenSlots {
 
   constructor(private readonly painted: (frames: number) => Promise<void> = nextPaint) {}
 
-  /** Call this when the page renders new `slots`. */
-  update(slots: readonly ReceivedSlot[]): void {
+  /** Call this when the page renders new `slots`. A prepared join has `streams` before it has slots. */
+  update(slots: readonly ReceivedSlot[], streams: readonly { key: string }[] = []): void {
     for (const { key, shown, frozen } of slots) {
       // A new, empty slot has no video to hide. It only needs its element, or else its first frame would be lost.
       const frames = shown === null && !this.#known.has(key) ? 1 : FRAMES_TO_SCREEN;
@@ -24,6 +24,9 @@ export class HiddenSlots {
       else if (!this.#hidden.has(key)) this.#hidden.set(key, this.painted(frames));
     }
     this.#known = new Set(slots.map(({ key }) => key));
+    for (const { key } of streams) {
+      if (!this.#known.has(key) && !this.#hidden.has(key)) this.#hidden.set(key, this.painted(1));
+    }
   }
 
   /** Resolves when the slot's video element is no longer visible. */

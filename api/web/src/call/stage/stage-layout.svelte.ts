@@ -12,16 +12,28 @@ const MIN_HEIGHT_PX = 48;
 const NONE: Area = { width: 0, height: 0 };
 /** The layers of a video differ in shape by rounding. A smaller relative change doesn't move the tiles. */
 const MIN_RATIO_CHANGE = 0.02;
+/** An empty tile for the view that is built before the join, because a page takes longest to build its first tile. */
+const PLACEHOLDER: Tile = {
+  key: '',
+  participant: '',
+  source: 'camera',
+  name: '',
+  self: false,
+  muted: false,
+  reconnecting: false,
+};
+const PLACEHOLDER_AREA: Area = { width: 640, height: 360 };
 
 export class StageLayout {
   area = $state.raw(NONE);
   readonly arrangement = $derived.by(() => {
-    const { tiles, view, roster } = this.call;
+    const { view, roster, isJoined } = this.call;
+    const [tiles, area] = isJoined ? [this.call.tiles, this.area] : [[PLACEHOLDER], PLACEHOLDER_AREA];
     const { layout, speaker, recent, page, shares, maximized } = view;
     const large = [...view.pins, ...spotlights(roster.participants).map(({ id }) => `${id}/camera`)];
     return arrange(
       { tiles, large, layout, speaker, recent, page, shares, maximized, ratioOf: (tile) => this.ratioOf(tile) },
-      this.area.height < MIN_HEIGHT_PX ? NONE : this.area,
+      area.height < MIN_HEIGHT_PX ? NONE : area,
     );
   });
   /** The aspect ratios of the videos: remote ones by slot key, local ones by tile key. */
