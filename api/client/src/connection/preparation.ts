@@ -1,5 +1,6 @@
 // Connects signalling and media while the user looks at the preview, so that the join only has to be admitted.
 import { SignalError, type PlenaryError } from '../errors';
+import type { Reception } from '../media/reception';
 import type { StandbyNode } from '../protocol/messages';
 import type { MeetingAccess } from '../rest/api';
 import { ATTEMPT_TIMEOUT_MS, REDIRECT_TIMEOUT_MS } from './backoff';
@@ -31,6 +32,11 @@ export class Preparation {
     private readonly home: string,
     private readonly dialer: Dialer,
   ) {}
+
+  /** The slots of the connection that is ready for a join. */
+  get reception(): Reception | undefined {
+    return this.#ready?.route.prepared?.reception;
+  }
 
   /** Resolves when the node has answered the offer, has refused, or has taken too long. */
   async start(audience: boolean, workers: Promise<void> | undefined): Promise<void> {
