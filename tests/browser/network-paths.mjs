@@ -10,7 +10,7 @@ import { after, afterEach, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { eventually, join, launch, receivesMedia, visit } from './lib/browser.mjs';
+import { eventually, join, launch, moves, receivesMedia, visit } from './lib/browser.mjs';
 import { addInterface } from './lib/network.mjs';
 import { startNode } from './lib/process.mjs';
 
@@ -144,6 +144,27 @@ test('when a network path fails, the session continues on another one', async (t
   assert.ok(later.offers > before.offers);
   assert.equal(later.participant, before.participant);
   assert.equal(later.slots.length, before.slots.length);
+  await Promise.all([ada.context().close(), bob.context().close()]);
+});
+
+test('when all its sockets fall silent, a page resumes on new ones', async (t) => {
+  const { url } = await node();
+  await block(`-p tcp --dport ${TCP_PORT}`);
+  const ada = await join(await visit(browser, url), 'Ada');
+  const { stdout: sockets } = await run('ss', ['-Htn', 'state', 'established', `dport = :${new URL(url).port}`]);
+  const bob = await join(await visit(browser, url), 'Bob');
+  await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(bob, 'Bob')]);
+  const participant = () => ada.evaluate(() => window.plenary.debug().participant);
+  const before = await participant();
+  const ports = { tcp: sockets.trim().split('\n').map((line) => /:(\d+)/u.exec(line)[1]), udp: [(await networkPath(ada)).port] };
+  const from = performance.now();
+  await moves(ada, 'Ada', async () => {
+    for (const [protocol, list] of Object.entries(ports))
+      await run('iptables', `-A OUTPUT -p ${protocol} -m multiport --ports ${list} -j DROP`.split(' '));
+  });
+  t.diagnostic(`connected again after ${Math.round(performance.now() - from)} ms`);
+  await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(bob, 'Bob')]);
+  assert.equal(await participant(), before);
   await Promise.all([ada.context().close(), bob.context().close()]);
 });
 

@@ -24,6 +24,8 @@ import { Dialer } from './dialer';
 import { Handover } from './handover';
 import type { ConnectionEvents, ConnectionOptions, Phase } from './interface';
 import { LastSession } from './last-session';
+import type { Health } from './liveness';
+import { PathProbe } from './path-probe';
 import { connectAhead } from './planned-move';
 import { needsNewConnection, Preparation } from './preparation';
 import type { PreparedPeer } from './prepared-peer';
@@ -56,6 +58,7 @@ export class Connection {
   #server: string;
   #joinedAt = 0;
   readonly #standby: Standby;
+  readonly #probe: PathProbe;
   readonly #handover: Handover;
 
   constructor(
@@ -76,6 +79,7 @@ export class Connection {
       (move) => void this.#continue(move),
       (route, lost) => (options.warmStandby ? this.#prepareMove(route, lost) : undefined),
     );
+    this.#probe = new PathProbe(this.#dialer, this.#standby);
   }
 
   /** The sessions that hold our tracks besides the current one. A prepared peer gets them only with its session. */
@@ -158,6 +162,7 @@ export class Connection {
   #close(): void {
     this.preparation.close();
     this.#standby.close();
+    this.#probe.close();
     this.#handover.stop();
     this.#starting?.dispose();
     this.session?.dispose();
@@ -272,11 +277,10 @@ export class Connection {
     }, timeoutMs);
     this.#rejection = undefined;
     const { meeting, client } = this.options;
-    const resume = (now: MeetingAccess): ResumedSession | undefined => this.#resumed(now);
+    const published = (): TrackInfo[] => (this.#isViewer() ? [] : this.options.published());
+    const resume = (now: MeetingAccess): ResumedSession | undefined => this.#last.resume(now.participant, published());
     try {
-      await session.start({ meeting, access, iceServers: route.iceServers, client, redirect, resume }, () =>
-        this.#published(),
-      );
+      await session.start({ meeting, access, iceServers: route.iceServers, client, redirect, resume }, published);
     } catch (error) {
       session.dispose();
       if (prepared !== undefined) this.received.update();
@@ -287,16 +291,6 @@ export class Connection {
         clearTimeout(this.#startTimer);
       }
     }
-  }
-
-  #resumed({ participant }: MeetingAccess): ResumedSession | undefined {
-    const session = this.#last.idFor(participant);
-    return session === undefined ? undefined : { session, tracks: this.#published() };
-  }
-
-  /** The tracks that we publish. Viewers publish none. */
-  #published(): TrackInfo[] {
-    return this.#isViewer() ? [] : this.options.published();
   }
 
   #isViewer(): boolean {
@@ -325,7 +319,7 @@ export class Connection {
         if (this.access !== undefined) this.events.accessRenewed(this.access);
       }),
       mediaProblem: ifCurrent((problem) => this.events.mediaProblem(problem)),
-      silent: ifCurrent(() => void this.#nodeIsSilent()),
+      checked: ifCurrent((health) => void this.#checked(session(), health)),
       closed: ifCurrent((close) => {
         if (this.#starting === session())
           this.#rejection = close; // `#start` throws it
@@ -370,11 +364,11 @@ export class Connection {
     this.events.pushed(push);
   }
 
-  /** If another node responds, our own network is not the problem. */
-  async #nodeIsSilent(): Promise<void> {
-    const session = this.session;
-    if (this.#isContinuing || !(await this.#standby.answers()) || session !== this.session) return;
-    await this.#continue();
+  /** Leaves a silent session if a new socket or the standby responds, which shows that we are not just offline. */
+  async #checked(session: Session, health: Health): Promise<void> {
+    if (this.#isContinuing) return;
+    if (this.#probe.check(health, this.#server)) return session.fail();
+    if (health.isNodeSilent && (await this.#standby.answers()) && session === this.session) await this.#continue();
   }
 
   #sessionClosed(close: Close | undefined): void {
@@ -387,7 +381,7 @@ export class Connection {
     void this.#continue(to && { type: 'move', reason: 'node_down', to });
   }
 
-  /** Continues the call in a new session. Prefers the target of `move`, then the standby, then any node. */
+  /** Continues the call in a new session. Prefers the probe's socket, the target of `move`, the standby, any node. */
   async #continue(move?: Move): Promise<void> {
     this.#showLoss();
     if (this.#isContinuing) return this.#pause.skip();
@@ -433,8 +427,8 @@ export class Connection {
     if (access === undefined && this.options.warmStandby) this.#standby.close();
     // If any node will do for a drain, prefer a direct connection, which does not depend on a second node.
     const takesAny = move?.reason === 'draining' && !this.#last.movesTogether && isForwarded(target ?? '', this.#home);
-    let route =
-      (attempt === 0 ? this.#standby.take(takesAny ? undefined : to?.node) : undefined) ?? this.#dialer.route(server);
+    let route = attempt === 0 ? (this.#probe.take() ?? this.#standby.take(takesAny ? undefined : to?.node)) : undefined;
+    route ??= this.#dialer.route(server);
     if (access === undefined) return this.#start(this.#fetchAccess(), route, reconnectTimeoutMs(attempt, false));
     const isPlanned = move !== undefined && move.reason !== 'node_down' && !this.#isLost();
     if (isPlanned && ticket !== undefined) route = await this.#connectAhead(route, ticket, access);

@@ -1,5 +1,5 @@
 // The data needed to resume a call's last session on another node.
-import type { Joined, Resumption, StandbyNode } from '../protocol/messages';
+import type { Joined, ResumedSession, Resumption, StandbyNode, TrackInfo } from '../protocol/messages';
 import { LATE_JOIN_MS } from './backoff';
 import { serversOf, standbysOf } from './standby';
 
@@ -36,9 +36,9 @@ export class LastSession {
     this.#last = undefined;
   }
 
-  /** The id of the session to resume. It keeps our join from replacing a newer session in another tab or device. */
-  idFor(participant: string): string | undefined {
-    return this.#last?.participant === participant ? this.#last.session : undefined;
+  /** The session to resume. Its id keeps our join from replacing a newer session in another tab or device. */
+  resume(participant: string, tracks: TrackInfo[]): ResumedSession | undefined {
+    return this.#last?.participant === participant ? { session: this.#last.session, tracks } : undefined;
   }
 
   /** The servers to try, in order of preference. `home` is the site's URL, and `server` that of the last session. */

@@ -16,3 +16,10 @@ it('gives the node time to answer after the page has slept', () => {
   liveness.heard(60_200);
   expect(liveness.check(60_300)).toBe('alive');
 });
+
+it('does not suspect the path because the page was blocked', () => {
+  const liveness = new Liveness(0);
+  liveness.heard(5_000);
+  expect([liveness.path(9_000), liveness.check(9_000)]).toEqual(['working', 'ask']);
+  expect([9_100, 9_250, 9_500].map((now) => liveness.path(now))).toEqual(['working', 'suspect', 'silent']);
+});

@@ -7,7 +7,7 @@ import type { SlotKind } from '../media/slots';
 import type { IceServer, Offer, OfferedTrack, PoolSize, SourceName } from '../protocol/messages';
 import type { LayerRequest } from './encodings';
 import { hasExpired, type TurnError } from './ice-errors';
-import { LipSync, type SlotPair } from './lip-sync';
+import { Playout, type PlayoutStats } from './playout';
 import { Sender } from './sender';
 import { withMusic, withStereo, type StereoParameter } from './stereo';
 
@@ -35,12 +35,8 @@ export interface FrameEncryption {
 /** The slots in the first offer, which is created before the server has sent its pool size. */
 export const INITIAL_POOL: PoolSize = { audio: 3, video: 4 };
 
-/**
- * The jitter buffer delay of each slot. It keeps slots in sync with each other, and gives us time to cover the
- * previous video when a slot switches. Video gets a slightly longer delay, because decoding and rendering take longer.
- * `LipSync` adjusts this initial value.
- */
-const PLAYOUT_DELAY_MS: Record<SlotKind, number> = { audio: 80, video: 90 };
+/** Without frame gates, only the jitter buffer gives the page time to cover the previous video when a slot switches. */
+const UNGATED_DELAY_MS = 70;
 
 interface Slot {
   kind: SlotKind;
@@ -52,7 +48,7 @@ export class Peer {
   readonly #senders = new Map<SourceName, Sender>();
   readonly #slots: Slot[] = [];
   readonly #uninstallTransforms: (() => void)[] = [];
-  readonly #lipSync = new LipSync(() => this.#slotPairs(), PLAYOUT_DELAY_MS.video);
+  readonly #playout: Playout;
   #negotiatedMusic = false;
 
   constructor(
@@ -62,6 +58,7 @@ export class Peer {
     private events: PeerEvents,
     private readonly encryption?: FrameEncryption,
   ) {
+    this.#playout = new Playout(encryption !== undefined || frameGates.isReady ? 0 : UNGATED_DELAY_MS);
     this.pc = new RTCPeerConnection(this.#configuration());
     this.pc.onicecandidate = ({ candidate }) => this.events.candidate(candidate?.candidate ?? '');
     const stateChanged = (): void => this.events.connection(connectionState(this.pc));
@@ -148,12 +145,17 @@ export class Peer {
     for (const sender of this.#senders.values()) sender.limitHeight(maxHeight);
   }
 
-  /** A counter that grows whenever anything arrives: media, RTCP, or responses to connectivity checks. */
-  async received(): Promise<number> {
+  /**
+   * Reads the statistics, and adjusts the jitter buffers to them. Returns a counter that grows whenever anything
+   * arrives: media, RTCP, or responses to connectivity checks.
+   */
+  async sample(): Promise<number> {
+    const stats = [...(await this.pc.getStats()).values()] as (PlayoutStats & Record<string, unknown>)[];
+    this.#playout.update(stats);
     const counters = ['bytesReceived', 'packetsReceived', 'responsesReceived', 'lastPacketReceivedTimestamp'];
     let sum = 0;
-    for (const entry of (await this.pc.getStats()).values() as Iterable<Record<string, unknown>>) {
-      if (entry['type'] !== 'candidate-pair' && entry['type'] !== 'transport') continue;
+    for (const entry of stats) {
+      if (entry.type !== 'candidate-pair' && entry.type !== 'transport') continue;
       for (const counter of counters) sum += Number(entry[counter] ?? 0);
     }
     return sum;
@@ -166,7 +168,6 @@ export class Peer {
     this.pc.onicecandidateerror = null;
     this.pc.ontrack = null;
     this.pc.close();
-    this.#lipSync.stop();
     for (const sender of this.#senders.values()) sender.close();
     for (const uninstall of this.#uninstallTransforms.splice(0)) uninstall();
   }
@@ -202,23 +203,12 @@ export class Peer {
     });
   }
 
-  #slotPairs(): SlotPair[] {
-    const receivers = (kind: SlotKind): RTCRtpReceiver[] =>
-      this.#slots.filter((slot) => slot.kind === kind).map(({ transceiver }) => transceiver.receiver);
-    const video = receivers('video');
-    return receivers('audio').flatMap((audio, index) =>
-      video[index] === undefined ? [] : [{ audio, video: video[index] }],
-    );
-  }
-
   /** Returns how many slots were added. */
   #addSlots(kind: SlotKind, size: number): number {
     const missing = size - this.#slots.filter((slot) => slot.kind === kind).length;
     for (let index = 0; index < missing; index++) {
       const transceiver = this.pc.addTransceiver(kind, { direction: 'recvonly' });
-      // Browsers without `jitterBufferTarget` ignore it.
-      (transceiver.receiver as RTCRtpReceiver & { jitterBufferTarget: number | null }).jitterBufferTarget =
-        PLAYOUT_DELAY_MS[kind];
+      this.#playout.add(kind, transceiver);
       this.#installTransform(kind, transceiver);
       this.#slots.push({ kind, transceiver });
     }

@@ -21,7 +21,8 @@ import type { ReplyTo, SignalingClient } from '../protocol/signal';
 import type { MeetingAccess } from '../rest/api';
 import { explainIceFailure, type MediaProblem, type TurnError } from './ice-errors';
 import type { CallEncryption } from './interface';
-import { Liveness, PATIENCE_MS } from './liveness';
+import { Liveness, PATIENCE_MS, type Health } from './liveness';
+import { onNetworkChange } from './network-change';
 import { Peer, type LocalTracks, type PeerEvents } from './peer';
 import type { PreparedPeer } from './prepared-peer';
 import { wait, waitInSteps } from './wait';
@@ -40,8 +41,8 @@ export interface SessionEvents {
   accessRenewed(access: Partial<MeetingAccess>): void;
   /** Why there is no media connection; undefined once it is established. */
   mediaProblem(problem: MediaProblem | undefined): void;
-  /** The node has been silent for a second. Called repeatedly until the node responds. */
-  silent(): void;
+  /** Called after each check of whether the node still sends anything. */
+  checked(health: Health): void;
   /** Called once, when the session fails. `close` is the server's reason, if it gave one. */
   closed(close: Close | undefined): void;
 }
@@ -67,6 +68,8 @@ const PING_TIMEOUT_MS = 5_000;
 /** The ping timeout while `publish` is pending: replies arrive in order, and `publish` waits for a quorum. */
 const PUBLISHING_TIMEOUT_MS = 30_000;
 const WATCH_INTERVAL_MS = 250;
+/** Checks can be a little less than their interval apart, which must not postpone a decision to the next one. */
+const TIMER_SLACK_MS = 80;
 /** In sessions without media, the node may stay silent this many times longer before it counts as unresponsive. */
 const PATIENCE_WITHOUT_MEDIA = 5;
 /** How long to wait for the media connection before telling the user that it is missing. */
@@ -105,12 +108,15 @@ export class Session {
   #turnErrors: TurnError[] = [];
   /** The latest ICE servers of the session's node. */
   #iceServers: IceServer[] = [];
+  /** Whether ICE has found a local address. */
+  #hasAddress = false;
   #restartingIce = false;
   #closed = false;
   /** Makes a pending `start` fail. */
   #abort: (reason: Error) => void = () => undefined;
   #liveness: Liveness | undefined;
   #received = 0;
+  #stopListening: (() => void) | undefined;
   #pingTimer: ReturnType<typeof setInterval> | undefined;
   #watchTimer: ReturnType<typeof setInterval> | undefined;
   #disconnectedTimer: ReturnType<typeof setTimeout> | undefined;
@@ -250,6 +256,7 @@ export class Session {
     this.#closed = true;
     for (const timer of [this.#pingTimer, this.#watchTimer, this.#disconnectedTimer, this.#mediaTimer])
       clearTimeout(timer);
+    this.#stopListening?.();
     this.#abort(connectionLost());
   }
 
@@ -305,7 +312,12 @@ export class Session {
     const intervalMs = this.#serving === undefined ? PING_INTERVAL_MS : FORWARDED_PING_INTERVAL_MS;
     this.#pingTimer = setInterval(() => void this.#ping(), intervalMs);
     const patience = this.reception === undefined ? PATIENCE_WITHOUT_MEDIA : 1;
-    this.#liveness = new Liveness(performance.now(), PATIENCE_MS * patience);
+    this.#liveness = new Liveness(performance.now(), PATIENCE_MS * patience - TIMER_SLACK_MS);
+    this.#stopListening = onNetworkChange(() => {
+      this.#liveness?.networkChanged();
+      // Media can find the new network by itself, and would then hide that the WebSocket is dead.
+      void this.#ping();
+    });
     this.#watchTimer = setInterval(() => void this.#watch(), WATCH_INTERVAL_MS * patience);
     for (const candidate of this.#earlyCandidates.splice(0)) this.#sendCandidate(candidate);
     this.events.joined(joined);
@@ -370,6 +382,7 @@ export class Session {
   }
 
   #sendCandidate(candidate: string): void {
+    this.#hasAddress ||= candidate !== '';
     if (this.#joined) this.request({ type: 'candidate', candidate }).catch(ignoreFailedRequest);
     else this.#earlyCandidates.push(candidate);
   }
@@ -378,14 +391,15 @@ export class Session {
     clearTimeout(this.#disconnectedTimer);
     if (this.#closed) return;
     if (state === 'connected') {
+      this.#hasAddress = true;
       clearTimeout(this.#mediaTimer);
       this.events.mediaProblem(undefined);
     }
-    if (state === 'failed') this.#fail();
-    else if (state === 'disconnected') {
-      this.#disconnectedTimer = setTimeout(() => this.#fail(), DISCONNECTED_TIMEOUT_MS);
-      void this.#restartIce();
-    }
+    if (state !== 'failed' && state !== 'disconnected') return;
+    // Chromium learns of a new address up to 2 s late. It reports a failure until then, and connects afterwards.
+    if (state === 'failed' && (this.#hasAddress || this.prepared !== undefined)) return this.fail();
+    this.#disconnectedTimer = setTimeout(() => this.fail(), DISCONNECTED_TIMEOUT_MS);
+    if (state === 'disconnected') void this.#restartIce();
   }
 
   /** Finds another network path to the server, for example when the client has moved to another network. */
@@ -413,19 +427,20 @@ export class Session {
   #loseSignaling(): void {
     const hasMedia = this.#liveness?.isInDoubt === false && this.reception?.isConnected() === true;
     if (!this.#closed && hasMedia) this.survivesOn = this.#serving;
-    this.#fail();
+    this.fail();
   }
 
   /** Checks whether the node sends anything: media, responses to connectivity checks, or messages. */
   async #watch(): Promise<void> {
-    const received = (await this.#peer?.received().catch(() => undefined)) ?? this.#received;
+    const at = performance.now();
+    const received = (await this.#peer?.sample().catch(() => undefined)) ?? this.#received;
     if (this.#closed || this.#liveness === undefined) return;
     const now = performance.now();
     this.#liveness.heard(received === this.#received ? this.signaling.lastHeard : now);
     this.#received = received;
     const verdict = this.#liveness.check(now);
     if (verdict === 'ask') this.request({ type: 'ping' }).catch(ignoreFailedRequest);
-    if (verdict === 'silent') this.events.silent();
+    this.events.checked({ at, isNodeSilent: verdict === 'silent', path: this.#liveness.path(now) });
   }
 
   #pushed(push: Push): void {
@@ -448,11 +463,11 @@ export class Session {
         return this.events.accessRenewed({ iceServers: push.ice_servers });
       case 'closed':
         this.#close = push;
-        return this.#fail();
+        return this.fail();
       case 'waiting':
         // After the waiting room, the server starts a new session, so our tracks must be published again.
         this.#resumedTracks = undefined;
-        if (this.prepared !== undefined) return this.#fail();
+        if (this.prepared !== undefined) return this.fail();
         return this.events.pushed(push);
       case 'media_silent':
         // The server receives no media from us, so look for another network path.
@@ -467,7 +482,7 @@ export class Session {
    * Marks the session as failed without closing the connection, which would count as leaving. Until `dispose` is
    * called, the last frames stay visible and the server keeps us in the meeting.
    */
-  #fail(): void {
+  fail(): void {
     if (this.#closed) return;
     this.#stop();
     this.events.closed(this.#close);

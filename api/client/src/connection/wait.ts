@@ -1,3 +1,5 @@
+import { onNetworkChange } from './network-change';
+
 const STEPS = 5;
 
 export function wait(ms: number): Promise<void> {
@@ -12,7 +14,7 @@ export async function waitInSteps(ms: number): Promise<void> {
   for (let step = 0; step < STEPS; step++) await wait(ms / STEPS);
 }
 
-/** A pause that can be ended early. */
+/** A pause that can be ended early. A change of network ends it, too. */
 export class Pause {
   #end: (() => void) | undefined;
 
@@ -20,11 +22,14 @@ export class Pause {
     // Even a timer of 0 ms lets the page render first, which delays a failover.
     if (ms <= 0) return Promise.resolve();
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      this.#end = () => {
+      const end = (): void => {
         clearTimeout(timer);
+        stopListening();
         resolve();
       };
+      const timer = setTimeout(end, ms);
+      const stopListening = onNetworkChange(end);
+      this.#end = end;
     });
   }
 

@@ -30,6 +30,11 @@ export class FrameGates {
     this.settled = new Promise((resolve) => (this.#settle = resolve));
   }
 
+  /** Whether new receivers get a gate. */
+  get isReady(): boolean {
+    return this.#worker !== undefined && this.#ready;
+  }
+
   /** Starts the worker, unless it has been started before. */
   start(): void {
     if (this.#isStarted) return;
