@@ -14,6 +14,7 @@ use str0m::channel::{ChannelData, ChannelId};
 use str0m::{Event, Rtc};
 
 use super::{Session, SessionOutput};
+use crate::io::Train;
 use crate::limits::bucket::{Bucket, Rate};
 use crate::message::{Lane, Message, cost};
 
@@ -32,6 +33,14 @@ const WRITE_INTERVAL: Duration = Duration::from_millis(20);
 /// The number of channels that a session may open in its lifetime. str0m keeps a closed channel's buffer until the
 /// client acknowledges it, so this limit bounds memory use for clients that never acknowledge.
 const MAX_OPENED: u8 = 32;
+
+/// The packet loss from which SCTP packets are sent twice.
+const MIN_LOSS_FOR_COPIES: f64 = 0.005;
+/// The byte rate limit for those copies, so that they take little from media. It covers sparse messages; in a stream
+/// of messages, the following ones trigger a fast retransmission (RFC 9260 §7.2.4).
+const COPY_RATE: Rate = Rate::new(8_000, 32_000);
+/// The content type of the DTLS records that carry SCTP (RFC 5246 §6.2.1).
+const APPLICATION_DATA: u8 = 23;
 
 /// An event of a client's data channels.
 #[derive(Debug)]
@@ -55,6 +64,7 @@ pub(super) struct Channels {
     /// The number of messages accepted from the client, by lane.
     numbers: [u32; 2],
     allowance: Bucket,
+    copies: Bucket,
     /// The messages to write, and the earliest time to do so.
     outgoing: Vec<Message>,
     write_at: Option<Instant>,
@@ -122,6 +132,20 @@ impl Session {
             self.rtc.direct_api().close_data_channel(id);
             self.due = now;
         }
+    }
+
+    /// Makes a train of a datagram from str0m, with a copy if it carries SCTP over a lossy path. The client's DTLS
+    /// discards the second one to arrive. A lost packet would otherwise wait for SCTP's retransmission timeout of at
+    /// least a second, for which str0m has no setting.
+    pub(super) fn protect_messages(&mut self, now: Instant, datagram: Vec<u8>) -> Train {
+        let mut train = Train::single(datagram);
+        if train.contents.first() == Some(&APPLICATION_DATA)
+            && self.egress.repairable_loss(now) >= MIN_LOSS_FOR_COPIES
+            && self.channels.copies.take(now, &COPY_RATE, train.each as u64)
+        {
+            train.contents.extend_from_within(..);
+        }
+        train
     }
 
     /// Writes the queued messages.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plenary_media::message::Lane;
 
-use crate::common::{Quality, ReceivedMessage, Tag, World, ms, secs};
+use crate::common::{Link, Quality, ReceivedMessage, Tag, World, ms, secs};
 
 /// Ada is on one node with Dan; Bob and Cid are on two workers of another node.
 const ADA: Tag = 1;
@@ -96,6 +96,29 @@ fn reliable_messages_reach_all_others_once_and_in_order() {
 }
 
 #[test]
+fn single_messages_rarely_wait_for_a_retransmission_on_a_lossy_downlink() {
+    let mut world = World::new(61, &[1]);
+    world.lanes = vec![Lane::Reliable];
+    world.join(ADA, 0);
+    world.join(BOB, 0);
+    world.run(secs(1));
+    world.set_downlink(BOB, Link::lossy(ms(20), 5));
+    world.run(secs(2));
+    let mut sent = Vec::new();
+    for number in 0..200 {
+        sent.push(world.now);
+        assert!(world.send_message(ADA, Lane::Reliable, &[number; 200]));
+        world.run(ms(250));
+    }
+    let received = receive(&mut world, BOB, ADA, Lane::Reliable, sent.len());
+    assert!(received.iter().map(|message| message.number).eq(0..200));
+    let delays = received.iter().zip(sent).map(|(message, sent)| message.at - sent);
+    let late: Vec<_> = delays.filter(|delay| *delay > ms(100)).collect();
+    // Without copies, about ten packets are lost, and each holds up three messages.
+    assert!(late.len() <= 12, "{late:?}");
+}
+
+#[test]
 fn lossy_messages_arrive_at_most_once_with_their_sequence_number() {
     let mut world = meeting(52);
     let lossy = Quality { delay: ms(20), jitter: ms(10), loss: 10 };
@@ -115,7 +138,7 @@ fn lossy_messages_arrive_at_most_once_with_their_sequence_number() {
         numbers.sort_unstable();
         numbers.dedup();
         assert_eq!(numbers.len(), messages.len(), "no duplicates");
-        // Each hop loses 10% of the messages, and there are two or three hops.
+        // Each hop loses 10% of the messages, and there are two or three hops. Copies repair most of the last.
         assert!((120..190).contains(&messages.len()), "{listener} received {} messages", messages.len());
         let sent = |message: &ReceivedMessage| message.contents.as_slice().try_into().map(u32::from_be_bytes).unwrap();
         assert_eq!(messages.iter().find(|message| sent(message) < message.number), None);
