@@ -234,13 +234,15 @@ impl Shared {
 impl Room {
     /// Picks the streams for the next subscriber, whose slots have these `kinds`. Publishers are assigned round-robin,
     /// starting one further along for each subscriber, so four participants with three slots each receive the other
-    /// three. `None` if there are fewer publishers than slots.
+    /// three. Of more publishers, all subscribers get the same ones, like Plenary's loudest speakers.
+    /// `None` if there are fewer publishers than slots.
     fn streams(&mut self, kinds: &[String]) -> Result<Option<Vec<Value>>> {
         let slots = |kind: &str| kinds.iter().filter(|other| *other == kind).count();
-        if slots("audio").max(slots("video")) > self.feeds.len() {
+        let wanted = slots("audio").max(slots("video"));
+        if wanted > self.feeds.len() {
             return Ok(None);
         }
-        self.watchers += 1;
+        self.watchers += usize::from(self.feeds.len() <= wanted + 1);
         let mut used: HashMap<&str, usize> = HashMap::new();
         let mut streams = Vec::new();
         for kind in kinds {
