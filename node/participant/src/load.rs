@@ -299,42 +299,41 @@ impl Crowd {
         Ok(attendee.results(&participant.leave().await, before, 0))
     }
 
+    /// The results so far.
+    pub async fn summary(&self) -> Summary {
+        let Self { plan, attendees, everyone, began, .. } = self;
+        // Count only publishers who joined, so that a failed join does not also count as missing media.
+        let mut publishers: BTreeMap<usize, usize> = BTreeMap::new();
+        for (attendee, _) in attendees.iter().zip(everyone).filter(|(attendee, one)| attendee.publishes && one.is_ok()) {
+            *publishers.entry(attendee.room).or_default() += 1;
+        }
+        let held = clock::now().saturating_duration_since(*began);
+        let mut people = Vec::new();
+        for (attendee, one) in attendees.iter().zip(everyone) {
+            let there_publish = publishers.get(&attendee.room).copied().unwrap_or(0);
+            let pictures = plan.others(attendee, there_publish).min(plan.pictures_seen().into());
+            people.push(async move {
+                match one {
+                    Err(failure) => Person { failure: Some(failure.clone()), ..attendee.person() },
+                    Ok(present) => attendee.results(&present.participant.report().await, present.before, pictures),
+                }
+            });
+        }
+        Summary::of(join_all(people).await, held)
+    }
+
     /// Lets all participants leave, then ends and removes the meetings. Returns the results, and how many meetings
     /// could not be removed.
     pub async fn leave(self) -> (Summary, usize) {
-        let Self { plan, owner, meetings: _, attendees, everyone, began } = self;
-        // Count only publishers who joined, so that a failed join does not also count as missing media.
-        let mut publishers: BTreeMap<usize, usize> = BTreeMap::new();
-        for (attendee, _) in attendees.iter().zip(&everyone).filter(|(attendee, one)| attendee.publishes && one.is_ok())
-        {
-            *publishers.entry(attendee.room).or_default() += 1;
-        }
-        let held = clock::now().saturating_duration_since(began);
         // Collect all reports before any participant leaves, or the others would report its media as missing.
-        let report = async |one: Result<JoinedParticipant, String>| match one {
-            Ok(present) => Ok((present.participant.report().await, present)),
-            Err(failure) => Err(failure),
-        };
-        let reports = join_all(everyone.into_iter().map(report)).await;
-        let (mut people, mut there) = (Vec::new(), Vec::new());
-        for (attendee, one) in attendees.into_iter().zip(reports) {
-            let there_publish = publishers.get(&attendee.room).copied().unwrap_or(0);
-            let pictures = plan.others(&attendee, there_publish).min(plan.pictures_seen().into());
-            match one {
-                Err(failure) => people.push(Person { failure: Some(failure), ..attendee.person() }),
-                Ok((report, JoinedParticipant { participant, before })) => {
-                    people.push(attendee.results(&report, before, pictures));
-                    there.push(participant);
-                }
-            }
-        }
-        let mut leaving: JoinSet<_> = there.into_iter().map(Participant::leave).collect();
+        let summary = self.summary().await;
+        let mut leaving: JoinSet<_> = self.everyone.into_iter().flatten().map(|one| one.participant.leave()).collect();
         while leaving.join_next().await.is_some() {}
-        let left = match owner {
+        let left = match self.owner {
             Some(owner) => owner.remove_all().await,
             None => 0,
         };
-        (Summary::of(people, held), left)
+        (summary, left)
     }
 }
 

@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 
@@ -54,12 +55,29 @@ impl Group {
         Ok(Self { folder: create(parent(ACCOUNTING))? })
     }
 
-    /// Creates an empty group that may use `percent` of a core, in each of the kernel's default periods of 100 ms.
-    pub(crate) fn limited(percent: u32) -> Result<Self> {
-        let group = Self { folder: create(parent(BANDWIDTH))? };
-        let file = group.folder.join(if is_unified() { "cpu.max" } else { "cpu.cfs_quota_us" });
-        fs::write(&file, (percent * 1000).to_string()).with_context(|| file.display().to_string())?;
-        Ok(group)
+    /// Limits a process to `share` of a core in each `period`. The kernel refuses less than a millisecond per period.
+    pub(crate) fn limit(&self, pid: u32, share: f64, period: Duration) -> Result<()> {
+        let folder = self.bandwidth_folder();
+        fs::create_dir_all(&folder)?;
+        let write = |name: &str, value: String| {
+            let file = folder.join(name);
+            fs::write(&file, &value).with_context(|| format!("can't write {value} to {}", file.display()))
+        };
+        let (quota, period) = (period.mul_f64(share).as_micros(), period.as_micros());
+        if is_unified() {
+            write("cpu.max", format!("{quota} {period}"))?;
+        } else {
+            write("cpu.cfs_period_us", period.to_string())?;
+            write("cpu.cfs_quota_us", quota.to_string())?;
+        }
+        // Moving a process can take milliseconds even if it is already there, which would show as delay.
+        let members = fs::read_to_string(folder.join("cgroup.procs"))?;
+        if members.lines().any(|member| member.parse() == Ok(pid)) { Ok(()) } else { write("cgroup.procs", pid.to_string()) }
+    }
+
+    /// The folder with the group's limit. With cgroup v1, it can be in another hierarchy.
+    fn bandwidth_folder(&self) -> PathBuf {
+        parent(BANDWIDTH).join(self.folder.file_name().unwrap_or_default())
     }
 
     /// The file to which a process writes its id to join the group.
@@ -82,5 +100,6 @@ impl Drop for Group {
     fn drop(&mut self) {
         // If a process was not reaped, the empty group remains.
         let _ = fs::remove_dir(&self.folder);
+        let _ = fs::remove_dir(self.bandwidth_folder());
     }
 }

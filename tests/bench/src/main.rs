@@ -48,6 +48,8 @@ enum Command {
     Directory(directory::Directory),
     /// CPU time per delivered packet, compared with other servers and a lower bound.
     Media(media::Media),
+    /// Participants per core at the limit of good quality, compared with Janus.
+    Capacity(media::Capacity),
     /// Gaps in audio and video when a node fails.
     Failover(failover::Failover),
     /// CPU time and wake-ups of nodes without clients.
@@ -102,6 +104,7 @@ fn main() -> ExitCode {
     let outcome = match Cli::parse().command {
         Command::Directory(directory) => block_on(directory.run()),
         Command::Media(media) => media.run(),
+        Command::Capacity(capacity) => capacity.run(),
         Command::Failover(failover) => failover.run(),
         Command::Idle(idle) => block_on(idle.run()),
         Command::Scale(scale) => scale.run(),

@@ -10,9 +10,11 @@
 //! same time. A measurement is void if the participants had no spare CPU time, packets were lost, or other processes
 //! used the CPUs ([`cell`]).
 //!
-//! [`memory`] (W4), [`join`] (W5), [`relay`] (W6) and [`profile`] use the same [`setup`], servers and participants.
+//! [`memory`] (W4), [`join`] (W5), [`relay`] (W6), [`capacity`] and [`profile`] use the same [`setup`], servers and
+//! participants.
 
 mod adapter;
+mod capacity;
 mod cell;
 mod floor;
 mod forwarder;
@@ -25,6 +27,7 @@ mod placement;
 mod plain;
 mod plot;
 mod profile;
+mod quality;
 mod relay;
 mod server;
 mod setup;
@@ -42,6 +45,7 @@ use clap::Args;
 use plenary_participant::Profiles;
 use plenary_participant::load::Summary;
 
+pub(crate) use capacity::Capacity;
 pub(crate) use floor::Floor;
 pub(crate) use forwarder::Forwarder;
 pub(crate) use join::Join;

@@ -100,13 +100,13 @@ impl Plan {
 }
 
 impl Attendee {
-    pub(super) fn person(self) -> Person {
+    pub(super) fn person(&self) -> Person {
         let Self { room, index: _, node, name, publishes, is_first: _ } = self;
-        Person { room, node, name, publishes, ..Person::default() }
+        Person { room: *room, node: node.clone(), name: name.clone(), publishes: *publishes, ..Person::default() }
     }
 
     /// The results of a participant who should receive `pictures` video tracks at the end.
-    pub(super) fn results(self, report: &Report, before: Duration, pictures: usize) -> Person {
+    pub(super) fn results(&self, report: &Report, before: Duration, pictures: usize) -> Person {
         let since = |time: Option<Duration>| time.map(|time| before + time);
         let first_picture = since(report.times.first_video).filter(|_| !self.is_first);
         let mut person = Person { join: since(report.times.answered), first_picture, ..self.person() };

@@ -7,7 +7,7 @@ use super::server::Kind;
 use super::workload::Workload;
 
 /// The maximum CPU load of the load generator.
-const GENERATOR: f64 = 0.85;
+pub(super) const GENERATOR: f64 = 0.85;
 /// The maximum fraction of lost packets.
 const LOST: f64 = 0.001;
 /// The maximum fraction of all CPUs that other processes may use.

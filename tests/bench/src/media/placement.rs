@@ -15,6 +15,7 @@ use plenary_tests::Cluster;
 use serde::Serialize;
 use tokio::time::sleep;
 
+use super::quality::Quality;
 use super::setup::{PARTICIPANTS, on_servers_cpu, stoppable, use_cpu};
 use crate::cgroup::Group;
 use crate::clock::{now, seconds};
@@ -35,6 +36,10 @@ const SMALL_ROOM: usize = 4;
 const SESSIONS: &str = "plenary_media_sessions{worker=\"0\"}";
 /// How long bandwidth estimates and load reports may settle before a measurement.
 const SETTLE: Duration = Duration::from_secs(3);
+/// The period of the CPU limits: the kernel's default.
+const PERIOD: Duration = Duration::from_millis(100);
+/// The delay that ITU-T G.114 finds acceptable. It includes the wait for the next period.
+const MAX_DELAY_MS: f64 = 150.0;
 
 /// Measures the CPU time and the capacity for rooms that arrive at three nodes.
 #[derive(Debug, Args)]
@@ -97,24 +102,15 @@ struct Outcome {
     /// The CPU load of all nodes together, and of the load generator, in percent of a core.
     cpu: f64,
     generator: f64,
-    /// The participants who could not join or stay.
-    failed: usize,
-    /// These three are of the worst participant.
-    loss_percent: f64,
-    frozen_percent: f64,
-    delay_p95_ms: f64,
+    #[serde(flatten)]
+    quality: Quality,
 }
 
 impl Outcome {
-    /// Whether the default limits of `plenary load` hold, and the delay is one that ITU-T G.114 finds acceptable.
-    fn is_good(&self) -> bool {
-        self.failed == 0 && self.loss_percent <= 1.0 && self.frozen_percent <= 1.0 && self.delay_p95_ms <= 150.0
-    }
-
     fn row(&self) -> String {
-        let Self { trial, sessions, cpu, generator, failed, loss_percent, frozen_percent, delay_p95_ms } = self;
+        let Self { trial, sessions, cpu, generator, quality } = self;
         let (rooms, size) = (trial.rooms, trial.publishers + trial.subscribers);
-        let quality = format!("{failed} | {loss_percent:.1} | {frozen_percent:.1} | {delay_p95_ms:.0}");
+        let quality = quality.cells();
         format!("| {rooms} of {size} | {sessions:?} | {cpu:.1} | {generator:.0} | {quality} |")
     }
 }
@@ -146,7 +142,7 @@ impl Placement {
                 let mut cpu = async |arrival| {
                     let trial = Trial { nodes: NODES, limit: None, arrival, rooms, publishers, subscribers: 0 };
                     let outcome = self.measure(trial, journal).await?;
-                    ensure!(outcome.failed == 0, "{} participants failed", outcome.failed);
+                    ensure!(outcome.quality.failed == 0, "{} participants failed", outcome.quality.failed);
                     Ok(outcome.cpu)
                 };
                 let together = cpu(Arrival::Together).await?;
@@ -170,9 +166,7 @@ impl Placement {
         let (publishers, subscribers) = (SMALL_ROOM - 1, 2 * SMALL_ROOM * one.trial.rooms);
         let large = Trial { arrival: Arrival::Placed, rooms: 1, publishers, subscribers, ..three.trial };
         let large = self.measure(large, journal).await?;
-        say(
-            "| rooms | sessions per node | nodes, % of a core | generator, % | failed | loss, % | frozen, % | p95 delay, ms |",
-        );
+        say(format!("| rooms | sessions per node | nodes, % of a core | generator, % | {} |", Quality::HEADINGS));
         say(format!("|---|---|{}\n{}\n{}\n{}", "---:|".repeat(6), one.row(), three.row(), large.row()));
         say(format!("\nthree nodes ÷ one node: {:.2}", three.trial.rooms as f64 / one.trial.rooms as f64));
         Ok(())
@@ -185,7 +179,7 @@ impl Placement {
         while rooms > 0 && !(has_failed && best.is_some()) {
             let trial = Trial { nodes, limit, arrival, rooms, publishers: SMALL_ROOM, subscribers: 0 };
             let outcome = self.measure(trial, journal).await?;
-            if outcome.is_good() {
+            if outcome.quality.is_good(MAX_DELAY_MS) {
                 (best, rooms) = (Some(outcome), rooms + 1);
             } else {
                 (has_failed, rooms) = (true, rooms - 1);
@@ -197,15 +191,17 @@ impl Placement {
     /// Runs a trial on a new cluster.
     async fn measure(&self, trial: Trial, journal: &mut Journal) -> Result<Outcome> {
         // Declared before the cluster, since a group can be removed only after its process has ended.
-        let groups = (0..trial.nodes).filter_map(|_| trial.limit).map(Group::limited).collect::<Result<Vec<_>>>()?;
+        let groups = (0..trial.nodes).map(|_| Group::new()).collect::<Result<Vec<_>>>()?;
         let settings = match trial.arrival {
             Arrival::Placed => BY_ROOM,
             Arrival::Unlimited => ADMIT_ALL,
             Arrival::Together | Arrival::Scattered => BY_ARRIVAL,
         };
         let cluster = on_servers_cpu(Cluster::start_with(trial.nodes, 1, settings)).await?;
-        for (node, group) in cluster.nodes().iter().zip(&groups) {
-            std::fs::write(group.processes(), node.pid()?.to_string())?;
+        if let Some(percent) = trial.limit {
+            for (node, group) in cluster.nodes().iter().zip(&groups) {
+                group.limit(node.pid()?, f64::from(percent) / 100.0, PERIOD)?;
+            }
         }
         let gather = async |plan: Plan| plan.gather(&mut pin!(std::future::pending::<()>().fuse())).await;
         let mut crowds = try_join_all(trial.plans(&cluster, self.warm).into_iter().map(gather)).await?;
@@ -222,17 +218,8 @@ impl Placement {
             [0, 1].map(|at| 100.0 * Duration::from_nanos(after[at] - before[at]).div_duration_f64(ended - started));
         let sessions = try_join_all(cluster.nodes().iter().map(|node| node.metric(SESSIONS))).await?;
         let results = join_all(crowds.into_iter().map(Crowd::leave)).await;
-        let worst = |of: fn(&Summary) -> Option<f64>| results.iter().filter_map(|(one, _)| of(one)).fold(0.0, f64::max);
-        let outcome = Outcome {
-            trial,
-            sessions,
-            cpu,
-            generator,
-            failed: results.iter().map(|(one, _)| one.failed).sum(),
-            loss_percent: worst(|one| one.loss_percent.max),
-            frozen_percent: worst(|one| one.frozen_percent.max),
-            delay_p95_ms: worst(|one| one.delay_p95_ms.max),
-        };
+        let summaries: Vec<Summary> = results.into_iter().map(|(summary, _)| summary).collect();
+        let outcome = Outcome { trial, sessions, cpu, generator, quality: Quality::worst_of(&summaries) };
         print_progress(format!("{:?} {}", trial.arrival, outcome.row()));
         journal.write(&outcome)?;
         Ok(outcome)

@@ -144,6 +144,11 @@ impl Server {
         };
         Ok(Self { url, pid, child, group, _adapter: adapter, _folder: folder })
     }
+
+    /// Limits the server to `share` of a core in each `period`.
+    pub(crate) fn limit(&self, share: f64, period: Duration) -> Result<()> {
+        self.group.limit(self.pid, share, period)
+    }
 }
 
 impl ServerProcesses for Server {
