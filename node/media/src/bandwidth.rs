@@ -22,10 +22,12 @@ pub mod allocation;
 mod delay;
 mod loss;
 mod rate;
+mod spare;
 
 use delay::{Delay, Usage};
 use loss::Loss;
 use rate::{Lost, Rate};
+use spare::Spare;
 
 /// The lowest estimate in bit/s: enough for audio and little else.
 pub const MIN_BITRATE: f64 = 30_000.0;
@@ -43,6 +45,9 @@ const WINDOW: i64 = 500_000;
 /// The weight of one feedback message in the average loss. A message covers only a few packets, so the average spans
 /// about a second.
 const LOSS_WEIGHT: f64 = 0.1;
+/// A missing packet that arrives at most this many microseconds late was only reordered. A later one is a copy, which
+/// has the same transport-wide sequence number if the stream has no RTX.
+const REORDERING: i64 = 15_000;
 /// The maximum time, in microseconds, between the first and the last departure of a packet train.
 const MAX_TRAIN_DURATION: i64 = 500;
 /// Trains with fewer packets than this are ignored, because arrival times have a resolution of only 0.25 ms.
@@ -53,6 +58,7 @@ const MAX_TRAINS: usize = 7;
 const MAX_TRAIN_AGE: i64 = 3_500_000;
 /// The minimum number of trains for a capacity estimate.
 const MIN_TRAINS: usize = 6;
+const _: () = assert!(MIN_TRAINS / 4 == 1 && MAX_TRAINS / 4 == 1, "the lower quartile is the second train");
 /// The window, in microseconds, in which video with large enough frames produces several packet trains.
 const VIDEO_WINDOW: i64 = 300_000;
 /// Video alone measures the capacity if it produces at least this many trains within `VIDEO_WINDOW`.
@@ -77,7 +83,15 @@ pub enum Queue {
 struct Sent {
     at: u32,
     bytes: u16,
-    reported: bool,
+    status: Status,
+}
+
+/// What the client has reported about a packet. After reordering, it reports packets again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Status {
+    Unreported,
+    Missing,
+    Arrived,
 }
 
 /// The reported arrival of a packet.
@@ -110,6 +124,7 @@ pub struct Estimator {
     /// The number of packets that were reported on, and how many of them are missing.
     totals: (u64, u64),
     loss: Loss,
+    spare: Spare,
     /// When the last feedback arrived.
     reported: Option<Instant>,
 }
@@ -150,6 +165,7 @@ impl Estimator {
             lost: 0.0,
             totals: (0, 0),
             loss: Loss::default(),
+            spare: Spare::default(),
             reported: None,
         }
     }
@@ -168,7 +184,14 @@ impl Estimator {
             self.sent.pop_front();
         }
         let at = low_half(self.micros(now));
-        self.sent.push_back(Sent { at, bytes: u16::try_from(bytes).unwrap_or(u16::MAX), reported: false });
+        let bytes = u16::try_from(bytes).unwrap_or(u16::MAX);
+        self.spare.handle_sent(bytes);
+        self.sent.push_back(Sent { at, bytes, status: Status::Unreported });
+    }
+
+    /// Records that a packet is sent again under its old sequence number.
+    pub(crate) fn handle_repeated(&mut self, bytes: usize) {
+        self.spare.handle_sent(u16::try_from(bytes).unwrap_or(u16::MAX));
     }
 
     fn micros(&self, now: Instant) -> i64 {
@@ -192,8 +215,35 @@ impl Estimator {
     #[must_use]
     pub fn queue(&self, now: Instant) -> Queue {
         // The last report expires quickly, because an idle path has no queue.
-        let recent = self.reported.is_some_and(|reported| now.saturating_duration_since(reported) < OUTDATED);
-        if recent { self.delay.queue() } else { Queue::Empty }
+        if self.has_recent_feedback(now) { self.delay.queue() } else { Queue::Empty }
+    }
+
+    fn has_recent_feedback(&self, now: Instant) -> bool {
+        self.reported.is_some_and(|reported| now.saturating_duration_since(reported) < OUTDATED)
+    }
+
+    /// Whether additional packets could harm: there is a queue, loss that looks like congestion, or no recent feedback.
+    #[must_use]
+    pub fn is_congested(&self, now: Instant) -> bool {
+        !self.has_recent_feedback(now) || self.delay.queue() > Queue::Empty || self.loss.is_congested(self.micros(now))
+    }
+
+    /// Whether there is unused bandwidth for a redundant packet.
+    pub(crate) fn has_spare(&mut self, now: Instant) -> bool {
+        self.spare.refill(self.micros(now), self.estimate(), self.inherent_loss());
+        !self.spare.is_empty() && !self.is_congested(now)
+    }
+
+    /// The share of packets that the path loses at any bitrate, apart from outages.
+    #[must_use]
+    pub const fn inherent_loss(&self) -> f64 {
+        self.loss.inherent()
+    }
+
+    /// The length of the longest recent burst of loss.
+    #[must_use]
+    pub const fn burst(&self) -> Duration {
+        Duration::from_micros(self.loss.longest_burst().unsigned_abs())
     }
 
     /// Records that the bitrate to the client was reduced, which gives the queue a chance to drain.
@@ -230,18 +280,27 @@ impl Estimator {
         let time = self.micros(now);
         let (mut arrived, mut missing) = (0_u32, 0_u32);
         let mut usage = None;
+        let (throughput, queue) = (self.throughput().unwrap_or_else(|| self.estimate()), self.delay.queue());
+        self.spare.refill(time, self.estimate(), self.inherent_loss());
         for Arrival { sequence, at } in arrivals {
             let Some(packet) = self.find(sequence) else { continue };
-            if packet.reported {
-                continue;
-            }
-            packet.reported = at.is_some();
-            let Sent { at: low, bytes, .. } = *packet;
+            let Sent { at: low, bytes, status } = *packet;
             // Feedback is at most a few minutes old, so the low 32 bits are enough to restore the send time.
             let sent = time - i64::from(low_half(time).wrapping_sub(low));
-            self.loss.handle_packet(sent, bytes, at.is_some());
+            if let (Status::Missing, Some(at)) = (status, at) {
+                packet.status = Status::Arrived;
+                let lateness = at.saturating_sub(self.train.last).saturating_sub(sent - self.train.left);
+                self.totals.1 -= u64::from(lateness <= REORDERING);
+                continue;
+            }
+            if status != Status::Unreported {
+                continue;
+            }
+            packet.status = if at.is_some() { Status::Arrived } else { Status::Missing };
+            self.loss.handle_packet(sent, bytes, at.is_some(), throughput, queue);
             let Some(at) = at else {
                 missing += 1;
+                self.totals.1 += 1;
                 self.train.packets += usize::from(self.train.has(sent));
                 continue;
             };
@@ -254,15 +313,17 @@ impl Estimator {
         }
         let lost = f64::from(missing) / f64::from(arrived + missing);
         self.lost += (lost - self.lost) * LOSS_WEIGHT;
-        self.totals = (self.totals.0 + u64::from(arrived + missing), self.totals.1 + u64::from(missing));
+        self.delay.handle_loss(self.lost);
+        self.totals.0 += u64::from(arrived + missing);
         self.reported = Some(now);
         let usage = usage.unwrap_or(Usage::Normal);
         if usage == Usage::Over {
             // Discard the packet trains, since they date from when the path had more capacity or no competing traffic.
             self.trains.clear();
         }
-        let full = self.loss.evaluate(time, self.delay.queue());
-        let capacity = self.capacity(time).filter(|_| self.loss.uses_trains(time));
+        let (capacity, fastest_train) = self.capacity(time).unzip();
+        let full = self.loss.evaluate(time, self.delay.queue(), fastest_train);
+        let capacity = capacity.and_then(|capacity| self.loss.trusted_capacity(time, capacity, throughput));
         let lost = if self.loss.is_inherent() { Lost::Inherent } else { Lost::Excess(full) };
         self.rate.update(now, usage, self.throughput(), lost, capacity, round_trip);
     }
@@ -313,16 +374,15 @@ impl Estimator {
         (time >= WINDOW * 4 / 5).then(|| to_f64(self.arrived_bytes - i64::from(*bytes)) * 8_000_000.0 / to_f64(time))
     }
 
-    /// The capacity measured by recent trains. The lower quartile is used, because competing traffic between the
-    /// packets also reduces the result.
-    fn capacity(&self, time: i64) -> Option<f64> {
-        let mut sorted: Vec<f64> =
-            self.trains.iter().filter(|(left, _)| time - left < MAX_TRAIN_AGE).map(|(_, rate)| *rate).collect();
-        if sorted.len() < MIN_TRAINS {
-            return None;
+    /// The capacity measured by recent trains, and by the fastest of them. The former is the lower quartile, because
+    /// competing traffic between the packets also reduces the result.
+    fn capacity(&self, time: i64) -> Option<(f64, f64)> {
+        let (mut count, mut lowest, mut second, mut highest) = (0, f64::INFINITY, f64::INFINITY, 0.0);
+        for (_, rate) in self.trains.iter().filter(|(left, _)| time - left < MAX_TRAIN_AGE) {
+            count += 1;
+            (lowest, second, highest) = (rate.min(lowest), rate.max(lowest).min(second), rate.max(highest));
         }
-        sorted.sort_by(f64::total_cmp);
-        sorted.get(sorted.len() / 4).copied()
+        (count >= MIN_TRAINS).then_some((second, highest))
     }
 }
 

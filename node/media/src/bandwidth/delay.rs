@@ -34,6 +34,12 @@ const BASE_DELAY_WINDOW_MS: f64 = 5_000.0;
 /// A queue that lasts this many milliseconds is not draining at the current bitrate. For comparison, a full queue of
 /// 300 ms drains within a second when sending at half the capacity.
 const STUCK_MS: f64 = 2_500.0;
+/// Sending more than the capacity ends in this much loss, or in a queue of this many milliseconds. A competing download
+/// keeps the queue full with less loss, and pausing the video would not drain it.
+const OVERLOAD_LOSS: f64 = 0.1;
+const OVERLOAD_MS: f64 = 600.0;
+/// A download causes such loss only for moments.
+const LASTING_OVERLOAD_MS: f64 = 1_500.0;
 /// The time that a publisher needs to apply a lower bitrate limit.
 const LIMIT_APPLIED_MS: f64 = 1_000.0;
 /// The minimum delay of a persistent queue. A smaller delay may come from a busy client that reads packets late.
@@ -84,6 +90,8 @@ pub(super) struct Delay {
     queue: f64,
     /// How long the queueing delay has been above [`STANDING_MS`] without interruption.
     queued_for: f64,
+    /// The same for [`OVERLOAD_LOSS`] or [`OVERLOAD_MS`].
+    overloaded_for: f64,
 }
 
 impl Default for Delay {
@@ -104,6 +112,7 @@ impl Default for Delay {
             stretch: 0.0,
             queue: 0.0,
             queued_for: 0.0,
+            overloaded_for: 0.0,
         }
     }
 }
@@ -155,6 +164,7 @@ impl Delay {
         let weighted = self.groups * self.trend * GAIN;
         self.measure_queue(arrival);
         self.queued_for = if self.queue > STANDING_MS { self.queued_for + apart } else { 0.0 };
+        self.overloaded_for += apart;
         let usage = if weighted > self.threshold && self.queue > BURST_MS {
             self.over_for += apart;
             if self.over_for > SUSTAINED_MS && self.trend >= before { Usage::Over } else { Usage::Normal }
@@ -166,10 +176,17 @@ impl Delay {
         usage
     }
 
+    /// Takes in the recent packet loss, after each feedback message.
+    pub(super) fn handle_loss(&mut self, lost: f64) {
+        if lost <= OVERLOAD_LOSS && self.queue <= OVERLOAD_MS {
+            self.overloaded_for = 0.0;
+        }
+    }
+
     /// The queueing delay.
     pub(super) fn queue(&self) -> Queue {
         match self.queued_for {
-            time if time > STUCK_MS => Queue::Stuck,
+            time if time > STUCK_MS && self.overloaded_for > LASTING_OVERLOAD_MS => Queue::Stuck,
             time if time > LIMIT_APPLIED_MS => Queue::Standing,
             _ if self.queue > BURST_MS => Queue::Short,
             _ => Queue::Empty,

@@ -85,9 +85,7 @@ impl Rate {
             (Usage::Over, Some(throughput)) => self.decrease(now, throughput, round_trip),
             (Usage::Over, None) => self.decrease(now, self.value, round_trip),
             (Usage::Under, _) => {}
-            (Usage::Normal, _) if let Lost::Excess(Some(arrives)) = lost => {
-                self.value = self.value.min(arrives * DECREASE)
-            }
+            (Usage::Normal, _) if let Lost::Excess(Some(arrives)) = lost => self.decrease(now, arrives, round_trip),
             (Usage::Normal, throughput) if lost == Lost::Inherent && now >= self.held_until => {
                 self.increase(now, elapsed, throughput, capacity);
             }

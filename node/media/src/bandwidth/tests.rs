@@ -182,6 +182,89 @@ fn packets_beyond_the_capacity_are_not_sent() {
     }
 }
 
+/// Sends audio, and video frames of `video` packets, for 30 s over a fast path that loses packets by their departure in
+/// milliseconds. Checks that the estimate never falls, and returns the inherent loss.
+fn keeps_its_estimate(video: usize, mut is_lost: impl FnMut(u32) -> bool) -> f64 {
+    let begin = start();
+    let (mut estimator, mut arrivals) = (Estimator::new(begin), Vec::new());
+    for time in 0..30_000 {
+        let now = begin + MS * time;
+        let frame = std::iter::repeat_n(PACKET, if time % 33 == 0 { video } else { 0 });
+        for bytes in frame.chain((time % 20 == 0).then_some(120)) {
+            let at = (!is_lost(time)).then_some(i64::from(time) * 1_000);
+            arrivals.push(Arrival { sequence: estimator.next_sequence(), at });
+            estimator.handle_sent(now, bytes);
+        }
+        if time % 100 == 0 {
+            let known = arrivals.iter().rposition(|arrival| arrival.at.is_some()).map_or(0, |last| last + 1);
+            let before = estimator.estimate();
+            estimator.handle_feedback(now, ONE_WAY, arrivals.drain(..known));
+            assert!(estimator.estimate() >= before, "{} bit/s after {time} ms", estimator.estimate());
+        }
+    }
+    estimator.inherent_loss()
+}
+
+#[test]
+fn random_loss_is_measured_without_lowering_the_estimate() {
+    for (video, percent) in [(3, 10), (3, 20), (3, 30), (0, 20)] {
+        let mut random = Random::seeded(1);
+        let inherent = keeps_its_estimate(video, |time| time > 5_000 && random.next_u32() % 100 < percent);
+        assert!((inherent * 100.0 - f64::from(percent)).abs() < 6.0, "{inherent} instead of {percent} %");
+    }
+}
+
+#[test]
+fn bursts_and_outages_do_not_lower_the_estimate() {
+    assert!(keeps_its_estimate(3, |time| time % 1_100 > 950) > 0.05);
+    assert!(keeps_its_estimate(3, |time| (26_000..29_000).contains(&time)) < 0.001, "an outage is no inherent loss");
+}
+
+#[test]
+fn a_standing_queue_is_stuck_only_if_it_overflows_or_is_very_long() {
+    let queue = |delay_ms: u32, loss_interval: u32| {
+        let begin = start();
+        let mut estimator = Estimator::new(begin);
+        for time in (0..5_000).step_by(100) {
+            let now = begin + MS * time;
+            let at = i64::from(time + time.min(delay_ms)) * 1_000;
+            let arrivals = [(); 10].map(|()| {
+                let sequence = estimator.next_sequence();
+                estimator.handle_sent(now, PACKET);
+                Arrival { sequence, at: (u32::from(sequence) % loss_interval > 0).then_some(at) }
+            });
+            estimator.handle_feedback(now, ONE_WAY, arrivals.into_iter());
+        }
+        estimator.queue(begin + MS * 5_000)
+    };
+    assert_eq!(queue(300, 50), Queue::Standing, "as behind a download");
+    assert_eq!([queue(300, 5), queue(900, 50)], [Queue::Stuck; 2]);
+}
+
+#[test]
+fn a_pause_after_a_lost_packet_is_no_burst() {
+    let now = start();
+    let mut estimator = Estimator::new(now);
+    (0..2).for_each(|packet| estimator.handle_sent(now + 400 * MS * packet, 60));
+    let arrivals = (0..).zip([None, Some(0)]).map(|(sequence, at)| Arrival { sequence, at });
+    estimator.handle_feedback(now + 500 * MS, MS, arrivals);
+    assert_eq!(estimator.burst(), 20 * MS);
+}
+
+#[test]
+fn a_lost_packet_counts_once_and_a_reordered_one_not_at_all() {
+    let now = start();
+    let mut estimator = Estimator::new(now);
+    (0..3).for_each(|_| estimator.handle_sent(now, PACKET));
+    let mut report = |times: [Option<i64>; 3]| {
+        estimator.handle_feedback(now, MS, (0..).zip(times).map(|(sequence, at)| Arrival { sequence, at }));
+        estimator.totals()
+    };
+    assert_eq!(report([None, None, Some(0)]), (3, 2));
+    assert_eq!(report([Some(1_000), None, Some(0)]), (3, 1));
+    assert_eq!(report([Some(1_000), Some(80_000), Some(0)]), (3, 1), "this is a retransmission");
+}
+
 #[test]
 fn the_estimate_stays_within_bounds_for_any_feedback() {
     let now = start();
