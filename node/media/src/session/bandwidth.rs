@@ -9,6 +9,8 @@ use crate::bandwidth::allocation::PathCapacity;
 
 /// The bitrate of one audio track, with headers, in bit/s.
 const AUDIO_BITRATE: f64 = 50_000.0;
+/// The bitrate of redundant audio that is always reserved, in bit/s: one copy of one voice.
+const RESERVED_REDUNDANCY: f64 = 30_000.0;
 
 impl Session {
     /// The network path capacity that is available for video. `None` when it is unknown, because the client sends no
@@ -22,10 +24,11 @@ impl Session {
         })
     }
 
-    /// The bitrate of all active audio slots except the first, whose bandwidth is always reserved.
+    /// The bitrate of all active audio slots and their redundancy, beyond what is always reserved for one voice.
     fn extra_audio_bitrate(&self) -> f64 {
         let active_audio = self.slots.iter().filter(|slot| slot.kind == MediaKind::Audio && !slot.forwarder.idle());
-        active_audio.skip(1).map(|_| AUDIO_BITRATE).sum()
+        let voices: f64 = active_audio.skip(1).map(|_| AUDIO_BITRATE).sum();
+        voices + (self.egress.audio_redundancy() - RESERVED_REDUNDANCY).max(0.0)
     }
 
     /// Sets the minimum bandwidth for the selected layers, and the bitrate that could be used, both in bit/s. Returns

@@ -6,13 +6,15 @@
 //!                        ▲ NACK: retransmission     RTCP ─▶ keyframe requests, round trip, loss
 //! ```
 //!
-//! str0m does the rest: ICE, DTLS, SDP, and the media that the client publishes. It is not used for sending because,
-//! for each packet, it would iterate over all streams, timers and queues of the session and copy the packet
-//! (measurements are in `adr/0001-own-egress.md`).
+//! str0m is not used for sending because, for each packet, it would iterate over all streams, timers and queues of the
+//! session and copy the packet (measurements are in `adr/0001-own-egress.md`).
 
+mod audio;
 mod header;
+mod outbox;
 mod probe;
 mod red_encoder;
+mod repair;
 mod retransmission;
 pub(crate) mod stream;
 mod trains;
@@ -21,8 +23,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use plenary_codec::packet::Packet;
-use plenary_codec::picture;
-use plenary_model::{MediaKind, Source};
+use plenary_model::MediaKind;
 use str0m::ice::StunMessage;
 
 use super::SessionOutput;
@@ -36,43 +37,34 @@ use crate::limits::FeedbackLimit;
 use crate::rtcp::wallclock::WallClock;
 use crate::rtcp::{self, Feedback, SenderReport};
 use crate::srtp::keys::SrtpKeys;
-use crate::srtp::{Opener, Origin, Sealer};
+use crate::srtp::Sealer;
+use crate::rtp::low_32;
 use crate::stats::PathStats;
-use header::FixedHeader;
+use audio::AudioProtection;
+use outbox::Outbox;
 use probe::{MAX_PACKET_BYTES, PACKETS, Probe};
-use red_encoder::RedMode;
-use stream::{RtxStream, Sent, Stream};
-use trains::Trains;
+use repair::Repair;
+use stream::{Sent, Stream};
 
 /// The time between sender reports. A receiver needs two reports of each stream to synchronise audio and video.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of sender reports per datagram. This many stay well within the datagram size.
 const REPORTS_PER_DATAGRAM: usize = 16;
-/// The values of the second byte that identify a packet as RTCP (RFC 5761 §4).
-const RTCP_TYPES: std::ops::RangeInclusive<u8> = 192..=223;
-/// The size of a padding packet, about that of an audio packet. Padding is used when no video is sent, and the
-/// available bandwidth is then usually low.
-const PADDING: u8 = 100;
 /// A client that sends no transport-wide feedback for this many packets is assumed not to support it.
 const MAX_UNREPORTED_PACKETS: u64 = 1_000;
 /// The smoothing of the average round-trip time: each new sample has a weight of 1/`ROUND_TRIP_SHARE`.
 const ROUND_TRIP_SHARE: u32 = 8;
-/// Redundant audio (RFC 2198) starts when the packet loss exceeds the second value, and stops when it falls below the
-/// first.
-const RED_LOSS_THRESHOLDS: (f64, f64) = (0.002, 0.01);
-/// The bitrate of audio that is sent twice, with headers, in bit/s: for a microphone, and for the audio of a screen
-/// share (see `encodings.ts`).
-const DUPLICATED_VOICE_BITRATE: f64 = 76_000.0;
-const DUPLICATED_SCREEN_AUDIO_BITRATE: f64 = 284_000.0;
 /// The round trip to assume before the client's first report.
 const DEFAULT_ROUND_TRIP: Duration = Duration::from_millis(100);
 
 #[derive(Debug)]
 pub(super) struct Egress {
     wallclock: WallClock,
-    keys: Option<(Sealer, Opener)>,
+    sealer: Option<Sealer>,
     path: Option<Path>,
     out: Outbox,
+    audio: AudioProtection,
+    repair: Repair,
     round_trip: Option<Duration>,
     report_at: Instant,
     probe: Probe,
@@ -80,47 +72,31 @@ pub(super) struct Egress {
     /// A receiver reference time report (RFC 3611 §4.4) to answer: the SSRC of its sender, its NTP timestamp, and when
     /// it arrived.
     pending_rrtr: Option<(u32, u32, Instant)>,
-}
-
-/// The result of [`Egress::handle_rtcp`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Rtcp {
-    /// The datagram is not RTCP, or there are no keys yet.
-    None,
-    /// The datagram is not authentic, was replayed, or is RTP with an unknown SSRC.
-    Rejected,
-    /// RTCP that is fully handled here.
-    Ours,
-    /// RTCP that str0m has to handle, too.
-    Shared,
-    /// The client's first RTP packet with this SSRC.
-    NewStream(u32),
-}
-
-/// The packets to send next.
-#[derive(Debug)]
-struct Outbox {
-    trains: Trains,
-    /// Assigns transport-wide sequence numbers to all RTP packets, and estimates the available bandwidth from the
-    /// feedback.
-    estimator: Estimator,
-    red_mode: RedMode,
+    /// See [`rtcp::TransportFeedback::skipped`].
+    next_feedback: Option<(u8, u16)>,
 }
 
 impl Egress {
     pub(super) fn new(now: Instant, wallclock: WallClock) -> Self {
-        let out = Outbox { trains: Trains::default(), estimator: Estimator::new(now), red_mode: RedMode::Off };
         Self {
             wallclock,
-            keys: None,
+            sealer: None,
             path: None,
-            out,
+            out: Outbox::new(now),
+            audio: AudioProtection::default(),
+            repair: Repair::default(),
             round_trip: None,
             report_at: now,
             probe: Probe::new(),
             limit: FeedbackLimit::default(),
             pending_rrtr: None,
+            next_feedback: None,
         }
+    }
+
+    /// The packet loss that copies can repair: none while the path is congested.
+    pub(super) fn repairable_loss(&self, now: Instant) -> f64 {
+        if self.out.estimator.is_congested(now) { 0.0 } else { self.out.estimator.inherent_loss() }
     }
 
     /// The statistics of the network path to the client.
@@ -153,6 +129,11 @@ impl Egress {
         self.out.estimator.estimate()
     }
 
+    /// The bitrate of redundant audio in bit/s.
+    pub(super) fn audio_redundancy(&self) -> f64 {
+        self.audio.bitrate()
+    }
+
     /// Sets the bitrate that the client could use, in bit/s. Returns whether [`Self::handle_timeout`] is due now.
     pub(super) fn set_bitrate_goal(&mut self, now: Instant, goal: f64) -> bool {
         self.probe.set_goal(now, self.estimate(), goal)
@@ -160,7 +141,7 @@ impl Egress {
 
     /// Sets the SRTP keys from the DTLS handshake.
     pub(super) fn set_keys(&mut self, keys: &SrtpKeys) {
-        self.keys = Some((Sealer::new(keys), Opener::new(keys)));
+        self.sealer = Some(Sealer::new(keys));
     }
 
     /// Records the network path of a datagram that the session has accepted. RFC 8445 §8.1.2: packets are sent on the
@@ -175,6 +156,17 @@ impl Egress {
         }
     }
 
+    /// Moves to the verified path on which the client's RTCP arrives. With aggressive nomination (RFC 5245 §8.1.1.2),
+    /// a client nominates every path that it checks, so the last one may be TCP although it uses UDP.
+    pub(super) const fn follow(&mut self, path: Path) {
+        self.path = Some(path);
+    }
+
+    /// Announces the longest payload among the next video packets.
+    pub(super) const fn begin_frame(&mut self, longest_payload: usize) {
+        self.out.longest_payload = longest_payload;
+    }
+
     /// Sends a packet in a slot.
     pub(super) fn send(
         &mut self,
@@ -185,10 +177,11 @@ impl Egress {
         csrc: u32,
         packet: &Packet,
     ) -> bool {
-        let Some((sealer, _)) = &self.keys else { return false };
+        let Some(sealer) = &self.sealer else { return false };
         let level = packet.audio_level.map(|level| (level, packet.voice == Some(true)));
         let payload = if packet.codec.is_audio() {
-            let packed = stream.red_encoder.encode(&packet.payload, &mut header, &mut format, self.out.red_mode);
+            self.audio.count(packet.payload.len(), format.red.is_some());
+            let packed = stream.red_encoder.encode(&packet.payload, &mut header, &mut format, self.audio.red_mode());
             let Some(payload) = packed else { return true };
             payload
         } else if header.empty {
@@ -199,6 +192,9 @@ impl Egress {
         };
         let sent = Sent { header, csrc, format, payload, at: now, retransmitted_at: None };
         let sealed = self.out.put(now, sealer, stream, &sent, None, level);
+        if packet.codec.is_audio() && format.red.is_none() {
+            self.audio.duplicate(now, sealed);
+        }
         if sent.format.rtx.is_none() && stream.counts.nacked > 0 {
             stream.raw_packets.keep(now, sent.header.sequence, sealed);
         }
@@ -206,83 +202,75 @@ impl Egress {
         true
     }
 
-    /// Handles RTCP from the client, and rejects RTP that is not authentic.
+    /// Handles decrypted RTCP from the client.
     pub(super) fn handle_rtcp(
         &mut self,
         now: Instant,
-        datagram: &[u8],
+        compound: &[u8],
         slots: &mut [Slot],
         outputs: &mut Vec<SessionOutput>,
-    ) -> Rtcp {
-        // RFC 7983 §7: the first byte distinguishes RTP and RTCP from STUN and DTLS.
-        let is_protected = datagram.first().is_some_and(|first| first >> 6 == 2);
-        let Self { wallclock, keys: Some((sealer, opener)), out, round_trip, limit, pending_rrtr, .. } = self else {
-            return Rtcp::None;
+    ) {
+        let Self { wallclock, sealer: Some(sealer), out, audio, repair, round_trip, limit, pending_rrtr, next_feedback, .. } =
+            self
+        else {
+            return;
         };
-        if !is_protected {
-            return Rtcp::None;
-        }
-        if !datagram.get(1).is_some_and(|kind| RTCP_TYPES.contains(kind)) {
-            return match opener.origin(now, datagram) {
-                Origin::Known => Rtcp::None,
-                Origin::New(ssrc) => Rtcp::NewStream(ssrc),
-                Origin::Foreign => Rtcp::Rejected,
-            };
-        }
-        let Some(compound) = opener.open_rtcp(datagram) else { return Rtcp::Rejected };
-        let find = |ssrc| move |slot: &Slot| slot.stream.as_ref().is_some_and(|stream| stream.ssrc == ssrc);
         let mut excess = 0;
-        let shared = rtcp::read(compound, |feedback| match feedback {
+        rtcp::read(compound, |feedback| match feedback {
             _ if !limit.admits(now, &feedback) => excess += 1,
             Feedback::Report(block) => {
-                let slot = slots.iter_mut().find(|slot| find(block.ssrc)(slot));
-                let Some(stream) = slot.and_then(|slot| slot.stream.as_mut()) else { return };
+                let Some((index, stream)) = find_stream(slots, block.ssrc) else { return };
                 stream.report = Some(block);
+                if slots[index].kind == MediaKind::Audio {
+                    audio.handle_report(now, block.fraction_lost, &out.estimator);
+                }
                 if let Some(new) = wallclock.round_trip(now, block.last_report, block.since_last_report) {
                     *round_trip =
                         Some(round_trip.map_or(new, |old| (old * (ROUND_TRIP_SHARE - 1) + new) / ROUND_TRIP_SHARE));
                 }
             }
             Feedback::Nack { ssrc, first, others } => {
-                let slot = slots.iter_mut().find(|slot| find(ssrc)(slot));
-                let Some(stream) = slot.and_then(|slot| slot.stream.as_mut()) else { return };
+                let Some((index, stream)) = find_stream(slots, ssrc) else { return };
+                if stream.is_audio() && !audio.retransmits(out.estimator.queue(now)) {
+                    stream.counts.nacked += u64::from(1 + others.count_ones());
+                    return;
+                }
+                if stream.give_up_after_outage(now, first) {
+                    outputs.push(SessionOutput::KeyframeRequested(index));
+                }
                 for sequence in rtcp::nacked(first, others) {
-                    stream.counts.nacked += 1;
-                    if let Some(sealed) =
-                        stream.retransmit_unchanged(now, sequence, round_trip.unwrap_or(DEFAULT_ROUND_TRIP))
-                    {
-                        out.trains.buffer_for(sealed.len(), false).extend_from_slice(sealed);
-                        stream.counts.resent += 1;
-                    } else if let Some(sent) = stream.retransmit(now, sequence, round_trip.unwrap_or_default()) {
-                        stream.counts.resent += 1;
-                        out.retransmit(now, sealer, stream, &sent);
-                    }
+                    repair.handle_nack(now, sealer, out, stream, sequence, round_trip.unwrap_or(DEFAULT_ROUND_TRIP));
                 }
             }
             Feedback::Keyframe { ssrc } => {
-                let Some(index) = slots.iter().position(find(ssrc)) else { return };
-                if let Some(stream) = &mut slots[index].stream {
-                    stream.counts.keyframes_wanted += 1;
-                }
+                let Some((index, stream)) = find_stream(slots, ssrc) else { return };
+                stream.counts.keyframes_wanted += 1;
                 outputs.push(SessionOutput::KeyframeRequested(index));
             }
             Feedback::Transport(feedback) => {
-                out.estimator.handle_feedback(now, round_trip.unwrap_or(DEFAULT_ROUND_TRIP), feedback.arrivals());
-                let audio_slots = slots.iter().filter(|slot| slot.kind == MediaKind::Audio);
-                let sources = audio_slots.filter_map(|slot| slot.forwarder.target()).map(|layer| layer.track.source);
-                let duplicated = |source| {
-                    if source == Source::ScreenAudio {
-                        DUPLICATED_SCREEN_AUDIO_BITRATE
-                    } else {
-                        DUPLICATED_VOICE_BITRATE
-                    }
-                };
-                out.red_mode = out.choose_red_mode(now, sources.map(duplicated).sum());
+                let round_trip = round_trip.unwrap_or(DEFAULT_ROUND_TRIP);
+                let mut reported = feedback.skipped(next_feedback).chain(feedback.arrivals());
+                match audio.first_arrivals(now, &mut reported) {
+                    Some(arrivals) => out.estimator.handle_feedback(now, round_trip, arrivals.into_iter()),
+                    None => out.estimator.handle_feedback(now, round_trip, reported),
+                }
+                audio.handle_feedback(now, &out.estimator);
             }
             Feedback::Reference { ssrc, time } => *pending_rrtr = Some((ssrc, time, now)),
         });
         outputs.extend((excess > 0).then_some(SessionOutput::Excess(excess)));
-        if shared { Rtcp::Shared } else { Rtcp::Ours }
+    }
+
+    /// Encrypts and sends RTCP about the client's own streams.
+    pub(super) fn send_rtcp(&mut self, mut compound: Vec<u8>) {
+        let Some(sealer) = &mut self.sealer else { return };
+        sealer.seal_rtcp(&mut compound);
+        self.out.trains.push(compound);
+    }
+
+    /// The round-trip time; a default until the client has reported on a slot.
+    pub(super) fn round_trip(&self) -> Duration {
+        self.round_trip.unwrap_or(DEFAULT_ROUND_TRIP)
     }
 
     /// Brings the next sender reports forward after slots were added; a receiver needs two for synchronisation.
@@ -292,13 +280,21 @@ impl Egress {
 
     /// When [`Self::handle_timeout`] is due.
     pub(super) fn poll_timeout(&self) -> Instant {
-        self.probe.poll_timeout().map_or(self.report_at, |probe| probe.min(self.report_at))
+        let due = self.probe.poll_timeout().map_or(self.report_at, |at| at.min(self.report_at));
+        let due = self.audio.poll_timeout().map_or(due, |at| at.min(due));
+        self.repair.poll_timeout().map_or(due, |at| at.min(due))
     }
 
-    /// Sends sender reports and bandwidth probes that are due.
+    /// Sends the sender reports, copies of packets and bandwidth probes that are due.
     pub(super) fn handle_timeout(&mut self, now: Instant, slots: &mut [Slot]) {
         if self.report_at <= now {
             self.report(now, slots);
+        }
+        while let Some(sealed) = self.audio.poll_duplicate(now) {
+            self.out.repeat(&sealed);
+        }
+        if let Some(sealer) = &self.sealer {
+            self.repair.handle_timeout(now, sealer, &mut self.out, slots);
         }
         let estimator = &self.out.estimator;
         let (queued, measured_by_video) = (estimator.queue(now) > Queue::Empty, estimator.is_measured_by_video(now));
@@ -309,7 +305,7 @@ impl Egress {
 
     /// Sends a probe: a burst of retransmissions from the busiest video stream, or of padding when no video is sent.
     fn send_probe(&mut self, now: Instant, slots: &mut [Slot]) {
-        let Some((sealer, _)) = &self.keys else { return };
+        let Some(sealer) = &self.sealer else { return };
         let shown = |slot: &Slot| slot.forwarder.current().is_some();
         let streams = slots.iter_mut().filter_map(|slot| Some((shown(slot), slot.stream.as_mut()?)));
         let with_rtx = streams.filter(|(_, stream)| stream.active && stream.rtx.is_some());
@@ -328,7 +324,7 @@ impl Egress {
     /// synchronised sooner.
     fn report(&mut self, now: Instant, slots: &[Slot]) {
         self.report_at = now + REPORT_INTERVAL;
-        let Some((sealer, _)) = &mut self.keys else { return };
+        let Some(sealer) = &mut self.sealer else { return };
         let active: Vec<(&Slot, &Stream)> = slots
             .iter()
             .filter_map(|slot| Some((slot, slot.stream.as_ref().filter(|stream| stream.active)?)))
@@ -340,8 +336,8 @@ impl Egress {
                     ssrc: stream.ssrc,
                     ntp: self.wallclock.ntp_at(now),
                     rtp: slot.forwarder.time_at(now),
-                    packets: low_half(stream.counts.packets),
-                    octets: low_half(stream.counts.bytes),
+                    packets: low_32(stream.counts.packets),
+                    octets: low_32(stream.counts.bytes),
                     cname: &stream.cname,
                 };
                 report.write(&mut packet);
@@ -361,88 +357,8 @@ impl Egress {
     }
 }
 
-impl Outbox {
-    /// Selects the redundancy for audio. `duplicated` is the bitrate needed to send all audio twice. Without that much
-    /// bandwidth, duplication would only cause more loss.
-    fn choose_red_mode(&self, now: Instant, duplicated: f64) -> RedMode {
-        let loss = if self.red_mode == RedMode::Off { RED_LOSS_THRESHOLDS.1 } else { RED_LOSS_THRESHOLDS.0 };
-        if self.estimator.lost() < loss {
-            RedMode::Off
-        } else if self.estimator.queue(now) == Queue::Stuck || self.estimator.estimate() < duplicated {
-            RedMode::Paired
-        } else {
-            RedMode::Duplicated
-        }
-    }
-
-    /// Writes a packet to the end of a train, and returns it in its encrypted form.
-    fn put(
-        &mut self,
-        now: Instant,
-        sealer: &Sealer,
-        stream: &Stream,
-        sent: &Sent,
-        rtx: Option<(RtxStream, u8)>,
-        level: Option<(u8, bool)>,
-    ) -> &[u8] {
-        let Rewritten { sequence, timestamp, marker, counters, .. } = sent.header;
-        let format = sent.format;
-        let (ssrc, pt, index) =
-            rtx.map_or((stream.ssrc, format.pt, sequence), |(rtx, pt)| (rtx.ssrc, pt, rtx.sequence));
-        let fixed = FixedHeader { pt, marker, sequence: index, timestamp, ssrc, csrc: sent.csrc };
-        let mut header = stream.header(&fixed, self.estimator.next_sequence(), level);
-        let header = header.finish();
-        // RFC 4588 §4: a retransmission starts with the original sequence number.
-        let original = sequence.to_be_bytes();
-        let original = if rtx.is_some() { &original[6..] } else { &[] };
-        let length = header.len() + original.len() + sent.payload.len() + sealer.rtp_overhead();
-        if stream.is_numbered() {
-            self.estimator.handle_sent(now, length);
-        }
-        let train = self.trains.buffer_for(length, !marker && !format.codec.is_audio());
-        let start = train.len();
-        train.extend_from_slice(header);
-        train.extend_from_slice(original);
-        let payload = train.len();
-        train.extend_from_slice(&sent.payload);
-        if let Some(counters) = counters {
-            picture::write(counters, format.codec, &mut train[payload..]);
-        }
-        sealer.seal_rtp(train, start, header.len(), ssrc, index);
-        &train[start..]
-    }
-
-    /// Sends a packet that consists of padding (RFC 3550 §5.1), on the RTX stream, where it does not interrupt a frame.
-    fn pad(&mut self, now: Instant, sealer: &Sealer, stream: &mut Stream) {
-        let Some(pt) = stream.rtx_format() else { return };
-        let Some(rtx) = &mut stream.rtx else { return };
-        let RtxStream { ssrc, sequence } = *rtx;
-        rtx.sequence += 1;
-        let fixed = FixedHeader { pt, marker: false, sequence, timestamp: 0, ssrc, csrc: 0 };
-        let mut header = stream.header(&fixed, self.estimator.next_sequence(), None);
-        let header = header.padded();
-        let length = header.len() + usize::from(PADDING) + sealer.rtp_overhead();
-        if stream.is_numbered() {
-            self.estimator.handle_sent(now, length);
-        }
-        let train = self.trains.buffer_for(length, true);
-        let start = train.len();
-        train.extend_from_slice(header);
-        train.resize(train.len() + usize::from(PADDING) - 1, 0);
-        train.push(PADDING);
-        sealer.seal_rtp(train, start, header.len(), ssrc, sequence);
-    }
-
-    /// Retransmits a packet on the RTX stream (RFC 4588).
-    fn retransmit(&mut self, now: Instant, sealer: &Sealer, stream: &mut Stream, sent: &Sent) {
-        let (Some(rtx), Some(pt)) = (&mut stream.rtx, sent.format.rtx) else { return };
-        let this = *rtx;
-        rtx.sequence += 1;
-        self.put(now, sealer, stream, sent, Some((this, pt)), None);
-    }
-}
-
-#[expect(clippy::cast_possible_truncation, reason = "RFC 3550 §6.4.1: reports have 32 bits of both counts")]
-const fn low_half(count: u64) -> u32 {
-    count as u32
+/// The stream with this SSRC, and the index of its slot.
+fn find_stream(slots: &mut [Slot], ssrc: u32) -> Option<(usize, &mut Stream)> {
+    let mut streams = slots.iter_mut().enumerate().filter_map(|(index, slot)| Some((index, slot.stream.as_mut()?)));
+    streams.find(|(_, stream)| stream.ssrc == ssrc)
 }

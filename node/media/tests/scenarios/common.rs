@@ -19,7 +19,7 @@ mod world;
 
 pub(crate) use client::{Received, ReceivedMessage, Tag};
 pub(crate) use mesh::{Mesh, PAYLOAD, People, link};
-pub(crate) use network::Quality;
+pub(crate) use network::{Link, Quality};
 pub(crate) use world::{Tracer, World};
 
 use std::time::Duration;

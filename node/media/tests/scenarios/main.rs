@@ -2,6 +2,8 @@
 //! open sockets or depend on the machine's speed.
 
 #[cfg(test)]
+mod audio;
+#[cfg(test)]
 mod breakouts;
 #[cfg(test)]
 mod call;
@@ -27,6 +29,8 @@ mod offers;
 mod quality;
 #[cfg(test)]
 mod relay;
+#[cfg(test)]
+mod repair;
 #[cfg(test)]
 mod robustness;
 #[cfg(test)]

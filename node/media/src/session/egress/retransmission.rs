@@ -12,11 +12,11 @@ const MAX_PACKETS: usize = 512;
 const MAX_AGE: Duration = Duration::from_millis(1_500);
 
 #[derive(Debug)]
-struct SentPacket {
+pub(super) struct SentPacket {
     sequence: u64,
     at: Instant,
-    retransmitted_at: Option<Instant>,
-    packet: Box<[u8]>,
+    pub(super) retransmitted_at: Option<Instant>,
+    pub(super) packet: Box<[u8]>,
 }
 
 /// The last encrypted packets of one stream.
@@ -33,25 +33,10 @@ impl RetransmissionBuffer {
         self.0.push_back(SentPacket { sequence, at: now, retransmitted_at: None, packet: packet.into() });
     }
 
-    /// Returns the packet whose sequence number has these low 16 bits. Returns `None` when it was retransmitted within
-    /// the last round trip, or is longer than the rest of `allowance`, in bytes.
-    pub(crate) fn retransmit(
-        &mut self,
-        now: Instant,
-        sequence: u16,
-        round_trip: Duration,
-        allowance: &mut usize,
-    ) -> Option<&[u8]> {
-        let since = |then: Instant| now.saturating_duration_since(then);
-        let sent = self.0.iter_mut().rfind(|sent| sent.sequence & 0xffff == u64::from(sequence))?;
-        if since(sent.at) > MAX_AGE
-            || sent.retransmitted_at.is_some_and(|retransmitted_at| since(retransmitted_at) < round_trip)
-        {
-            return None;
-        }
-        *allowance = allowance.checked_sub(sent.packet.len())?;
-        sent.retransmitted_at = Some(now);
-        Some(&sent.packet)
+    /// Finds a recent packet by the low 16 bits of its sequence number.
+    pub(super) fn find(&mut self, now: Instant, sequence: u16) -> Option<&mut SentPacket> {
+        let sent = self.0.iter_mut().rfind(|sent| sent.sequence & 0xffff == u64::from(sequence));
+        sent.filter(|sent| now.saturating_duration_since(sent.at) <= MAX_AGE)
     }
 
     pub(crate) fn forget(&mut self) {
@@ -65,21 +50,16 @@ mod tests {
     use crate::testing::start;
 
     #[test]
-    fn a_recent_packet_is_retransmitted_unchanged() {
-        let (mut buffer, mut now, round_trip) = (RetransmissionBuffer::default(), start(), Duration::from_millis(50));
+    fn a_recent_packet_is_kept_unchanged() {
+        let (mut buffer, mut now) = (RetransmissionBuffer::default(), start());
         for sequence in 0x1_0000..0x1_0400_u64 {
             now += Duration::from_millis(1);
             buffer.keep(now, sequence, &sequence.to_be_bytes());
         }
         assert_eq!(buffer.0.len(), MAX_PACKETS);
-        let mut allowance = 20;
-        let mut retransmit =
-            |now, sequence| buffer.retransmit(now, sequence, round_trip, &mut allowance).map(<[u8]>::to_vec);
-        assert_eq!(retransmit(now, 0x3ff), Some(0x1_03ff_u64.to_be_bytes().to_vec()));
-        assert_eq!(retransmit(now, 0x3ff), None, "it was just retransmitted");
-        assert_eq!(retransmit(now, 0x1ff), None, "it is too old");
-        assert_eq!(retransmit(now + MAX_AGE + round_trip, 0x3fe), None);
-        assert!(retransmit(now + round_trip, 0x3ff).is_some());
-        assert_eq!(retransmit(now, 0x3fe), None, "that would be more than is allowed");
+        let mut find = |now, sequence| buffer.find(now, sequence).map(|sent| sent.packet.to_vec());
+        assert_eq!(find(now, 0x3ff), Some(0x1_03ff_u64.to_be_bytes().to_vec()));
+        assert_eq!(find(now, 0x1ff), None, "it is too old");
+        assert_eq!(find(now + MAX_AGE, 0x3fe), None);
     }
 }

@@ -12,6 +12,7 @@ use str0m::rtp::Extension;
 
 use super::header::{FixedHeader, Header, MAX_ONE_BYTE_ID};
 use super::red_encoder::RedEncoder;
+use super::repair::Allowance;
 use super::retransmission::RetransmissionBuffer;
 use crate::forwarder::Rewritten;
 use crate::packet_cache::{Cached, PacketCache};
@@ -22,10 +23,6 @@ use crate::stats::StreamCounts;
 
 /// How long a packet can be retransmitted. No jitter buffer waits longer than this.
 const MAX_HISTORY_AGE: Duration = Duration::from_millis(1_500);
-/// Limits retransmitted bytes to 1/`RETRANSMISSION_SHARE` of the bytes sent on the stream.
-const RETRANSMISSION_SHARE: usize = 4;
-/// The maximum burst of retransmitted bytes after a period without loss: about one keyframe.
-const MAX_RETRANSMISSION_BURST: usize = 128 * 1024;
 
 /// RFC 4588: the stream for retransmissions.
 #[derive(Debug, Clone, Copy)]
@@ -83,10 +80,11 @@ pub(crate) struct Stream {
     history: PacketCache<Sent>,
     pub(crate) raw_packets: RetransmissionBuffer,
     pub(crate) red_encoder: RedEncoder,
-    /// The sequence number of the last keyframe's first packet. Earlier packets are not needed any more.
-    keyframe: u64,
-    /// How many more bytes may currently be retransmitted.
-    allowance: usize,
+    /// Packets before this sequence number are not needed any more, because a keyframe replaces them.
+    needed_from: u64,
+    /// One more than the highest sequence number that the client has requested.
+    requested_until: u64,
+    allowance: Allowance,
 }
 
 impl Stream {
@@ -118,8 +116,9 @@ impl Stream {
             history: PacketCache::default(),
             raw_packets: RetransmissionBuffer::default(),
             red_encoder: RedEncoder::default(),
-            keyframe: 0,
-            allowance: MAX_RETRANSMISSION_BURST,
+            needed_from: 0,
+            requested_until: 0,
+            allowance: Allowance::FULL,
         });
         stream.extensions = extensions;
         stream.active = active && !formats.is_empty();
@@ -149,6 +148,10 @@ impl Stream {
         self.formats.iter().find_map(|known| known.rtx)
     }
 
+    pub(super) fn is_audio(&self) -> bool {
+        self.formats.iter().any(|known| known.codec.is_audio())
+    }
+
     pub(crate) const fn is_numbered(&self) -> bool {
         self.extensions.transport_sequence.is_some()
     }
@@ -166,8 +169,9 @@ impl Stream {
             // RFC 6464 §3: one bit of voice activity, and seven bits of level.
             header.extension(id, &[u8::from(voice) << 7 | level.min(127)]);
         }
-        // RFC 8843 §15.2: send the mid until the client has associated the stream with its m-line.
-        if let (Some(id), None) = (mid, &self.report) {
+        // RFC 8843 §15.2: send the mid until the client has associated the stream with its m-line. Firefox then
+        // drops other SSRCs until they carry the mid too, and reports don't show whether an RTX packet has arrived.
+        if let Some(id) = mid.filter(|_| self.report.is_none() || fixed.ssrc != self.ssrc) {
             header.extension(id, self.mid.as_bytes());
         }
         header
@@ -177,38 +181,63 @@ impl Stream {
     /// packet.
     pub(crate) fn record(&mut self, sent: Sent, keyframe: bool) {
         if keyframe {
-            self.keyframe = self.keyframe.max(sent.header.sequence);
+            self.needed_from = self.needed_from.max(sent.header.sequence);
         }
         self.counts.packets += 1;
         self.counts.bytes += sent.payload.len() as u64;
-        self.allowance = (self.allowance + sent.payload.len() / RETRANSMISSION_SHARE).min(MAX_RETRANSMISSION_BURST);
+        self.allowance.earn(sent.payload.len());
         if self.rtx.is_none() || sent.format.rtx.is_none() {
             return;
         }
         self.history.keep(sent);
     }
 
-    /// Returns a packet to retransmit, by the low 16 bits of its sequence number. Returns `None` when it is too old, or
-    /// was retransmitted within the last round trip.
-    pub(crate) fn retransmit(&mut self, now: Instant, sequence: u16, round_trip: Duration) -> Option<Sent> {
-        let kept = self.history.candidate_mut(sequence.into())?;
-        let since = |then: Instant| now.saturating_duration_since(then);
-        let asked_for = kept.header.sequence & 0xffff == u64::from(sequence);
-        if !asked_for
-            || kept.header.sequence < self.keyframe
-            || since(kept.at) > MAX_HISTORY_AGE
-            || kept.retransmitted_at.is_some_and(|retransmitted_at| since(retransmitted_at) < round_trip)
-        {
-            return None;
-        }
-        self.allowance = self.allowance.checked_sub(kept.payload.len())?;
-        kept.retransmitted_at = Some(now);
-        Some(kept.clone())
+    /// Finds a packet for the RTX stream by the low 16 bits of its sequence number, unless it is of no use any more.
+    pub(super) fn find(&self, now: Instant, sequence: u16) -> Option<&Sent> {
+        self.history.candidate(sequence.into()).filter(|kept| {
+            kept.header.sequence & 0xffff == u64::from(sequence)
+                && kept.header.sequence >= self.needed_from
+                && now.saturating_duration_since(kept.at) <= MAX_HISTORY_AGE
+        })
     }
 
-    /// Like `retransmit`, for a codec without an RTX payload type. Returns the packet exactly as it was sent.
-    pub(crate) fn retransmit_unchanged(&mut self, now: Instant, sequence: u16, round_trip: Duration) -> Option<&[u8]> {
-        self.raw_packets.retransmit(now, sequence, round_trip, &mut self.allowance)
+    /// Records a NACK, and returns whether to answer it: the packet is known, was not retransmitted within `interval`,
+    /// and fits the allowance if each of its bytes counts `cost` times.
+    pub(super) fn request(&mut self, now: Instant, sequence: u16, interval: Duration, cost: usize) -> bool {
+        self.counts.nacked += 1;
+        let is_in_history = self.find(now, sequence).is_some();
+        let (bytes, retransmitted_at) = if is_in_history && let Some(sent) = self.history.candidate_mut(sequence.into()) {
+            self.requested_until = self.requested_until.max(sent.header.sequence + 1);
+            (sent.payload.len(), &mut sent.retransmitted_at)
+        } else if let Some(sent) = self.raw_packets.find(now, sequence) {
+            (sent.packet.len(), &mut sent.retransmitted_at)
+        } else {
+            return false;
+        };
+        let is_due = retransmitted_at.is_none_or(|at| now.saturating_duration_since(at) >= interval);
+        let is_granted = is_due && self.allowance.spend(bytes, cost);
+        if is_granted {
+            *retransmitted_at = Some(now);
+            self.counts.resent += 1;
+        }
+        is_granted
+    }
+
+    /// Gives up all sent packets if this one is gone by the time of its first NACK. The later ones can't be decoded
+    /// without it, and would only delay the keyframe. Returns whether that keyframe has to be requested.
+    pub(super) fn give_up_after_outage(&mut self, now: Instant, sequence: u16) -> bool {
+        let Some(kept) = self.history.candidate(sequence.into()) else { return false };
+        // A newer packet may have taken the place. An older one means that the packet has not been forwarded yet.
+        let ahead = kept.header.sequence.wrapping_sub(sequence.into()) & 0xffff;
+        let is_gone = match ahead {
+            0 => now.saturating_duration_since(kept.at) > MAX_HISTORY_AGE,
+            _ => ahead < 0x8000,
+        };
+        let gives_up = is_gone && kept.header.sequence >= self.needed_from.max(self.requested_until) + ahead;
+        if gives_up {
+            self.needed_from = self.history.packets().map(|sent| sent.header.sequence + 1).max().unwrap_or(0);
+        }
+        gives_up
     }
 
     /// Returns the `count` largest recent packets that can be retransmitted and have at most `most` bytes. Returns
@@ -236,3 +265,6 @@ pub(crate) fn remove_str0m_stream(rtc: &mut Rtc, mid: Mid) -> Option<(u32, Optio
     api.remove_stream_tx(ssrc);
     Some((*ssrc, rtx.map(|ssrc| *ssrc)))
 }
+
+#[cfg(test)]
+mod tests;

@@ -18,6 +18,55 @@ impl Quality {
     pub(crate) const GOOD: Self = Self { delay: Duration::from_millis(5), jitter: Duration::from_millis(1), loss: 0 };
 }
 
+/// One direction of one client's access link.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Link {
+    pub(crate) quality: Quality,
+    /// The link loses everything for the first duration, once in every second duration.
+    pub(crate) bursts: Option<(Duration, Duration)>,
+    /// The capacity in bit/s, behind a drop-tail queue of [`LONGEST_QUEUE`].
+    pub(crate) bitrate: Option<u64>,
+}
+
+const LONGEST_QUEUE: Duration = Duration::from_millis(300);
+
+impl Link {
+    /// A link with this one-way delay that keeps the order of packets, and loses `loss` percent of them at random.
+    pub(crate) const fn lossy(delay: Duration, loss: u64) -> Self {
+        Self { quality: Quality { delay, jitter: Duration::ZERO, loss }, bursts: None, bitrate: None }
+    }
+}
+
+/// A [`Link`] in use.
+#[derive(Debug)]
+pub(crate) struct LinkState {
+    link: Link,
+    since: Instant,
+    busy_until: Instant,
+    /// The bytes that were sent into the link, including lost ones.
+    pub(crate) bytes: u64,
+}
+
+impl LinkState {
+    pub(crate) const fn new(now: Instant, link: Link) -> Self {
+        Self { link, since: now, busy_until: now, bytes: 0 }
+    }
+
+    /// Returns the quality that a datagram meets, including its time in the queue.
+    pub(crate) fn enter(&mut self, now: Instant, datagram: &[u8]) -> Quality {
+        let (Link { quality, bursts, bitrate }, bytes) = (self.link, datagram.len() as u64);
+        self.bytes += bytes;
+        let age = (now - self.since).as_micros();
+        let is_in_burst = bursts.is_some_and(|(length, period)| age % period.as_micros() < length.as_micros());
+        if is_in_burst || self.busy_until > now + LONGEST_QUEUE {
+            return Quality { loss: 100, ..quality };
+        }
+        let transmission = bitrate.map_or(0, |bitrate| bytes * 8_000_000 / bitrate);
+        self.busy_until = self.busy_until.max(now) + Duration::from_micros(transmission);
+        Quality { delay: quality.delay + (self.busy_until - now), ..quality }
+    }
+}
+
 /// The datagrams of one RTP stream, or of one other protocol, between two addresses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Flow(u64);

@@ -17,7 +17,7 @@ use tracing::dispatcher::with_default;
 use uuid::Uuid;
 
 use super::client::{Client, Tag};
-use super::network::{Flow, Network, Quality};
+use super::network::{Flow, Link, LinkState, Network, Quality};
 use super::{ms, secs};
 
 /// How long an unused relay is kept in these scenarios.
@@ -73,6 +73,8 @@ pub(crate) struct World {
     pub(crate) view_only: bool,
     /// Whether new clients behave like publishing applications instead of browsers.
     pub(crate) encodes: bool,
+    /// Whether new clients support redundant audio (RFC 2198).
+    pub(crate) uses_red: bool,
     /// The data channels that new clients open.
     pub(crate) lanes: Vec<Lane>,
     /// The bytes of media frames that were sent between nodes, including lost ones.
@@ -82,6 +84,9 @@ pub(crate) struct World {
     pub(crate) tapped: Vec<(Instant, TapPacket)>,
     workers: Vec<Worker>,
     network: Network<InFlight>,
+    /// The access links that differ from [`World::access`].
+    uplinks: BTreeMap<Tag, LinkState>,
+    downlinks: BTreeMap<Tag, LinkState>,
     room: RoomId,
     /// The breakout rooms that clients are in.
     rooms_of: BTreeMap<Tag, RoomId>,
@@ -142,12 +147,15 @@ impl World {
             tracer: None,
             view_only: false,
             encodes: false,
+            uses_red: false,
             lanes: Vec::new(),
             link_media_bytes: 0,
             link_media_frames: 0,
             tapped: Vec::new(),
             workers,
             network: Network::seeded(seed),
+            uplinks: BTreeMap::new(),
+            downlinks: BTreeMap::new(),
             room: RoomId::from_uuid(Uuid::from_u128(u128::from(seed) * 7 + 1)),
             rooms_of: BTreeMap::new(),
             breakout_rooms: BTreeSet::new(),
@@ -246,7 +254,7 @@ impl World {
         command: impl FnOnce(SessionId, ParticipantId, RoomId, bool) -> Command,
     ) {
         let ids = (SessionId::from_uuid(Uuid::from_u128(0x100 + u128::from(tag))), participant);
-        let mut client = Client::new(self.now, tag, worker, address(tag), ids, self.encodes);
+        let mut client = Client::new(self.now, tag, worker, address(tag), ids, self.encodes, self.uses_red);
         client.lanes.clone_from(&self.lanes);
         let sdp = client.offer(self.slots.0, self.slots.1);
         let (tracks, slots) = (client.tracks(), client.slot_names());
@@ -280,6 +288,19 @@ impl World {
         self.announce();
         let (worker, session) = (self.client(tag).worker, self.client(tag).session);
         self.command(worker, Command::EnterRoom { session, room: room.unwrap_or(self.room) });
+    }
+
+    pub(crate) fn set_uplink(&mut self, tag: Tag, link: Link) {
+        self.uplinks.insert(tag, LinkState::new(self.now, link));
+    }
+
+    pub(crate) fn set_downlink(&mut self, tag: Tag, link: Link) {
+        self.downlinks.insert(tag, LinkState::new(self.now, link));
+    }
+
+    /// The bytes that were sent to a client since [`Self::set_downlink`].
+    pub(crate) fn downlink_bytes(&self, tag: Tag) -> u64 {
+        self.downlinks[&tag].bytes
     }
 
     /// Drops all datagrams to a client for a while.
@@ -474,10 +495,11 @@ impl World {
     }
 
     fn run_client(&mut self, at: usize) {
-        let quality = self.access;
         for transmit in self.clients[at].run(self.now) {
             let worker = self.workers.iter().position(|worker| worker.address == transmit.destination);
             let Some(worker) = worker else { continue };
+            let link = self.uplinks.get_mut(&self.clients[at].tag);
+            let quality = link.map_or(self.access, |link| link.enter(self.now, &transmit.contents));
             let flow = Flow::of(transmit.source, transmit.destination, &transmit.contents);
             let parcel = InFlight::ToWorker { worker, source: transmit.source, contents: transmit.contents.into() };
             self.network.send_in_flow(self.now, quality, flow, parcel);
@@ -504,12 +526,10 @@ impl World {
                     let source = path.host_candidate.address();
                     for contents in train.datagrams().map(<[u8]>::to_vec) {
                         let flow = Flow::of(source, path.client, &contents);
-                        self.network.send_in_flow(
-                            self.now,
-                            self.access,
-                            flow,
-                            InFlight::ToClient { client, source, contents },
-                        );
+                        let link = self.downlinks.get_mut(&self.clients[client].tag);
+                        let quality = link.map_or(self.access, |link| link.enter(self.now, &contents));
+                        let parcel = InFlight::ToClient { client, source, contents };
+                        self.network.send_in_flow(self.now, quality, flow, parcel);
                     }
                 }
                 Output::Session { session, event } => self.handle_session_event(session, event),
