@@ -6,6 +6,7 @@ use std::time::Duration;
 use plenary_media::SfuError;
 use plenary_media::io::{CloseReason, Command, OfferError, SessionEvent};
 use plenary_model::Source;
+use str0m::ice::{StunMessage, TransId};
 
 use crate::common::{Quality, Tag, World, ms, secs};
 
@@ -160,4 +161,26 @@ fn session_statistics_describe_the_path() {
         .find(|slot| slot.shows.is_some_and(|shown| shown.track.source == Source::Microphone))
         .unwrap();
     assert!(sound.jitter > Duration::ZERO && sound.jitter < ms(5), "{sound:?}");
+}
+
+#[test]
+fn media_returns_from_a_path_that_a_client_nominates_but_does_not_use() {
+    let mut world = World::new(38, &[1]);
+    world.capturing = true;
+    world.join(2, 0);
+    world.join(1, 0);
+    world.run(secs(2));
+    let (_, first_check) = world.captured.datagrams.remove(0);
+    let username = StunMessage::parse(&first_check).unwrap().username().unwrap();
+    let password = world.client(2).answer.lines().find_map(|line| line.strip_prefix("a=ice-pwd:")).unwrap();
+    let hmac = str0m::crypto::from_feature_flags().sha1_hmac_provider;
+    let (controls, nominates, mut check) = (true, true, [0; 256]);
+    let length = StunMessage::binding_request(username, TransId::new(), controls, 1, 1, nominates)
+        .to_bytes(Some(password.as_bytes()), &mut check, |key, parts| hmac.sha1_hmac(key, parts))
+        .unwrap();
+    let unused = SocketAddr::new(world.client(2).address.ip(), 6_001);
+    assert!(world.datagram(0, unused, &check[..length]) > 0, "the check is not answered");
+
+    let before = world.client(2).from(1, true).len();
+    world.run_until(ms(300), |world| world.client(2).from(1, true).len() >= before + 5);
 }
