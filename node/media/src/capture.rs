@@ -70,8 +70,8 @@ impl CaptureClock {
         Self { origin: now, offset: Offset::default(), reports: WindowedMinimum::default(), sources: Vec::new() }
     }
 
-    /// Handles a sender report with the 32-bit timestamp `rtp_time`. The same report may be passed several times, since
-    /// str0m repeats it with each packet. A report before the first packet is ignored.
+    /// Handles a sender report with the 32-bit timestamp `rtp_time`. A repeated report is ignored, and so is one
+    /// before the first packet.
     pub fn handle_sender_report(&mut self, now: Instant, of: Origin, ntp: SystemTime, rtp_time: u32) {
         let ntp = nanos_since_unix(ntp);
         let known = self.sources.iter_mut().find(|(origin, _)| *origin == of);

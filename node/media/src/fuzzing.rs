@@ -1,10 +1,11 @@
-//! Gives the fuzzers (`tests/fuzz`) access to the RTCP parser, whose input is normally encrypted.
+//! Gives the fuzzers (`tests/fuzz`) access to the RTP and RTCP parsers, whose input normally has to be authentic.
 
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::bandwidth::Estimator;
 use crate::rtcp::wallclock::WallClock;
 use crate::rtcp::{self, Feedback};
+use crate::rtp::Header;
 
 /// The assumed round-trip time, since there are no reports to measure it.
 const ROUND_TRIP: Duration = Duration::from_millis(100);
@@ -23,5 +24,11 @@ pub fn handle_rtcp(now: Instant, estimator: &mut Estimator, compound: &[u8]) -> 
         Feedback::Keyframe { .. } | Feedback::Reference { .. } => named += 1,
         Feedback::Transport(feedback) => estimator.handle_feedback(now, ROUND_TRIP, feedback.arrivals()),
     });
-    named
+    named + rtcp::receiver::sender_reports(compound).filter(|info| info.time() >= SystemTime::UNIX_EPOCH).count()
+}
+
+/// Parses an RTP header, and returns the length of its extensions' data.
+#[must_use]
+pub fn read_rtp(packet: &[u8]) -> usize {
+    Header::read(packet).iter().flat_map(Header::extensions).map(|(_, data)| data.len()).sum()
 }

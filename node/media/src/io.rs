@@ -308,6 +308,12 @@ impl Train {
         Self { contents, each }
     }
 
+    /// Whether the batch has only one datagram.
+    #[must_use]
+    pub const fn is_single(&self) -> bool {
+        self.contents.len() <= self.each
+    }
+
     /// The datagrams in order.
     pub fn datagrams(&self) -> std::slice::Chunks<'_, u8> {
         self.contents.chunks(self.each)

@@ -4,7 +4,7 @@
 //! in the `plenary` crate feeds it datagrams, relay frames, commands and time, and carries out its outputs.
 //!
 //! ```text
-//! datagram ─▶ demux ─▶ session (str0m) ─▶ Packet ─▶ shard ─┬▶ forwarder ─▶ session (SRTP) ─▶ datagrams
+//! datagram ─▶ demux ─▶ session (SRTP) ──▶ Packet ─▶ shard ─┬▶ forwarder ─▶ session (SRTP) ─▶ datagrams
 //!                                                          └▶ relay ─▶ frame to another shard
 //! ```
 
@@ -21,6 +21,7 @@ mod packet_cache;
 mod random;
 pub mod relay;
 mod rtcp;
+mod rtp;
 mod session;
 pub mod sfu;
 mod shard;

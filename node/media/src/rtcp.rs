@@ -1,11 +1,13 @@
 //! RTCP between this node and subscribers: their feedback about our streams, and our sender reports.
 //!
-//! A compound packet may also contain reports about the client's own streams. [`read`] detects that, and str0m then
-//! receives the packet as well.
+//! [`receiver`] has the RTCP about the client's own streams.
 //!
 //! **Invariant:** `read` accepts any bytes. It neither panics nor allocates memory.
 
+pub(crate) mod receiver;
 pub(crate) mod wallclock;
+
+use std::time::Duration;
 
 use crate::bandwidth::Arrival;
 
@@ -33,6 +35,8 @@ const REPORT_BLOCK: usize = 24;
 /// The maximum number of packets in one transport-wide feedback message. This covers several seconds, for clients that
 /// send feedback rarely.
 const MAX_REPORTED: u16 = 4_096;
+/// The most packets between two messages that count as lost. It bounds the work that a message can cause.
+const MAX_SKIPPED: u16 = 64;
 /// The units of the reference time and of the arrival times, in microseconds.
 const REFERENCE_STEP: i64 = 64_000;
 const ARRIVAL_STEP: i64 = 250;
@@ -69,18 +73,13 @@ pub(crate) struct ReportBlock {
     pub(crate) since_last_report: u32,
 }
 
-/// Parses a compound packet. Returns whether str0m has to handle it as well, because it contains sender reports, BYE
-/// packets or unknown packets.
-pub(crate) fn read<'a>(compound: &'a [u8], mut take: impl FnMut(Feedback<'a>)) -> bool {
+/// Parses the feedback in a compound packet.
+pub(crate) fn read<'a>(compound: &'a [u8], mut take: impl FnMut(Feedback<'a>)) {
     let mut rest = compound;
-    let mut foreign = false;
     while let Some((head, kind, body, after)) = split(rest) {
         rest = after;
         match (kind, head) {
-            (SENDER_REPORT, _) => {
-                foreign = true;
-                read_blocks(body.get(4 + SENDER_INFO..), &mut take);
-            }
+            (SENDER_REPORT, _) => read_blocks(body.get(4 + SENDER_INFO..), &mut take),
             (RECEIVER_REPORT, _) => read_blocks(body.get(4..), &mut take),
             (TRANSPORT_FEEDBACK, NACK) => read_nacks(body, &mut take),
             (TRANSPORT_FEEDBACK, TRANSPORT_WIDE) => {
@@ -88,7 +87,6 @@ pub(crate) fn read<'a>(compound: &'a [u8], mut take: impl FnMut(Feedback<'a>)) -
                     take(Feedback::Transport(feedback));
                 }
             }
-            (SOURCE_DESCRIPTION, _) => {}
             (PAYLOAD_FEEDBACK, PLI) => {
                 if let Some(ssrc) = u32_at(body, 4) {
                     take(Feedback::Keyframe { ssrc });
@@ -99,11 +97,10 @@ pub(crate) fn read<'a>(compound: &'a [u8], mut take: impl FnMut(Feedback<'a>)) -
                     take(Feedback::Keyframe { ssrc: u32_at(entry, 0).unwrap_or(0) });
                 }
             }
-            (EXTENDED_REPORT, _) => foreign |= !read_reference(body, &mut take),
-            _ => foreign = true,
+            (EXTENDED_REPORT, _) => read_reference(body, &mut take),
+            _ => {}
         }
     }
-    foreign || !rest.is_empty()
 }
 
 /// Splits off the first packet of a compound. Returns its count or format field, its type, its body, and the remaining
@@ -134,24 +131,24 @@ fn read_blocks<'a>(blocks: Option<&'a [u8]>, take: &mut impl FnMut(Feedback<'a>)
     }
 }
 
-/// Handles an extended report. Returns whether a receiver reference time was its only content.
-fn read_reference<'a>(body: &'a [u8], take: &mut impl FnMut(Feedback<'a>)) -> bool {
-    let (&[RECEIVER_REFERENCE_TIME, _, 0, 2, _, _, a, b, c, d, _, _], Some(ssrc)) =
-        (body.get(4..).unwrap_or_default(), u32_at(body, 0))
-    else {
-        return false;
-    };
-    take(Feedback::Reference { ssrc, time: u32::from_be_bytes([a, b, c, d]) });
-    true
+/// Looks for a receiver reference time, which comes first in an extended report.
+fn read_reference<'a>(body: &'a [u8], take: &mut impl FnMut(Feedback<'a>)) {
+    if let Some((ssrc, &[RECEIVER_REFERENCE_TIME, _, 0, 2, _, _, a, b, c, d, _, _, ..])) = body.split_first_chunk() {
+        take(Feedback::Reference { ssrc: u32::from_be_bytes(*ssrc), time: u32::from_be_bytes([a, b, c, d]) });
+    }
+}
+
+/// A delay in the unit of reports, 1/65536 s.
+pub(crate) fn delay_units(delay: Duration) -> u32 {
+    u32::try_from(delay.as_micros() * 65_536 / 1_000_000).unwrap_or(u32::MAX)
 }
 
 /// Appends the response to a [`Feedback::Reference`] that arrived `since` ago (RFC 3611 §4.5).
-pub(crate) fn write_dlrr(out: &mut Vec<u8>, from: u32, to: u32, time: u32, since: std::time::Duration) {
-    let units = u32::try_from(since.as_micros() * 65_536 / 1_000_000).unwrap_or(u32::MAX);
+pub(crate) fn write_dlrr(out: &mut Vec<u8>, from: u32, to: u32, time: u32, since: Duration) {
     out.extend_from_slice(&[0x80, EXTENDED_REPORT, 0, 5]);
     out.extend_from_slice(&from.to_be_bytes());
     out.extend_from_slice(&[DELAY_SINCE_LAST, 0, 0, 3]);
-    for word in [to, time, units] {
+    for word in [to, time, delay_units(since)] {
         out.extend_from_slice(&word.to_be_bytes());
     }
 }
@@ -167,6 +164,8 @@ fn read_nacks<'a>(body: &'a [u8], take: &mut impl FnMut(Feedback<'a>)) {
 /// Transport-wide feedback: draft-holmer-rmcat-transport-wide-cc-extensions-01 §3.1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TransportFeedback<'a> {
+    /// Counts the client's messages.
+    number: u8,
     first: u16,
     count: u16,
     /// The reference time, in microseconds since an epoch that the client chooses.
@@ -194,7 +193,7 @@ impl<'a> TransportFeedback<'a> {
             length += 2;
         }
         let (chunks, deltas) = rest.split_at(length);
-        Some(Self { first: word(8), count, reference: reference * REFERENCE_STEP, chunks, deltas })
+        Some(Self { number: head[15], first: word(8), count, reference: reference * REFERENCE_STEP, chunks, deltas })
     }
 
     /// The number of RTP packets that this feedback covers.
@@ -202,9 +201,18 @@ impl<'a> TransportFeedback<'a> {
         self.count
     }
 
+    /// The lost packets between the previous message and this one: some clients, such as str0m, start each message with
+    /// a packet that has arrived. `next` keeps the numbers of the message and of the packet that are expected next.
+    pub(crate) fn skipped(&self, next: &mut Option<(u8, u16)>) -> impl Iterator<Item = Arrival> + use<> {
+        let expected = next.replace((self.number.wrapping_add(1), self.first.wrapping_add(self.count)));
+        let from = expected.filter(|(number, _)| *number == self.number).map_or(self.first, |(_, packet)| packet);
+        let count = Some(self.first.wrapping_sub(from)).filter(|count| *count <= MAX_SKIPPED).unwrap_or(0);
+        (0..count).map(move |offset| Arrival { sequence: from.wrapping_add(offset), at: None })
+    }
+
     /// The arrival of each packet, in order of the sequence numbers.
     pub(crate) fn arrivals(self) -> impl Iterator<Item = Arrival> + 'a {
-        let Self { first, count, mut reference, chunks, mut deltas } = self;
+        let Self { first, count, mut reference, chunks, mut deltas, .. } = self;
         let all = chunks.chunks_exact(2).flat_map(symbols).zip(0..count);
         all.map(move |(symbol, number)| {
             let size = usize::from(symbol);
@@ -286,15 +294,15 @@ mod tests {
 
     use super::*;
 
-    fn all(compound: &[u8]) -> (Vec<Feedback<'_>>, bool) {
+    fn all(compound: &[u8]) -> Vec<Feedback<'_>> {
         let mut found = Vec::new();
-        let foreign = read(compound, |feedback| {
+        read(compound, |feedback| {
             if let Feedback::Transport(feedback) = &feedback {
                 assert!(feedback.arrivals().count() <= usize::from(MAX_REPORTED));
             }
             found.push(feedback);
         });
-        (found, foreign)
+        found
     }
 
     fn packet(head: u8, kind: u8, words: &[u32]) -> Vec<u8> {
@@ -304,14 +312,13 @@ mod tests {
     }
 
     #[test]
-    fn subscriber_feedback_is_handled_here_only() {
+    fn subscriber_feedback_is_parsed() {
         let report = packet(1, RECEIVER_REPORT, &[1, 7, 0x40ff_fffe, 0, 90, 0x1234_5678, 65_536]);
         let nack = packet(NACK, TRANSPORT_FEEDBACK, &[1, 7, 0xffff_0005]);
         let pictures =
             [packet(PLI, PAYLOAD_FEEDBACK, &[1, 8]), packet(FIR, PAYLOAD_FEEDBACK, &[1, 0, 9, 0, 10, 0])].concat();
         let compound = [report, nack, pictures].concat();
-        let (found, foreign) = all(&compound);
-        assert!(!foreign);
+        let found = all(&compound);
         let block = ReportBlock {
             ssrc: 7,
             fraction_lost: 64,
@@ -334,29 +341,31 @@ mod tests {
         message.extend(statuses.iter().flat_map(|status| status.to_be_bytes()));
         message.extend([4, 4, 0xff, 0xe0, 0, 0]);
         message[3] = u8::try_from(message.len() / 4 - 1).unwrap();
-        let (found, foreign) = all(&message);
+        let found = all(&message);
         let [Feedback::Transport(feedback)] = found[..] else { panic!("{found:?}") };
         let arrivals: Vec<(u16, Option<i64>)> =
             feedback.arrivals().map(|arrival| (arrival.sequence, arrival.at)).collect();
         let at = |steps| Some(2 * REFERENCE_STEP + steps * ARRIVAL_STEP);
         assert_eq!(arrivals, [(0xffff, at(4)), (0, at(8)), (1, None), (2, at(-24)), (3, None)]);
-        assert!(!foreign);
     }
 
     #[test]
-    fn reports_on_the_clients_own_streams_are_also_for_str0m() {
+    fn reports_on_the_clients_own_streams_are_no_feedback() {
         let mut out = Vec::new();
         SenderReport { ssrc: 5, ntp: 1 << 32, rtp: 2, packets: 3, octets: 4, cname: "who" }.write(&mut out);
         assert_eq!(out.len(), 28 + 16);
-        assert_eq!(all(&out), (vec![], true));
-        assert_eq!(all(&packet(1, 203, &[5])), (vec![], true), "a goodbye");
-        assert_eq!(all(&packet(0, RECEIVER_REPORT, &[5])), (vec![], false));
+        assert_eq!(all(&out), []);
+        assert!(
+            receiver::sender_reports(&out.repeat(2)).eq([receiver::SenderInfo { ssrc: 5, ntp: 1 << 32, rtp: 2 }; 2])
+        );
+        assert_eq!(all(&packet(1, 203, &[5])), [], "a goodbye");
+        assert_eq!(all(&packet(0, RECEIVER_REPORT, &[5])), []);
         let reference = packet(0, EXTENDED_REPORT, &[5, 0x0400_0002, 0x0102_0304, 0x0506_0708]);
-        assert_eq!(all(&reference), (vec![Feedback::Reference { ssrc: 5, time: 0x0304_0506 }], false));
+        assert_eq!(all(&reference), [Feedback::Reference { ssrc: 5, time: 0x0304_0506 }]);
         out.clear();
-        write_dlrr(&mut out, 5, 6, 7, std::time::Duration::from_millis(500));
+        write_dlrr(&mut out, 5, 6, 7, Duration::from_millis(500));
         assert_eq!(out, packet(0, EXTENDED_REPORT, &[5, 0x0500_0003, 6, 7, 32_768]));
-        assert_eq!(all(&out), (vec![], true), "DLRR is for whoever sent the RRTR");
+        assert_eq!(all(&out), [], "DLRR is for whoever sent the RRTR");
     }
 
     proptest! {

@@ -1,5 +1,5 @@
-//! One participant's PeerConnection. A str0m `Rtc` does ICE, DTLS, SDP and the tracks that the participant publishes;
-//! an [`Egress`] sends RTP to the participant's receive slots.
+//! One participant's PeerConnection. A str0m `Rtc` does ICE, DTLS, SCTP and SDP. A [`Receiver`] takes the RTP that
+//! the participant publishes, and an [`Egress`] sends RTP to its receive slots.
 //!
 //! str0m requires that its outputs are drained after each mutation. Where a method only marks work for the `Rtc`, the
 //! next [`Session::flush`] drives it. `flush` also sends the packets that were written to slots.
@@ -7,31 +7,28 @@
 //! **Invariant:** a rejected offer changes nothing.
 
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use plenary_codec::packet::{Codec, Packet};
 use plenary_codec::size::Size;
 use plenary_model::{MediaKind, ParticipantId, RoomId, SessionId, Source, TrackId};
-use str0m::media::{KeyframeRequestKind, Mid};
-use str0m::net::{DatagramRecv, Protocol, Receive};
-use str0m::rtp::{Extension, Ssrc};
-use str0m::{Event, Input, Output, Rtc};
+use str0m::Rtc;
+use str0m::media::Mid;
 
 use crate::forwarder::Forwarded;
-use crate::io::{
-    CloseReason, HostCandidate, Interest, OfferError, Path, SessionEvent, SlotChange, Train, VideoInterest,
-};
+use crate::io::{Interest, OfferError, Path, SessionEvent, SlotChange, VideoInterest};
 use crate::layer::{LayerId, PublishedLayer};
 use crate::limits::PublishLimit;
 use crate::random::Random;
 use crate::rtcp::wallclock::WallClock;
-use crate::srtp::keys;
+use crate::srtp::Opener;
 use crate::stats::{DirectionStats, PathStats, QualityStats, SessionStats};
 use slot_table::SlotTable;
 
 mod bandwidth;
 mod channels;
 mod config;
+mod drive;
 mod egress;
 mod fault;
 mod handover;
@@ -41,6 +38,7 @@ mod livekit;
 mod liveness;
 mod output;
 mod paths;
+mod receiver;
 mod sdp;
 mod slot;
 pub(crate) mod slot_table;
@@ -49,21 +47,18 @@ pub(crate) use channels::ChannelEvent;
 use channels::Channels;
 pub(crate) use config::RtcTemplate;
 pub use config::generate_certificate;
+pub(crate) use drive::Dirty;
+use drive::{Queued, receive};
+use egress::Egress;
 use egress::stream::Stream;
-use egress::{Egress, Rtcp};
 use ingress::Ingress;
 pub(crate) use key::{SessionKey, Sessions};
 use livekit::LiveKit;
-use liveness::{Liveness, LivenessEvent};
+use liveness::Liveness;
 pub(crate) use output::{Delivery, SessionOutput};
 use paths::Checks;
+use receiver::Receiver;
 pub(crate) use slot::Slot;
-
-/// The maximum number of timeouts handed to an `Rtc` in one turn, so that a timer that stays due can't block the
-/// worker.
-const TIMEOUTS_PER_TURN: usize = 8;
-/// The delay applied to a timer that is still due after `TIMEOUTS_PER_TURN` calls.
-const MIN_TIMER_DELAY: Duration = Duration::from_millis(1);
 
 #[derive(Debug)]
 pub(crate) struct Session {
@@ -93,8 +88,10 @@ pub(crate) struct Session {
     pub(crate) paths: VecDeque<Path>,
     checks: Checks,
     pub(crate) ufrag: Option<String>,
-    /// Whether the session has unsent data; set by [`Effects::mark_dirty`](crate::shard::effects::Effects::mark_dirty).
-    pub(crate) dirty: bool,
+    /// Set by [`Effects`](crate::shard::effects::Effects).
+    pub(crate) dirty: Dirty,
+    /// When the worker's timer for this session fires.
+    pub(crate) timer: Option<Instant>,
     pub(crate) publishing: PublishLimit,
     /// Set after a panic in this session, when its state can no longer be trusted.
     pub(crate) broken: bool,
@@ -105,7 +102,11 @@ pub(crate) struct Session {
     /// Layers are selected again when the available bandwidth falls below this value, in bit/s.
     min_bandwidth: f64,
     rtc: Box<Rtc>,
+    /// Set once DTLS has provided the keys.
+    opener: Option<Opener>,
+    receiver: Receiver,
     ingress: Ingress,
+    queued: Vec<Queued>,
     egress: Egress,
     channels: Channels,
     /// Set if the client speaks LiveKit's protocol.
@@ -157,14 +158,18 @@ impl Session {
             paths: VecDeque::new(),
             checks: Checks::default(),
             ufrag: None,
-            dirty: false,
+            dirty: Dirty::No,
+            timer: None,
             publishing: PublishLimit::default(),
             broken: false,
             uplink_freezes: 0,
             downlink_freezes: 0,
             min_bandwidth: 0.0,
             rtc: Box::new(template.build(now)),
+            opener: None,
+            receiver: Receiver::new(now, crate::rtp::low_32(seed)),
             ingress: Ingress::new(now, epoch),
+            queued: Vec::new(),
             egress: Egress::new(now, wallclock),
             channels: Channels::default(),
             livekit: None,
@@ -200,13 +205,14 @@ impl Session {
         if answer.is_ok() {
             self.liveness.start_connecting(now);
             self.mids = checked.mids;
-            self.ingress.publish(checked.tracks, sdp::formats::negotiated(&self.rtc));
+            self.receiver.negotiate(&mut self.rtc, &checked.tracks, &self.mids);
+            self.ingress.publish(checked.tracks);
             self.unsupported.clear();
             self.renew_slots(now, checked.slots);
             self.ufrag = Some(self.rtc.direct_api().local_ice_credentials().ufrag);
         }
         self.take_over_streams();
-        // An m-line may become a slot later. Until then, str0m must not send reports with its SSRC.
+        // An m-line may become a slot later. Until then, str0m needs no stream for it.
         for line in &self.mids {
             egress::stream::remove_str0m_stream(&mut self.rtc, line.as_str().into());
         }
@@ -343,7 +349,10 @@ impl Session {
             Forwarded::Drop(_) if slot.awaits_keyframe() == Some(layer) => return Delivery::NeedsKeyframe,
             Forwarded::Drop(_) => return Delivery::Dropped,
         };
-        if !self.egress.send(now, stream, rewritten, format, slot::csrc(participant), packet) {
+        let csrc = slot::csrc(participant);
+        if slot.kind == MediaKind::Video && self.opener.is_some() {
+            self.queued.push(Queued { slot: index, header: rewritten, format, csrc, packet: packet.clone() });
+        } else if !self.egress.send(now, stream, rewritten, format, csrc, packet) {
             return Delivery::Dropped;
         }
         if rewritten.first_of_source {
@@ -384,12 +393,9 @@ impl Session {
         let Some(line) = self.ingress.line(source) else { return false };
         let mid = line.mid;
         let Some(layer) = line.layer_mut(layer) else { return false };
-        let mut api = self.rtc.direct_api();
-        let Some(stream) = api.stream_rx_by_mid(mid, layer.rid) else { return false };
-        stream.request_keyframe(KeyframeRequestKind::Pli);
-        layer.keyframes_asked += 1;
-        self.due = now;
-        true
+        let is_sent = self.receiver.request_keyframe(now, mid, layer.rid);
+        layer.keyframes_asked += u64::from(is_sent);
+        is_sent
     }
 
     /// The sizes of the layers in which the client publishes a source, as far as they are known.
@@ -414,175 +420,4 @@ impl Session {
         let Some(line) = self.ingress.line(source) else { return Vec::new() };
         layers.iter().filter_map(|layer| line.layer_mut(*layer)?.rid).map(|rid| rid.to_string()).collect()
     }
-
-    /// Handles a datagram. Returns `false` when it is not one that an `Rtc` could handle.
-    pub(crate) fn handle_datagram(
-        &mut self,
-        now: Instant,
-        path: Path,
-        contents: &[u8],
-        outputs: &mut Vec<SessionOutput>,
-    ) -> bool {
-        let rtcp = self.egress.handle_rtcp(now, contents, &mut self.slots, outputs);
-        outputs.extend(self.take_bandwidth_drop().then_some(SessionOutput::BandwidthDropped));
-        match rtcp {
-            Rtcp::Rejected => return false,
-            Rtcp::Ours | Rtcp::Shared => {
-                self.liveness.handle_packet(now);
-                self.egress.take(outputs);
-            }
-            Rtcp::NewStream(ssrc) => self.place_stream(ssrc, contents),
-            Rtcp::None => {}
-        }
-        if rtcp == Rtcp::Ours {
-            return true;
-        }
-        let Some(receive) = receive(path, contents) else { return false };
-        self.egress.handle_path(path, contents);
-        if let Err(error) = self.rtc.handle_input(Input::Receive(now, receive)) {
-            // An attacker can send a malformed record from a known address, so only the state of the `Rtc` matters.
-            tracing::debug!(session = %self.id, %error, "str0m rejected a datagram");
-        }
-        self.drain(now, outputs);
-        true
-    }
-
-    /// RFC 9143 §9.2: if neither the offer nor the packets map an SSRC to an m-line, this assigns it to the only m-line
-    /// with its payload type. Otherwise, str0m would drop the packets.
-    fn place_stream(&mut self, ssrc: u32, packet: &[u8]) {
-        let Some(mid) = packet.get(1).and_then(|second| self.ingress.only_line(second & 0x7f)) else { return };
-        let named = self.rtc.media(mid).is_none_or(|media| media.remote_extmap().id_of(Extension::RtpMid).is_some());
-        let mut api = self.rtc.direct_api();
-        if !named && api.stream_rx(&ssrc.into()).is_none() {
-            api.expect_stream_rx(ssrc.into(), None, mid, None);
-        }
-    }
-
-    /// Runs everything that is due, and sends the packets that were written to slots.
-    pub(crate) fn flush(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) {
-        self.dirty = false;
-        if self.sends() && self.egress.poll_timeout() <= now {
-            self.egress.handle_timeout(now, &mut self.slots);
-        }
-        self.egress.take(outputs);
-        self.write_messages(now, outputs);
-        if self.due <= now {
-            self.drive(now, outputs);
-        }
-        outputs.extend(self.liveness.poll(now).map(|event| match event {
-            LivenessEvent::Silent => SessionOutput::Silent,
-            LivenessEvent::Closed(reason) => SessionOutput::Closed(reason),
-        }));
-        if !self.rtc.is_alive() {
-            outputs.push(SessionOutput::Closed(CloseReason::MediaLost));
-        }
-    }
-
-    /// Runs the timeouts of the `Rtc` that are due.
-    fn drive(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) {
-        for _ in 0..TIMEOUTS_PER_TURN {
-            if let Err(error) = self.rtc.handle_input(Input::Timeout(now)) {
-                tracing::debug!(session = %self.id, %error, "str0m rejected a timeout");
-            }
-            self.drain(now, outputs);
-            if self.due > now {
-                break;
-            }
-        }
-        self.due = self.due.max(now + MIN_TIMER_DELAY);
-    }
-
-    /// When [`Session::flush`] is due.
-    pub(crate) fn poll_timeout(&self) -> Instant {
-        let due = self.liveness.poll_timeout().map_or(self.due, |at| at.min(self.due));
-        let due = self.channels.poll_timeout().map_or(due, |at| due.min(at));
-        if self.sends() { due.min(self.egress.poll_timeout()) } else { due }
-    }
-
-    /// Closes the connection with a DTLS close_notify alert.
-    pub(crate) fn close(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) {
-        if let Err(error) = self.rtc.close() {
-            tracing::debug!(session = %self.id, %error, "sending close_notify failed");
-        }
-        self.drain(now, outputs);
-        self.drive(now, outputs);
-    }
-
-    fn drain(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) {
-        self.poll(now, outputs);
-        if let Some(keys) = keys::take() {
-            self.egress.set_keys(&keys);
-        }
-    }
-
-    fn poll(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) {
-        loop {
-            match self.rtc.poll_output() {
-                Ok(Output::Timeout(at)) => {
-                    self.due = at;
-                    return;
-                }
-                Ok(Output::Transmit(transmit)) => {
-                    let host_candidate = if transmit.proto == Protocol::Tcp {
-                        HostCandidate::Tcp(transmit.source)
-                    } else {
-                        HostCandidate::Udp(transmit.source)
-                    };
-                    let path = Path { client: transmit.destination, host_candidate };
-                    outputs.push(SessionOutput::Transmit { path, train: Train::single(transmit.contents.into()) });
-                }
-                Ok(Output::Event(event)) => self.handle_event(now, event, outputs),
-                Err(error) => {
-                    tracing::debug!(session = %self.id, %error, "the connection failed");
-                    outputs.push(SessionOutput::Closed(CloseReason::MediaLost));
-                    return;
-                }
-            }
-        }
-    }
-
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the others are data channel events, or are not used")]
-    fn handle_event(&mut self, now: Instant, event: Event, outputs: &mut Vec<SessionOutput>) {
-        match event {
-            Event::Connected => {
-                self.liveness.connect(now);
-                outputs.push(SessionOutput::Connected);
-            }
-            Event::RtpPacket(rtp) => {
-                self.liveness.handle_packet(now);
-                let rtc = &mut self.rtc;
-                let line_of = |ssrc: Ssrc, codec: Codec| {
-                    let mut api = rtc.direct_api();
-                    let stream = api.stream_rx(&ssrc)?;
-                    // str0m sends NACKs only for streams that have an RTX stream (RFC 4588). Publishers without one,
-                    // such as OBS, retransmit lost packets unchanged.
-                    if !codec.is_audio() {
-                        stream.suppress_nack(false);
-                    }
-                    Some((stream.mid(), stream.rid()))
-                };
-                let known = self.ingress.handle_packet(rtp.timestamp, &rtp, line_of, outputs);
-                if known.is_none() {
-                    tracing::trace!(session = %self.id, ssrc = *rtp.header.ssrc, "a packet of no published track");
-                }
-            }
-            Event::SenderFeedback(feedback) => self.ingress.handle_report(&feedback),
-            // An ICE disconnect only means missed connectivity checks; `liveness` decides whether the client is gone.
-            Event::Closed => {
-                let reason = if self.is_connected() { CloseReason::MediaLost } else { CloseReason::NeverConnected };
-                outputs.push(SessionOutput::Closed(reason));
-            }
-            event if self.livekit.is_some() => outputs.extend(self.handle_livekit_channel(now, event)),
-            event => self.handle_channel_event(now, event, outputs),
-        }
-    }
-}
-
-fn receive(path: Path, contents: &[u8]) -> Option<Receive<'_>> {
-    let contents = DatagramRecv::try_from(contents).ok()?;
-    let (proto, destination) = match path.host_candidate {
-        HostCandidate::Udp(address) => (Protocol::Udp, address),
-        HostCandidate::Tcp(address) => (Protocol::Tcp, address),
-    };
-    Some(Receive { proto, source: path.client, destination, contents })
 }

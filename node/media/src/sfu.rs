@@ -1,8 +1,8 @@
 //! The media plane of one worker. The [crate's documentation](crate) shows how it fits in.
 //!
 //! [`Sfu::handle_input`] forwards packets immediately: when it returns, a packet is in the queues of its subscribers.
-//! Sending happens in [`Sfu::poll_output`], which first reconciles shards and flushes sessions. A driver may therefore
-//! pass in a whole batch of datagrams before it drains the outputs, and the packets for each subscriber leave together.
+//! Sending happens in [`Sfu::poll_output`], which reconciles shards and then flushes one session at a time. A driver may
+//! therefore pass in a whole batch of datagrams before it drains the outputs, and each subscriber's packets leave together.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Instant;
@@ -21,6 +21,7 @@ use crate::shard::effects::{Effects, Handles, count};
 use crate::shard::{Shard, ShardContext};
 use crate::stats::{ParticipantStats, PathStats, QualityStats, SessionStats, Stats};
 use demux::Demux;
+use drive::Round;
 use timers::{TimerOwner, Timers};
 
 mod binding;
@@ -77,6 +78,7 @@ pub struct Sfu {
     links: BTreeSet<NodeId>,
     pending_pulls: VecDeque<PendingPull>,
     effects: Effects,
+    round: Round,
     timers: Timers,
     random: Random,
     /// A buffer that is reused between calls.
@@ -115,6 +117,7 @@ impl Sfu {
             links: BTreeSet::new(),
             pending_pulls: VecDeque::new(),
             effects: Effects::default(),
+            round: Round::default(),
             timers: Timers::default(),
             random: Random::seeded(settings.seed),
             session_outputs: Vec::new(),
@@ -153,11 +156,18 @@ impl Sfu {
 
     /// Returns the next output. After inputs, call it until it returns `None`.
     pub fn poll_output(&mut self) -> Option<Output> {
-        if let Some(output) = self.effects.outputs.pop_front() {
-            return Some(output);
+        if self.effects.outputs.is_empty() {
+            // Rewinds the ring buffer, so that the next outputs use memory that is in the CPU's cache.
+            self.effects.outputs.clear();
+            self.process_changes();
         }
-        self.process_changes();
         self.effects.outputs.pop_front()
+    }
+
+    /// The packets for subscribers since the outputs were last drained. A driver should not let them pile up.
+    #[must_use]
+    pub const fn backlog(&self) -> usize {
+        self.effects.backlog
     }
 
     /// Says when to call [`Self::handle_input`] with [`Input::Timeout`], and why. Call it after all outputs were taken.
@@ -209,11 +219,13 @@ impl Sfu {
             match owner {
                 TimerOwner::Session(key) => {
                     if let Some(session) = self.sessions.get_mut(key) {
+                        session.timer = None;
                         self.effects.mark_dirty(key, session);
                     }
                 }
                 TimerOwner::Shard(room) => {
                     self.with_shard(room, Shard::handle_timeout);
+                    self.timers.set(owner, self.shards.get(&room).and_then(Shard::poll_timeout));
                     self.drop_empty_shard(room);
                 }
             }
@@ -304,11 +316,14 @@ impl Sfu {
             effects: &mut self.effects,
             handles: &mut self.handles,
         };
+        let due = shard.poll_timeout();
         run(shard, &mut context);
         if shard.is_stale() && !self.stale.contains(&room) {
             self.stale.push(room);
         }
-        self.timers.set(TimerOwner::Shard(room), shard.poll_timeout());
+        if shard.poll_timeout() != due {
+            self.timers.set(TimerOwner::Shard(room), shard.poll_timeout());
+        }
     }
 
     fn for_each_shard(&mut self, run: impl Fn(&mut Shard, &mut ShardContext<'_>)) {

@@ -29,6 +29,7 @@ use crate::tap::TapId;
 use effects::{Effects, Handles};
 use speakers::Speakers;
 
+mod audio_copies;
 mod budget;
 mod cascade;
 pub(crate) mod effects;

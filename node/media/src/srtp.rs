@@ -1,5 +1,4 @@
-//! SRTP for the packets that this crate sends to slots, and SRTCP for the feedback that clients send about them.
-//! Published media is decrypted by str0m, once its SSRC is known to be authentic ([`Opener::origin`]).
+//! SRTP and SRTCP in both directions.
 //!
 //! ```text
 //! RTP    | header, clear         | payload, encrypted | tag |
@@ -10,11 +9,12 @@
 //! str0m does the DTLS handshake, from which the keys come ([`keys`]). RFC 3711 defines the framing and the key
 //! derivation, and RFC 7714 defines AES-GCM.
 //!
-//! **Invariant:** a key and nonce are used for one packet only. A nonce consists of SSRC and index. The SSRCs of slots
-//! are used only here, since str0m's streams for them are removed. The index of an RTP packet is its extended sequence
-//! number, which the forwarder assigns once; RTCP has a counter.
+//! **Invariant:** a key and nonce are used for one packet only. A nonce consists of SSRC and index. str0m does not get
+//! the keys. The index of an RTP packet is its extended sequence number, which the forwarder assigns once; RTCP has a
+//! counter.
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Instant;
 
 use aws_lc_rs::aead::{AES_128_GCM, AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
@@ -31,13 +31,15 @@ use keys::{Direction, Profile, SrtpKeys};
 use replay::Replays;
 use sources::Sources;
 
-/// The origin of an RTP packet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Origin {
-    /// The client has used this SSRC before.
-    Known,
-    /// The client's first packet with this SSRC.
-    New(u32),
+use crate::rtp::{self, Header};
+
+/// The result of decrypting an RTP packet.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Opened {
+    /// The packet's extended sequence number, and its payload with any padding.
+    New(u64, Arc<[u8]>),
+    /// The packet is authentic, but has arrived before or is very old.
+    Replayed,
     /// The packet is not authentic, or the client uses too many SSRCs.
     Foreign,
 }
@@ -118,6 +120,26 @@ impl Cipher {
         derive(2, &mut salt);
         let key = UnboundKey::new(algorithm, &key).expect("the key has the algorithm's length");
         Self::Gcm { key: LessSafeKey::new(key), salt }
+    }
+
+    /// Decrypts a payload in the buffer that its subscribers will share. Returns `None` if it is not authentic.
+    fn open_rtp(&self, header: &Header<'_>, index: u64, datagram: &[u8]) -> Option<Arc<[u8]>> {
+        let (signed, tag) = datagram.split_at(datagram.len().checked_sub(self.tag())?);
+        let (clear, sealed) = signed.split_at_checked(header.length)?;
+        let mut payload = Arc::<[u8]>::from(sealed);
+        let bytes = Arc::get_mut(&mut payload)?;
+        match self {
+            Self::Gcm { key, salt } => {
+                key.open_in_place_separate_tag(gcm_nonce(*salt, header.ssrc, index), Aad::from(clear), tag, bytes)
+                    .ok()?;
+            }
+            Self::Counter(mode) => {
+                let expected = mode.sign(signed, index);
+                aws_lc_rs::constant_time::verify_slices_are_equal(&expected.as_ref()[..HMAC_TAG], tag).ok()?;
+                add_key_stream(&mode.key, first_counter(mode.salt, header.ssrc, index), bytes);
+            }
+        }
+        Some(payload)
     }
 
     const fn tag(&self) -> usize {
@@ -226,7 +248,7 @@ impl Sealer {
     }
 }
 
-/// Decrypts the RTCP of a client, and authenticates the SSRCs of its RTP.
+/// Decrypts the RTP and RTCP of a client.
 #[derive(Debug)]
 pub(crate) struct Opener {
     rtp: Cipher,
@@ -248,33 +270,18 @@ impl Opener {
         }
     }
 
-    /// Determines the origin of an RTP packet by its SSRC.
-    pub(crate) fn origin(&mut self, now: Instant, datagram: &[u8]) -> Origin {
-        let Some((sequence, ssrc, header)) = sources::read_header(datagram) else { return Origin::Foreign };
-        if self.sources.contains(ssrc) {
-            return Origin::Known;
-        }
+    /// Decrypts the RTP packet that `header` was read from.
+    pub(crate) fn open_rtp(&mut self, now: Instant, header: &Header<'_>, datagram: &[u8]) -> Opened {
+        let known = self.sources.find(header.ssrc);
         // RFC 3711 §3.3.1: the roll-over counter is 0 for the first packet of an SSRC.
-        if self.is_authentic(datagram, header, ssrc, sequence.into()) && self.sources.insert(now, ssrc) {
-            Origin::New(ssrc)
-        } else {
-            Origin::Foreign
-        }
-    }
-
-    fn is_authentic(&mut self, datagram: &[u8], header: usize, ssrc: u32, index: u64) -> bool {
-        match &self.rtp {
-            Cipher::Gcm { key, salt } => {
-                let (header, sealed) = datagram.split_at(header);
-                self.plain.clear();
-                self.plain.extend_from_slice(sealed);
-                key.open_in_place(gcm_nonce(*salt, ssrc, index), Aad::from(header), &mut self.plain).is_ok()
-            }
-            Cipher::Counter(mode) => {
-                let Some((signed, tag)) = datagram.split_last_chunk::<HMAC_TAG>() else { return false };
-                let expected = mode.sign(signed, index);
-                aws_lc_rs::constant_time::verify_slices_are_equal(&expected.as_ref()[..HMAC_TAG], tag).is_ok()
-            }
+        let extended = known.as_ref().and_then(|window| rtp::extend(window.highest(), header.sequence));
+        let index = extended.unwrap_or_else(|| header.sequence.into());
+        let Some(payload) = self.rtp.open_rtp(header, index, datagram) else { return Opened::Foreign };
+        let window = if known.is_some() { known } else { self.sources.insert(now, header.ssrc) };
+        match window.map(|window| window.insert(index)) {
+            Some(true) => Opened::New(index, payload),
+            Some(false) => Opened::Replayed,
+            None => Opened::Foreign,
         }
     }
 

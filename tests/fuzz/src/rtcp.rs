@@ -1,9 +1,9 @@
-//! Decrypted RTCP from clients.
+//! Decrypted RTCP from clients, and the headers of their RTP.
 
 use std::time::Duration;
 
 use plenary_media::bandwidth::{Estimator, MAX_BITRATE, MIN_BITRATE};
-use plenary_media::fuzzing::handle_rtcp;
+use plenary_media::fuzzing::{handle_rtcp, read_rtp};
 
 use crate::clock::START;
 use crate::pieces::pieces;
@@ -27,6 +27,7 @@ pub fn rtcp(data: &[u8]) {
         now += Duration::from_millis(wait.into());
         let signalled = handle_rtcp(now, &mut estimator, compound);
         assert!(signalled <= MAX_NAMED * compound.len() / 4, "{signalled} in {} bytes", compound.len());
+        assert!(read_rtp(compound) <= compound.len());
         let (estimate, lost) = (estimator.estimate(), estimator.lost());
         assert!((MIN_BITRATE..=MAX_BITRATE).contains(&estimate), "{estimate} bit/s");
         assert!((0.0..=1.0).contains(&lost), "{lost} of the packets are lost");

@@ -22,7 +22,13 @@ const IDS: u8 = 64;
 #[derive(Debug)]
 pub struct Descriptor(Vec<u8>);
 
-/// Passes descriptors through str0m's header parser. They are never written.
+impl From<&[u8]> for Descriptor {
+    fn from(bytes: &[u8]) -> Self {
+        Self(bytes.into())
+    }
+}
+
+/// Lets str0m negotiate the extension for video. str0m neither reads nor writes descriptors.
 #[derive(Debug)]
 pub struct Serializer;
 
@@ -31,9 +37,8 @@ impl ExtensionSerializer for Serializer {
         0
     }
 
-    fn parse_value(&self, bytes: &[u8], values: &mut ExtensionValues) -> bool {
-        values.user_values.set(Descriptor(bytes.into()));
-        true
+    fn parse_value(&self, _: &[u8], _: &mut ExtensionValues) -> bool {
+        false
     }
 
     fn is_video(&self) -> bool {

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant, SystemTime};
 
 /// RFC 3550 §4: the seconds from 1900, the NTP epoch, to 1970, the Unix epoch.
-const NTP_TO_UNIX: Duration = Duration::from_secs(2_208_988_800);
+pub(super) const NTP_TO_UNIX: Duration = Duration::from_secs(2_208_988_800);
 
 /// Relates the worker's clock to the time of day. Adjustments of the system clock have no effect, so all sender reports
 /// stay linear.

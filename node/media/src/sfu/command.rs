@@ -102,9 +102,8 @@ impl Sfu {
         let seed = self.random.next();
         let mut session = Session::new(self.now, self.epoch, self.wallclock, &self.template, seed, identity);
         (session.view_only, session.is_prepared) = (view_only, is_prepared);
-        let due = session.poll_timeout();
         let key = self.sessions.insert(session);
-        self.timers.set(TimerOwner::Session(key), Some(due));
+        self.update_timer(key);
         Ok(key)
     }
 
@@ -118,8 +117,8 @@ impl Sfu {
         if let Some(session) = self.sessions.get_mut(key) {
             (session.participant, session.room, session.view_only) = (participant, room, view_only);
             session.start(self.now);
-            self.timers.set(TimerOwner::Session(key), Some(session.poll_timeout()));
         }
+        self.update_timer(key);
         self.enter_room(key);
         Ok(())
     }

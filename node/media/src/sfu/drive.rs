@@ -7,7 +7,6 @@ use plenary_model::{RoomId, SessionId, TrackId};
 
 use super::Sfu;
 use super::binding;
-use super::timers::TimerOwner;
 use crate::io::{CloseReason, Output, Path, SessionEvent, Train};
 use crate::layer::LayerId;
 use crate::session::{Session, SessionKey, SessionOutput};
@@ -17,6 +16,14 @@ use crate::srtp::keys;
 /// The maximum rounds of reconciling and flushing per turn. A further round is needed only when a session closes or a
 /// slot switches. Any work left after the last round waits for the next input.
 const MAX_ROUNDS: usize = 16;
+
+/// The progress of [`Sfu::process_changes`].
+#[derive(Debug, Default)]
+pub(super) struct Round {
+    number: usize,
+    /// The sessions to flush before shards are reconciled again.
+    sessions: usize,
+}
 
 impl Sfu {
     pub(super) fn handle_datagram(&mut self, path: Path, contents: &[u8]) {
@@ -39,8 +46,13 @@ impl Sfu {
             None => {}
         }
         self.handle_session_outputs(key);
-        if let Some(session) = self.sessions.get(key) {
-            self.timers.set(TimerOwner::Session(key), Some(session.poll_timeout()));
+        self.update_timer(key);
+    }
+
+    pub(super) fn update_timer(&mut self, key: SessionKey) {
+        if let Some(session) = self.sessions.get_mut(key) {
+            let due = session.poll_timeout();
+            self.timers.advance(key, session, due);
         }
     }
 
@@ -127,18 +139,22 @@ impl Sfu {
         self.effects.outputs.push_back(Output::Transmit { path, train });
     }
 
-    /// Reconciles changed shards, then flushes sessions that have unsent data.
+    /// Reconciles changed shards, then flushes sessions that have unsent data. Stops as soon as there are outputs.
     pub(super) fn process_changes(&mut self) {
-        for _ in 0..MAX_ROUNDS {
-            for room in std::mem::take(&mut self.stale) {
-                self.with_shard(room, Shard::reconcile);
-            }
-            let dirty = std::mem::take(&mut self.effects.dirty);
-            if dirty.is_empty() && self.stale.is_empty() {
+        while self.effects.outputs.is_empty() {
+            if self.round.sessions > 0 {
+                self.round.sessions -= 1;
+                if let Some(key) = self.effects.dirty.pop_front() {
+                    self.flush(key);
+                }
+            } else if self.round.number == MAX_ROUNDS || self.stale.is_empty() && self.effects.dirty.is_empty() {
+                (self.round, self.effects.backlog) = Default::default();
                 return;
-            }
-            for key in dirty {
-                self.flush(key);
+            } else {
+                for room in std::mem::take(&mut self.stale) {
+                    self.with_shard(room, Shard::reconcile);
+                }
+                self.round = Round { number: self.round.number + 1, sessions: self.effects.dirty.len() };
             }
         }
     }
@@ -146,10 +162,10 @@ impl Sfu {
     fn flush(&mut self, key: SessionKey) {
         let now = self.now;
         let flushed = self.run_isolated(key, |session, session_outputs| {
-            session.flush(now, session_outputs);
+            let due = session.flush(now, session_outputs);
             let changes = session.take_changes();
             let switching = session.take_switching(&changes);
-            (session.id, switching, changes, session.poll_timeout())
+            (session.id, switching, changes, due)
         });
         let Some((id, switching, changes, due)) = flushed else { return };
         if !changes.is_empty() {
@@ -158,7 +174,9 @@ impl Sfu {
         if let Some(mids) = switching {
             self.effects.notify(id, SessionEvent::Switching(mids));
         }
-        self.timers.set(TimerOwner::Session(key), Some(due));
+        if let Some(session) = self.sessions.get_mut(key) {
+            self.timers.advance(key, session, due);
+        }
         self.handle_session_outputs(key);
     }
 

@@ -5,12 +5,12 @@ use std::time::Instant;
 
 use plenary_model::RoomId;
 
-use crate::session::SessionKey;
+use crate::session::{Session, SessionKey};
 
 /// The owner of a timer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum TimerOwner {
-    /// A session: str0m's timers, and connection timeouts.
+    /// A session: RTCP, str0m's timers, and connection timeouts.
     Session(SessionKey),
     /// A shard: NACKs, keyframe retries, the linger time of relays, and speaker updates.
     Shard(RoomId),
@@ -38,6 +38,14 @@ impl Timers {
         }
         if let Some(at) = at {
             self.alarms.insert((at, owner));
+        }
+    }
+
+    /// Lets a session's timer fire at `at` or earlier. Firing too early costs less than moving it with every packet.
+    pub(crate) fn advance(&mut self, key: SessionKey, session: &mut Session, at: Instant) {
+        if session.timer.is_none_or(|timer| at < timer) {
+            session.timer = Some(at);
+            self.set(TimerOwner::Session(key), Some(at));
         }
     }
 

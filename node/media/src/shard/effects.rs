@@ -8,7 +8,7 @@ use crate::io::{Output, Peer, SessionEvent};
 use crate::layer::LayerId;
 use crate::limits::bucket::Bucket;
 use crate::relay::Frame;
-use crate::session::{Session, SessionKey};
+use crate::session::{Dirty, Session, SessionKey};
 use crate::stats::{FrameCounts, Stats};
 use crate::tap::{TapId, TapPacket};
 
@@ -17,7 +17,9 @@ use crate::tap::{TapId, TapPacket};
 pub(crate) struct Effects {
     pub(crate) outputs: VecDeque<Output>,
     /// The sessions that have unsent data, each listed once.
-    pub(crate) dirty: Vec<SessionKey>,
+    pub(crate) dirty: VecDeque<SessionKey>,
+    /// See [`Sfu::backlog`](crate::Sfu::backlog).
+    pub(crate) backlog: usize,
     pub(crate) stats: Stats,
     /// The rate limits for reliable messages to peers, and for messages to clients. LiveKit's clients may send
     /// more, so their packets have the second bucket of each pair to themselves.
@@ -28,9 +30,15 @@ pub(crate) struct Effects {
 impl Effects {
     /// Marks a session, so that it is flushed before the next outputs are returned.
     pub(crate) fn mark_dirty(&mut self, key: SessionKey, session: &mut Session) {
-        if !session.dirty {
-            session.dirty = true;
-            self.dirty.push(key);
+        self.mark_sent(key, session);
+        session.dirty = Dirty::All;
+    }
+
+    /// Like [`Self::mark_dirty`], if nothing has happened but that a packet was forwarded to the session.
+    pub(crate) fn mark_sent(&mut self, key: SessionKey, session: &mut Session) {
+        if session.dirty == Dirty::No {
+            session.dirty = Dirty::Media;
+            self.dirty.push_back(key);
         }
     }
 

@@ -42,6 +42,12 @@ impl Shard {
         if layer.is_pulled() {
             layer.ring.keep(context.now, packet);
             for downstream in layer.downstream.iter().filter(|downstream| Some(downstream.peer) != from) {
+                if let Some(copy) =
+                    layer.audio_copies.before(context.now, downstream.peer, packet.sequence, &layer.ring)
+                {
+                    let frame = Frame::Media { handle: downstream.handle, packet: copy.clone() };
+                    context.effects.relay(downstream.peer, frame);
+                }
                 let frame = Frame::Media { handle: downstream.handle, packet: packet.clone() };
                 context.effects.relay(downstream.peer, frame);
             }
@@ -51,6 +57,7 @@ impl Shard {
         self.taps_changed |= tapped.has_changed;
         let (mut needs_keyframe, mut unsupported) = (tapped.needs_keyframe, Vec::new());
         let mut switched = Vec::new();
+        context.effects.backlog += layer.subscribers.len();
         for (key, index) in &layer.subscribers {
             match deliver(context, of, *key, *index, packet) {
                 Delivery::Sent | Delivery::Dropped => {}
@@ -140,7 +147,7 @@ fn deliver(
         Delivery::Sent | Delivery::Switched => {
             context.effects.stats.packets_forwarded += 1;
             context.effects.stats.payload_forwarded += packet.payload.len() as u64;
-            context.effects.mark_dirty(key, session);
+            context.effects.mark_sent(key, session);
         }
         Delivery::Unsupported => {
             let PublishedLayer { participant, layer: LayerId { track, .. } } = of;

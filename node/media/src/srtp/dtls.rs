@@ -135,6 +135,9 @@ impl DtlsInstance for Instance {
         };
         if let DtlsOutput::KeyingMaterial(material, profile) = &output {
             keys::record(material, *profile, self.dtls.is_active());
+            // Without keys, str0m can't reuse a nonce and allocates no ciphers. They follow `Connected`, whose
+            // repetition it ignores.
+            return DtlsOutput::Connected;
         }
         self.may_request &= !matches!(output, DtlsOutput::Connected);
         output

@@ -53,7 +53,7 @@ pub(crate) enum Direction {
 pub(crate) struct SrtpKeys {
     profile: Profile,
     /// The client's key, the server's key, the client's salt and the server's salt, in this order (RFC 5764 §4.2).
-    material: Vec<u8>,
+    pub(super) material: Vec<u8>,
     /// Whether we are the DTLS client.
     client: bool,
 }

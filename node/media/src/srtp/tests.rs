@@ -69,32 +69,28 @@ fn a_protected_packet_is_accepted_once() {
 }
 
 #[test]
-fn an_ssrc_is_stored_after_its_first_authentic_packet() {
+fn authentic_rtp_is_accepted_once_also_across_a_roll_over() {
     for profile in PROFILES {
         let (ours, theirs) = pair(profile);
         let (sealer, mut opener) = (Sealer::new(&ours), Opener::new(&theirs));
-        let seal = |ssrc: u8| {
-            let mut packet = vec![0x80, 96, 0xff, 0xfe, 0, 0, 0, 0, 0, 0, 0, ssrc, 7, 7, 7];
-            sealer.seal_rtp(&mut packet, 0, 12, ssrc.into(), 0xfffe);
+        let seal = |index: u64| {
+            let [.., high, low] = index.to_be_bytes();
+            let mut packet = vec![0x80, 96, high, low, 0, 0, 0, 0, 0, 0, 0, 1, 7, 7, 7];
+            sealer.seal_rtp(&mut packet, 0, 12, 1, index);
             packet
         };
-        let renamed = |ssrc| [&seal(1)[..11], &[ssrc], &seal(1)[12..]].concat();
-        assert!(opener.origin(start(), &renamed(2)) == Origin::Foreign, "{profile}");
-        assert!(opener.origin(start(), &seal(1)) != Origin::Foreign, "{profile}");
-        assert!(
-            opener.origin(start(), &renamed(2)) == Origin::Foreign,
-            "{profile}: an authentic packet proves only its own SSRC"
-        );
-        assert!(
-            opener.origin(start(), &seal(2)) != Origin::Foreign
-                && opener.origin(start(), &renamed(2)) != Origin::Foreign,
-            "{profile}: str0m authenticates later packets"
-        );
-        assert!(
-            opener.origin(start(), &seal(3)[..14]) == Origin::Foreign
-                && opener.origin(start(), &[0x80; 5]) == Origin::Foreign,
-            "{profile}: cut short"
-        );
+        let mut open = |packet: &[u8]| opener.open_rtp(start(), &Header::read(packet).unwrap(), packet);
+        for index in [0xfffe, 0x1_0100, 0xffff] {
+            let packet = seal(index);
+            for at in 0..packet.len() {
+                let mut changed = packet.clone();
+                changed[at] ^= 0x40;
+                assert_eq!(open(&changed), Opened::Foreign, "{profile}: byte {at}");
+                assert_eq!(open(&packet[..at.max(12)]), Opened::Foreign, "{profile}: cut short");
+            }
+            assert_eq!(open(&packet), Opened::New(index, [7; 3].into()), "{profile}");
+            assert_eq!(open(&packet), Opened::Replayed, "{profile}");
+        }
     }
 }
 

@@ -98,11 +98,13 @@ impl Side {
             match self.dtls.poll_output(&mut buffer) {
                 DtlsOutput::Packet(datagram) => self.datagrams.push(datagram.to_vec()),
                 DtlsOutput::PeerCert(certificate) => self.peer = Some(certificate.to_vec()),
-                DtlsOutput::KeyingMaterial(material, _) => self.keys = Some(material.to_vec()),
-                DtlsOutput::Connected => {}
+                DtlsOutput::Connected => self.keys = keys::take().map(|keys| keys.material),
                 DtlsOutput::BufferTooSmall { needed } => self.too_long = Some(needed),
                 DtlsOutput::Timeout(_) => return,
-                other @ (DtlsOutput::ApplicationData(_) | DtlsOutput::CloseNotify | _) => {
+                other @ (DtlsOutput::KeyingMaterial(..)
+                | DtlsOutput::ApplicationData(_)
+                | DtlsOutput::CloseNotify
+                | _) => {
                     panic!("unexpected: {other:?}")
                 }
             }
