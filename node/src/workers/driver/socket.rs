@@ -1,11 +1,13 @@
-//! A worker's UDP socket. It receives in batches (recvmmsg and GRO) and sends several datagrams with one call (GSO).
+//! A worker's UDP socket. It receives in batches (recvmmsg and GRO) and sends in batches (sendmmsg and GSO).
 
-use std::io::{self, IoSliceMut};
+use std::io::{self, IoSlice, IoSliceMut};
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::os::fd::{AsFd, BorrowedFd};
 
 use plenary_media::io::Train;
 use quinn_udp::{BATCH_SIZE, RecvMeta, Transmit, UdpSockRef, UdpSocketState};
+use rustix::net::addr::SocketAddrArg;
+use rustix::net::{MMsgHdr, SendAncillaryBuffer, SendFlags, sendmmsg};
 use socket2::{Domain, Protocol, Socket, Type};
 
 /// The socket buffer size in each direction: about 100 ms at 300 Mbit/s. The kernel may grant less.
@@ -75,43 +77,64 @@ impl BoundSocket {
         count == buffers.meta.len()
     }
 
-    /// Sends each train (a run of datagrams for GSO) with one call, or with several if it exceeds the system's limit.
-    /// Returns how many datagrams the system refused.
+    /// Sends the trains in order, and returns how many datagrams the system refused.
     pub(super) fn send(&self, trains: &mut Vec<(SocketAddr, Train)>) -> u64 {
+        let runs = trains.chunk_by(|(_, one), (_, next)| one.is_single() && next.is_single());
+        let refused = runs.map(|run| match run {
+            [(destination, train)] if !train.is_single() => self.send_train(*destination, train),
+            singles => self.send_singles(singles),
+        });
+        let refused = refused.sum();
+        trains.clear();
+        refused
+    }
+
+    /// Sends a train with one call (GSO), or with several if it exceeds the system's limit.
+    fn send_train(&self, destination: SocketAddr, Train { contents, each }: &Train) -> u64 {
         let mut refused = 0;
-        for (destination, Train { contents, each }) in trains.drain(..) {
-            // The segment limit drops to 1 when an interface turns out not to support GSO.
-            let most = self.state.max_gso_segments();
-            for contents in contents.chunks(each * most) {
-                let segment_size = (contents.len() > each).then_some(each);
-                let transmit = Transmit { destination, ecn: None, contents, segment_size, src_ip: None };
-                if self.state.try_send(UdpSockRef::from(&self.socket), &transmit).is_err() {
-                    refused += contents.len().div_ceil(each) as u64;
-                }
+        // The segment limit drops to 1 when an interface turns out not to support GSO.
+        for contents in contents.chunks(each * self.state.max_gso_segments()) {
+            let segment_size = (contents.len() > *each).then_some(*each);
+            let transmit = Transmit { destination, ecn: None, contents, segment_size, src_ip: None };
+            if self.state.try_send(UdpSockRef::from(&self.socket), &transmit).is_err() {
+                refused += contents.len().div_ceil(*each) as u64;
             }
+        }
+        refused
+    }
+
+    /// Sends one datagram to each destination with one call.
+    fn send_singles(&self, singles: &[(SocketAddr, Train)]) -> u64 {
+        let mut parts: Vec<_> = singles
+            .iter()
+            .map(|(to, train)| (to.as_any(), [IoSlice::new(&train.contents)], SendAncillaryBuffer::default()))
+            .collect();
+        let mut messages: Vec<_> =
+            parts.iter_mut().map(|(to, contents, control)| MMsgHdr::new_with_addr(to, contents, control)).collect();
+        let (mut done, mut refused) = (0, 0);
+        while done < messages.len() {
+            // A call stops at the first datagram that fails, which must not hold up those for other clients.
+            let sent = sendmmsg(&self.socket, &mut messages[done..], SendFlags::empty()).unwrap_or(0);
+            refused += u64::from(sent == 0);
+            done += sent.max(1);
         }
         refused
     }
 }
 
 /// Buffers for one received batch.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct ReceiveBuffers {
     bytes: Vec<u8>,
     each: usize,
-    meta: [RecvMeta; BATCH_SIZE],
+    meta: Vec<RecvMeta>,
 }
 
 impl ReceiveBuffers {
     pub(super) fn new() -> Self {
         // GRO can put up to 64 KiB of datagrams into one buffer.
         let each = 65_536;
-        Self { bytes: vec![0; each * BATCH_SIZE], each, meta: [RecvMeta::default(); BATCH_SIZE] }
-    }
-
-    /// An empty placeholder that takes the place of the worker's buffers while they are in use.
-    pub(super) fn empty() -> Self {
-        Self { bytes: Vec::new(), each: 1, meta: [RecvMeta::default(); BATCH_SIZE] }
+        Self { bytes: vec![0; each * BATCH_SIZE], each, meta: vec![RecvMeta::default(); BATCH_SIZE] }
     }
 }
 
@@ -120,20 +143,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_train_arrives_as_its_datagrams() {
+    fn trains_arrive_as_their_datagrams_in_order_even_if_one_is_refused() {
         let local = SocketAddr::from(([127, 0, 0, 1], 0));
         let sender = BoundSocket::bind(local, None).expect("loopback binds");
         let receiver = BoundSocket::bind(local, None).expect("loopback binds");
         let to = receiver.advertised();
         let contents = [[1; 100].as_slice(), &[2; 100], &[3; 50]].concat();
-        assert_eq!(sender.send(&mut vec![(to, Train { contents, each: 100 })]), 0);
+        let single = |byte, length| Train::single(vec![byte; length]);
+        let trains = [single(0, 9), Train { contents, each: 100 }, single(4, 9), single(5, 70_000), single(6, 9)];
+        assert_eq!(sender.send(&mut trains.map(|train| (to, train)).into()), 1);
         let mut got = Vec::new();
         let mut buffers = ReceiveBuffers::new();
-        while got.len() < 3 {
+        while got.len() < 6 {
             let mut fds = [rustix::event::PollFd::from_borrowed_fd(receiver.fd(), rustix::event::PollFlags::IN)];
             rustix::event::poll(&mut fds, None).expect("poll works");
             receiver.receive(&mut buffers, |_, datagram| got.push((datagram[0], datagram.len())));
         }
-        assert_eq!(got, [(1, 100), (2, 100), (3, 50)]);
+        assert_eq!(got, [(0, 9), (1, 100), (2, 100), (3, 50), (4, 9), (6, 9)]);
     }
 }

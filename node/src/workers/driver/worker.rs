@@ -1,6 +1,8 @@
 //! One media worker: a thread that passes inputs to its `Sfu` and carries out the outputs. It decides nothing itself.
 //! One iteration of its loop is called a turn.
 
+mod input;
+
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -10,13 +12,12 @@ use std::time::{Duration, Instant, SystemTime};
 use plenary_api::ports::media::{MediaEvent, NOBODY};
 use plenary_directory::model::SessionId;
 use plenary_media::Sfu;
-use plenary_media::io::{Command, HostCandidate, Input, Output, Path, Peer, SessionEvent, Train, Transport};
+use plenary_media::io::{Command, Input, Output, Path, Peer, SessionEvent, Train, Transport};
 use plenary_media::relay::{Frame, Reliability, wire};
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use tokio::sync::mpsc;
 
 use super::counters::Counters;
-use super::fence::{Fence, MAX_WAIT_WITH_CLIENTS};
+use super::fence::Fence;
 use super::mailbox::{Inbox, Mailbox, Message};
 use super::reachability::Reachability;
 use super::relay_outbox::RelayOutbox;
@@ -24,13 +25,6 @@ use super::socket::{BoundSocket, ReceiveBuffers};
 use super::tap_outbox::TapOutbox;
 use super::tcp::TcpConnection;
 use crate::workers::conversion;
-
-/// The maximum number of messages per turn. The rest wait, so that sockets and timers are served in between.
-const MAX_MESSAGES_PER_TURN: usize = 512;
-
-/// The time budget per turn for messages; sockets get the same budget. Remaining input waits for the next turn, because
-/// packets are only sent when a turn ends, and forwarding one packet to 1000 clients takes milliseconds.
-const INPUT_BUDGET: Duration = Duration::from_millis(8);
 
 /// The time budget per turn for offers and DTLS handshakes. Each takes one to two milliseconds, and a thousand
 /// simultaneous joins must not delay the media of a running meeting.
@@ -42,18 +36,11 @@ const MAX_DEFERRED_HANDSHAKES: usize = 4_096;
 /// The first byte of the DTLS records of a handshake (RFC 5246 §6.2.1).
 const HANDSHAKE_RECORDS: std::ops::RangeInclusive<u8> = 20..=22;
 
-/// The maximum number of batches received from one socket in one turn.
-const MAX_BATCHES_PER_TURN: usize = 8;
-
-/// How often a worker checks whether the fence is open again.
-const FENCE_INTERVAL: Duration = Duration::from_millis(5);
-
 /// The longest that a worker sleeps, which is also how often the gauges are updated.
 const MAX_WAIT: Duration = Duration::from_secs(1);
 
-/// How late a timer may run. Timers send feedback, retries and batched data messages, but no audio or video. With this
-/// slack they mostly run in a turn that a packet starts, which saves a tenth of the CPU time in small rooms.
-const TIMER_SLACK: Duration = Duration::from_millis(4);
+/// The number of single datagrams that are sent with one call. More would save little, and delay the first.
+const SEND_BATCH: usize = 32;
 
 /// The load of a worker, for placing sessions and for health reports.
 #[derive(Debug, Default)]
@@ -85,11 +72,13 @@ pub(super) struct Parts {
 
 pub(super) struct Worker {
     parts: Parts,
+    /// The time of the inputs. The clock is read once for each batch of them.
+    now: Instant,
     sessions: HashMap<SessionId, mpsc::Sender<MediaEvent>>,
     /// The sessions of previews. They have no TURN credentials yet, so their failures say nothing about this node.
     previews: HashSet<SessionId>,
     taps: TapOutbox,
-    /// Datagrams to send at the end of the turn, one list per socket.
+    /// Datagrams that wait to share a system call, one list per socket.
     outgoing: Vec<Vec<(SocketAddr, Train)>>,
     /// Which sockets had datagrams waiting when the turn began.
     readable: Vec<bool>,
@@ -139,6 +128,7 @@ impl Worker {
         let counters = Counters::new(parts.index);
         Self {
             parts,
+            now: clock(),
             sessions: HashMap::new(),
             previews: HashSet::new(),
             taps: TapOutbox::default(),
@@ -167,15 +157,16 @@ impl Worker {
         }
         while !self.stopping {
             let has_messages = self.wait();
-            let woken = clock();
+            let woken = self.now;
             if has_messages {
                 self.messages();
             }
             if !self.parts.fence.is_closed() {
                 self.sockets();
             }
-            self.run_deferred();
             self.timer();
+            self.drain();
+            self.run_deferred();
             self.close_lagging();
             self.flush();
             let now = clock();
@@ -190,57 +181,15 @@ impl Worker {
         }
     }
 
-    /// Waits for a datagram, a message or the next timeout. Returns whether there are messages.
-    fn wait(&mut self) -> bool {
-        let now = clock();
-        let most = if self.sessions.is_empty() { MAX_WAIT } else { MAX_WAIT_WITH_CLIENTS };
-        let timer = self.parts.sfu.poll_timeout().map_or(most, |(at, reason)| {
-            tracing::trace!(?reason, "next timeout");
-            (at + TIMER_SLACK).saturating_duration_since(now).min(most)
-        });
-        let mut until = if self.deferred.is_empty() { timer } else { Duration::ZERO };
-        let mut fds: Vec<PollFd<'_>> = Vec::with_capacity(self.parts.sockets.len() + 1);
-        if self.parts.fence.is_closed() {
-            until = until.min(FENCE_INTERVAL);
-        } else {
-            let sockets = self.parts.sockets.iter();
-            fds.extend(sockets.map(|socket| PollFd::from_borrowed_fd(socket.fd(), PollFlags::IN)));
-        }
-        fds.push(PollFd::from_borrowed_fd(self.parts.inbox.fd(), PollFlags::IN));
-        let timeout = Timespec::try_from(until).expect("a second fits");
-        // An interrupted wait does no harm: it is just shorter.
-        let _ = poll(&mut fds, Some(&timeout));
-        let inbox = fds.len() - 1;
-        self.readable.clear();
-        self.readable.extend(fds[..inbox].iter().map(|fd| !fd.revents().is_empty()));
-        self.parts.fence.check(now + until, clock());
-        !fds[inbox].revents().is_empty()
-    }
-
-    fn messages(&mut self) {
-        self.parts.inbox.acknowledge();
-        let started = clock();
-        for _ in 0..MAX_MESSAGES_PER_TURN {
-            let Some(message) = self.parts.inbox.take() else {
-                self.drain();
-                return;
-            };
-            self.message(message);
-            if clock().duration_since(started) >= INPUT_BUDGET {
-                break;
-            }
-        }
-        self.parts.inbox.rearm();
-        self.drain();
-    }
-
     /// Handles deferred tasks, oldest first, within the time budget.
     fn run_deferred(&mut self) {
         if self.deferred.is_empty() {
             return;
         }
+        self.flush();
         let started = clock();
         while let Some(task) = self.deferred.pop_front() {
+            self.now = clock();
             match task {
                 DeferredTask::Offer(command) => self.handle_input(Input::Command(command)),
                 DeferredTask::Handshake { path, contents, connection } => {
@@ -312,7 +261,7 @@ impl Worker {
             Message::PeerUp(peer) => self.handle_input(Input::PeerUp(peer)),
             Message::PeerDown(peer) => self.handle_input(Input::PeerDown(peer)),
             Message::Frame { from, frame } => self.handle_input(Input::Relay { from, frame }),
-            Message::Encoded { from, bytes } => match wire::decode(&bytes, clock()) {
+            Message::Encoded { from, bytes } => match wire::decode(&bytes, self.now) {
                 Ok(frame) => self.handle_input(Input::Relay { from: Peer::Node(from), frame }),
                 Err(error) => {
                     self.counters.malformed_frames.increment(1);
@@ -363,37 +312,9 @@ impl Worker {
         }
     }
 
-    fn sockets(&mut self) {
-        let mut buffers = std::mem::replace(&mut self.buffers, ReceiveBuffers::empty());
-        let sockets = Arc::clone(&self.parts.sockets);
-        let started = clock();
-        for (number, socket) in sockets.iter().enumerate() {
-            if self.readable.get(number) != Some(&true) {
-                continue;
-            }
-            let host_candidate = HostCandidate::Udp(socket.advertised());
-            for _ in 0..MAX_BATCHES_PER_TURN {
-                let more = socket.receive(&mut buffers, |client, contents| {
-                    let path = Path { client, host_candidate };
-                    // No socket has a relayed address of the TURN server, so such a source is forged.
-                    if path.transport() == Transport::Udp && !self.defer_handshake(path, contents, None) {
-                        self.handle_input(Input::Datagram { path, contents });
-                    }
-                });
-                self.drain();
-                if !more || clock().duration_since(started) >= INPUT_BUDGET {
-                    break;
-                }
-            }
-        }
-        self.buffers = buffers;
-    }
-
     fn timer(&mut self) {
-        let now = clock();
-        if self.parts.sfu.poll_timeout().is_some_and(|(at, _)| at <= now) {
+        if self.parts.sfu.poll_timeout().is_some_and(|(at, _)| at <= self.now) {
             self.handle_input(Input::Timeout);
-            self.drain();
         }
     }
 
@@ -402,14 +323,19 @@ impl Worker {
         if matches!(&input, Input::Datagram { contents, .. } if self.parts.reachability.take_probe(contents)) {
             return;
         }
-        if let Err(error) = self.parts.sfu.handle_input(clock(), input) {
+        if let Err(error) = self.parts.sfu.handle_input(self.now, input) {
             tracing::debug!(%error, "the media state machine refused an input");
         }
     }
 
     /// Carries out all outputs that the `Sfu` has queued.
     fn drain(&mut self) {
+        let mut has_audience = self.parts.sfu.backlog() > SEND_BATCH;
         while let Some(output) = self.parts.sfu.poll_output() {
+            // Other nodes must not wait until all local subscribers have been served.
+            if matches!(output, Output::Transmit { .. }) && std::mem::take(&mut has_audience) {
+                self.parts.relay.flush();
+            }
             self.carry_out(output);
         }
     }
@@ -430,7 +356,12 @@ impl Worker {
                 let address = path.host_candidate.address();
                 match self.parts.sockets.iter().position(|socket| socket.advertised() == address) {
                     Some(socket) => {
+                        // A longer train needs a call of its own, best while it is still in the CPU's cache.
+                        let is_due = !train.is_single() || self.outgoing[socket].len() + 1 == SEND_BATCH;
                         self.outgoing[socket].push((path.client, train));
+                        if is_due {
+                            self.send(socket);
+                        }
                         0
                     }
                     // Can't happen: an `Sfu` sends only from its own addresses.
@@ -491,11 +422,13 @@ impl Worker {
             self.drain();
         }
         self.parts.relay.flush();
-        for (socket, trains) in self.parts.sockets.iter().zip(&mut self.outgoing) {
-            let refused = socket.send(trains);
-            if refused > 0 {
-                self.counters.send_drops.increment(refused);
-            }
+        (0..self.outgoing.len()).for_each(|socket| self.send(socket));
+    }
+
+    fn send(&mut self, socket: usize) {
+        let refused = self.parts.sockets[socket].send(&mut self.outgoing[socket]);
+        if refused > 0 {
+            self.counters.send_drops.increment(refused);
         }
     }
 

@@ -3,7 +3,7 @@ use std::net::Ipv4Addr;
 use bytes::Bytes;
 use plenary_directory::model::{NodeId, ParticipantId, RoomId};
 use plenary_media::generate_certificate;
-use plenary_media::io::{CloseReason, Settings};
+use plenary_media::io::{CloseReason, HostCandidate, Settings};
 use uuid::Uuid;
 
 use super::super::mailbox::mailbox;

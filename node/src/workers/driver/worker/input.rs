@@ -1,0 +1,124 @@
+//! How a worker waits for its inputs, and how many of them it reads in one turn.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use plenary_media::io::{HostCandidate, Input, Path, Transport};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+
+use super::{MAX_WAIT, Worker, clock};
+use crate::workers::driver::fence::MAX_WAIT_WITH_CLIENTS;
+use crate::workers::driver::socket::BoundSocket;
+
+/// The maximum number of messages per turn. The rest wait, so that sockets and timers are served in between.
+const MAX_MESSAGES_PER_TURN: usize = 512;
+
+/// The time budget per turn for messages; sockets get the same budget. Remaining input waits for the next turn, because
+/// packets are only sent when a turn ends, and forwarding one packet to 1000 clients takes milliseconds.
+const INPUT_BUDGET: Duration = Duration::from_millis(8);
+
+/// The maximum number of batches received from one socket in one turn.
+const MAX_BATCHES_PER_TURN: usize = 8;
+
+/// How often a worker checks whether the fence is open again.
+const FENCE_INTERVAL: Duration = Duration::from_millis(5);
+
+/// How late a timer may run. Timers send feedback, retries and batched data messages, but no new media. With this
+/// slack they mostly run in a turn that a packet starts, which saves a tenth of the CPU time in small rooms.
+const TIMER_SLACK: Duration = Duration::from_millis(4);
+
+/// Reading also stops once this many packets wait for subscribers, since most of their cost is still to come.
+const MAX_BACKLOG: usize = 4_096;
+
+impl Worker {
+    /// Waits for a datagram, a message or the next timeout. Returns whether there are messages.
+    pub(super) fn wait(&mut self) -> bool {
+        let now = clock();
+        let most = if self.sessions.is_empty() { MAX_WAIT } else { MAX_WAIT_WITH_CLIENTS };
+        let timer = self.parts.sfu.poll_timeout().map_or(most, |(at, reason)| {
+            tracing::trace!(?reason, "next timeout");
+            (at + TIMER_SLACK).saturating_duration_since(now).min(most)
+        });
+        let mut until = if self.deferred.is_empty() { timer } else { Duration::ZERO };
+        let mut fds: Vec<PollFd<'_>> = Vec::with_capacity(self.parts.sockets.len() + 1);
+        if self.parts.fence.is_closed() {
+            until = until.min(FENCE_INTERVAL);
+        } else {
+            let sockets = self.parts.sockets.iter();
+            fds.extend(sockets.map(|socket| PollFd::from_borrowed_fd(socket.fd(), PollFlags::IN)));
+        }
+        let inbox = fds.len();
+        fds.push(PollFd::from_borrowed_fd(self.parts.inbox.fd(), PollFlags::IN));
+        let timeout = Timespec::try_from(until).expect("a second fits");
+        // An interrupted wait does no harm: it is just shorter.
+        let _ = poll(&mut fds, Some(&timeout));
+        self.readable.clear();
+        self.readable.extend(fds[..inbox].iter().map(|fd| !fd.revents().is_empty()));
+        let has_messages = !fds[inbox].revents().is_empty();
+        self.now = clock();
+        self.parts.fence.check(now + until, self.now);
+        has_messages
+    }
+
+    pub(super) fn messages(&mut self) {
+        self.parts.inbox.acknowledge();
+        if !self.take_messages() {
+            self.parts.inbox.rearm();
+        }
+        self.drain();
+        self.now = clock();
+    }
+
+    /// Handles as many messages as a turn may. Returns whether those were all.
+    fn take_messages(&mut self) -> bool {
+        let deadline = self.now + INPUT_BUDGET;
+        for _ in 0..MAX_MESSAGES_PER_TURN {
+            let Some(message) = self.parts.inbox.take() else { return true };
+            let before = self.parts.sfu.backlog();
+            self.message(message);
+            let backlog = self.parts.sfu.backlog();
+            // The backlog limits forwarded packets, so they need not read the clock.
+            if backlog <= before {
+                self.now = clock();
+            }
+            if self.now >= deadline || backlog >= MAX_BACKLOG {
+                break;
+            }
+        }
+        false
+    }
+
+    pub(super) fn sockets(&mut self) {
+        let sockets = Arc::clone(&self.parts.sockets);
+        let deadline = self.now + INPUT_BUDGET;
+        for (number, socket) in sockets.iter().enumerate() {
+            if self.readable.get(number) != Some(&true) {
+                continue;
+            }
+            for _ in 0..MAX_BATCHES_PER_TURN {
+                if !self.receive(socket) {
+                    break;
+                }
+                self.now = clock();
+                if self.now >= deadline || self.parts.sfu.backlog() >= MAX_BACKLOG {
+                    break;
+                }
+            }
+        }
+    }
+
+    /// Passes one batch of datagrams to the `Sfu`. Returns whether more may be waiting.
+    fn receive(&mut self, socket: &BoundSocket) -> bool {
+        let mut buffers = std::mem::take(&mut self.buffers);
+        let host_candidate = HostCandidate::Udp(socket.advertised());
+        let has_more = socket.receive(&mut buffers, |client, contents| {
+            let path = Path { client, host_candidate };
+            // No socket has a relayed address of the TURN server, so such a source is forged.
+            if path.transport() == Transport::Udp && !self.defer_handshake(path, contents, None) {
+                self.handle_input(Input::Datagram { path, contents });
+            }
+        });
+        self.buffers = buffers;
+        has_more
+    }
+}
