@@ -15,6 +15,7 @@
 //! samples in memcpy and in the inner loops of AES-GCM would have no callers. perf resolves symbols from the binary
 //! when the samples are read: if it was rebuilt in between, most samples are `unattributed`.
 
+mod events;
 mod flame;
 mod rules;
 mod stacks;
@@ -31,6 +32,7 @@ use rustix::process::Pid;
 use rustix::thread::{CpuSet, sched_getaffinity};
 use tokio::process::Command;
 
+pub(crate) use self::events::Events;
 use self::stacks::Stack;
 use self::stages::{Stage, Str0m, stage, str0m};
 

@@ -33,6 +33,8 @@ pub(crate) enum Publishes {
     Nothing,
     Sound,
     SoundAndPicture,
+    /// Audio and 500 kbit/s of video, by a participant who also subscribes.
+    InCall,
 }
 
 impl Publishes {
@@ -41,7 +43,7 @@ impl Publishes {
         match self {
             Self::Nothing => &[],
             Self::Sound => &[Source::Microphone],
-            Self::SoundAndPicture => &[Source::Microphone, Source::Camera],
+            Self::SoundAndPicture | Self::InCall => &[Source::Microphone, Source::Camera],
         }
     }
 }
@@ -119,7 +121,7 @@ impl Client {
             self.lines.push(api.add_media(kind, Direction::SendOnly, None, None, None));
         }
         let mut slots = Vec::new();
-        if self.publishes == Publishes::Nothing {
+        if matches!(self.publishes, Publishes::Nothing | Publishes::InCall) {
             for (kind, count) in SLOTS {
                 slots
                     .extend((0..count).map(|_| api.add_media(kind, Direction::RecvOnly, None, None, None).to_string()));
@@ -142,7 +144,10 @@ impl Client {
 
     /// Starts camera and microphone.
     pub(crate) fn publish(&mut self, now: Instant) {
-        self.feed = Some(Feed::new(now, self.publishes == Publishes::SoundAndPicture));
+        let feed = self.feed.insert(Feed::new(now, self.publishes.sources().contains(&Source::Camera)));
+        if self.publishes == Publishes::InCall {
+            feed.packets_per_frame = 2;
+        }
     }
 
     pub(crate) fn next_at(&self) -> Instant {

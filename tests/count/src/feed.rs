@@ -31,13 +31,21 @@ pub(crate) struct Feed {
     next_frame: Option<Instant>,
     sounds: u64,
     frames: u64,
+    pub(crate) packets_per_frame: u64,
     wants_keyframe: bool,
 }
 
 impl Feed {
     /// Starts at `now`.
     pub(crate) fn new(now: Instant, video: bool) -> Self {
-        Self { next_sound: now, next_frame: video.then_some(now), sounds: 0, frames: 0, wants_keyframe: true }
+        Self {
+            next_sound: now,
+            next_frame: video.then_some(now),
+            sounds: 0,
+            frames: 0,
+            packets_per_frame: PACKETS_PER_FRAME,
+            wants_keyframe: true,
+        }
     }
 
     /// Makes the next frame a keyframe.
@@ -77,7 +85,7 @@ impl Feed {
     fn frame(&mut self, media_packets: &mut Vec<MediaPacket>) {
         let keyframe = std::mem::take(&mut self.wants_keyframe);
         let [.., high, low] = (self.frames % 0x8000).to_be_bytes();
-        for number in 0..PACKETS_PER_FRAME {
+        for number in 0..self.packets_per_frame {
             let first = number == 0;
             // RFC 7741 §4.2: extended, start of a partition in the first packet; then picture id, TL0PICIDX and TID.
             let start = if first { 0x90 } else { 0x80 };
@@ -85,9 +93,9 @@ impl Feed {
             payload.resize(VIDEO_PACKET_BYTES, 0);
             media_packets.push(MediaPacket {
                 video: true,
-                sequence: self.frames * PACKETS_PER_FRAME + number,
+                sequence: self.frames * self.packets_per_frame + number,
                 timestamp: self.frames * FRAME_TICKS,
-                marker: number + 1 == PACKETS_PER_FRAME,
+                marker: number + 1 == self.packets_per_frame,
                 keyframe: keyframe && first,
                 payload,
             });

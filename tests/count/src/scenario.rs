@@ -5,11 +5,11 @@ use std::time::Duration;
 use anyhow::ensure;
 
 use crate::client::Publishes;
-use crate::simulation::Simulation;
+use crate::simulation::{RtcpCounts, Simulation};
 
 /// The names of all scenarios, for the error message.
 pub(crate) const NAMES: &str =
-    "forwarder, fanout-1, fanout-25, livekit-25, audio-3x10, relay, viewers-100, viewers-2000";
+    "forwarder, fanout-1, fanout-25, livekit-25, audio-3x10, room-4, relay, viewers-100, viewers-2000";
 
 /// The deadline for all clients to connect after their offers. One second normally suffices, but a lost DTLS flight may
 /// have to be retransmitted.
@@ -17,6 +17,8 @@ const CONNECT: Duration = Duration::from_secs(5);
 /// The warm-up before counting starts, in which keyframes and first reports arrive, retransmission caches fill, and
 /// speakers are ranked.
 const WARM_UP: Duration = Duration::from_secs(2);
+/// The time between the starts of the participants of a call, so that their packets arrive separately.
+const STAGGER: Duration = Duration::from_micros(4_700);
 /// The deadline for a scenario, longer than any of them takes.
 const DEADLINE: Duration = Duration::from_secs(600);
 
@@ -43,6 +45,7 @@ impl Scenario {
             "fanout-1" => (1, both, 1, 1, 6),
             "fanout-25" | "livekit-25" => (1, both, 25, 1, 1),
             "audio-3x10" => (3, Publishes::Sound, 10, 1, 3),
+            "room-4" => (4, Publishes::InCall, 0, 1, 1),
             "relay" => (1, both, 1, 2, 6),
             // Measures one of four nodes, which serves a quarter of the viewers.
             "viewers-100" => (3, Publishes::Sound, 25, 4, 1),
@@ -54,11 +57,14 @@ impl Scenario {
 }
 
 /// Runs all rounds until subscribers have received at least `packets` packets after the warm-ups; returns how many.
-pub(crate) fn run(scenario: &Scenario, packets: u64) -> anyhow::Result<u64> {
-    (0..scenario.rounds).map(|_| round(scenario, packets.div_ceil(scenario.rounds))).sum()
+pub(crate) fn run(scenario: &Scenario, packets: u64) -> anyhow::Result<(u64, RtcpCounts)> {
+    (0..scenario.rounds).try_fold((0, RtcpCounts::default()), |(total, sum), _| {
+        let (packets, rtcp) = round(scenario, packets.div_ceil(scenario.rounds))?;
+        Ok((total + packets, RtcpCounts { received: sum.received + rtcp.received, sent: sum.sent + rtcp.sent }))
+    })
 }
 
-fn round(scenario: &Scenario, packets: u64) -> anyhow::Result<u64> {
+fn round(scenario: &Scenario, packets: u64) -> anyhow::Result<(u64, RtcpCounts)> {
     let mut simulation = Simulation::new(scenario.nodes, scenario.is_livekit);
     let last = usize::from(scenario.nodes) - 1;
     for number in 0..scenario.publishers {
@@ -72,11 +78,10 @@ fn round(scenario: &Scenario, packets: u64) -> anyhow::Result<u64> {
     let has_viewers = scenario.nodes > 2;
     simulation.clients.iter_mut().for_each(|client| client.only_counts = has_viewers);
     let now = simulation.now;
-    simulation
-        .clients
-        .iter_mut()
-        .filter(|client| client.publishes == scenario.publishes)
-        .for_each(|client| client.publish(now));
+    let stagger = if scenario.publishes == Publishes::InCall { STAGGER } else { Duration::ZERO };
+    for (number, client) in (0..).zip(&mut simulation.clients[..scenario.publishers]) {
+        client.publish(now + number * stagger);
+    }
     simulation.run_until(DEADLINE, |simulation| simulation.now >= now + WARM_UP)?;
     for client in simulation.clients.iter().filter(|client| client.publishes == Publishes::Nothing) {
         ensure!(client.received > 0, "{} received nothing in {WARM_UP:?}", client.address);
@@ -85,7 +90,7 @@ fn round(scenario: &Scenario, packets: u64) -> anyhow::Result<u64> {
     // For viewers, only the work of their own node counts.
     simulation.measured_from = Some(if has_viewers { last } else { 0 });
     simulation.run_until(DEADLINE, |simulation| received(simulation) >= before + packets)?;
-    Ok(received(&simulation) - before)
+    Ok((received(&simulation) - before, simulation.rtcp))
 }
 
 fn received(simulation: &Simulation) -> u64 {

@@ -25,6 +25,13 @@ enum InTransit {
     ToClient(usize, SocketAddr, Vec<u8>),
 }
 
+/// The RTCP datagrams of the servers while instructions are counted.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct RtcpCounts {
+    pub(crate) received: u64,
+    pub(crate) sent: u64,
+}
+
 /// The state of a scenario.
 #[derive(Debug)]
 pub(crate) struct Simulation {
@@ -32,6 +39,7 @@ pub(crate) struct Simulation {
     pub(crate) clients: Vec<Client>,
     /// The index of the first server whose work is counted; `None` while nothing is counted.
     pub(crate) measured_from: Option<usize>,
+    pub(crate) rtcp: RtcpCounts,
     servers: Vec<Server>,
     network: BTreeMap<(Instant, u64), InTransit>,
     sent: u64,
@@ -47,6 +55,7 @@ impl Simulation {
             now,
             clients: Vec::new(),
             measured_from: None,
+            rtcp: RtcpCounts::default(),
             servers: (1..=nodes).map(|number| Server::new(now, number)).collect(),
             network: BTreeMap::new(),
             sent: 0,
@@ -145,12 +154,15 @@ impl Simulation {
         Ok(())
     }
 
+    fn is_measured(&self, server: usize) -> bool {
+        self.measured_from.is_some_and(|first| server >= first)
+    }
+
     fn turn(&mut self, at: usize, arrived: Vec<Inbound>) -> anyhow::Result<()> {
-        let (now, server) = (self.now, &mut self.servers[at]);
+        let (now, is_measured, server) = (self.now, self.is_measured(at), &mut self.servers[at]);
         if arrived.is_empty() && server.due.is_none_or(|due| due > now) {
             return Ok(());
         }
-        let is_measured = self.measured_from.is_some_and(|first| at >= first);
         let out = counted::counted_if(is_measured, || server.turn(now, arrived))?;
         self.deliver(at, out)
     }
@@ -164,6 +176,7 @@ impl Simulation {
                     let client = self.clients.iter().position(|client| client.address == destination);
                     let client = client.context("unknown receiver")?;
                     for contents in train.datagrams().map(<[u8]>::to_vec) {
+                        self.rtcp.sent += u64::from(self.is_measured(from) && is_rtcp(&contents));
                         self.send(InTransit::ToClient(client, source, contents));
                     }
                 }
@@ -186,7 +199,8 @@ impl Simulation {
     fn run_client(&mut self, at: usize) -> anyhow::Result<()> {
         let server = self.clients[at].server;
         for transmit in self.clients[at].run(self.now)? {
-            let (source, contents) = (transmit.source, transmit.contents.into());
+            let (source, contents) = (transmit.source, Vec::from(transmit.contents));
+            self.rtcp.received += u64::from(self.is_measured(server) && is_rtcp(&contents));
             self.send(InTransit::ToServer(server, Inbound::Datagram { source, contents }));
         }
         Ok(())
@@ -196,4 +210,9 @@ impl Simulation {
         self.sent += 1;
         self.network.insert((self.now + DELAY, self.sent), packet);
     }
+}
+
+/// RFC 7983 §7, RFC 5761 §4.
+const fn is_rtcp(datagram: &[u8]) -> bool {
+    matches!(datagram, [128..=191, 192..=223, ..])
 }

@@ -12,11 +12,13 @@ use super::setup::Setup;
 use super::window::{LoadedServer, Window};
 use super::workload::{SETTLE, Workload};
 use crate::clock::seconds;
-use crate::profile::Recording;
+use crate::profile::{Events, Recording};
 use crate::report::{print_progress, say};
 
 /// The maximum fraction of unattributed samples. If there are more, the rules or the symbols are wrong.
 const UNATTRIBUTED: f64 = 0.05;
+/// How long events are counted after the sampling: one keyframe interval.
+const COUNTING: Duration = Duration::from_secs(3);
 
 /// Prints the CPU time per delivered packet by stage, and writes a flame graph.
 #[derive(Debug, Args)]
@@ -50,18 +52,23 @@ impl Profile {
         std::fs::create_dir_all(&folder)?;
         let size = self.size.unwrap_or_else(|| self.workload.middle_size());
         print_progress(format!("{} {size} {}, {} s", self.workload, self.workload.unit(), self.seconds));
-        let (recording, window) = setup.run(async {
+        let (recording, window, events) = setup.run(async {
             let server = Server::start(self.server, self.path, &setup.network, &self.tuning).await?;
             let plan = self.workload.plan(size, self.server, &server.url);
             let mut loaded_server = LoadedServer::begin(server, &plan, SETTLE).await?;
             let record = Recording::make(loaded_server.server.pid, Duration::from_secs(self.seconds), &folder);
             let (recording, window) = loaded_server.watch(record).await?;
+            let events = Events::count(loaded_server.server.pid, COUNTING, &folder).await;
             loaded_server.end().await?;
-            anyhow::Ok((recording?, window))
+            anyhow::Ok((recording?, window, events))
         })??;
         let profile = setup.run(recording.read())??;
         let Window { packets, cpu_ns, .. } = window;
         say(profile.table(packets, cpu_ns));
+        match events {
+            Ok(events) => say(events.table(packets, window.seconds)),
+            Err(error) => print_progress(format!("system calls were not counted: {error:#}")),
+        }
         let svg = folder.join("flame.svg");
         let headline = format!("{}, {} {size} {}", self.server, self.workload, self.workload.unit());
         profile.write_svg(&svg, &headline)?;

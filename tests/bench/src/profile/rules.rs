@@ -51,6 +51,8 @@ pub(super) const RULES: &[Rule] = &[
     rule("__sys_sendmsg", Stage::KernelSend, "the same, when the entry is inlined"),
     rule("__libc_sendmsg", Stage::KernelSend, "the libc function for that call"),
     rule("__x64_sys_*poll*", Stage::Wait, "waiting and waking up"),
+    rule("*nanosleep*", Stage::Wait, "pauses in which inputs accumulate"),
+    rule("do_sys_poll", Stage::Wait, "waiting, when the entry is inlined"),
     rule("ppoll", Stage::Wait, "the libc function for that call"),
     rule("asm_sysvec_*", Stage::Wait, "an unrelated interrupt"),
     rule("asm_common_interrupt", Stage::Wait, "an interrupt of a device"),
@@ -59,7 +61,7 @@ pub(super) const RULES: &[Rule] = &[
     // Sockets in user mode.
     rule("*BoundSocket::receive", Stage::Receive, "splits the buffers that GRO merged into datagrams"),
     rule("quinn_udp::*recv*", Stage::Receive, "prepares recvmmsg and reads its control messages"),
-    rule("*BoundSocket::send", Stage::Send, "hands trains to the kernel"),
+    rule("*BoundSocket::send*", Stage::Send, "hands trains to the kernel"),
     rule("quinn_udp::*", Stage::Send, "prepares sendmsg"),
     // Receiving.
     rule("plenary_media::sfu::demux::*", Stage::Demux, "finds a session by address or ufrag"),
@@ -70,8 +72,10 @@ pub(super) const RULES: &[Rule] = &[
     rule("*SrtpContext::unprotect_rtp", Stage::Decrypt, "RFC 7714 and RFC 3711, authentication included"),
     rule("*Session::handle_rtp*", Stage::Ingress, "header, extensions, stream and receive register"),
     rule("*StreamRx::handle_rtp*", Stage::Ingress, "the same for one stream"),
-    rule("plenary_media::session::ingress::*", Stage::Ingress, "converts str0m's packet into Plenary's"),
-    rule("plenary_media::session::Session::handle_event", Stage::Ingress, "takes packets from str0m's events"),
+    rule("plenary_media::session::ingress::*", Stage::Ingress, "converts an RTP packet into that of a track"),
+    rule("*Receiver::poll_rtcp", Stage::Feedback, "reports and feedback for publishers"),
+    rule("plenary_media::session::receiver::*", Stage::Ingress, "header, extensions, stream and missing packets"),
+    rule("*::open_rtp", Stage::Decrypt, "SRTP in Plenary's implementation"),
     // RTCP, including its cryptography: `protect_rtcp` needs its own rule, since the innermost matching frame wins.
     rule("*SrtpContext::protect_rtcp", Stage::Feedback, "encrypts RTCP"),
     rule("*SrtpContext::unprotect_rtcp", Stage::Feedback, "decrypts RTCP"),
@@ -98,7 +102,7 @@ pub(super) const RULES: &[Rule] = &[
     // Sending.
     rule("*SrtpContext::protect_rtp", Stage::Encrypt, "RFC 7714 and RFC 3711"),
     rule("*Sealer::seal_rtp", Stage::Encrypt, "the same in Plenary's implementation"),
-    rule("*LessSafeKey::*", Stage::Encrypt, "AES-GCM, when its caller is inlined"),
+    rule("*LessSafeKey::seal*", Stage::Encrypt, "AES-GCM, when its caller is inlined"),
     rule("plenary_media::session::egress::*", Stage::Queue, "writes a packet into its batch, and stores it for RTX"),
     rule("*Pacer>::*", Stage::Timers, "the pacer, even if it is disabled"),
     rule("*StreamTx::queue_state", Stage::Timers, "collects the state of each stream's queue for the pacer"),
@@ -127,7 +131,7 @@ pub(super) const RULES: &[Rule] = &[
     rule("str0m::Rtc::*", Stage::Poll, "polls its components"),
     rule("str0m::*poll_event*", Stage::Poll, "polls every stream for events"),
     rule("str0m::session::*", Stage::Poll, "polls its components"),
-    rule("plenary_media::session::Session::drain", Stage::Drive, "reads the output of an Rtc until its next timeout"),
+    rule("plenary_media::session::*::drain", Stage::Drive, "reads the output of an Rtc until its next timeout"),
     rule("*plenary_media::*", Stage::Drive, "effects, events, output, statistics"),
     rule("*plenary::workers::driver::*", Stage::Drive, "the worker's loop"),
     rule("*::media::plain::*", Stage::Drive, "the loop of the plain SFU, with demultiplexing and forwarding"),
