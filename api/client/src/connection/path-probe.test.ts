@@ -66,18 +66,6 @@ it('resumes on the same node a second after the address has changed, and replace
   expect([meeting.phase, ...openSockets()]).toEqual(['live', 'mobile 1', 'mobile 2']);
 });
 
-it('waits for the browser to learn its new address, but not for ever', async () => {
-  await join();
-  FakeSocket.slow = { 1: 'offer' };
-  address = 'mobile';
-  await pass(1_100);
-  FakePeerConnection.all.at(-1)?.change('failed');
-  await pass(4_000);
-  expect(joins()).toHaveLength(2);
-  await pass(2_000);
-  expect(joins()).toHaveLength(3);
-});
-
 it('keeps the session through an outage, with one probe at a time', async () => {
   await join();
   address = undefined;

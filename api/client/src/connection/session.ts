@@ -108,8 +108,6 @@ export class Session {
   #turnErrors: TurnError[] = [];
   /** The latest ICE servers of the session's node. */
   #iceServers: IceServer[] = [];
-  /** Whether ICE has found a local address. */
-  #hasAddress = false;
   #restartingIce = false;
   #closed = false;
   /** Makes a pending `start` fail. */
@@ -382,7 +380,6 @@ export class Session {
   }
 
   #sendCandidate(candidate: string): void {
-    this.#hasAddress ||= candidate !== '';
     if (this.#joined) this.request({ type: 'candidate', candidate }).catch(ignoreFailedRequest);
     else this.#earlyCandidates.push(candidate);
   }
@@ -391,15 +388,14 @@ export class Session {
     clearTimeout(this.#disconnectedTimer);
     if (this.#closed) return;
     if (state === 'connected') {
-      this.#hasAddress = true;
       clearTimeout(this.#mediaTimer);
       this.events.mediaProblem(undefined);
     }
-    if (state !== 'failed' && state !== 'disconnected') return;
-    // Chromium learns of a new address up to 2 s late. It reports a failure until then, and connects afterwards.
-    if (state === 'failed' && (this.#hasAddress || this.prepared !== undefined)) return this.fail();
-    this.#disconnectedTimer = setTimeout(() => this.fail(), DISCONNECTED_TIMEOUT_MS);
-    if (state === 'disconnected') void this.#restartIce();
+    if (state === 'failed') this.fail();
+    else if (state === 'disconnected') {
+      this.#disconnectedTimer = setTimeout(() => this.fail(), DISCONNECTED_TIMEOUT_MS);
+      void this.#restartIce();
+    }
   }
 
   /** Finds another network path to the server, for example when the client has moved to another network. */
