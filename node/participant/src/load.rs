@@ -304,7 +304,8 @@ impl Crowd {
         let Self { plan, attendees, everyone, began, .. } = self;
         // Count only publishers who joined, so that a failed join does not also count as missing media.
         let mut publishers: BTreeMap<usize, usize> = BTreeMap::new();
-        for (attendee, _) in attendees.iter().zip(everyone).filter(|(attendee, one)| attendee.publishes && one.is_ok()) {
+        for (attendee, _) in attendees.iter().zip(everyone).filter(|(attendee, one)| attendee.publishes && one.is_ok())
+        {
             *publishers.entry(attendee.room).or_default() += 1;
         }
         let held = clock::now().saturating_duration_since(*began);

@@ -72,7 +72,11 @@ impl Group {
         }
         // Moving a process can take milliseconds even if it is already there, which would show as delay.
         let members = fs::read_to_string(folder.join("cgroup.procs"))?;
-        if members.lines().any(|member| member.parse() == Ok(pid)) { Ok(()) } else { write("cgroup.procs", pid.to_string()) }
+        if members.lines().any(|member| member.parse() == Ok(pid)) {
+            Ok(())
+        } else {
+            write("cgroup.procs", pid.to_string())
+        }
     }
 
     /// The folder with the group's limit. With cgroup v1, it can be in another hierarchy.

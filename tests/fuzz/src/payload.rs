@@ -32,7 +32,8 @@ pub fn payload(data: &[u8]) {
     match codec {
         Codec::Opus => {
             assert!(OPUS.contains(&opus::duration(payload)) && written == payload);
-            let audio = red::read(payload).map(|red| red.earlier().fold(red.own.len(), |sum, (_, frame)| sum + frame.len()));
+            let audio =
+                red::read(payload).map(|red| red.earlier().fold(red.own.len(), |sum, (_, frame)| sum + frame.len()));
             assert!(audio.is_none_or(|length| length < payload.len()));
         }
         Codec::Vp8 => {

@@ -21,13 +21,29 @@ function browser(minDelayMs = 0) {
     const mid = String(index);
     const receiver = { jitterBufferTarget: null as number | null };
     playout.add(kind, { mid, receiver } as unknown as RTCRtpTransceiver);
-    return { kind, mid, receiver, packetsReceived: 0, packetsLost: 0, nackCount: 0, concealmentEvents: 0, freezeCount: 0 };
+    return {
+      kind,
+      mid,
+      receiver,
+      packetsReceived: 0,
+      packetsLost: 0,
+      nackCount: 0,
+      concealmentEvents: 0,
+      freezeCount: 0,
+    };
   });
   /** Returns the targets afterwards. */
   return (seconds: number, link: Link = {}): (number | null)[] => {
     for (let sample = 0; sample < seconds * 4; sample++) {
       const inbound = slots.map((slot, index): PlayoutStats => {
-        const { lost = 0, nacks = 0, concealments = 0, freezes = 0, aheadMs = 0, hasVideo = true }: Link = index < 2 ? link : {};
+        const {
+          lost = 0,
+          nacks = 0,
+          concealments = 0,
+          freezes = 0,
+          aheadMs = 0,
+          hasVideo = true,
+        }: Link = index < 2 ? link : {};
         if (hasVideo || slot.kind === 'audio') slot.packetsReceived += 20;
         slot.packetsLost += lost;
         slot.nackCount += nacks;
@@ -78,13 +94,16 @@ it('waits for redundant audio that hides the loss, but comes too late', () => {
   expect(browser()(5, { concealments: 2, roundTripMs: 0, hasVideo: false })[0]).toBe(120);
 });
 
-it.each([100, -90])('brings video that is %i ms ahead within 45 ms in a second, and removes the delay later', (aheadMs) => {
-  const play = browser();
-  const [audio, video, ...others] = play(1, { aheadMs });
-  expect(Math.abs(aheadMs - (video ?? 0) + (audio ?? 0))).toBeLessThanOrEqual(45);
-  expect([aheadMs > 0 ? audio : video, ...others]).toEqual([null, null, null]);
-  expect(play(5).some(Boolean)).toBe(false);
-});
+it.each([100, -90])(
+  'brings video that is %i ms ahead within 45 ms in a second, and removes the delay later',
+  (aheadMs) => {
+    const play = browser();
+    const [audio, video, ...others] = play(1, { aheadMs });
+    expect(Math.abs(aheadMs - (video ?? 0) + (audio ?? 0))).toBeLessThanOrEqual(45);
+    expect([aheadMs > 0 ? audio : video, ...others]).toEqual([null, null, null]);
+    expect(play(5).some(Boolean)).toBe(false);
+  },
+);
 
 it('limits the delay for lip sync, and adds none for an idle video', () => {
   const play = browser();

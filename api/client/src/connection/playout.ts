@@ -90,7 +90,9 @@ interface SlotSample extends LossSample {
 
 /** Older browsers report no mid. */
 function entryOf(slot: RTCRtpTransceiver, inbound: PlayoutStats[]): PlayoutStats | undefined {
-  return inbound.find(({ mid, trackIdentifier }) => (mid ? mid === slot.mid : trackIdentifier === slot.receiver.track.id));
+  return inbound.find(({ mid, trackIdentifier }) =>
+    mid ? mid === slot.mid : trackIdentifier === slot.receiver.track.id,
+  );
 }
 
 function sampleOf(before?: PlayoutStats, now?: PlayoutStats): SlotSample {

@@ -36,9 +36,9 @@ use crate::io::Path;
 use crate::limits::FeedbackLimit;
 use crate::rtcp::wallclock::WallClock;
 use crate::rtcp::{self, Feedback, SenderReport};
-use crate::srtp::keys::SrtpKeys;
-use crate::srtp::Sealer;
 use crate::rtp::low_32;
+use crate::srtp::Sealer;
+use crate::srtp::keys::SrtpKeys;
 use crate::stats::PathStats;
 use audio::AudioProtection;
 use outbox::Outbox;
@@ -210,8 +210,18 @@ impl Egress {
         slots: &mut [Slot],
         outputs: &mut Vec<SessionOutput>,
     ) {
-        let Self { wallclock, sealer: Some(sealer), out, audio, repair, round_trip, limit, pending_rrtr, next_feedback, .. } =
-            self
+        let Self {
+            wallclock,
+            sealer: Some(sealer),
+            out,
+            audio,
+            repair,
+            round_trip,
+            limit,
+            pending_rrtr,
+            next_feedback,
+            ..
+        } = self
         else {
             return;
         };

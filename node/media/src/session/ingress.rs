@@ -181,12 +181,7 @@ pub(crate) struct Ingress {
 
 impl Ingress {
     pub(crate) fn new(now: Instant, epoch: Instant) -> Self {
-        Self {
-            publications: Vec::new(),
-            ended: BTreeMap::new(),
-            clock: CaptureClock::new(now),
-            epoch,
-        }
+        Self { publications: Vec::new(), ended: BTreeMap::new(), clock: CaptureClock::new(now), epoch }
     }
 
     /// Replaces the publish m-lines. Unchanged m-lines keep their state.
@@ -234,7 +229,12 @@ impl Ingress {
 
     /// Converts a received packet into packets of a track: one per layer that it belongs to. For redundant audio (RFC
     /// 2198), lost packets are restored as well. Returns how many packets directly before this one need no NACK.
-    pub(crate) fn handle_packet(&mut self, now: Instant, rtp: &Received, outputs: &mut Vec<SessionOutput>) -> Option<usize> {
+    pub(crate) fn handle_packet(
+        &mut self,
+        now: Instant,
+        rtp: &Received,
+        outputs: &mut Vec<SessionOutput>,
+    ) -> Option<usize> {
         let codec = rtp.format.codec;
         let known = self.find(|line, layer| layer.ssrc == Some(rtp.ssrc) && line.mid == rtp.mid);
         let (at, layer_index) = known.or_else(|| self.assign_ssrc(rtp.ssrc, rtp.sequence, rtp.mid, rtp.rid))?;

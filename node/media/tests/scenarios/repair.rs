@@ -98,7 +98,8 @@ fn a_congested_path_gets_few_retransmissions_even_if_it_is_lossy() {
         (world.downlink_bytes(BOB) - before) as f64
     };
     let lossy = Link::lossy(ms(20), 20);
-    let [clean, wide, narrow] = [Link::lossy(ms(20), 0), lossy, Link { bitrate: Some(250_000), ..lossy }].map(&mut sent_over);
+    let [clean, wide, narrow] =
+        [Link::lossy(ms(20), 0), lossy, Link { bitrate: Some(250_000), ..lossy }].map(&mut sent_over);
     assert!(wide > 1.4 * clean && narrow < 1.35 * clean, "{clean}, {wide} and {narrow} bytes");
 }
 

@@ -154,7 +154,8 @@ fn worst_loss(before: &Summary, after: &Summary) -> f64 {
 
 impl Trial {
     fn row(&self) -> String {
-        let per_core = if self.limit < 1.0 { format!("{:.0}", f64::from(self.participants) / self.limit) } else { "-".into() };
+        let per_core =
+            if self.limit < 1.0 { format!("{:.0}", f64::from(self.participants) / self.limit) } else { "-".into() };
         let [limit, used, generator] = [self.limit, self.used, self.generator].map(|share| share * 100.0);
         let (server, quality) = (self.server, self.quality.cells());
         format!("| {server} | {per_core} | {limit:.1} | {used:.1} | {generator:.0} | {quality} |")

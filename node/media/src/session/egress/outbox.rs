@@ -54,13 +54,16 @@ impl Outbox {
         let fixed = FixedHeader { pt, marker, sequence: index, timestamp, ssrc, csrc: sent.csrc };
         let mut header = stream.header(&fixed, self.estimator.next_sequence(), level);
         // A frame's packets differ by a byte, which would split its train. Clients that get probes handle padding.
-        let is_padded =
-            sent.payload.len() + 1 == self.longest_payload && rtx.is_none() && format.rtx.is_some() && stream.is_numbered();
+        let is_padded = sent.payload.len() + 1 == self.longest_payload
+            && rtx.is_none()
+            && format.rtx.is_some()
+            && stream.is_numbered();
         let header = if is_padded { header.padded() } else { header.finish() };
         // RFC 4588 §4: a retransmission starts with the original sequence number.
         let original = sequence.to_be_bytes();
         let original = if rtx.is_some() { &original[6..] } else { &[] };
-        let length = header.len() + original.len() + sent.payload.len() + usize::from(is_padded) + sealer.rtp_overhead();
+        let length =
+            header.len() + original.len() + sent.payload.len() + usize::from(is_padded) + sealer.rtp_overhead();
         if stream.is_numbered() {
             self.estimator.handle_sent(now, length);
         }

@@ -74,11 +74,8 @@ impl Repair {
     ) {
         // Clients repeat a NACK after their own estimate of the round trip. Ignoring one that is slightly early would
         // cost another round trip.
-        let (interval, cost) = if out.estimator.is_congested(now) {
-            (round_trip, Allowance::CONGESTED_COST)
-        } else {
-            (round_trip / 2, 1)
-        };
+        let (interval, cost) =
+            if out.estimator.is_congested(now) { (round_trip, Allowance::CONGESTED_COST) } else { (round_trip / 2, 1) };
         if stream.request(now, sequence, interval.max(MIN_INTERVAL), cost) {
             retransmit(now, sealer, out, stream, sequence);
             // Audio has redundancy of its own.

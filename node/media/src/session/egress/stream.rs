@@ -206,7 +206,8 @@ impl Stream {
     pub(super) fn request(&mut self, now: Instant, sequence: u16, interval: Duration, cost: usize) -> bool {
         self.counts.nacked += 1;
         let is_in_history = self.find(now, sequence).is_some();
-        let (bytes, retransmitted_at) = if is_in_history && let Some(sent) = self.history.candidate_mut(sequence.into()) {
+        let (bytes, retransmitted_at) = if is_in_history && let Some(sent) = self.history.candidate_mut(sequence.into())
+        {
             self.requested_until = self.requested_until.max(sent.header.sequence + 1);
             (sent.payload.len(), &mut sent.retransmitted_at)
         } else if let Some(sent) = self.raw_packets.find(now, sequence) {

@@ -1,11 +1,11 @@
 use str0m::crypto::dtls::SrtpProfile;
 
 use super::*;
+use crate::packet_cache::MIN_PACKETS;
 use crate::session::egress::outbox::Outbox;
+use crate::session::{RtcTemplate, generate_certificate};
 use crate::srtp::Sealer;
 use crate::srtp::keys::SrtpKeys;
-use crate::packet_cache::MIN_PACKETS;
-use crate::session::{RtcTemplate, generate_certificate};
 use crate::testing::start;
 
 const SSRC: u32 = 1;
@@ -52,7 +52,10 @@ fn a_repeated_nack_is_ignored_while_its_answer_is_in_flight() {
     let mut stream = stream(now, 0..1);
     stream.raw_packets.keep(now, 1, &[0; 9]);
     for sequence in [0, 1] {
-        assert_eq!([now, now, now + INTERVAL].map(|now| stream.request(now, sequence, INTERVAL, 1)), [true, false, true]);
+        assert_eq!(
+            [now, now, now + INTERVAL].map(|now| stream.request(now, sequence, INTERVAL, 1)),
+            [true, false, true]
+        );
         assert!(!stream.request(now + 2 * INTERVAL, sequence, INTERVAL, 2_000), "that would be more than is allowed");
     }
 }
