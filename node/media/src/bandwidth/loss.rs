@@ -5,7 +5,7 @@
 //! in a burst of loss, nearly all packets are spaced. So the loss of spaced packets is the inherent loss, and a
 //! significantly higher loss of crowded ones is congestion. Long queues are detected by their delay instead.
 
-use super::Queue;
+use super::{Queue, START_BITRATE};
 
 /// The minimum length of a measurement period in microseconds.
 const PERIOD: i64 = 500_000;
@@ -115,7 +115,8 @@ impl Loss {
     /// How much of the `capacity` that packet trains have measured can be trusted at this received bitrate.
     pub(super) fn trusted_capacity(&self, now: i64, capacity: f64, throughput: f64) -> Option<f64> {
         let most = if self.inherent < LOSS_LIMITS.0 { capacity } else { throughput * MAX_LOSSY_STEP };
-        self.uses_trains(now).then(|| capacity.min(most))
+        // While video is paused and nobody speaks, too little arrives for any multiple to let the video resume.
+        self.uses_trains(now).then(|| capacity.min(most.max(START_BITRATE)))
     }
 
     const fn uses_trains(&self, now: i64) -> bool {
