@@ -62,7 +62,7 @@
   /** Nobody else is in any room or in the audience, and nothing is being presented. */
   const isAlone = $derived(call.breakouts.everyone.size === 1 && roster.audience === 0 && call.tiles.length === 1);
 
-  function onJoin(run: () => (() => void) | void): void {
+  function onJoin(run: Parameters<typeof $effect>[0]): void {
     $effect(() => (isJoined ? untrack(run) : undefined));
   }
 
