@@ -365,7 +365,7 @@ mod tests {
         out.clear();
         write_dlrr(&mut out, 5, 6, 7, Duration::from_millis(500));
         assert_eq!(out, packet(0, EXTENDED_REPORT, &[5, 0x0500_0003, 6, 7, 32_768]));
-        assert_eq!(all(&out), [], "DLRR is for whoever sent the RRTR");
+        assert_eq!(all(&out), [], "DLRR is for the sender of the RRTR");
     }
 
     proptest! {
