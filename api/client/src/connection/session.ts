@@ -313,7 +313,7 @@ export class Session {
     this.#liveness = new Liveness(performance.now(), PATIENCE_MS * patience - TIMER_SLACK_MS);
     this.#stopListening = onNetworkChange(() => {
       this.#liveness?.networkChanged();
-      // Media can find the new network by itself, and would then hide that the WebSocket is dead.
+      // ICE can move media to the new network, which would hide that the WebSocket is dead.
       void this.#ping();
     });
     this.#watchTimer = setInterval(() => void this.#watch(), WATCH_INTERVAL_MS * patience);
