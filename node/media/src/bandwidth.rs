@@ -4,6 +4,7 @@
 //! ```text
 //! arrivals ─┬▶ does the queue grow?  (`delay`)  ─┐
 //!           ├▶ loss by congestion?   (`loss`)    ├▶ estimate: falls immediately, rises to measured capacity (`rate`)
+//!           ├▶ whose queue? (`competition`)     │
 //!           └▶ dispersion of packet trains ──────┘
 //! ```
 //!
@@ -19,11 +20,13 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 pub mod allocation;
+mod competition;
 mod delay;
 mod loss;
 mod rate;
 mod spare;
 
+use competition::Competition;
 use delay::{Delay, Usage};
 use loss::Loss;
 use rate::{Lost, Rate};
@@ -47,7 +50,7 @@ const WINDOW: i64 = 500_000;
 const LOSS_WEIGHT: f64 = 0.1;
 /// A missing packet that arrives at most this many microseconds late was only reordered. A later one is a copy, which
 /// has the same transport-wide sequence number if the stream has no RTX.
-const REORDERING: i64 = 15_000;
+pub(crate) const REORDERING: i64 = 15_000;
 /// The maximum time, in microseconds, between the first and the last departure of a packet train.
 const MAX_TRAIN_DURATION: i64 = 500;
 /// Trains with fewer packets than this are ignored, because arrival times have a resolution of only 0.25 ms.
@@ -69,6 +72,8 @@ const MIN_VIDEO_TRAINS: usize = 3;
 pub enum Queue {
     /// The delay is no more than a single video frame would cause.
     Empty,
+    /// Other traffic, such as a download, causes the queue. Sending less would not drain it.
+    Shared,
     /// The delay is more than a single frame would cause, so the bitrate must not be raised now.
     Short,
     /// The queue has persisted for more than a second, so publishers have had time to apply any lower bitrate limit,
@@ -76,6 +81,13 @@ pub enum Queue {
     Standing,
     /// The queue has persisted for so long that packets no longer get through.
     Stuck,
+}
+
+impl Queue {
+    /// Whether video may grow up to the estimate.
+    const fn allows_more(self) -> bool {
+        matches!(self, Self::Empty | Self::Shared)
+    }
 }
 
 /// A sent packet. Many are stored for each client, so only the low 32 bits of the time are kept.
@@ -112,6 +124,7 @@ pub struct Estimator {
     /// The most recently sent packets.
     sent: VecDeque<Sent>,
     delay: Delay,
+    competition: Competition,
     rate: Rate,
     /// The arrival time (on the client's clock) and the size in bytes of each recently received packet.
     arrived: VecDeque<(i64, u16)>,
@@ -157,6 +170,7 @@ impl Estimator {
             next: 0,
             sent: VecDeque::new(),
             delay: Delay::default(),
+            competition: Competition::default(),
             rate: Rate::new(now),
             arrived: VecDeque::new(),
             arrived_bytes: 0,
@@ -215,7 +229,12 @@ impl Estimator {
     #[must_use]
     pub fn queue(&self, now: Instant) -> Queue {
         // The last report expires quickly, because an idle path has no queue.
-        if self.has_recent_feedback(now) { self.delay.queue() } else { Queue::Empty }
+        let queue = if self.has_recent_feedback(now) { self.delay.queue() } else { Queue::Empty };
+        if matches!(queue, Queue::Short | Queue::Standing) && self.competition.is_shared() {
+            Queue::Shared
+        } else {
+            queue
+        }
     }
 
     fn has_recent_feedback(&self, now: Instant) -> bool {
@@ -305,7 +324,7 @@ impl Estimator {
                 continue;
             };
             arrived += 1;
-            self.handle_arrival(sent, bytes, at);
+            self.handle_arrival(sent, bytes, at, queue);
             usage = self.delay.handle_arrival(sent, at).or(usage);
         }
         if arrived + missing == 0 {
@@ -316,16 +335,35 @@ impl Estimator {
         self.delay.handle_loss(self.lost);
         self.totals.0 += u64::from(arrived + missing);
         self.reported = Some(now);
-        let usage = usage.unwrap_or(Usage::Normal);
+        self.update_rate(now, time, usage.unwrap_or(Usage::Normal), throughput, round_trip);
+    }
+
+    /// `time` is `now` in microseconds, and `throughput` the received bitrate before the latest feedback.
+    fn update_rate(&mut self, now: Instant, time: i64, mut usage: Usage, throughput: f64, round_trip: Duration) {
+        let queue = self.delay.queue();
+        if queue == Queue::Empty {
+            self.competition.handle_drained(time, throughput);
+        } else if self.competition.handle_queue(time, &self.delay, throughput, self.lost) {
+            usage = Usage::Over;
+        }
         if usage == Usage::Over {
             // Discard the packet trains, since they date from when the path had more capacity or no competing traffic.
             self.trains.clear();
+            self.competition.handle_overuse(time);
         }
         let (capacity, fastest_train) = self.capacity(time).unzip();
-        let full = self.loss.evaluate(time, self.delay.queue(), fastest_train);
+        let full = self.loss.evaluate(time, queue, fastest_train);
         let capacity = capacity.and_then(|capacity| self.loss.trusted_capacity(time, capacity, throughput));
         let lost = if self.loss.is_inherent() { Lost::Inherent } else { Lost::Excess(full) };
+        if full.is_some() {
+            self.competition.withdraw();
+        }
+        if self.competition.is_shared() {
+            // Packet trains measure the whole link, most of which is taken.
+            self.rate.hold(now, round_trip);
+        }
         self.rate.update(now, usage, self.throughput(), lost, capacity, round_trip);
+        self.rate.raise_to(self.competition.floor());
     }
 
     /// Finds the newest packet whose sequence number has `sequence` as its low 16 bits.
@@ -336,7 +374,7 @@ impl Estimator {
         self.sent.get_mut(index)
     }
 
-    fn handle_arrival(&mut self, sent: i64, bytes: u16, at: i64) {
+    fn handle_arrival(&mut self, sent: i64, bytes: u16, at: i64, queue: Queue) {
         self.arrived.push_back((at, bytes));
         self.arrived_bytes += i64::from(bytes);
         while let Some((first, bytes)) = self.arrived.front().copied()
@@ -346,6 +384,9 @@ impl Estimator {
             self.arrived_bytes -= i64::from(bytes);
         }
         if self.train.has(sent) && at >= self.train.last {
+            if queue > Queue::Empty {
+                self.competition.handle_pair(bytes, at.saturating_sub(self.train.last));
+            }
             self.train.last = at;
             self.train.packets += 1;
             self.train.bytes += u32::from(bytes);

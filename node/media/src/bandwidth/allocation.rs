@@ -171,7 +171,7 @@ pub fn allocate(path: Option<PathCapacity>, subscriptions: &[Subscription<'_>]) 
     let mut raised = !congested;
     while std::mem::take(&mut raised) {
         for ((ladder, rung), _) in ladders.iter().zip(&mut rungs).zip(&paused).filter(|(_, paused)| !**paused) {
-            if let Some((more, room)) = ladder.step(*rung, queue > Queue::Empty, slack)
+            if let Some((more, room)) = ladder.step(*rung, !queue.allows_more(), slack)
                 && room <= left
             {
                 left -= more;
@@ -223,7 +223,7 @@ fn pause(
         let fits = if is_sent(at) {
             rate <= room || !stuck && !came
         } else {
-            path.queue == Queue::Empty && rate * HEADROOM <= room
+            path.queue.allows_more() && rate * HEADROOM <= room
         };
         came |= fits && !is_sent(at);
         paused[at] = !fits;
@@ -384,6 +384,13 @@ mod tests {
     fn a_queued_path_gets_no_larger_layer() {
         let queued = Some(PathCapacity { available: 5_000_000.0, queue: Queue::Short });
         assert_eq!([0, 1, 2].map(|current| layers(queued, &[shown(640, 360, Some(current))])), [[0], [1], [1]]);
+    }
+
+    #[test]
+    fn video_grows_and_resumes_behind_the_queue_of_a_download() {
+        let shared = Some(PathCapacity { available: 5_000_000.0, queue: Queue::Shared });
+        let paused = Subscription { paused: true, ..shown(640, 360, None) };
+        assert_eq!(layers(shared, &[shown(640, 360, Some(0)), paused]), [1, 1]);
     }
 
     #[test]

@@ -193,6 +193,10 @@ impl Delay {
         }
     }
 
+    pub(super) const fn queue_ms(&self) -> f64 {
+        self.queue
+    }
+
     /// Records that the bitrate was reduced, which gives the queue a chance to drain.
     pub(super) const fn handle_reduction(&mut self) {
         self.queued_for = 0.0;

@@ -104,7 +104,16 @@ impl Rate {
             None => Limit { rate: throughput, since: now, last: now },
         });
         self.value = self.value.min(throughput * DECREASE);
-        // The lower bitrate takes effect after a round trip, and then the queue needs a moment to drain.
+        self.hold(now, round_trip);
+    }
+
+    /// Applies a lower bound in bit/s.
+    pub(super) const fn raise_to(&mut self, floor: f64) {
+        self.value = self.value.max(floor).min(MAX_BITRATE);
+    }
+
+    /// Suspends growth. A lower bitrate takes effect after a round trip, and then the queue needs a moment to drain.
+    pub(super) fn hold(&mut self, now: Instant, round_trip: Duration) {
         self.held_until = now + round_trip + SETTLING;
     }
 

@@ -1,5 +1,7 @@
 //! Runs the estimator on simulated links: those of RFC 8867 §5.1, and others.
 
+mod shared_link;
+
 use std::collections::VecDeque;
 
 use super::*;
@@ -237,7 +239,7 @@ fn a_standing_queue_is_stuck_only_if_it_overflows_or_is_very_long() {
         }
         estimator.queue(begin + MS * 5_000)
     };
-    assert_eq!(queue(300, 50), Queue::Standing, "as behind a download");
+    assert_eq!(queue(300, 50), Queue::Shared, "as behind a download");
     assert_eq!([queue(300, 5), queue(900, 50)], [Queue::Stuck; 2]);
 }
 
