@@ -22,6 +22,8 @@ const RESUME_WINDOW: Duration = Duration::from_secs(1);
 /// After this time, a lost video packet won't be recovered, and a keyframe is needed. Recovery between nodes takes less
 /// than 200 ms, but the path from a publisher is longer.
 const RECOVERY_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a segment that has ended still accepts its missing packets.
+const MAX_LATENESS: Duration = Duration::from_secs(1);
 
 /// The stream of one source.
 #[derive(Debug)]
@@ -29,6 +31,8 @@ pub(crate) struct TapStream {
     /// See [`TapTrack::max_height`](super::TapTrack::max_height); `None` while the source is not selected.
     pub(crate) max_height: Option<u16>,
     current: Option<Segment>,
+    /// The segment before. Its missing packets already have their numbers, and may arrive after the switch.
+    previous: Option<Segment>,
     /// The layer to switch to at its next keyframe.
     pending: Option<LayerId>,
     next_sequence: u64,
@@ -71,7 +75,7 @@ pub(crate) enum TapOutcome {
 
 impl TapStream {
     pub(crate) const fn new(now: Instant) -> Self {
-        Self { max_height: None, current: None, pending: None, next_sequence: 0, live: (true, now) }
+        Self { max_height: None, current: None, previous: None, pending: None, next_sequence: 0, live: (true, now) }
     }
 
     /// Sets whether the source is published and not muted.
@@ -87,6 +91,7 @@ impl TapStream {
         let pending = to.filter(|layer| self.current.as_ref().is_none_or(|current| current.layer != *layer));
         if to.is_none() {
             self.close();
+            self.previous = None;
         }
         let is_new = pending.is_some() && self.pending != pending;
         self.pending = pending;
@@ -105,6 +110,9 @@ impl TapStream {
 
     /// Handles a packet of a layer.
     pub(crate) fn handle_packet(&mut self, now: Instant, layer: LayerId, packet: &Packet) -> TapOutcome {
+        if let Some(sequence) = self.previous.as_mut().and_then(|previous| previous.fill_gap(now, layer, packet)) {
+            return TapOutcome::Delivered { sequence, starts: false, is_damaged: false };
+        }
         let pending = self.pending;
         if pending == Some(layer) {
             return self.start(now, layer, packet);
@@ -157,12 +165,22 @@ impl TapStream {
     fn close(&mut self) -> u64 {
         if let Some(segment) = self.current.take() {
             self.next_sequence = segment.sequences.next();
+            self.previous = Some(segment);
         }
         self.next_sequence
     }
 }
 
 impl Segment {
+    /// The number of a packet that this segment was missing when it ended.
+    fn fill_gap(&mut self, now: Instant, layer: LayerId, packet: &Packet) -> Option<u64> {
+        if layer != self.layer || self.sequences.is_new(packet.sequence) || now > self.newest + MAX_LATENESS {
+            return None;
+        }
+        let Assignment::Late(sequence) = self.sequences.assign(packet.sequence) else { return None };
+        Some(sequence)
+    }
+
     /// Whether a packet resumes a muted source: it follows a silence, and skips sequence numbers.
     fn resumes(&self, now: Instant, packet: &Packet) -> bool {
         let skips = packet.sequence.checked_sub(1).is_some_and(|before| self.sequences.is_new(before));
@@ -259,6 +277,26 @@ mod tests {
         stream.switch(Some(layer(1, 0)));
         let numbers = frames(&mut stream, &mut now, layer(1, 0), true, &[10, 11, 14, 12, 12, 13, 15]);
         assert_eq!(numbers, [Some(0), Some(1), Some(4), Some(2), None, Some(3), Some(5)]);
+    }
+
+    #[test]
+    fn packets_that_a_switch_overtakes_fill_their_gaps() {
+        let old = layer(1, 0);
+        // Another layer, another session, and a restart of the numbering.
+        for new in [layer(1, 2), layer(2, 0), old] {
+            let mut now = start();
+            let mut stream = TapStream::new(now);
+            stream.switch(Some(old));
+            assert_eq!(frames(&mut stream, &mut now, old, true, &[10, 13]), [Some(0), Some(3)]);
+            stream.switch(Some(new));
+            assert_eq!(frames(&mut stream, &mut now, new, true, &[900]), [Some(4)]);
+            assert_eq!(frames(&mut stream, &mut now, old, false, &[11, 11, 14, 9]), [Some(1), None, None, None]);
+            now += MAX_LATENESS;
+            assert_eq!(frames(&mut stream, &mut now, old, false, &[12]), [None]);
+            assert_eq!(frames(&mut stream, &mut now, new, false, &[902]), [Some(6)]);
+            stream.switch(None);
+            assert_eq!(frames(&mut stream, &mut now, new, false, &[901]), [None], "it is not selected any more");
+        }
     }
 
     #[test]

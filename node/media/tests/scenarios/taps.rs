@@ -55,7 +55,7 @@ fn a_tap_on_another_node_gets_every_packet_although_some_are_lost() {
     world.links = Quality { delay: ms(10), jitter: ms(4), loss: 5 };
     world.join(1, 0);
     tap(&mut world, 1, 1);
-    world.run(secs(15));
+    world.run(secs(10));
     let recovered = world.sfu(1).stats().relay_recovered;
     assert!(recovered > 30, "{recovered} recovered");
     // The client uses one packet counter for both sources.
@@ -115,13 +115,23 @@ fn nothing_comes_while_a_source_is_muted_and_then_it_continues_without_a_gap() {
 
 #[test]
 fn someone_who_moves_to_another_node_continues_as_the_same_participant() {
+    // At any time between two frames, the new session's keyframe may overtake packets of the old one.
+    for jitter in [1, 15] {
+        for after in (500..533).step_by(4) {
+            assert_continuous_move(ms(after), ms(jitter));
+        }
+    }
+}
+
+/// Moves a tapped publisher, whose new session starts to send `after` the move, over links with this jitter.
+fn assert_continuous_move(after: Duration, jitter: Duration) {
     let mut world = World::new(74, &[1, 1, 1]);
+    world.links.jitter = jitter;
     world.join(1, 0);
     tap(&mut world, 1, 1);
     world.run(secs(1));
     world.begin_move(1, 11, 2);
-    // The move falls between two frames. A tap drops an old packet that the new keyframe overtakes.
-    world.run(ms(516));
+    world.run(after);
     world.finish_move(11);
     world.run(ms(500));
     world.leave(1);
@@ -134,7 +144,7 @@ fn someone_who_moves_to_another_node_continues_as_the_same_participant() {
         sessions.dedup();
         assert_eq!(sessions, [1, 11].map(|tag| world.client(tag).session), "{source:?}");
         let gap = longest_gap(&world, source);
-        assert!(gap <= longest, "nothing came of {source:?} for {gap:?}");
+        assert!(gap <= longest, "nothing came of {source:?} for {gap:?}, after {after:?} with {jitter:?}");
     }
 }
 
