@@ -1,6 +1,6 @@
 //! Calls on one worker.
 
-use plenary_media::io::{Interest, SessionEvent, VideoInterest};
+use plenary_media::io::{Backlog, Interest, SessionEvent, VideoInterest};
 use plenary_model::{MediaKind, Source};
 
 use crate::common::{World, ms, secs};
@@ -135,4 +135,21 @@ fn nothing_is_sent_without_a_subscription() {
     let before = world.client(2).received.len();
     world.run(secs(1));
     assert_eq!(world.client(2).received.len(), before);
+}
+
+#[test]
+fn the_backlog_counts_the_subscribers_of_an_unfinished_frame() {
+    let mut world = World::new(9, &[1]);
+    world.access.jitter = ms(0);
+    world.enter(2, 0);
+    world.enter(3, 0);
+    world.join(1, 0);
+    world.run(ms(2_010));
+    world.capturing = true;
+    world.run(ms(40));
+    world.backlogs.retain(|backlog| *backlog != Backlog::default());
+    // Audio, the two packets of a frame, and audio again.
+    let expected = [0, 2, 0, 0].map(|unfinished_frames| Backlog { packets: 2, unfinished_frames });
+    assert_eq!(world.backlogs, expected);
+    assert_eq!(world.sfu(0).backlog(), Backlog::default());
 }

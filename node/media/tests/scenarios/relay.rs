@@ -50,18 +50,21 @@ fn packets_lost_on_a_link_are_nacked() {
     world.links = Quality { delay: ms(10), jitter: ms(4), loss: 5 };
     world.join(1, 0);
     world.join(2, 1);
-    world.run(secs(15));
-    let got = world.client(2).from(1, false);
-    let (first, last) = (got.first().unwrap().number, world.client(1).packets_sent);
-    let (lost, recovered) = (world.sfu(1).stats().relay_nacked, world.sfu(1).stats().relay_recovered);
-    assert!(lost > 30 && recovered > 30, "{lost} requested, {recovered} recovered");
-    // The last packets are still in transit. NACKs can be lost too: the chance of losing three in a row is 1 in 8,000.
-    let mut numbers: Vec<u32> = world.client(2).received.iter().map(|packet| packet.number).collect();
-    numbers.sort_unstable();
-    numbers.dedup();
-    let expected: Vec<u32> = (first..last - 20).collect();
-    let missing: Vec<u32> = expected.iter().filter(|number| numbers.binary_search(number).is_err()).copied().collect();
-    assert!(missing.len() <= 1, "missing {missing:?} of {}", expected.len());
+    world.run(secs(10));
+    let (first, last) = (world.client(2).from(1, false)[0].number, world.client(1).packets_sent);
+    // The last packets are still in transit, or being repaired.
+    world.links.loss = 0;
+    world.run(ms(150));
+    assert_eq!(world.client(2).missing(1, first..last), [0; 0]);
+
+    let losses = world.link_losses.iter().filter(|(to, _)| *to == NodeId::new(2));
+    let [audio, video] =
+        [true, false].map(|audio| losses.clone().filter(|(_, lost)| lost.codec.is_audio() == audio).count() as u64);
+    let (nacked, recovered) = (world.sfu(1).stats().relay_nacked, world.sfu(1).stats().relay_recovered);
+    let counts = format!("{audio} audio and {video} video packets lost, {nacked} requested, {recovered} recovered");
+    assert!(audio > 15 && video > 15 && recovered > 30, "{counts}");
+    // All lost video is requested, but little audio: after a NACK, audio is sent twice for a while.
+    assert!((video + 1..video + audio / 3).contains(&nacked), "{counts}");
 }
 
 #[test]

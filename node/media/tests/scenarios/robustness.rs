@@ -8,7 +8,7 @@ use plenary_media::io::{CloseReason, Command, OfferError, SessionEvent};
 use plenary_model::Source;
 use str0m::ice::{StunMessage, TransId};
 
-use crate::common::{Quality, Tag, World, ms, secs};
+use crate::common::{Quality, Received, Tag, World, ms, secs};
 
 fn offer(world: &mut World, tag: Tag, sdp: &str, slots: Vec<String>) -> OfferError {
     let (session, worker) = (world.client(tag).session, world.client(tag).worker);
@@ -151,16 +151,38 @@ fn session_statistics_describe_the_path() {
     let camera = stats.sources.iter().find(|source| source.source == Source::Camera).unwrap();
     assert!(camera.packets > 500 && camera.bytes > 500_000 && camera.keyframes_asked > 0, "{camera:?}");
     assert!(camera.lost < camera.packets / 50, "repaired: {camera:?}");
-    // Repaired packets are late and inflate the jitter, so check it without loss.
+
+    // The client reports the jitter of all packets, and repaired ones are late. The others have only the path's.
+    let mut audio = world.client(2).from(1, true);
+    let (reported, highest) = (reported_audio_jitter(&mut world, 2), jitters(&audio).max().unwrap());
+    assert!(reported > Duration::ZERO && reported <= highest, "{reported:?} of at most {highest:?}");
+    let mut newest = 0;
+    audio.retain(|packet| {
+        newest = newest.max(packet.sequence);
+        packet.sequence == newest
+    });
+    let in_order = jitters(&audio).sum::<Duration>() / u32::try_from(audio.len()).unwrap();
+    assert!(audio.len() > 430 && in_order < ms(2), "{in_order:?} in {} packets", audio.len());
     world.access.loss = 0;
     world.run(secs(7));
-    let stats = world.sfu(0).session_stats(viewer).unwrap();
-    let sound = stats
-        .slots
-        .iter()
-        .find(|slot| slot.shows.is_some_and(|shown| shown.track.source == Source::Microphone))
-        .unwrap();
-    assert!(sound.jitter > Duration::ZERO && sound.jitter < ms(5), "{sound:?}");
+    let reported = reported_audio_jitter(&mut world, 2);
+    assert!(reported > Duration::ZERO && reported < ms(2), "{reported:?}");
+}
+
+fn reported_audio_jitter(world: &mut World, listener: Tag) -> Duration {
+    let session = world.client(listener).session;
+    let mut slots = world.sfu(0).session_stats(session).unwrap().slots.into_iter();
+    slots.find(|slot| slot.shows.is_some_and(|shown| shown.track.source == Source::Microphone)).unwrap().jitter
+}
+
+/// RFC 3550 §6.4.1: the interarrival jitter after each audio packet.
+fn jitters(audio: &[Received]) -> impl Iterator<Item = Duration> {
+    let sent = |packet: &Received| Duration::from_micros(packet.timestamp * 1_000 / 48);
+    audio.windows(2).scan(Duration::ZERO, move |jitter, pair| {
+        let variation = (sent(&pair[0]) + (pair[1].at - pair[0].at)).abs_diff(sent(&pair[1]));
+        *jitter = (*jitter * 15 + variation) / 16;
+        Some(*jitter)
+    })
 }
 
 #[test]
@@ -182,5 +204,8 @@ fn media_returns_from_a_path_that_a_client_nominates_but_does_not_use() {
     assert!(world.datagram(0, unused, &check[..length]) > 0, "the check is not answered");
 
     let before = world.client(2).from(1, true).len();
+    world.captured.datagrams.clear();
     world.run_until(ms(300), |world| world.client(2).from(1, true).len() >= before + 5);
+    let mut sent = world.captured.datagrams.iter().filter(|(source, _)| source.ip() == unused.ip());
+    assert!(sent.all(|(_, datagram)| StunMessage::parse(datagram).is_err()), "the client has nominated its path again");
 }

@@ -130,11 +130,13 @@ impl<T> Network<T> {
         self.random.next()
     }
 
-    /// Sends an item that may be lost.
-    pub(crate) fn send(&mut self, now: Instant, quality: Quality, what: T) {
-        if !self.random.is_lost(quality) {
+    /// Sends an item that may be lost. Returns whether it will arrive.
+    pub(crate) fn send(&mut self, now: Instant, quality: Quality, what: T) -> bool {
+        let arrives = !self.random.is_lost(quality);
+        if arrives {
             self.send_surely(now, quality, what);
         }
+        arrives
     }
 
     /// Sends an item whose loss and delay depend only on the seed and on its position in its flow.

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant, SystemTime};
 
-use plenary_media::io::{Command, HostCandidate, Input, Settings};
+use plenary_codec::packet::Packet;
+use plenary_media::io::{Backlog, Command, HostCandidate, Input, Settings};
 use plenary_media::message::Lane;
 use plenary_media::tap::TapPacket;
 use plenary_media::{Sfu, SfuError, generate_certificate};
@@ -74,6 +75,10 @@ pub(crate) struct World {
     /// The bytes of media frames that were sent between nodes, including lost ones.
     pub(crate) link_media_bytes: usize,
     pub(crate) link_media_frames: usize,
+    /// The packets that links lost, with the nodes that they were sent to.
+    pub(crate) link_losses: Vec<(NodeId, Packet)>,
+    /// While capturing, the worker's backlog after each datagram.
+    pub(crate) backlogs: Vec<Backlog>,
     /// The packets that taps received, with their arrival times.
     pub(crate) tapped: Vec<(Instant, TapPacket)>,
     workers: Vec<Worker>,
@@ -145,6 +150,8 @@ impl World {
             lanes: Vec::new(),
             link_media_bytes: 0,
             link_media_frames: 0,
+            link_losses: Vec::new(),
+            backlogs: Vec::new(),
             tapped: Vec::new(),
             workers,
             network: Network::seeded(seed),

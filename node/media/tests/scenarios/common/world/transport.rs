@@ -49,6 +49,7 @@ impl World {
             None => take_in(),
         }
         .unwrap();
+        self.backlogs.extend(self.capturing.then_some(sfu.backlog()));
         self.drain(worker)
     }
 
@@ -172,7 +173,12 @@ impl World {
                 }
                 let parcel = InFlight::Link { node: other, from: node, bytes };
                 match frame.reliability() {
-                    Reliability::Datagram => self.network.send(self.now, self.links, parcel),
+                    Reliability::Datagram => {
+                        let arrives = self.network.send(self.now, self.links, parcel);
+                        if !arrives && let Frame::Media { packet, .. } = frame {
+                            self.link_losses.push((other, packet));
+                        }
+                    }
                     Reliability::Reliable => {
                         let in_order = Quality { jitter: Duration::ZERO, ..self.links };
                         self.network.send_surely(self.now, in_order, parcel);
