@@ -10,6 +10,8 @@ use super::Queue;
 const GROUP_MS: f64 = 5.0;
 /// Packets that were delayed together arrive in a burst and form one group, of at most this many milliseconds.
 const LONGEST_GROUP_MS: f64 = 100.0;
+/// Packets that arrive this many times faster than they were sent are such a burst, even across several frames.
+const CATCH_UP: f64 = 3.0;
 /// The number of groups that the line is fitted through.
 const POINTS: usize = 20;
 /// The weight of the previous average when a new delay is added.
@@ -65,6 +67,9 @@ struct Group {
     last_sent: f64,
     first_arrival: f64,
     last_arrival: f64,
+    /// The lowest one-way delay of a packet. The others have waited for the rest of their frame, or for the end of a
+    /// stall of a wireless link, neither of which indicates a queue.
+    delay: f64,
 }
 
 /// Tracks the one-way delay.
@@ -133,20 +138,19 @@ impl Delay {
         if group.includes(sent, arrival) {
             group.last_sent = group.last_sent.max(sent);
             group.last_arrival = group.last_arrival.max(arrival);
+            group.delay = group.delay.min(arrival - sent);
             return None;
         }
         let complete = std::mem::replace(group, Group::of(sent, arrival));
         let before = self.before.replace(complete)?;
-        // Compares the first packets of the groups. A larger video frame takes longer to arrive completely, which does
-        // not indicate a queue.
         let apart_sent = complete.first_sent - before.first_sent;
-        let apart_arrived = complete.first_arrival - before.first_arrival;
+        let later = complete.delay - before.delay;
         // If the client's clock has jumped, restart the measurement.
-        if !(-1_000.0..3_000.0).contains(&(apart_arrived - apart_sent)) {
+        if !(-1_000.0..3_000.0).contains(&later) {
             *self = Self::default();
             return None;
         }
-        Some(self.update(complete.first_arrival, apart_sent, apart_arrived - apart_sent))
+        Some(self.update(complete.first_arrival, apart_sent, later))
     }
 
     fn update(&mut self, arrival: f64, apart: f64, later: f64) -> Usage {
@@ -227,11 +231,13 @@ impl Delay {
 
 impl Group {
     const fn of(sent: f64, arrival: f64) -> Self {
-        Self { first_sent: sent, last_sent: sent, first_arrival: arrival, last_arrival: arrival }
+        Self { first_sent: sent, last_sent: sent, first_arrival: arrival, last_arrival: arrival, delay: arrival - sent }
     }
 
     fn includes(&self, sent: f64, arrival: f64) -> bool {
-        let together = arrival - self.last_arrival <= GROUP_MS && arrival - self.last_arrival < sent - self.last_sent;
+        let (apart_sent, apart_arrived) = (sent - self.last_sent, arrival - self.last_arrival);
+        let catches_up = sent - self.first_sent > CATCH_UP * (arrival - self.first_arrival);
+        let together = apart_arrived <= GROUP_MS && (apart_arrived < apart_sent || catches_up);
         sent - self.first_sent <= GROUP_MS || together && arrival - self.first_arrival < LONGEST_GROUP_MS
     }
 }

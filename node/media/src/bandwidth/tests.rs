@@ -222,6 +222,29 @@ fn bursts_and_outages_do_not_lower_the_estimate() {
     assert!(keeps_its_estimate(3, |time| (26_000..29_000).contains(&time)) < 0.001, "an outage is no inherent loss");
 }
 
+/// Wi-Fi holds packets back for a moment, and then delivers them all.
+#[test]
+fn stalls_do_not_lower_the_estimate() {
+    let (begin, mut random) = (start(), Random::seeded(1));
+    let (mut estimator, mut arrivals, mut last) = (Estimator::new(begin), Vec::new(), 0);
+    for time in 0..60_000_u32 {
+        let now = begin + MS * time;
+        let frame = std::iter::repeat_n(PACKET, if time % 33 == 0 { 3 } else { 0 });
+        for bytes in frame.chain((time % 20 == 0).then_some(120)) {
+            let stall = (time / 1_010 % 10 * 20).saturating_sub(time % 1_010);
+            last = (i64::from(time + stall + random.next_u32() % 30) * 1_000).max(last + 400);
+            arrivals.push(Arrival { sequence: estimator.next_sequence(), at: Some(last) });
+            estimator.handle_sent(now, bytes);
+        }
+        if time % 50 == 0 {
+            let known = arrivals.partition_point(|arrival| arrival.at <= Some(i64::from(time) * 1_000));
+            let before = estimator.estimate();
+            estimator.handle_feedback(now, ONE_WAY, arrivals.drain(..known));
+            assert!(estimator.estimate() >= before, "{} bit/s after {time} ms", estimator.estimate());
+        }
+    }
+}
+
 #[test]
 fn a_standing_queue_is_stuck_only_if_it_overflows_or_is_very_long() {
     let queue = |delay_ms: u32, loss_interval: u32| {
