@@ -56,11 +56,11 @@ impl Session {
         // RFC 7983 §7 and RFC 5761 §4: the first two bytes distinguish the protocols.
         let handled = match contents {
             [128..=191, 192..=223, ..] => {
-                self.handle_rtcp(now, contents, outputs).inspect(|()| self.egress.follow(path))
+                self.handle_rtcp(now, contents, outputs).inspect(|()| self.egress.follow(now, path))
             }
             [128..=191, ..] => self.handle_rtp(now, contents, outputs),
             _ => receive(path, contents).map(|receive| {
-                self.egress.handle_path(path, contents);
+                self.egress.handle_path(now, path, contents);
                 if let Err(error) = self.rtc.handle_input(Input::Receive(now, receive)) {
                     // An attacker can send a malformed record from a known address, so only the `Rtc`'s state matters.
                     tracing::debug!(session = %self.id, %error, "str0m rejected a datagram");

@@ -16,6 +16,7 @@ mod probe;
 mod red_encoder;
 mod repair;
 mod retransmission;
+mod route;
 pub(crate) mod stream;
 mod trains;
 
@@ -44,6 +45,7 @@ use audio::AudioProtection;
 use outbox::Outbox;
 use probe::{MAX_PACKET_BYTES, PACKETS, Probe};
 use repair::Repair;
+use route::Route;
 use stream::{Sent, Stream};
 
 /// The time between sender reports. A receiver needs two reports of each stream to synchronise audio and video.
@@ -61,7 +63,7 @@ const DEFAULT_ROUND_TRIP: Duration = Duration::from_millis(100);
 pub(super) struct Egress {
     wallclock: WallClock,
     sealer: Option<Sealer>,
-    path: Option<Path>,
+    route: Route,
     out: Outbox,
     audio: AudioProtection,
     repair: Repair,
@@ -81,7 +83,7 @@ impl Egress {
         Self {
             wallclock,
             sealer: None,
-            path: None,
+            route: Route::default(),
             out: Outbox::new(now),
             audio: AudioProtection::default(),
             repair: Repair::default(),
@@ -103,7 +105,7 @@ impl Egress {
     pub(super) fn path_stats(&self) -> PathStats {
         let known = Some(&self.out.estimator).filter(|estimator| estimator.has_feedback());
         let (lost, estimate) = (known.map(Estimator::lost), known.map(Estimator::estimate));
-        PathStats { round_trip: self.round_trip, lost, estimate, transport: self.path.map(Path::transport) }
+        PathStats { round_trip: self.round_trip, lost, estimate, transport: self.route.path().map(Path::transport) }
     }
 
     /// The number of packets that the client has reported on, and how many of them were lost.
@@ -144,22 +146,16 @@ impl Egress {
         self.sealer = Some(Sealer::new(keys));
     }
 
-    /// Records the network path of a datagram that the session has accepted. RFC 8445 §8.1.2: packets are sent on the
-    /// path that the client nominates. Until then, any path is used.
-    pub(super) fn handle_path(&mut self, path: Path, contents: &[u8]) {
-        let nominated = || {
-            let message = StunMessage::parse(contents);
-            message.is_ok_and(|message| message.is_binding_request() && message.use_candidate())
-        };
-        if self.path.is_none() || self.path != Some(path) && nominated() {
-            self.path = Some(path);
-        }
+    /// Records the network path of a STUN or DTLS datagram that the session has accepted.
+    pub(super) fn handle_path(&mut self, now: Instant, path: Path, contents: &[u8]) {
+        self.route.handle_datagram(now, path, || {
+            StunMessage::parse(contents).is_ok_and(|message| message.is_binding_request() && message.use_candidate())
+        });
     }
 
-    /// Moves to the verified path on which the client's RTCP arrives. With aggressive nomination (RFC 5245 §8.1.1.2),
-    /// a client nominates every path that it checks, so the last one may be TCP although it uses UDP.
-    pub(super) const fn follow(&mut self, path: Path) {
-        self.path = Some(path);
+    /// Records the network path of authentic RTCP.
+    pub(super) fn follow(&mut self, now: Instant, path: Path) {
+        self.route.handle_rtcp(now, path);
     }
 
     /// Announces the longest payload among the next video packets.
@@ -244,6 +240,9 @@ impl Egress {
                 if stream.is_audio() && !audio.retransmits(out.estimator.queue(now)) {
                     stream.counts.nacked += u64::from(1 + others.count_ones());
                     return;
+                }
+                if stream.rtx.is_none() || stream.is_audio() {
+                    audio.handle_resend(now);
                 }
                 if stream.give_up_after_outage(now, first) {
                     outputs.push(SessionOutput::KeyframeRequested(index));
@@ -362,7 +361,7 @@ impl Egress {
 
     /// Moves the packets to send to `outputs`.
     pub(super) fn take(&mut self, outputs: &mut Vec<SessionOutput>) {
-        let Some(path) = self.path else { return };
+        let Some(path) = self.route.path() else { return };
         outputs.extend(self.out.trains.take().map(|train| SessionOutput::Transmit { path, train }));
     }
 }

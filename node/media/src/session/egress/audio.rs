@@ -1,7 +1,7 @@
 //! Protects the audio to one client against packet loss, by sending copies of each frame: in later packets if the
 //! client supports RED (RFC 2198), and otherwise as duplicate packets (`adr/0007-audio-repair.md`).
 //!
-//! **Invariant:** without loss, nothing is added and no timer runs.
+//! **Invariant:** without loss or a competing download, nothing is added and no timer runs.
 
 mod duplicates;
 mod redundancy;
@@ -123,6 +123,11 @@ impl AudioProtection {
         self.duplicates.poll(now)
     }
 
+    /// Records a retransmission without RTX, which is a duplicate too.
+    pub(super) const fn handle_resend(&mut self, now: Instant) {
+        self.duplicates.handle_resend(now);
+    }
+
     /// Corrects transport-wide feedback while duplicates are sent. They repeat the number of their original, so its
     /// loss would look like queueing delay. Returns `None` if there is nothing to correct.
     pub(super) fn first_arrivals(&self, now: Instant, arrivals: impl Iterator<Item = Arrival>) -> Option<Vec<Arrival>> {
@@ -135,9 +140,11 @@ impl AudioProtection {
         self.meter.update(now);
         let (recent, inherent) = (estimator.lost(), estimator.inherent_loss());
         let threshold = if self.mode == RedMode::Off { LOSS_THRESHOLDS.1 } else { LOSS_THRESHOLDS.0 };
-        self.mode = if recent < threshold && inherent < LOSS_THRESHOLDS.1 {
+        let queue = estimator.queue(now);
+        // A download makes the queue overflow every few seconds, too briefly to react to.
+        self.mode = if recent < threshold && inherent < LOSS_THRESHOLDS.1 && queue != Queue::Shared {
             RedMode::Off
-        } else if estimator.queue(now) == Queue::Stuck {
+        } else if queue == Queue::Stuck {
             RedMode::Paired
         } else {
             let loss = recent.min(inherent * MAX_LOSS_LEAD).max(inherent);

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::redundancy::{FRAME, Redundancy};
-use crate::bandwidth::Arrival;
+use crate::bandwidth::{Arrival, REORDERING};
 
 /// The maximum number of waiting duplicates: enough for 16 simultaneous voices.
 const MAX_WAITING: usize = 256;
@@ -22,6 +22,7 @@ pub(super) struct Duplicates {
     /// Sorted by the time at which they are due.
     waiting: VecDeque<(Instant, Arc<[u8]>)>,
     last_sent: Option<Instant>,
+    last_resent: Option<Instant>,
 }
 
 impl Duplicates {
@@ -46,14 +47,21 @@ impl Duplicates {
         self.waiting.pop_front().map(|(_, packet)| packet)
     }
 
+    pub(super) const fn handle_resend(&mut self, now: Instant) {
+        self.last_resent = Some(now);
+    }
+
     /// See [`AudioProtection::first_arrivals`](super::AudioProtection::first_arrivals).
     pub(super) fn first_arrivals(&self, now: Instant, arrivals: impl Iterator<Item = Arrival>) -> Option<Vec<Arrival>> {
-        self.last_sent.filter(|sent| now.saturating_duration_since(*sent) < FEEDBACK_DELAY)?;
+        let is_recent = |at: Option<Instant>| at.is_some_and(|at| now.saturating_duration_since(at) < FEEDBACK_DELAY);
+        // Clients also request packets that were only reordered, and those must not count as lost.
+        let overtaken =
+            if is_recent(self.last_sent) { OVERTAKEN } else { is_recent(self.last_resent).then_some(REORDERING)? };
         let mut arrivals: Vec<Arrival> = arrivals.collect();
         let mut earliest = i64::MAX;
         for Arrival { at, .. } in arrivals.iter_mut().rev() {
             earliest = at.map_or(earliest, |at| at.min(earliest));
-            *at = at.filter(|at| at - earliest < OVERTAKEN);
+            *at = at.filter(|at| at - earliest < overtaken);
         }
         Some(arrivals)
     }
@@ -77,6 +85,15 @@ mod tests {
         assert_eq!(duplicates.poll(now).as_deref(), Some(&[1][..]));
         let first = arrivals([None, Some(20_500), Some(20_000), None, Some(60_000)]);
         assert_eq!(duplicates.first_arrivals(now, reported), Some(first.collect()));
+    }
+
+    #[test]
+    fn a_retransmitted_packet_counts_as_lost_but_a_reordered_one_does_not() {
+        let (mut duplicates, now) = (Duplicates::default(), start());
+        let arrivals = |times: [Option<i64>; 3]| (0..).zip(times).map(|(sequence, at)| Arrival { sequence, at });
+        duplicates.handle_resend(now);
+        let first = duplicates.first_arrivals(now, arrivals([Some(40_000), Some(30_000), Some(20_000)]));
+        assert_eq!(first, Some(arrivals([None, Some(30_000), Some(20_000)]).collect()));
     }
 
     #[test]
