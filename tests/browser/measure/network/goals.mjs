@@ -1,6 +1,9 @@
 // What a call through Plenary should achieve. `ours` and `direct` give a figure's `median`, `min` and `max` over the seeds.
 import { PICTURE } from './clips.mjs';
-import { DEFAULTS, isClean, roundTripMs } from './profiles.mjs';
+import { isClean, roundTripMs } from './profiles.mjs';
+
+/** The node's limit for this picture with several subscribers, whatever their links (node/media/src/shard/budget.rs). */
+const SHARED_KBPS = 600;
 
 /** Returns the goals of a profile. Each has a `figure`, its `value`, and its `max` or `min`. Those are NaN if not measured. */
 export function goals({ profile, settings }, ours, direct) {
@@ -32,7 +35,7 @@ export function goals({ profile, settings }, ours, direct) {
     atMost('healthy_frozen_pct', 0),
     atLeast('healthy_height', PICTURE.height),
     atLeast('healthy_fps', 28.5),
-    atLeast('healthy_kbps', 0.9 * DEFAULTS.direct_kbps),
+    atLeast('healthy_kbps', 0.9 * SHARED_KBPS),
   ];
   // On a bad link, single seconds are out of sync whenever video freezes.
   const lipSync = isClean(settings) ? atMost('lip_sync_p90_ms', 45) : { ...atMost('lip_sync_ms', 45), min: -45 };

@@ -1,10 +1,10 @@
 // These functions run in the pages. Times are those of `Date.now()`, the only clock that the browsers share.
 
-/** Keeps all connections of a page, since a reconnect replaces the first one. */
+/** Keeps all connections of a page and its frames, since a reconnect replaces the first one. */
 export function trackConnections() {
-  const connections = [];
+  const connections = (window.top.connections ??= []);
   window.openConnections = () => connections.filter(({ signalingState }) => signalingState !== 'closed');
-  window.recorded = { events: [], frames: [], levels: [] };
+  window.recorded = window.top.recorded ?? { events: [], frames: [], levels: [] };
   window.RTCPeerConnection = class extends RTCPeerConnection {
     constructor(...options) {
       super(...options);
