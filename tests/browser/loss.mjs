@@ -43,24 +43,38 @@ async function audioStats(page) {
   return { all: sum('totalSamplesReceived'), concealed: sum('concealedSamples'), packets: sum('packetsReceived'), twice: sum('packetsDiscarded') };
 }
 
-/** The packets that the firewall has dropped on their way to the pages. `packetsLost` omits those that were resent. */
-async function dropped() {
-  const { stdout } = await run('iptables', ['-nvxL', 'INPUT']);
-  return Number.parseInt(stdout.split('\n').find((rule) => rule.includes('spt:')), 10);
+/**
+ * Counts a page's audio packets before and behind the firewall, since `packetsLost` omits those that were resent. Returns
+ * a function that gives the fraction dropped so far.
+ */
+async function countAudioLoss(page) {
+  const { ssrc } = (await inbound(page)).find(({ kind, totalAudioEnergy }) => kind === 'audio' && totalAudioEnergy > 0);
+  const table = `table ip audio${ssrc}`;
+  // The SSRC is 16 bytes after the start of the UDP header.
+  const rule = `udp sport ${node.media.split(':').at(-1)} @th,128,32 ${ssrc} counter`;
+  const chain = (name, priority) => `chain ${name} { type filter hook input priority ${priority}; ${rule}; };`;
+  await run('nft', [`add ${table} { ${chain('sent', -10)} ${chain('passed', 10)} }`]);
+  return async () => {
+    const { stdout } = await run('nft', [`list ${table}`]);
+    const [sent, passed] = stdout.match(/(?<=packets )\d+/gu).map(Number);
+    return 1 - passed / sent;
+  };
 }
 
-/** For each page during some time: the fraction of concealed samples, and the audio packets received. */
+/** For each page during some time: the fraction of concealed samples, and of lost packets. */
 async function listen(pages) {
+  const counters = await Promise.all(pages.map(countAudioLoss));
   const before = await Promise.all(pages.map(audioStats));
   await new Promise((resolve) => setTimeout(resolve, SECONDS * 1000));
   const later = await Promise.all(pages.map(audioStats));
-  return later.map(({ all, concealed, packets }, index) => ({
+  const missing = await Promise.all(counters.map((read) => read()));
+  return later.map(({ all, concealed }, index) => ({
     share: (concealed - before[index].concealed) / (all - before[index].all),
-    packets: packets - before[index].packets,
+    missing: missing[index],
   }));
 }
 
-const summary = ({ share }) => `${(share * 100).toFixed(2)} % of audio concealed (limit ${MAX_CONCEALED * 100} %)`;
+const summary = ({ missing, share }) => `${(missing * 100).toFixed(1)} % of packets lost, ${(share * 100).toFixed(2)} % of audio concealed (limit ${MAX_CONCEALED * 100} %)`;
 
 test('with packet loss, audio is sent twice and little is concealed', { timeout: 240_000 }, async (t) => {
   const pages = [];
@@ -68,12 +82,9 @@ test('with packet loss, audio is sent twice and little is concealed', { timeout:
   await Promise.all(pages.map((page) => receivesMedia(page, 'each page')));
   // After losses have been reported, each audio packet is sent twice, and the receiver discards one of the two.
   for (const page of pages) await until('audio is sent twice', async () => (await audioStats(page)).twice >= 50);
-  const droppedBefore = await dropped();
-  const heard = await listen(pages);
-  const lostPerPage = ((await dropped()) - droppedBefore) / pages.length;
-  for (const stats of heard) {
+  for (const stats of await listen(pages)) {
     t.diagnostic(summary(stats));
-    assert.ok(lostPerPage > stats.packets / LOSS_INTERVAL, 'no packets were lost');
+    assert.ok(stats.missing > 0.5 / LOSS_INTERVAL, 'no packets were lost');
     assert.ok(stats.share < MAX_CONCEALED, summary(stats));
   }
 
