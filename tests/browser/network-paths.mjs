@@ -164,6 +164,8 @@ test('when all its sockets fall silent, a page resumes on new ones', async (t) =
   });
   t.diagnostic(`connected again after ${Math.round(performance.now() - from)} ms`);
   await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(bob, 'Bob')]);
+  await eventually('Ada has left the bridge', ada, () => window.plenary.pc instanceof RTCPeerConnection && window.frames.length === 0);
+  await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(bob, 'Bob')]);
   assert.equal(await participant(), before);
   await Promise.all([ada.context().close(), bob.context().close()]);
 });

@@ -20,6 +20,7 @@ import {
   TOKEN_ERRORS,
   WAITING_TIMEOUT_MS,
 } from './backoff';
+import { BRIDGE_MS } from './bridge';
 import { Dialer } from './dialer';
 import { Handover } from './handover';
 import type { ConnectionEvents, ConnectionOptions, Phase } from './interface';
@@ -280,7 +281,7 @@ export class Connection {
     const published = (): TrackInfo[] => (this.#isViewer() ? [] : this.options.published());
     const resume = (now: MeetingAccess): ResumedSession | undefined => this.#last.resume(now.participant, published());
     try {
-      await session.start({ meeting, access, iceServers: route.iceServers, client, redirect, resume }, published);
+      await session.start({ ...route, meeting, access, client, redirect, resume }, published);
     } catch (error) {
       session.dispose();
       if (prepared !== undefined) this.received.update();
@@ -328,7 +329,7 @@ export class Connection {
     };
   }
 
-  #joined(joined: Joined, session: Session, { server }: Route): void {
+  #joined(joined: Joined, session: Session, { server, isBridge }: Route): void {
     const previous = this.session;
     this.session = session;
     clearTimeout(this.#startTimer);
@@ -339,6 +340,8 @@ export class Connection {
     this.#last.joined(joined);
     if (joined.resume !== undefined) this.#standby.update(joined.resume, joined.node);
     this.#handover.begin(previous, session);
+    const to = { node: joined.node, url: server };
+    if (isBridge && session.pc) setTimeout(() => session === this.session && void this.#continue({ to }), BRIDGE_MS);
     this.events.joined(joined);
     this.#setPhase('live');
   }
@@ -378,7 +381,7 @@ export class Connection {
     if (close !== undefined && (isReplaced ? !this.#last.takeBack() : !close.rejoin)) return this.end(close);
     if (GONE_ERRORS.includes(close?.code ?? '')) this.#forgetParticipant();
     const to = this.session?.survivesOn;
-    void this.#continue(to && { type: 'move', reason: 'node_down', to });
+    void this.#continue(to && { reason: 'node_down', to });
   }
 
   /** Continues the call in a new session. Prefers the probe's socket, the target of `move`, the standby, any node. */

@@ -1,7 +1,7 @@
 // Tells when the device gets onto another network. Browsers report that late or not at all, so it is only a hint.
 
-/** What a page has, and Node.js lacks. Only Chromium has `connection`, and `type` only on mobile devices. */
-type Scope = Partial<EventTarget> & { navigator?: { connection?: EventTarget & { type?: string } } };
+/** What a page has, and Node.js lacks. Only Chromium has `connection`, and `type` only on Android and ChromeOS. */
+export type Scope = Partial<EventTarget> & { navigator?: { connection?: EventTarget & { type?: string } } };
 
 /** Returns a function that removes the listener. */
 export function onNetworkChange(listener: () => void): () => void {

@@ -22,9 +22,10 @@ class Socket extends FakeSocket {
 
 class PeerConnection extends FakePeerConnection {
   readonly address = address;
-  #bytesReceived = 0;
+  #bytesReceived = 1;
 
   override getStats(): Promise<Map<string, object>> {
+    if (this.connectionState === 'new') return super.getStats();
     if (hasMedia && this.address === address) this.#bytesReceived++;
     return Promise.resolve(new Map([['', { type: 'transport', bytesReceived: this.#bytesReceived }]]));
   }
@@ -66,6 +67,44 @@ it('resumes on the same node a second after the address has changed, and replace
   expect([meeting.phase, ...openSockets()]).toEqual(['live', 'mobile 1', 'mobile 2']);
 });
 
+/** Turns the page into Chromium on a desktop, and returns its iframes. */
+function useDesktop(contentDocument: object | null): Set<object> {
+  const frames = new Set<object>();
+  const frame: object = { contentDocument, remove: () => frames.delete(frame) };
+  const appendChild = (child: object): object => {
+    frames.add(child);
+    return child;
+  };
+  vi.stubGlobal('navigator', { connection: new EventTarget() });
+  vi.stubGlobal('document', { createElement: () => frame, head: { appendChild } });
+  return frames;
+}
+
+it('bridges the time until Chromium tells the page its new address', async () => {
+  class OfFrame extends PeerConnection {}
+  await join();
+  const frames = useDesktop({ defaultView: { RTCPeerConnection: OfFrame } });
+  address = 'mobile';
+  await pass(1_100);
+  expect(meeting.pc).toBeInstanceOf(OfFrame);
+  await pass(20_000);
+  expect(meeting.pc).not.toBeInstanceOf(OfFrame);
+  expect([joins().length, frames.size, ...openSockets()]).toEqual([3, 0, 'mobile 2', 'mobile 1']);
+  const requests = FakeSocket.all.at(-1)?.received.map(({ type }) => type);
+  expect(requests?.slice(0, 3)).toEqual(['stand_by', 'offer', 'join']);
+});
+
+it('resumes in a sandbox, and leaves no bridge behind when the call ends', async () => {
+  await join();
+  const frames = useDesktop(null);
+  address = 'mobile';
+  await pass(1_100);
+  expect([meeting.phase, frames.size]).toEqual(['live', 1]);
+  meeting.dispose();
+  await pass(20_000);
+  expect([joins().length, frames.size]).toEqual([2, 0]);
+});
+
 it('keeps the session through an outage, with one probe at a time', async () => {
   await join();
   address = undefined;
@@ -75,6 +114,18 @@ it('keeps the session through an outage, with one probe at a time', async () => 
   page.dispatchEvent(new Event('online'));
   await pass(3_000);
   expect([joins().length, ...openSockets()]).toEqual([1, 'wifi 1', 'wifi 2']);
+});
+
+it('restarts ICE when the node misses media, unless an outage explains that', async () => {
+  await join();
+  address = undefined;
+  await pass(3_000);
+  address = 'wifi';
+  for (const offers of [1, 2]) {
+    FakeSocket.all[0]?.push({ type: 'media_silent' });
+    await pass(6_000);
+    expect(FakePeerConnection.all.at(-1)?.offeredWith).toHaveLength(offers);
+  }
 });
 
 it.each([
@@ -119,6 +170,17 @@ it('gives TCP time to retransmit when only pings show that the path works', asyn
   expect(FakeSocket.all).toHaveLength(1);
   await pass(1_000);
   expect(joins()).toHaveLength(2);
+});
+
+it('waits for a busy node to answer the first offer', async () => {
+  [FakeSocket.standbys, FakeSocket.slow] = [[], { 1: 'offer' }];
+  const joined = join();
+  await vi.waitUntil(() => meeting.phase === 'live');
+  stallSession();
+  await pass(5_000);
+  FakeSocket.all[0]?.answer();
+  await joined;
+  expect(FakeSocket.all).toHaveLength(1);
 });
 
 it('ends the backoff when the network returns', async () => {

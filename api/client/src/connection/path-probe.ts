@@ -2,6 +2,7 @@
 //
 // When our address changes, all sockets fall silent, as they do in an outage. After an outage, the session's packets
 // return before a new socket can connect. So the session is lost only if a new socket answers and the silence goes on.
+import { needsBridge } from './bridge';
 import type { Dialer } from './dialer';
 import type { Health } from './liveness';
 import { onNetworkChange } from './network-change';
@@ -47,6 +48,7 @@ export class PathProbe {
     const probe = this.#takesOver ? this.#probe : undefined;
     if (probe !== undefined) {
       probe.stopListening();
+      probe.route.isBridge = needsBridge();
       this.#probe = undefined;
       // Its socket has the old address, too.
       this.standby.close();

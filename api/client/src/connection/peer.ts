@@ -5,6 +5,7 @@
 import { frameGates, type GateListener } from '../media/frame-gates';
 import type { SlotKind } from '../media/slots';
 import type { IceServer, Offer, OfferedTrack, PoolSize, SourceName } from '../protocol/messages';
+import { addFrame } from './bridge';
 import type { LayerRequest } from './encodings';
 import { hasExpired, type TurnError } from './ice-errors';
 import { Playout, type PlayoutStats } from './playout';
@@ -35,8 +36,11 @@ export interface FrameEncryption {
 /** The slots in the first offer, which is created before the server has sent its pool size. */
 export const INITIAL_POOL: PoolSize = { audio: 3, video: 4 };
 
-/** Without frame gates, only the jitter buffer gives the page time to cover the previous video when a slot switches. */
-const UNGATED_DELAY_MS = 70;
+/**
+ * Without frame gates, or without the timestamps of decoded frames, the page needs this time to cover the previous
+ * video when a slot switches.
+ */
+const SWITCH_DELAY_MS = 70;
 
 interface Slot {
   kind: SlotKind;
@@ -49,6 +53,7 @@ export class Peer {
   readonly #slots: Slot[] = [];
   readonly #uninstallTransforms: (() => void)[] = [];
   readonly #playout: Playout;
+  readonly #frame: HTMLIFrameElement | undefined;
   #negotiatedMusic = false;
 
   constructor(
@@ -57,9 +62,13 @@ export class Peer {
     tracks: LocalTracks | undefined,
     private events: PeerEvents,
     private readonly encryption?: FrameEncryption,
+    isBridge?: boolean,
   ) {
-    this.#playout = new Playout(encryption !== undefined || frameGates.isReady ? 0 : UNGATED_DELAY_MS);
-    this.pc = new RTCPeerConnection(this.#configuration());
+    const knowsFrames = 'VideoFrame' in globalThis && 'metadata' in VideoFrame.prototype;
+    this.#playout = new Playout(knowsFrames && (encryption !== undefined || frameGates.isReady) ? 0 : SWITCH_DELAY_MS);
+    if (isBridge) this.#frame = addFrame();
+    // A sandboxed page has no access to its frames.
+    this.pc = new (this.#frame?.contentDocument?.defaultView ?? globalThis).RTCPeerConnection(this.#configuration());
     this.pc.onicecandidate = ({ candidate }) => this.events.candidate(candidate?.candidate ?? '');
     const stateChanged = (): void => this.events.connection(connectionState(this.pc));
     if ('connectionState' in this.pc) this.pc.onconnectionstatechange = stateChanged;
@@ -170,6 +179,7 @@ export class Peer {
     this.pc.close();
     for (const sender of this.#senders.values()) sender.close();
     for (const uninstall of this.#uninstallTransforms.splice(0)) uninstall();
+    this.#frame?.remove();
   }
 
   #configuration(): RTCConfiguration {

@@ -52,7 +52,8 @@ export interface JoinParameters {
   /** The credentials, or a promise while they are being fetched. */
   access: MeetingAccess | Promise<MeetingAccess>;
   /** The ICE servers of the node, if it has sent them on this connection. */
-  iceServers: IceServer[] | undefined;
+  iceServers?: IceServer[];
+  isBridge?: boolean;
   client: ClientInfo;
   /** The session to continue. */
   resume: (access: MeetingAccess) => ResumedSession | undefined;
@@ -114,6 +115,8 @@ export class Session {
   #abort: (reason: Error) => void = () => undefined;
   #liveness: Liveness | undefined;
   #received = 0;
+  /** When not even a ping was answered. */
+  #silentAt = -Infinity;
   #stopListening: (() => void) | undefined;
   #pingTimer: ReturnType<typeof setInterval> | undefined;
   #watchTimer: ReturnType<typeof setInterval> | undefined;
@@ -135,7 +138,7 @@ export class Session {
     signaling.handOver({ push: (push) => this.#pushed(push), closed: () => this.#loseSignaling() });
     this.#publishQueue = new LatestQueue(async (tracks) => this.#sendPublish(tracks));
     this.#interestQueue = new LatestQueue(async (interest) =>
-      this.request({ type: 'interest', ...interest }).then(ignore, ignoreFailedRequest),
+      this.request({ type: 'interest', ...interest }).then(ignore, ignore),
     );
   }
 
@@ -168,7 +171,7 @@ export class Session {
       return;
     }
     const known = parameters.iceServers ?? (parameters.access instanceof Promise ? [] : parameters.access.iceServers);
-    const peer = this.#createPeer(known);
+    const peer = this.#createPeer(known, parameters.isBridge);
     this.#peer = peer;
     // A TURN server that we know from earlier may have failed with its node, so wait for the servers of this node.
     const isOutdated = peer !== undefined && parameters.iceServers === undefined && hasTurnServer(known);
@@ -258,10 +261,10 @@ export class Session {
     this.#abort(connectionLost());
   }
 
-  #createPeer(iceServers: MeetingAccess['iceServers']): Peer | undefined {
+  #createPeer(iceServers: MeetingAccess['iceServers'], isBridge?: boolean): Peer | undefined {
     const { reception } = this;
     if (reception === undefined) return undefined;
-    const peer = new Peer(iceServers, this.tracks, this.#peerEvents(reception), this.encryption?.frames);
+    const peer = new Peer(iceServers, this.tracks, this.#peerEvents(reception), this.encryption?.frames, isBridge);
     reception.pc = peer.pc;
     return peer;
   }
@@ -343,14 +346,14 @@ export class Session {
     await this.#negotiation;
     const peer = this.#peer;
     if (this.#closed || !this.#negotiated || peer?.needsOffer !== true) return;
-    await this.#negotiate(() => peer.createOffer()).catch(ignoreFailedRequest);
+    await this.#negotiate(() => peer.createOffer()).catch(ignore);
   }
 
   async #growPool(size: PoolSize): Promise<void> {
     await this.#negotiation;
     const peer = this.#peer;
     if (this.#closed || peer?.growPool(size) !== true) return;
-    await this.#negotiate(() => peer.createOffer()).catch(ignoreFailedRequest);
+    await this.#negotiate(() => peer.createOffer()).catch(ignore);
   }
 
   /**
@@ -373,14 +376,14 @@ export class Session {
         this.events.published(tracks);
         return;
       } catch (error) {
-        if (!(error instanceof SignalError) || error.code !== 'NO_QUORUM') return ignoreFailedRequest(error);
+        if (!(error instanceof SignalError) || error.code !== 'NO_QUORUM') return;
         await wait(error.body.retry_after_ms ?? PUBLISH_RETRY_MS);
       }
     }
   }
 
   #sendCandidate(candidate: string): void {
-    if (this.#joined) this.request({ type: 'candidate', candidate }).catch(ignoreFailedRequest);
+    if (this.#joined) this.request({ type: 'candidate', candidate }).catch(ignore);
     else this.#earlyCandidates.push(candidate);
   }
 
@@ -407,7 +410,7 @@ export class Session {
       peer.restartIce();
       return this.#offerWithLatestServers(peer);
     };
-    await this.#negotiate(createOffer).catch(ignoreFailedRequest);
+    await this.#negotiate(createOffer).catch(ignore);
     this.#restartingIce = false;
   }
 
@@ -435,8 +438,11 @@ export class Session {
     this.#liveness.heard(received === this.#received ? this.signaling.lastHeard : now);
     this.#received = received;
     const verdict = this.#liveness.check(now);
-    if (verdict === 'ask') this.request({ type: 'ping' }).catch(ignoreFailedRequest);
-    this.events.checked({ at, isNodeSilent: verdict === 'silent', path: this.#liveness.path(now) });
+    if (verdict === 'silent') this.#silentAt = now;
+    if (verdict === 'ask') this.request({ type: 'ping' }).catch(ignore);
+    // Until media connects, silence says nothing about the path: a ping's reply waits for those to `offer` and `publish`.
+    const path = this.#peer !== undefined && received === 0 ? 'working' : this.#liveness.path(now);
+    this.events.checked({ at, isNodeSilent: verdict === 'silent', path });
   }
 
   #pushed(push: Push): void {
@@ -467,7 +473,8 @@ export class Session {
         return this.events.pushed(push);
       case 'media_silent':
         // The server receives no media from us, so look for another network path.
-        void this.#restartIce();
+        // After an outage of all sockets, this is old news, and a needless restart disturbs the audio.
+        if (performance.now() > this.#silentAt + DISCONNECTED_TIMEOUT_MS) void this.#restartIce();
         return;
       default:
         return this.events.pushed(push);
@@ -490,10 +497,5 @@ export function hasTurnServer(servers: MeetingAccess['iceServers']): boolean {
 }
 
 function ignore(): void {
-  // The reply has no content.
-}
-
-/** Ignores a failure that the next request or a reconnect will repair. Rethrows anything that is not an `Error`. */
-function ignoreFailedRequest(error: unknown): void {
-  if (!(error instanceof Error)) throw error;
+  // Replies have no content, and the next request or a reconnect repairs a failure.
 }

@@ -7,8 +7,8 @@ import type { PreparedPeer } from './prepared-peer';
 /** Opens a signalling connection to a server, whose URL ends with a slash. */
 export type Open = (server: string, events: SignalEvents) => SignalingClient;
 
-/** A node's request to move the call to another node. */
-export type Move = Extract<Push, { type: 'move' }>;
+/** A request to move the call to a new session. Only a node gives a reason for a planned move. */
+export type Move = Partial<Extract<Push, { type: 'move' }>>;
 
 /** A signalling connection and its server. */
 export interface Route {
@@ -18,6 +18,8 @@ export interface Route {
   iceServers?: IceServer[];
   /** The media connection to that server, if it was set up in advance. */
   prepared?: PreparedPeer;
+  /** Whether its session is a bridge (`bridge.ts`). */
+  isBridge?: boolean;
 }
 
 /** Connects media over a standby's signalling connection. Calls `lost` on failure. */
