@@ -9,10 +9,14 @@ interface Link {
   concealments?: number;
   freezes?: number;
   roundTripMs?: number;
-  /** How far video is ahead while the targets are equal. */
+  /** How far video is ahead while the targets are equal; NaN if the browser does not know. */
   aheadMs?: number;
   hasVideo?: boolean;
+  hasAudio?: boolean;
 }
+
+/** How much older audio is than its timestamps say. */
+const AUDIO_LAG_MS = 25;
 
 /** Simulates a browser with two pairs of slots. The link of the second pair is always clean. */
 function browser(minDelayMs = 0) {
@@ -41,15 +45,16 @@ function browser(minDelayMs = 0) {
           nacks = 0,
           concealments = 0,
           freezes = 0,
-          aheadMs = 0,
+          aheadMs = 10,
           hasVideo = true,
+          hasAudio = true,
         }: Link = index < 2 ? link : {};
-        if (hasVideo || slot.kind === 'audio') slot.packetsReceived += 20;
+        if (slot.kind === 'audio' ? hasAudio : hasVideo) slot.packetsReceived += 20;
         slot.packetsLost += lost;
         slot.nackCount += nacks;
         slot.concealmentEvents += concealments;
         slot.freezeCount += freezes;
-        const playing = 10_000 + (slot.kind === 'video' ? aheadMs : 0) - (slot.receiver.jitterBufferTarget ?? 0);
+        const playing = 10_000 + (slot.kind === 'video' ? aheadMs : AUDIO_LAG_MS) - (slot.receiver.jitterBufferTarget ?? 0);
         return { ...slot, type: 'inbound-rtp', estimatedPlayoutTimestamp: playing };
       });
       const currentRoundTripTime = (link.roundTripMs ?? 100) / 1000;
@@ -65,13 +70,13 @@ it('leaves the buffers to the browser on a clean link, also after a single gap',
   const play = browser();
   expect(play(10, { aheadMs: 15 })).toEqual(UNTOUCHED);
   play(0.25, { lost: 300, freezes: 1 });
-  expect(play(10, { aheadMs: -15 })).toEqual(UNTOUCHED);
+  expect(play(10, { aheadMs: -10 })).toEqual(UNTOUCHED);
 });
 
 it('waits for one retransmission while packets are lost, and only in the slots that lose them', () => {
   const play = browser();
-  expect(play(0.5, { lost: 5 })).toEqual([65, 85, null, null]);
-  expect(play(0.5, { lost: 5 })).toEqual([130, 150, null, null]);
+  expect(play(0.5, { lost: 5 })).toEqual([65, 90, null, null]);
+  expect(play(1.5, { lost: 5 })).toEqual([130, 150, null, null]);
   expect(play(9)).toEqual([130, 150, null, null]);
   expect(play(10)).toEqual([0, 0, null, null]);
 });
@@ -87,11 +92,45 @@ it('waits longer if repaired video still freezes, but not for freezes without lo
   const play = browser();
   expect(play(5, { freezes: 1, roundTripMs: 0 })).toEqual(UNTOUCHED);
   expect(play(2, { nacks: 5, roundTripMs: 0 })[0]).toBe(60);
-  expect(play(5, { nacks: 5, freezes: 1, roundTripMs: 0 })[0]).toBe(180);
+  expect(play(5, { nacks: 5, freezes: 1, roundTripMs: 0 })[0]).toBe(150);
 });
 
 it('waits for redundant audio that hides the loss, but comes too late', () => {
   expect(browser()(5, { concealments: 2, roundTripMs: 0, hasVideo: false })[0]).toBe(120);
+});
+
+it('keeps waiting for duplicates of audio while they hide almost all loss', () => {
+  const play = browser();
+  play(2, { concealments: 1, lost: 2, hasVideo: false });
+  for (let round = 0; round < 10; round++) {
+    expect(play(4, { hasVideo: false })[0]).toBe(130);
+    play(0.25, { lost: 1, hasVideo: false });
+  }
+  expect(play(15, { hasVideo: false })[0]).toBe(0);
+});
+
+it('adds no delay for an outage and its repairs, but for loss that goes on', () => {
+  const play = browser();
+  play(1);
+  play(3, { nacks: 2, hasAudio: false, hasVideo: false });
+  play(0.25, { lost: 150, freezes: 1 });
+  expect(play(1.5, { nacks: 5 })).toEqual(UNTOUCHED);
+  expect(play(1.5, { nacks: 5 })[0]).toBe(130);
+});
+
+it('leaves video a lead of 20 ms on a clean link, and none on a lossy one', () => {
+  const play = browser();
+  expect(play(5, { aheadMs: 50 })).toEqual([null, 30, null, null]);
+  expect(play(5, { aheadMs: 50, lost: 5 })).toEqual([130, 180, null, null]);
+});
+
+it('synchronises the frames that are on time, although others are late', () => {
+  const play = browser();
+  play(5, { aheadMs: 80 });
+  for (let round = 0; round < 10; round++) {
+    expect(play(0.5, { aheadMs: -100 })).toEqual([null, 60, null, null]);
+    play(0.5, { aheadMs: 80 });
+  }
 });
 
 it.each([100, -90])(
@@ -113,7 +152,20 @@ it('limits the delay for lip sync, and adds none for an idle video', () => {
   expect(play(5, { aheadMs: -900, hasVideo: false })).toEqual([0, 0, null, null]);
 });
 
+it('keeps the delay of a video through a pause in speech, but not after the audio has ended', () => {
+  const play = browser();
+  play(10, { aheadMs: 220 });
+  expect(play(0.5, { hasAudio: false })[1]).toBe(200);
+  expect(play(3, { hasAudio: false })[1]).toBe(0);
+});
+
+it('delays video by the usual amount until the browser has timestamps', () => {
+  const play = browser();
+  expect(play(0.25, { aheadMs: NaN })).toEqual([null, 45, null, null]);
+  expect(play(5, { aheadMs: 30 })).toEqual([null, 10, null, null]);
+});
+
 it('keeps a minimum delay from the start', () => {
   const play = browser(70);
-  expect([play(0), play(10)]).toEqual(Array(2).fill([70, 90, 70, 90]));
+  expect([play(0), play(1, { aheadMs: NaN }), play(10)]).toEqual(Array(3).fill([70, 90, 70, 90]));
 });

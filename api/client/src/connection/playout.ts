@@ -3,7 +3,7 @@
 // Browsers size their buffers for jitter, so a clean link needs no target. We add what they don't provide in time:
 // room for retransmissions (`repair-delay.ts`), and lip sync (`lip-sync.ts`).
 import type { SlotKind } from '../media/slots';
-import { nextShift } from './lip-sync';
+import { LipSync } from './lip-sync';
 import { RepairDelay, type LossSample } from './repair-delay';
 
 /** The round trip is the minimum of this many samples, 15 s, because a queue delays the original packets as well. */
@@ -34,7 +34,7 @@ export interface PlayoutStats extends Partial<Record<Counter, number>> {
 /** The audio slot and the video slot with the same index, which browsers keep in sync. */
 interface Pair extends Partial<Record<SlotKind, RTCRtpTransceiver>> {
   repair: RepairDelay;
-  shiftMs: number;
+  sync: LipSync;
 }
 
 export class Playout {
@@ -47,7 +47,7 @@ export class Playout {
 
   add(kind: SlotKind, transceiver: RTCRtpTransceiver): void {
     let pair = this.#pairs.find((one) => one[kind] === undefined);
-    if (pair === undefined) this.#pairs.push((pair = { repair: new RepairDelay(), shiftMs: 0 }));
+    if (pair === undefined) this.#pairs.push((pair = { repair: new RepairDelay(), sync: new LipSync() }));
     pair[kind] = transceiver;
     this.#apply(pair);
   }
@@ -63,9 +63,10 @@ export class Playout {
       const [audio, video] = [sample(pair.audio), sample(pair.video)];
       const [received, lost] = [audio.received + video.received, audio.lost + video.lost];
       pair.repair.update({ received, lost, concealments: audio.concealments, freezes: video.freezes }, roundTripMs);
-      if (audio.playing > 0 && video.playing > 0) pair.shiftMs = nextShift(pair.shiftMs, video.playing - audio.playing);
-      // Audio must not go on waiting for a video that has ended.
-      else if (video.received === 0 && pair.shiftMs < 0) pair.shiftMs = nextShift(pair.shiftMs, 0);
+      const isLossy = pair.repair.ms > 0;
+      if (audio.received === 0 || video.received === 0) pair.sync.idle();
+      else if (audio.playing && video.playing) pair.sync.update(video.playing - audio.playing, isLossy);
+      else pair.sync.guess(isLossy || this.minDelayMs > 0);
       this.#apply(pair);
     }
   }
@@ -76,7 +77,7 @@ export class Playout {
     return this.#roundTrips.length > 0 ? Math.min(...this.#roundTrips) * 1000 : DEFAULT_ROUND_TRIP_MS;
   }
 
-  #apply({ audio, video, repair, shiftMs }: Pair): void {
+  #apply({ audio, video, repair, sync: { shiftMs } }: Pair): void {
     const delayMs = Math.max(repair.ms, this.minDelayMs);
     setTarget(audio, delayMs + Math.max(-shiftMs, 0));
     setTarget(video, delayMs + Math.min(delayMs, RENDER_MS) + Math.max(shiftMs, 0));
@@ -84,8 +85,8 @@ export class Playout {
 }
 
 interface SlotSample extends LossSample {
-  /** The capture time of the media being played; 0 if it is unknown or the slot is idle. */
-  playing: number;
+  /** The capture time of the media being played. */
+  playing: number | undefined;
 }
 
 /** Older browsers report no mid. */
@@ -105,7 +106,7 @@ function sampleOf(before?: PlayoutStats, now?: PlayoutStats): SlotSample {
     // A packet that arrives late is taken off `packetsLost` again.
     lost: Math.max(growth('packetsLost'), growth('nackCount'), concealments),
     freezes: growth('freezeCount'),
-    playing: received > 0 ? (now?.estimatedPlayoutTimestamp ?? 0) : 0,
+    playing: now?.estimatedPlayoutTimestamp,
   };
 }
 

@@ -3,6 +3,10 @@ import { clamp } from './lip-sync';
 
 /** Below this loss, audio redundancy and a late frame now and then disturb less than a longer delay. */
 const MIN_LOSS = 0.025;
+/** Less loss keeps the delay: duplicates of audio packets that arrive in time hide most of it from the statistics. */
+const MIN_HELD_LOSS = 0.008;
+/** This many lost packets after a silence were an outage. No buffer helps with that, so its repairs don't count. */
+const OUTAGE = { packets: 25, samples: 8 };
 /** The weight of a sample in the average loss, and the most that it counts. One gap alone stays below `MIN_LOSS`. */
 const LOSS_WEIGHT = 1 / 8;
 const MAX_SAMPLE_LOSS = 0.12;
@@ -13,7 +17,7 @@ const MIN_DELAY_MS = 60;
 /** The minimum grows while audio is still concealed, up to the last redundant copy of a frame. */
 const CONCEALMENT = { stepMs: 15, maxMs: 120 };
 /** It also grows with each freeze: repairs on a publisher's uplink take that link's round trips, which we don't know. */
-const FREEZE = { stepMs: 30, maxMs: 180 };
+const FREEZE = { stepMs: 30, maxMs: 150 };
 /** A longer delay would disturb the conversation. */
 const MAX_DELAY_MS = 300;
 /** How long the delay stays after the loss has ended. */
@@ -34,10 +38,15 @@ export class RepairDelay {
   #loss = 0;
   #minMs = MIN_DELAY_MS;
   #hold = 0;
+  #wasSilent = false;
+  #ignoredSamples = 0;
 
   update({ received, lost, concealments, freezes }: LossSample, roundTripMs: number): void {
-    this.#loss += (Math.min(lost / (received + lost || 1), MAX_SAMPLE_LOSS) - this.#loss) * LOSS_WEIGHT;
-    if (this.#loss >= MIN_LOSS) {
+    if (this.#wasSilent && lost >= OUTAGE.packets) this.#ignoredSamples = OUTAGE.samples;
+    this.#wasSilent = received === 0;
+    const loss = this.#ignoredSamples-- > 0 || this.#wasSilent ? 0 : lost / (received + lost);
+    this.#loss += (Math.min(loss, MAX_SAMPLE_LOSS) - this.#loss) * LOSS_WEIGHT;
+    if (this.#loss >= (this.ms > 0 && loss > 0 ? MIN_HELD_LOSS : MIN_LOSS)) {
       this.#hold = HOLD_SAMPLES;
       const { stepMs, maxMs } = freezes > 0 ? FREEZE : CONCEALMENT;
       const wasTooShort = freezes + concealments > 0 && this.ms >= this.#minMs;
