@@ -43,6 +43,8 @@ function install() {
   });
   let since = now();
   window.takeGaps = async () => {
+    // Players start during the preview, outside the document, which therefore gets none of their events.
+    note();
     const [from, to] = [since, (since = now())];
     worker.postMessage('take');
     const { data } = await new Promise((resolve) => (worker.onmessage = resolve));
