@@ -320,6 +320,15 @@ impl Train {
     }
 }
 
+/// The work that inputs have left for [`Sfu::poll_output`](crate::Sfu::poll_output).
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Backlog {
+    /// The number of packets for subscribers.
+    pub packets: usize,
+    /// The number of subscribers of the latest video packet, unless it has ended its frame.
+    pub unfinished_frames: usize,
+}
+
 /// An output of an `Sfu`.
 #[derive(Debug)]
 pub enum Output {

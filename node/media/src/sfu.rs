@@ -10,7 +10,7 @@ use std::time::Instant;
 use plenary_model::{NodeId, RoomId, SessionId};
 use str0m::config::DtlsCert;
 
-use crate::io::{CloseReason, Input, Output, Peer, SessionEvent, Settings};
+use crate::io::{Backlog, CloseReason, Input, Output, Peer, SessionEvent, Settings};
 use crate::layer::{Budgets, LayerId};
 use crate::limits::CheckLimit;
 use crate::random::Random;
@@ -164,9 +164,9 @@ impl Sfu {
         self.effects.outputs.pop_front()
     }
 
-    /// The packets for subscribers since the outputs were last drained. A driver should not let them pile up.
+    /// Helps a driver to decide whether to pass in more inputs before it takes the outputs.
     #[must_use]
-    pub const fn backlog(&self) -> usize {
+    pub const fn backlog(&self) -> Backlog {
         self.effects.backlog
     }
 

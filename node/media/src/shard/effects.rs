@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use plenary_model::{RoomId, SessionId};
 
-use crate::io::{Output, Peer, SessionEvent};
+use crate::io::{Backlog, Output, Peer, SessionEvent};
 use crate::layer::LayerId;
 use crate::limits::bucket::Bucket;
 use crate::relay::Frame;
@@ -18,8 +18,7 @@ pub(crate) struct Effects {
     pub(crate) outputs: VecDeque<Output>,
     /// The sessions that have unsent data, each listed once.
     pub(crate) dirty: VecDeque<SessionKey>,
-    /// See [`Sfu::backlog`](crate::Sfu::backlog).
-    pub(crate) backlog: usize,
+    pub(crate) backlog: Backlog,
     pub(crate) stats: Stats,
     /// The rate limits for reliable messages to peers, and for messages to clients. LiveKit's clients may send
     /// more, so their packets have the second bucket of each pair to themselves.

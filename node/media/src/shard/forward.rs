@@ -52,12 +52,20 @@ impl Shard {
                 context.effects.relay(downstream.peer, frame);
             }
         }
-        let tapped =
-            if layer.tapped { taps::deliver(&mut self.taps, context, layer, of, packet) } else { Tapped::default() };
+        // Not only tapped layers: a tap may still miss packets of the layer that it has just left.
+        let tapped = if self.taps.is_empty() {
+            Tapped::default()
+        } else {
+            taps::deliver(&mut self.taps, context, layer, of, packet)
+        };
         self.taps_changed |= tapped.has_changed;
         let (mut needs_keyframe, mut unsupported) = (tapped.needs_keyframe, Vec::new());
         let mut switched = Vec::new();
-        context.effects.backlog += layer.subscribers.len();
+        let backlog = &mut context.effects.backlog;
+        backlog.packets += layer.subscribers.len();
+        if !packet.codec.is_audio() {
+            backlog.unfinished_frames = if packet.marker { 0 } else { layer.subscribers.len() };
+        }
         for (key, index) in &layer.subscribers {
             match deliver(context, of, *key, *index, packet) {
                 Delivery::Sent | Delivery::Dropped => {}

@@ -93,6 +93,8 @@ pub(super) struct Worker {
     lagging: Vec<SessionId>,
     stopping: bool,
     busy: Duration,
+    /// How long this turn has waited for the rest of a frame.
+    paused: Duration,
     /// The part of `busy` that was spent on deferred tasks.
     busy_with_deferred: Duration,
     gauged_at: Instant,
@@ -141,6 +143,7 @@ impl Worker {
             lagging: Vec::new(),
             stopping: false,
             busy: Duration::ZERO,
+            paused: Duration::ZERO,
             busy_with_deferred: Duration::ZERO,
             gauged_at: clock(),
             counters,
@@ -173,7 +176,7 @@ impl Worker {
             let turn = now.duration_since(woken);
             // Detects a suspension during the turn, as opposed to during the wait.
             self.parts.fence.check(woken, now);
-            self.busy += turn;
+            self.busy += turn.saturating_sub(std::mem::take(&mut self.paused));
             if turn > STALL {
                 self.counters.stalls.increment(1);
             }
@@ -330,7 +333,7 @@ impl Worker {
 
     /// Carries out all outputs that the `Sfu` has queued.
     fn drain(&mut self) {
-        let mut has_audience = self.parts.sfu.backlog() > SEND_BATCH;
+        let mut has_audience = self.parts.sfu.backlog().packets > SEND_BATCH;
         while let Some(output) = self.parts.sfu.poll_output() {
             // Other nodes must not wait until all local subscribers have been served.
             if matches!(output, Output::Transmit { .. }) && std::mem::take(&mut has_audience) {

@@ -14,7 +14,7 @@ use crate::workers::driver::socket::BoundSocket;
 const MAX_MESSAGES_PER_TURN: usize = 512;
 
 /// The time budget per turn for messages; sockets get the same budget. Remaining input waits for the next turn, because
-/// packets are only sent when a turn ends, and forwarding one packet to 1000 clients takes milliseconds.
+/// packets are only sent afterwards, and forwarding one packet to 1000 clients takes milliseconds.
 const INPUT_BUDGET: Duration = Duration::from_millis(8);
 
 /// The maximum number of batches received from one socket in one turn.
@@ -29,6 +29,11 @@ const TIMER_SLACK: Duration = Duration::from_millis(4);
 
 /// Reading also stops once this many packets wait for subscribers, since most of their cost is still to come.
 const MAX_BACKLOG: usize = 4_096;
+
+/// A worker waits this long for the next packet of a frame with at least `MIN_AUDIENCE` subscribers. Sending the frame
+/// in two parts would take about as long, with a further system call for each subscriber.
+const FRAME_WAIT: Duration = Duration::from_micros(200);
+const MIN_AUDIENCE: usize = 24;
 
 impl Worker {
     /// Waits for a datagram, a message or the next timeout. Returns whether there are messages.
@@ -74,9 +79,9 @@ impl Worker {
         let deadline = self.now + INPUT_BUDGET;
         for _ in 0..MAX_MESSAGES_PER_TURN {
             let Some(message) = self.parts.inbox.take() else { return true };
-            let before = self.parts.sfu.backlog();
+            let before = self.parts.sfu.backlog().packets;
             self.message(message);
-            let backlog = self.parts.sfu.backlog();
+            let backlog = self.parts.sfu.backlog().packets;
             // The backlog limits forwarded packets, so they need not read the clock.
             if backlog <= before {
                 self.now = clock();
@@ -96,15 +101,29 @@ impl Worker {
                 continue;
             }
             for _ in 0..MAX_BATCHES_PER_TURN {
-                if !self.receive(socket) {
+                let before = self.parts.sfu.backlog().packets;
+                let has_more = self.receive(socket);
+                let backlog = self.parts.sfu.backlog();
+                let expects_more = backlog.unfinished_frames >= MIN_AUDIENCE && backlog.packets > before;
+                if !has_more && !expects_more {
                     break;
                 }
                 self.now = clock();
-                if self.now >= deadline || self.parts.sfu.backlog() >= MAX_BACKLOG {
+                if self.now >= deadline || backlog.packets >= MAX_BACKLOG {
                     break;
+                }
+                if !has_more {
+                    self.wait_for_frame();
                 }
             }
         }
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "polling would wake the worker for each of the frame's packets")]
+    fn wait_for_frame(&mut self) {
+        std::thread::sleep(FRAME_WAIT);
+        let start = std::mem::replace(&mut self.now, clock());
+        self.paused += self.now.duration_since(start);
     }
 
     /// Passes one batch of datagrams to the `Sfu`. Returns whether more may be waiting.
