@@ -244,6 +244,7 @@ impl Ingress {
         let number = u8::try_from(layer_index).ok()?;
         let sequence = rtp.sequence.wrapping_add(layer.shift);
         layer.count(now, sequence, rtp.payload.len());
+        layer.loss.lost += u64::from(rtp.repairs_tail);
         let rtp_time = rtp.time;
         let capture = self.clock.handle_packet(now, (source, number), rtp_time, codec.clock_rate());
         let origin_capture = capture.saturating_duration_since(self.epoch).as_micros();

@@ -10,6 +10,7 @@
 
 mod layers;
 mod nack;
+mod random_loss;
 mod stream;
 #[cfg(test)]
 mod tests;
@@ -43,6 +44,9 @@ const RAMP_UP_MESSAGES: u64 = 20;
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// The SSRC of libwebrtc's bandwidth probes that belong to no stream.
 const PROBE_SSRC: u32 = 0;
+/// A retransmission that is more packets ahead of its stream belongs to the layer's previous SSRC. Accepting it would
+/// make the stream's own packets look too old.
+const MAX_RTX_AHEAD: u64 = 32;
 
 /// A published packet, without padding and RTX header. Each packet is received only once.
 #[derive(Debug)]
@@ -53,6 +57,8 @@ pub(crate) struct Received {
     pub(crate) format: PayloadFormat,
     /// Whether the payload is redundant audio (RFC 2198).
     pub(crate) is_red: bool,
+    /// Whether it is a retransmission that has arrived before any later packet, so that no gap shows the loss.
+    pub(crate) repairs_tail: bool,
     /// The extended sequence number and timestamp.
     pub(crate) sequence: u64,
     pub(crate) time: u64,
@@ -123,7 +129,7 @@ impl Receiver {
             }
         }
         if let Some(sequence) = transport_sequence {
-            self.handle_arrival(now, micros, u16::from_be_bytes(sequence));
+            self.handle_arrival(now, micros, u16::from_be_bytes(sequence), payload.len());
         }
         self.schedule_feedback(now);
         if header.ssrc == PROBE_SSRC {
@@ -162,7 +168,11 @@ impl Receiver {
         if pt == rtx {
             // RFC 4588 §4: a retransmission starts with the original sequence number.
             let (original, rest) = media.split_first_chunk()?;
-            (sequence, media) = (rtp::extend(layer.stream.as_ref()?.highest(), u16::from_be_bytes(*original))?, rest);
+            let highest = layer.stream.as_ref()?.highest();
+            (sequence, media) = (rtp::extend(highest, u16::from_be_bytes(*original))?, rest);
+            if sequence > highest + MAX_RTX_AHEAD {
+                return None;
+            }
         } else if layer.ssrc != Some(header.ssrc) {
             let is_active = layer.stream.as_ref().is_some_and(|stream| !stream.is_paused(micros));
             let is_late = is_active && layer.previous_ssrc == Some(header.ssrc);
@@ -187,6 +197,7 @@ impl Receiver {
             ssrc: layer.ssrc?,
             format,
             is_red: pt == red,
+            repairs_tail: pt == rtx && sequence > highest,
             sequence,
             time,
             marker: header.marker,
@@ -197,8 +208,8 @@ impl Receiver {
         })
     }
 
-    fn handle_arrival(&mut self, now: Instant, micros: i64, transport_sequence: u16) {
-        if !self.arrivals.insert(transport_sequence, micros) {
+    fn handle_arrival(&mut self, now: Instant, micros: i64, transport_sequence: u16, bytes: usize) {
+        if !self.arrivals.insert(transport_sequence, micros, bytes) {
             return;
         }
         // The lost packet may be the end of a frame, which its own stream would reveal only with the next frame.
@@ -263,7 +274,7 @@ impl Receiver {
                 writer.keyframe_request(ssrc);
             }
             let Some(stream) = &mut layer.stream else { continue };
-            let missing = stream.missing.poll(now, stream.repair, round_trip);
+            let missing = stream.missing.poll(now, stream.repair, round_trip, &self.arrivals.random_loss);
             if !missing.is_empty() {
                 writer.nack(ssrc, &missing);
             }

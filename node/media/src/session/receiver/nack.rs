@@ -3,11 +3,13 @@
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
+use super::random_loss::RandomLoss;
+
 /// The first request waits this long, in case the packet was only overtaken.
 const REORDERING: Duration = Duration::from_millis(3);
 /// The shortest time between two requests for a packet.
 const MIN_INTERVAL: Duration = Duration::from_millis(20);
-/// Later requests follow once per round trip, since the publisher may be congested.
+/// Later requests follow once per round trip, since the publisher may be congested, unless its loss is random.
 const EAGER_REQUESTS: u8 = 8;
 
 /// How a publisher retransmits a stream.
@@ -32,8 +34,9 @@ impl Repair {
 
     /// The time until the next request. libwebrtc resends a packet at most once per round trip and ignores other
     /// requests, so extra ones cost little and make up for lost ones. Other publishers answer every request.
-    fn interval(self, requests: u8, round_trip: Duration) -> Duration {
+    fn interval(self, requests: u8, round_trip: Duration, random_loss: &RandomLoss) -> Duration {
         let interval = match (self, requests) {
+            (Self::Rtx, EAGER_REQUESTS..) if random_loss.is_detected() => round_trip / 4,
             (Self::Unchanged, _) | (_, EAGER_REQUESTS..) => round_trip + MIN_INTERVAL,
             (Self::Audio | Self::Rtx, 1) => MIN_INTERVAL,
             (Self::Audio | Self::Rtx, 2) => round_trip.saturating_sub(MIN_INTERVAL / 2),
@@ -76,11 +79,11 @@ impl Missing {
     }
 
     /// The packets to request now.
-    pub(super) fn poll(&mut self, now: Instant, repair: Repair, round_trip: Duration) -> Vec<u64> {
+    pub(super) fn poll(&mut self, now: Instant, repair: Repair, round_trip: Duration, random_loss: &RandomLoss) -> Vec<u64> {
         self.0.retain(|packet| now < packet.missed_at + repair.limits().0);
         let request = |packet: &mut Packet| {
             packet.requests += 1;
-            packet.due = now + repair.interval(packet.requests, round_trip);
+            packet.due = now + repair.interval(packet.requests, round_trip, random_loss);
             packet.sequence
         };
         self.0.iter_mut().filter(|packet| packet.due <= now).map(request).collect()

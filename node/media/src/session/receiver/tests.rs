@@ -2,6 +2,7 @@ use proptest::prelude::*;
 
 use super::layers::ExtensionIds;
 use super::*;
+use crate::random::Random;
 use crate::rtcp::{self, Feedback, ReportBlock};
 use crate::rtp::low_16;
 use crate::testing::start;
@@ -103,6 +104,7 @@ fn a_lost_packet_is_requested_until_its_retransmission_arrives() {
     publisher.run(150);
     let resent = publisher.send(RTX, 7, &[0, 0, 42]).unwrap();
     assert_eq!((resent.ssrc, resent.sequence, &*resent.payload), (2, 0x1_0000, &[42][..]));
+    assert!(!resent.repairs_tail, "its gap has been counted");
     assert!(publisher.send(RTX, 8, &[0, 0, 42]).is_none() && publisher.send(VIDEO, 0x1_0000, &[42]).is_none());
     publisher.run(500);
     assert_eq!(publisher.nacks, [(3, 0), (23, 0), (113, 0), (138, 0)]);
@@ -129,6 +131,7 @@ fn a_gap_before_another_streams_packet_reveals_the_lost_end_of_a_frame() {
     publisher.send(AUDIO, 70, b"a");
     publisher.run(10);
     assert_eq!(publisher.nacks, [(3, 2)]);
+    assert!(publisher.send(RTX, 7, &[0, 2, 42]).unwrap().repairs_tail, "the statistics count it as lost");
 }
 
 #[test]
@@ -165,6 +168,8 @@ fn a_layer_follows_the_ssrc_of_its_media() {
     assert!(publisher.send(VIDEO, 2, b"v").is_some() && publisher.send((96, 2, None), 3, b"v").is_some());
     assert!(publisher.send((96, 4, VIDEO.2), 2, b"v").is_some(), "a new SSRC has its own sequence numbers");
     assert!(publisher.send(VIDEO, 4, b"v").is_none(), "a late packet of the old SSRC");
+    assert!(publisher.send(RTX, 899, &[0x70, 0, 42]).is_none(), "a late retransmission for the old SSRC");
+    assert!(publisher.send((96, 4, None), 3, b"v").is_some());
     assert!(publisher.send((96, 3, VIDEO.2), 900, b"").is_none(), "padding on the RTX stream");
     assert!(publisher.receiver.request_keyframe(publisher.now(), "v".into(), None));
     publisher.run(10);
@@ -183,6 +188,116 @@ fn a_rid_selects_the_simulcast_layer_and_padding_is_removed() {
     assert_eq!(send(b'h', &[7, 0, 2]), Some(("h".into(), vec![7])));
     assert_eq!(send(b'x', &[7, 0, 2]), None);
     assert_eq!(send(b'l', &[7, 0, 4]), None, "more padding than payload");
+}
+
+/// A publisher of 1,000-byte packets behind a traffic policer and a lossy link.
+struct Uplink {
+    publisher: Publisher,
+    random: Random,
+    loss_percent: u64,
+    policer_kbps: u64,
+    /// The bits that the policer would let pass now.
+    tokens: u64,
+}
+
+impl Uplink {
+    const PACKET_BITS: u64 = 8_000;
+
+    fn new(seed: u64, loss_percent: u64, policer_kbps: u64) -> Self {
+        Self { publisher: Publisher::new(), random: Random::seeded(seed), loss_percent, policer_kbps, tokens: 0 }
+    }
+
+    /// Sends for some time, and returns the number of losses in the transport-wide feedback of the last second.
+    fn reported_losses(&mut self, kbps: u64, seconds: u64) -> usize {
+        let Self { publisher, tokens, .. } = self;
+        let interval = Self::PACKET_BITS / kbps;
+        for _ in 0..seconds {
+            publisher.arrivals.clear();
+            for _ in 0..1_000 / interval {
+                *tokens = (*tokens + self.policer_kbps * interval).min(10 * Self::PACKET_BITS);
+                let rest = tokens.checked_sub(Self::PACKET_BITS);
+                *tokens = rest.unwrap_or(*tokens);
+                if rest.is_some() && self.random.next() % 100 >= self.loss_percent {
+                    publisher.send(VIDEO, publisher.transport_sequence.into(), &[0; 1_000]);
+                } else {
+                    publisher.transport_sequence += 1;
+                }
+                publisher.run(interval);
+            }
+        }
+        publisher.arrivals.iter().filter(|(_, at)| at.is_none()).count()
+    }
+
+    /// An uplink whose loss of 20 % has stayed at a lower bitrate.
+    fn with_random_loss(seed: u64) -> Self {
+        let mut uplink = Self::new(seed, 20, 20_000);
+        assert!(uplink.reported_losses(2_000, 3) > 20, "so far, it could be congestion");
+        assert_eq!(uplink.reported_losses(1_000, 3), 0, "seed {seed}");
+        uplink
+    }
+}
+
+#[test]
+fn random_loss_is_left_out_of_transport_feedback_for_half_a_minute() {
+    for seed in 0..5 {
+        let mut uplink = Uplink::with_random_loss(seed);
+        assert_eq!(uplink.reported_losses(2_000, 20), 0, "seed {seed}");
+        assert!(uplink.publisher.reports.last().unwrap().fraction_lost > 25, "receiver reports still show it");
+        assert!(uplink.reported_losses(2_000, 10) > 20, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_varying_bitrate_keeps_confirming_random_loss() {
+    let mut uplink = Uplink::with_random_loss(0);
+    for second in 0..45 {
+        assert_eq!(uplink.reported_losses(if second % 5 == 4 { 1_000 } else { 2_000 }, 1), 0, "second {second}");
+    }
+}
+
+#[test]
+fn all_arrivals_are_reported_when_there_are_more_gaps_than_messages() {
+    let Uplink { mut publisher, .. } = Uplink::with_random_loss(0);
+    publisher.run(100);
+    publisher.arrivals.clear();
+    for _ in 0..500 {
+        publisher.transport_sequence += u16::from(publisher.transport_sequence.is_multiple_of(5));
+        publisher.send(VIDEO, publisher.transport_sequence.into(), b"v");
+    }
+    publisher.run(100);
+    assert_eq!(publisher.arrivals.iter().filter(|(_, at)| at.is_some()).count(), 500);
+}
+
+#[test]
+fn the_loss_at_a_policer_is_reported_while_the_bitrate_or_the_capacity_falls() {
+    let mut uplink = Uplink::new(0, 0, 0);
+    for (kbps, policer_kbps) in [(2_000, 1_400), (1_600, 1_400), (1_600, 850), (1_000, 850), (1_000, 600), (800, 600)] {
+        uplink.policer_kbps = policer_kbps;
+        for _ in 0..3 {
+            assert!(uplink.reported_losses(kbps, 1) > 0, "{kbps} kbit/s through {policer_kbps}");
+            assert!(!uplink.publisher.receiver.arrivals.random_loss.is_detected());
+        }
+    }
+}
+
+#[test]
+fn congestion_on_top_of_random_loss_is_reported() {
+    for seed in 0..5 {
+        let mut uplink = Uplink::with_random_loss(seed);
+        uplink.policer_kbps = 1_500;
+        assert!(uplink.reported_losses(2_000, 3) > 50, "seed {seed}");
+    }
+}
+
+#[test]
+fn requests_stay_frequent_only_under_random_loss() {
+    let requests = |mut uplink: Uplink| {
+        uplink.reported_losses(1_000, 2);
+        let nacks = uplink.publisher.nacks;
+        let (_, lost) = nacks[nacks.partition_point(|(at, _)| at + 1_000 < uplink.publisher.time)];
+        nacks.iter().filter(|(_, sequence)| *sequence == lost).count()
+    };
+    assert!(requests(Uplink::with_random_loss(0)) > 2 * requests(Uplink::new(0, 0, 800)));
 }
 
 proptest! {
