@@ -79,7 +79,13 @@ impl Missing {
     }
 
     /// The packets to request now.
-    pub(super) fn poll(&mut self, now: Instant, repair: Repair, round_trip: Duration, random_loss: &RandomLoss) -> Vec<u64> {
+    pub(super) fn poll(
+        &mut self,
+        now: Instant,
+        repair: Repair,
+        round_trip: Duration,
+        random_loss: &RandomLoss,
+    ) -> Vec<u64> {
         self.0.retain(|packet| now < packet.missed_at + repair.limits().0);
         let request = |packet: &mut Packet| {
             packet.requests += 1;
