@@ -163,6 +163,7 @@ test('when all its sockets fall silent, a page resumes on new ones', async (t) =
       await run('iptables', `-A OUTPUT -p ${protocol} -m multiport --ports ${list} -j DROP`.split(' '));
   });
   t.diagnostic(`connected again after ${Math.round(performance.now() - from)} ms`);
+  assert.equal(await ada.evaluate(() => window.frames.length), 1, 'Ada is on a bridge');
   await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(bob, 'Bob')]);
   await eventually('Ada has left the bridge', ada, () => window.plenary.pc instanceof RTCPeerConnection && window.frames.length === 0);
   await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(bob, 'Bob')]);

@@ -6,12 +6,17 @@
 import type { Scope } from './network-change';
 
 /** When the call returns to the page's own connection. */
-export const BRIDGE_MS = 5_000;
+const BRIDGE_MS = 5_000;
 
 /** True in Chromium, except on Android and ChromeOS, whose echo cancellation may not hear an iframe at all. */
 export function needsBridge(): boolean {
   const connection = (globalThis as unknown as Scope).navigator?.connection;
   return connection !== undefined && connection.type === undefined;
+}
+
+/** Calls `leave` at intervals until the bridge is closed, since a move can fail. */
+export function leaveBridge(bridge: { isClosed: boolean }, leave: () => unknown): void {
+  const timer = setInterval(() => (bridge.isClosed ? clearInterval(timer) : void leave()), BRIDGE_MS);
 }
 
 export function addFrame(): HTMLIFrameElement {

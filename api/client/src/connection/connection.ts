@@ -20,7 +20,7 @@ import {
   TOKEN_ERRORS,
   WAITING_TIMEOUT_MS,
 } from './backoff';
-import { BRIDGE_MS } from './bridge';
+import { leaveBridge } from './bridge';
 import { Dialer } from './dialer';
 import { Handover } from './handover';
 import type { ConnectionEvents, ConnectionOptions, Phase } from './interface';
@@ -341,7 +341,8 @@ export class Connection {
     if (joined.resume !== undefined) this.#standby.update(joined.resume, joined.node);
     this.#handover.begin(previous, session);
     const to = { node: joined.node, url: server };
-    if (isBridge && session.pc) setTimeout(() => session === this.session && void this.#continue({ to }), BRIDGE_MS);
+    const leave = (): unknown => session === this.session && !this.#isContinuing && this.#continue({ to });
+    if (isBridge && session.pc) leaveBridge(session, leave);
     this.events.joined(joined);
     this.#setPhase('live');
   }

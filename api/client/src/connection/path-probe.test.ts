@@ -128,6 +128,16 @@ it('restarts ICE when the node misses media, unless an outage explains that', as
   }
 });
 
+it('restarts ICE when only signalling returns after an outage', async () => {
+  await join();
+  address = undefined;
+  await pass(3_000);
+  [address, hasMedia] = ['wifi', false];
+  FakeSocket.all[0]?.push({ type: 'media_silent' });
+  await pass(1_000);
+  expect(FakePeerConnection.all.at(-1)?.offeredWith).toHaveLength(2);
+});
+
 it.each([
   ['no event', 1_250, () => undefined],
   ['`online`', 250, () => page.dispatchEvent(new Event('online'))],

@@ -54,7 +54,8 @@ function browser(minDelayMs = 0) {
         slot.nackCount += nacks;
         slot.concealmentEvents += concealments;
         slot.freezeCount += freezes;
-        const playing = 10_000 + (slot.kind === 'video' ? aheadMs : AUDIO_LAG_MS) - (slot.receiver.jitterBufferTarget ?? 0);
+        const playing =
+          10_000 + (slot.kind === 'video' ? aheadMs : AUDIO_LAG_MS) - (slot.receiver.jitterBufferTarget ?? 0);
         return { ...slot, type: 'inbound-rtp', estimatedPlayoutTimestamp: playing };
       });
       const currentRoundTripTime = (link.roundTripMs ?? 100) / 1000;

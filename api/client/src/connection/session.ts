@@ -440,9 +440,18 @@ export class Session {
     const verdict = this.#liveness.check(now);
     if (verdict === 'silent') this.#silentAt = now;
     if (verdict === 'ask') this.request({ type: 'ping' }).catch(ignore);
-    // Until media connects, silence says nothing about the path: a ping's reply waits for those to `offer` and `publish`.
-    const path = this.#peer !== undefined && received === 0 ? 'working' : this.#liveness.path(now);
+    // Until media connects, only pings test the path, and their replies wait for those to `offer` and `publish`.
+    const isWaiting = this.#peer !== undefined && received === 0 && (!this.#negotiated || this.#isPublishing);
+    const path = isWaiting ? 'working' : this.#liveness.path(now);
     this.events.checked({ at, isNodeSilent: verdict === 'silent', path });
+  }
+
+  /** The server receives no media from us, so look for another network path. */
+  #handleMediaSilence(): void {
+    if (performance.now() > this.#silentAt + DISCONNECTED_TIMEOUT_MS) return void this.#restartIce();
+    // After an outage of all sockets, media usually returns too, and a needless restart disturbs the audio.
+    const before = this.#received;
+    setTimeout(() => !this.#closed && this.#received === before && void this.#restartIce(), PATIENCE_MS);
   }
 
   #pushed(push: Push): void {
@@ -472,10 +481,7 @@ export class Session {
         if (this.prepared !== undefined) return this.fail();
         return this.events.pushed(push);
       case 'media_silent':
-        // The server receives no media from us, so look for another network path.
-        // After an outage of all sockets, this is old news, and a needless restart disturbs the audio.
-        if (performance.now() > this.#silentAt + DISCONNECTED_TIMEOUT_MS) void this.#restartIce();
-        return;
+        return this.#handleMediaSilence();
       default:
         return this.events.pushed(push);
     }

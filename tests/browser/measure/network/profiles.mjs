@@ -56,7 +56,7 @@ export const PROFILES = {
   wifi: { way: 'both', jitter_ms: 30, stall: 10, stall_ms: 100 },
   step,
   outage: { way: 'both', loss: 100, impaired_s: 3, after_s: 7 },
-  move: { way: 'both', loss: 100, impaired_s: 0.5, after_s: 7.5, move: 1 },
+  move: { way: 'both', loss: 100, impaired_s: 0.5, after_s: 11.5, move: 1 },
   download: { base_kbps: 2500, download: 1 },
   relay: { nodes: 2, who: 'relay', way: 'both', loss: 2, rtt_ms: 60, other_rtt_ms: 20 },
   encrypted: { ...downlink(20), encrypted: 1 },
