@@ -325,7 +325,7 @@ impl Train {
 pub struct Backlog {
     /// The number of packets for subscribers.
     pub packets: usize,
-    /// The number of subscribers of the latest video packet, unless it has ended its frame.
+    /// The number of subscribers of the latest packet, if more of its video frame will follow.
     pub unfinished_frames: usize,
 }
 

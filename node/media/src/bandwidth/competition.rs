@@ -42,7 +42,7 @@ pub(super) struct Competition {
     uncontested: f64,
     /// When the estimate first fell because of the current queue.
     yielded: Option<i64>,
-    /// When feedback last showed a queue.
+    /// When a queue last stayed for a whole period, unlike that of a keyframe.
     queued: i64,
     period: Period,
     claim: Option<f64>,
@@ -102,12 +102,12 @@ impl Competition {
     /// Handles feedback that shows a queue. `throughput` is the received bitrate, and `lost` the recent packet loss.
     /// Returns whether the estimate has to fall. A full queue cannot grow, so its trend would not show that.
     pub(super) fn handle_queue(&mut self, now: i64, delay: &Delay, throughput: f64, lost: f64) -> bool {
-        self.queued = now;
         let is_ours = throughput >= self.capacity() * OWN_SHARE;
         self.is_shared = !is_ours && self.claim.is_some();
         if now - self.period.from < PERIOD {
             return false;
         }
+        self.queued = now;
         let (queue_ms, is_lossy) = (delay.queue_ms(), lost > MAX_LOSS);
         let before = std::mem::replace(&mut self.period, Period { from: now, queue_ms, is_lossy });
         if self.yielded.is_none() && delay.queue() >= Queue::Standing {

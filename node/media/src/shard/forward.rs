@@ -63,9 +63,8 @@ impl Shard {
         let mut switched = Vec::new();
         let backlog = &mut context.effects.backlog;
         backlog.packets += layer.subscribers.len();
-        if !packet.codec.is_audio() {
-            backlog.unfinished_frames = if packet.marker { 0 } else { layer.subscribers.len() };
-        }
+        let is_complete = packet.marker || packet.codec.is_audio() || packet.payload.is_empty();
+        backlog.unfinished_frames = if is_complete { 0 } else { layer.subscribers.len() };
         for (key, index) in &layer.subscribers {
             match deliver(context, of, *key, *index, packet) {
                 Delivery::Sent | Delivery::Dropped => {}

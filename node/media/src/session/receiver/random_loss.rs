@@ -85,7 +85,9 @@ impl RandomLoss {
         let length = u32::try_from(micros - std::mem::replace(&mut self.started_at, micros)).unwrap_or(u32::MAX);
         let Counts { sent, arrived, bytes } = std::mem::take(&mut self.period);
         let (loss, rate) = (1.0 - f64::from(arrived) / f64::from(sent), f64::from(bytes) / f64::from(length));
-        if length > MAX_PERIOD || loss < MIN_LOSS {
+        // A period has few packets, so a single one with little loss does not end a detection.
+        let recent_loss = self.detection.map_or(loss, |detection| detection.recent_loss.midpoint(loss));
+        if length > MAX_PERIOD || recent_loss < MIN_LOSS {
             (self.comparison, self.detection) = (None, None);
         } else {
             self.check_detection(micros, loss);
@@ -118,8 +120,8 @@ impl RandomLoss {
         *lowest_loss = lowest_loss.min(loss);
         *peak = peak.max(rate);
         if is_random && *mean_loss <= MAX_LOSS {
-            let (until, loss) = (micros + VALIDITY, *mean_loss);
-            let detection = self.detection.get_or_insert(Detection { until, random_loss: loss, recent_loss: loss });
+            let (until, mean) = (micros + VALIDITY, *mean_loss);
+            let detection = self.detection.get_or_insert(Detection { until, random_loss: mean, recent_loss: mean });
             detection.until = until;
             detection.random_loss += (loss - detection.random_loss) * WEIGHT;
             self.comparison = None;

@@ -100,7 +100,7 @@ impl Worker {
             if self.readable.get(number) != Some(&true) {
                 continue;
             }
-            for _ in 0..MAX_BATCHES_PER_TURN {
+            for batch in 1..=MAX_BATCHES_PER_TURN {
                 let before = self.parts.sfu.backlog().packets;
                 let has_more = self.receive(socket);
                 let backlog = self.parts.sfu.backlog();
@@ -112,7 +112,7 @@ impl Worker {
                 if self.now >= deadline || backlog.packets >= MAX_BACKLOG {
                     break;
                 }
-                if !has_more {
+                if !has_more && batch < MAX_BATCHES_PER_TURN {
                     self.wait_for_frame();
                 }
             }
