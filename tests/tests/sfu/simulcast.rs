@@ -274,13 +274,14 @@ fn videos_pause_to_leave_bandwidth_for_audio() {
     };
     let before = sounds(&simulation);
     simulation.limit_bandwidth(0, 400_000);
-    simulation.run(10 * SECOND);
+    // Long enough for the estimate to outgrow the link, so that one video too many resumes.
+    simulation.run(30 * SECOND);
     let (arrived, paused) = (sounds(&simulation) - before, simulation.report(0).paused.len());
     println!(
-        "{arrived} of 1500 audio packets arrived, {paused} of 6 videos paused, queued for {} ms",
+        "{arrived} of 4500 audio packets arrived, {paused} of 6 videos paused, queued for {} ms",
         simulation.queueing_delay(0)
     );
-    assert!(arrived >= 1_425 && (4..=6).contains(&paused));
+    assert!(arrived >= 4_425 && (4..=6).contains(&paused));
     simulation.limit_bandwidth(0, 5_000_000);
     simulation.run(8 * SECOND);
     assert!(simulation.report(0).paused.is_empty());

@@ -218,14 +218,18 @@ fn pause(
     let mut paused = none;
     // A resumed track displaces lower-priority tracks that don't fit alongside it.
     let mut came = false;
+    // A track that has resumed on too high an estimate must pause again before the queue overflows and drops audio.
+    let is_queueing = !path.queue.allows_more() && cheapest();
+    let mut has_video = false;
     for (at, ladder) in ladders.iter().enumerate() {
         let rate = ladder.rate(0);
         let fits = if is_sent(at) {
-            rate <= room || !stuck && !came
+            rate <= room || !(stuck || came || is_queueing && has_video)
         } else {
             path.queue.allows_more() && rate * HEADROOM <= room
         };
         came |= fits && !is_sent(at);
+        has_video |= fits;
         paused[at] = !fits;
         room -= if fits { rate } else { 0.0 };
     }
