@@ -360,6 +360,13 @@ impl Shard {
         }
     }
 
+    /// Sends the active speakers, if any, to a new session. They may not change for minutes.
+    pub(crate) fn greet(&self, context: &mut ShardContext<'_>, key: SessionKey) {
+        if !self.announced_speakers.is_empty() && self.sessions.contains(&key) {
+            self.send_speakers_to(context, key);
+        }
+    }
+
     /// Sends the active speakers to a session that has come from another room.
     pub(crate) fn send_speakers_to(&self, context: &mut ShardContext<'_>, key: SessionKey) {
         if let Some(session) = context.sessions.get(key) {

@@ -120,6 +120,7 @@ impl Sfu {
         }
         self.update_timer(key);
         self.enter_room(key);
+        self.with_shard(room, |shard, context| shard.greet(context, key));
         Ok(())
     }
 

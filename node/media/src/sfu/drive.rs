@@ -106,6 +106,7 @@ impl Sfu {
                     self.effects.mark_dirty(key, session);
                 }
                 self.session_changed(key);
+                self.with_shard(room, |shard, context| shard.greet(context, key));
             }
             SessionOutput::Silent => self.effects.notify(id, SessionEvent::Silent),
             SessionOutput::Packet(source, layer, packet) => {

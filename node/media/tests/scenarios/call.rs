@@ -126,6 +126,21 @@ fn the_three_loudest_speakers_are_forwarded() {
 }
 
 #[test]
+fn a_newcomer_learns_the_current_active_speaker() {
+    let mut world = World::new(7, &[1]);
+    for (tag, level) in [(1, -20), (2, -127)] {
+        world.join(tag, 0);
+        world.client(tag).set_level(level);
+        world.run(secs(2));
+    }
+    for tag in [1, 2] {
+        let events = world.client(tag).events.iter();
+        let told = events.filter(|(_, event)| matches!(event, SessionEvent::Speakers(all) if all.len() == 1));
+        assert_eq!(told.count(), 1, "client {tag}");
+    }
+}
+
+#[test]
 fn nothing_is_sent_without_a_subscription() {
     let mut world = World::new(8, &[1]);
     world.join(1, 0);
