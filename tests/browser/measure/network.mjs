@@ -16,9 +16,13 @@ const FOLDER = fileURLToPath(new URL('../../../.run/bench', import.meta.url));
 const SETUP_TIMEOUT_S = 60;
 const USAGE = `scripts/bench network [PROFILE[:KEY=VALUE,…]]… [KEY=VALUE]… [OPTION]…
 
+Compares calls through Plenary with direct calls on bad networks. It needs root, and an hour for all profiles.
+Example: scripts/bench network loss20:rtt_ms=200 --seeds 1
+Manual: docs/contributors/benchmarks/network.md
+
   --binary FILE   measure this binary instead of building one
-  --seeds N,…     one call for each; default: 1,2,3
-  --via WAY       only calls through plenary, or only direct ones
+  --seeds LIST    the random seeds, with one call for each; default: 1,2,3
+  --via KIND      plenary or direct: only those calls
   --out FILE      JSON lines; calls that it has already are not repeated; default: .run/bench/network.jsonl
   --label NAME    the name of this build in the file; default: the binary's modification time
   --report        only print what the file has, for all builds or for --label
