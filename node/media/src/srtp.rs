@@ -274,10 +274,13 @@ impl Opener {
     pub(crate) fn open_rtp(&mut self, now: Instant, header: &Header<'_>, datagram: &[u8]) -> Opened {
         let known = self.sources.find(header.ssrc);
         // RFC 3711 §3.3.1: the roll-over counter is 0 for the first packet of an SSRC.
-        let extended = known.as_ref().and_then(|window| rtp::extend(window.highest(), header.sequence));
+        let extended = known.and_then(|(_, window)| rtp::extend(window.highest(), header.sequence));
         let index = extended.unwrap_or_else(|| header.sequence.into());
         let Some(payload) = self.rtp.open_rtp(header, index, datagram) else { return Opened::Foreign };
-        let window = if known.is_some() { known } else { self.sources.insert(now, header.ssrc) };
+        let window = match known {
+            Some((at, _)) => Some(self.sources.promote(at)),
+            None => self.sources.insert(now, header.ssrc),
+        };
         match window.map(|window| window.insert(index)) {
             Some(true) => Opened::New(index, payload),
             Some(false) => Opened::Replayed,

@@ -19,12 +19,17 @@ pub(super) struct Sources {
 }
 
 impl Sources {
-    /// The window of a known SSRC, which moves one position towards the front of the list.
-    pub(super) fn find(&mut self, ssrc: u32) -> Option<&mut Window> {
+    /// The position and the window of a known SSRC.
+    pub(super) fn find(&self, ssrc: u32) -> Option<(usize, &Window)> {
         let at = self.known.iter().position(|(known, _)| *known == ssrc)?;
+        Some((at, &self.known[at].1))
+    }
+
+    /// Moves the SSRC of an authentic packet one position towards the front of the list, and returns its window.
+    pub(super) fn promote(&mut self, at: usize) -> &mut Window {
         let ahead = at.saturating_sub(1);
         self.known.swap(at, ahead);
-        Some(&mut self.known[ahead].1)
+        &mut self.known[ahead].1
     }
 
     /// Adds the SSRC of an authentic packet, evicting the least used one if necessary. Returns `None` above the limit.
@@ -51,7 +56,10 @@ mod tests {
         for ssrc in 3..1_000 {
             now += Duration::from_secs(5);
             assert!(sources.insert(now, ssrc).is_some());
-            assert!(sources.find(2).is_some() && sources.find(1).is_some());
+            for active in [2, 1] {
+                let (at, _) = sources.find(active).unwrap();
+                sources.promote(at);
+            }
         }
         assert_eq!(sources.known.len(), MAX_SSRCS);
     }
