@@ -112,6 +112,18 @@ fn a_lost_packet_is_requested_until_its_retransmission_arrives() {
 }
 
 #[test]
+fn the_third_retransmission_is_requested_without_a_pause() {
+    let mut publisher = Publisher::new();
+    publisher.send(VIDEO, 1, b"v");
+    publisher.send(VIDEO, 3, b"v");
+    publisher.run(400);
+    // libwebrtc ignores requests for a round trip after each retransmission, which its pacer may have delayed.
+    let mut answered: Vec<_> = publisher.nacks.iter().map(|(at, _)| *at).collect();
+    answered.dedup_by(|at, previous| *at < *previous + 120);
+    assert_eq!(answered, [3, 138, 263]);
+}
+
+#[test]
 fn overtaken_and_restored_packets_are_not_requested() {
     let mut publisher = Publisher::new();
     publisher.send(AUDIO, 1, b"a");
