@@ -262,6 +262,22 @@ fn audio_continues_without_bandwidth_for_video() {
 }
 
 #[test]
+fn the_last_paused_video_does_not_resume_at_the_cost_of_audio() {
+    let mut simulation = Simulation::with_video(VIDEO, 1, &[0; 3], cameras(&[(1, 320), (2, 320)]));
+    simulation.run(5 * SECOND);
+    // There is room for two audio tracks and one small video.
+    simulation.limit_bandwidth(0, 330_000);
+    simulation.run(10 * SECOND);
+    let sounds = |simulation: &Simulation| -> u64 {
+        (1..3).map(|peer| simulation.report(0).frames_from(peer, SlotKind::Audio)).sum()
+    };
+    let before = sounds(&simulation);
+    simulation.run(30 * SECOND);
+    let arrived = sounds(&simulation) - before;
+    assert!(arrived >= 2_950, "{arrived} of 3000 audio packets arrived");
+}
+
+#[test]
 fn videos_pause_to_leave_bandwidth_for_audio() {
     let tiles: Vec<(usize, u16)> = (1..7).map(|peer| (peer, 320)).collect();
     let mut simulation = Simulation::with_video(VIDEO, 1, &[0; 7], cameras(&tiles));

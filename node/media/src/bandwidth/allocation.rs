@@ -37,7 +37,7 @@ pub struct Subscription<'a> {
     pub current: Option<LayerSelection>,
     /// Whether the slot has yet to send a packet of this track. If so, `current` is the layer being waited for.
     pub is_new: bool,
-    /// Whether the track is paused for lack of bandwidth.
+    /// Whether the track is paused for lack of bandwidth, or has only just resumed.
     pub paused: bool,
 }
 
@@ -229,7 +229,7 @@ fn pause(
             path.queue.allows_more() && rate * HEADROOM <= room
         };
         came |= fits && !is_sent(at);
-        has_video |= fits;
+        has_video |= fits && rate > 0.0;
         paused[at] = !fits;
         room -= if fits { rate } else { 0.0 };
     }
@@ -422,6 +422,17 @@ mod tests {
             [Some(0), Some(0)],
             "all get their cheapest layer first"
         );
+    }
+
+    #[test]
+    fn a_short_queue_pauses_a_resumed_video_but_not_the_only_one() {
+        let queued = |available| Some(PathCapacity { available, queue: Queue::Short });
+        let sent = shown(640, 360, Some(0));
+        let resumed = Subscription { paused: true, ..sent };
+        assert_eq!(layers_or_none(queued(260_000.0), &[sent, sent]), [Some(0), Some(0)]);
+        assert_eq!(layers_or_none(queued(260_000.0), &[sent, resumed]), [Some(0), None]);
+        let silent = Subscription { shapes: &[], ..sent };
+        assert_eq!(layers_or_none(queued(200_000.0), &[silent, resumed]), [Some(0), Some(0)]);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! A client's available bandwidth, and the video tracks that are paused for lack of it.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use plenary_model::{MediaKind, TrackId};
 
@@ -11,6 +11,8 @@ use crate::bandwidth::allocation::PathCapacity;
 const AUDIO_BITRATE: f64 = 50_000.0;
 /// The bitrate of redundant audio that is always reserved, in bit/s: one copy of one voice.
 const RESERVED_REDUNDANCY: f64 = 30_000.0;
+/// The time within which a queue shows that a track has resumed on too high an estimate.
+const PROBATION: Duration = Duration::from_secs(5);
 
 impl Session {
     /// The network path capacity that is available for video. `None` when it is unknown, because the client sends no
@@ -45,10 +47,18 @@ impl Session {
     }
 
     /// Sets which of the wanted video tracks are paused. Returns whether the set has changed.
-    pub(crate) fn set_paused(&mut self, paused: Vec<TrackId>) -> bool {
+    pub(crate) fn set_paused(&mut self, now: Instant, paused: Vec<TrackId>) -> bool {
+        if let Some(track) = self.paused.iter().find(|track| !paused.contains(track)) {
+            self.resumed = Some((*track, now));
+        }
         let differ = self.paused != paused;
         self.paused = paused;
         differ
+    }
+
+    /// Whether a track is paused, or has only just resumed.
+    pub(crate) fn was_paused(&self, now: Instant, track: TrackId) -> bool {
+        self.paused.contains(&track) || self.resumed.is_some_and(|(id, at)| id == track && now < at + PROBATION)
     }
 
     /// Whether the available bandwidth has fallen below the bitrate of the selected layers. Returns `true` only once

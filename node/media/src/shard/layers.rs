@@ -182,7 +182,7 @@ impl Shard {
                 current: current
                     .map(|LayerId { layer, .. }| LayerSelection { layer, max_temporal: forwarder.max_temporal() }),
                 is_new: forwarder.current().is_none_or(|shown| shown.track != *id),
-                paused: session.paused.contains(id),
+                paused: session.was_paused(context.now, *id),
             });
         }
         let path_capacity = session.path_capacity(context.now);
@@ -216,7 +216,7 @@ impl Shard {
                 session.slots[index].forwarder.limit_temporal(max_temporal);
             }
         }
-        if session.set_paused(paused.clone()) {
+        if session.set_paused(context.now, paused.clone()) {
             let whose = |track: TrackId| Some((self.tracks.get(&track)?.participant, track.source));
             let event = SessionEvent::Paused(paused.into_iter().filter_map(whose).collect());
             context.effects.notify(session.id, event);
