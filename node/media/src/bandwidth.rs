@@ -27,7 +27,7 @@ mod rate;
 mod spare;
 
 use competition::Competition;
-use delay::{Delay, Usage};
+use delay::{Delay, OVERLOAD_LOSS, Usage};
 use loss::Loss;
 use rate::{Lost, Rate};
 use spare::Spare;
@@ -235,6 +235,13 @@ impl Estimator {
         } else {
             queue
         }
+    }
+
+    /// The delay in a queue that overflows, as it does after the capacity has fallen.
+    pub(crate) fn overflowing_queue(&self) -> Option<Duration> {
+        let overflows = self.lost > OVERLOAD_LOSS && self.delay.queue() > Queue::Empty;
+        overflows
+            .then(|| Duration::try_from_secs_f64(self.delay.queue_ms() / 1_000.0).unwrap_or_default().min(OUTDATED))
     }
 
     fn has_recent_feedback(&self, now: Instant) -> bool {

@@ -38,7 +38,7 @@ const BASE_DELAY_WINDOW_MS: f64 = 5_000.0;
 const STUCK_MS: f64 = 2_500.0;
 /// Sending more than the capacity ends in this much loss, or in a queue of this many milliseconds. A competing download
 /// keeps the queue full with less loss, and pausing the video would not drain it.
-const OVERLOAD_LOSS: f64 = 0.1;
+pub(super) const OVERLOAD_LOSS: f64 = 0.1;
 const OVERLOAD_MS: f64 = 600.0;
 /// A download causes such loss only for moments.
 const LASTING_OVERLOAD_MS: f64 = 1_500.0;

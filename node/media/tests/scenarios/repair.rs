@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use plenary_model::MediaKind;
+
 use crate::common::{Link, Quality, Tag, World, ms, secs};
 
 const ADA: Tag = 1;
@@ -101,6 +103,17 @@ fn a_congested_path_gets_few_retransmissions_even_if_it_is_lossy() {
     let [clean, wide, narrow] =
         [Link::lossy(ms(20), 0), lossy, Link { bitrate: Some(250_000), ..lossy }].map(&mut sent_over);
     assert!(wide > 1.4 * clean && narrow < 1.35 * clean, "{clean}, {wide} and {narrow} bytes");
+}
+
+#[test]
+fn an_overflowing_queue_gets_few_retransmissions() {
+    let mut world = call(&[1], ms(20));
+    world.set_downlink(BOB, Link { bitrate: Some(250_000), ..Link::lossy(ms(20), 0) });
+    world.run(secs(2));
+    let (worker, session) = (world.client(BOB).worker, world.client(BOB).session);
+    let slots = world.sfu(worker).session_stats(session).unwrap().slots;
+    let counts = &slots.iter().find(|slot| slot.kind == MediaKind::Video && slot.shows.is_some()).unwrap().counts;
+    assert!(counts.resent > 0 && counts.resent * 5 < counts.nacked * 2, "{counts:?}");
 }
 
 #[test]

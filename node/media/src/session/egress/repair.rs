@@ -30,6 +30,8 @@ pub(super) struct Allowance(usize);
 impl Allowance {
     /// The allowance after a period without loss: about one keyframe.
     pub(super) const FULL: Self = Self(128 * 1024);
+    /// The most that is left of it while a queue overflows: enough to repair the keyframe of a smaller layer.
+    const OVERFLOWING: Self = Self(48 * 1024);
     /// On a congested path, retransmissions displace other packets, so their bytes count this many times.
     const CONGESTED_COST: usize = 3;
     /// The headers of a packet count too, so that empty packets are not free.
@@ -37,6 +39,10 @@ impl Allowance {
 
     pub(super) fn earn(&mut self, sent: usize) {
         self.0 = (self.0 + (sent + Self::OVERHEAD) * 3 / 4).min(Self::FULL.0);
+    }
+
+    fn limit(&mut self, Self(most): Self) {
+        self.0 = self.0.min(most);
     }
 
     pub(super) fn spend(&mut self, bytes: usize, cost: usize) -> bool {
@@ -74,8 +80,13 @@ impl Repair {
     ) {
         // Clients repeat a NACK after their own estimate of the round trip. Ignoring one that is slightly early would
         // cost another round trip.
-        let (interval, cost) =
+        let (mut interval, cost) =
             if out.estimator.is_congested(now) { (round_trip, Allowance::CONGESTED_COST) } else { (round_trip / 2, 1) };
+        if let Some(delay) = out.estimator.overflowing_queue() {
+            // The round trip does not include a new queue yet, in which the previous copy is still waiting.
+            interval += delay;
+            stream.allowance.limit(Allowance::OVERFLOWING);
+        }
         if stream.request(now, sequence, interval.max(MIN_INTERVAL), cost) {
             retransmit(now, sealer, out, stream, sequence);
             // Audio has redundancy of its own.

@@ -84,7 +84,7 @@ pub(crate) struct Stream {
     needed_from: u64,
     /// One more than the highest sequence number that the client has requested.
     requested_until: u64,
-    allowance: Allowance,
+    pub(super) allowance: Allowance,
 }
 
 impl Stream {
