@@ -46,6 +46,18 @@ it('an unprepared join waits for a slow password check', async () => {
   await joined;
 });
 
+it('reports blocked media if ICE fails before it has connected, but not afterwards', async () => {
+  const problems: unknown[] = [];
+  meeting.on('problem', (problem) => problems.push(problem));
+  vi.spyOn(FakePeerConnection.prototype, 'setRemoteDescription').mockResolvedValueOnce();
+  await meeting.join({ name: 'Me' });
+  FakePeerConnection.all[0]?.change('failed');
+  expect(problems).toEqual([{ code: 'NETWORK_BLOCKED' }]);
+  await vi.waitFor(() => expect([problems.at(-1), meeting.phase]).toEqual([undefined, 'live']), 30_000);
+  FakePeerConnection.all.at(-1)?.change('failed');
+  expect(problems.filter((problem) => problem !== undefined)).toHaveLength(1);
+});
+
 describe('a prepared join', () => {
   it('sends no track before the node has admitted us, and needs no further offer', async () => {
     const track = Object.assign(new EventTarget(), { kind: 'audio' }) as MediaStreamTrack;

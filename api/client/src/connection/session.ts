@@ -392,8 +392,12 @@ export class Session {
     if (this.#closed) return;
     if (state === 'connected') {
       clearTimeout(this.#mediaTimer);
+      this.#mediaTimer = undefined;
       this.events.mediaProblem(undefined);
     }
+    // Firefox can give up before the timer fires, and the next session starts a new one.
+    if (state === 'failed' && this.#mediaTimer !== undefined)
+      this.events.mediaProblem(explainIceFailure(this.#turnErrors));
     if (state === 'failed') this.fail();
     else if (state === 'disconnected') {
       this.#disconnectedTimer = setTimeout(() => this.fail(), DISCONNECTED_TIMEOUT_MS);

@@ -21,7 +21,7 @@
 
 {#if call.phase === 'reconnecting' || call.mediaError !== undefined}
   <ReconnectBanner
-    mediaError={call.mediaError}
+    mediaError={call.phase === 'reconnecting' ? undefined : call.mediaError}
     waitingForHost={call.waitingFor === 'host'}
     onreconnect={() => call.meeting.reconnectNow()}
   />

@@ -235,7 +235,6 @@ export class Call {
       if (this.phase === 'joining' && phase === 'live') this.devices.media.turnOffFailed();
       this.phase = phase;
       this.waiting = meeting.waiting;
-      if (phase === 'reconnecting') this.mediaError = undefined;
     });
     meeting.on('joined', () => {
       this.meetingName = meeting.title;
