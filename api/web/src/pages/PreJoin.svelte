@@ -101,7 +101,7 @@
       savePrefs({ name: name.trim() });
     } catch (cause) {
       const { code } = cause as Partial<PlenaryError>;
-      if (code?.toUpperCase() === 'MEETING_ENDED') onended();
+      if (code === 'MEETING_ENDED' || code === 'meeting_ended') onended();
       const wrongPassword = code === 'INVALID_MEETING_PASSWORD';
       if (wrongPassword && password === '') error = text.prejoin.passwordNeeded;
       else error = code === 'ACCESS_DENIED' && call?.waitingFor === 'host' ? text.prejoin.denied : errorMessage(cause);
