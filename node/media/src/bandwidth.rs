@@ -237,10 +237,10 @@ impl Estimator {
         }
     }
 
-    /// The delay in a queue that overflows, as it does after the capacity has fallen.
-    pub(crate) fn overflowing_queue(&self) -> Option<Duration> {
-        let overflows = self.lost > OVERLOAD_LOSS && self.delay.queue() > Queue::Empty;
-        overflows
+    /// The queueing delay of an overloaded path, which drops far more than its inherent loss.
+    pub(crate) fn overload_delay(&self, now: Instant) -> Option<Duration> {
+        let is_overloaded = self.lost - self.inherent_loss() > OVERLOAD_LOSS && self.queue(now) > Queue::Empty;
+        is_overloaded
             .then(|| Duration::try_from_secs_f64(self.delay.queue_ms() / 1_000.0).unwrap_or_default().min(OUTDATED))
     }
 

@@ -81,8 +81,8 @@ pub(crate) struct Session {
     pub(crate) budgets: Vec<(TrackId, u8, u32)>,
     /// Wanted video tracks that are not sent, for lack of bandwidth.
     pub(crate) paused: Vec<TrackId>,
-    /// The paused track that resumed last, and when.
-    resumed: Option<(TrackId, Instant)>,
+    /// When a track last stopped being paused.
+    resumed_at: Option<Instant>,
     /// Published sources for which the client still applies the layer limits of the previous room.
     pub(crate) stale_limits: Vec<Source>,
     /// The size of the video slot pool that the client was last asked to negotiate.
@@ -155,7 +155,7 @@ impl Session {
             wanted_video: Vec::new(),
             budgets: Vec::new(),
             paused: Vec::new(),
-            resumed: None,
+            resumed_at: None,
             stale_limits: Vec::new(),
             requested_pool: 0,
             paths: VecDeque::new(),

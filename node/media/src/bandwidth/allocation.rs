@@ -37,7 +37,7 @@ pub struct Subscription<'a> {
     pub current: Option<LayerSelection>,
     /// Whether the slot has yet to send a packet of this track. If so, `current` is the layer being waited for.
     pub is_new: bool,
-    /// Whether the track is paused for lack of bandwidth, or has only just resumed.
+    /// Whether the track is paused for lack of bandwidth, or any track has only just resumed.
     pub paused: bool,
 }
 

@@ -245,25 +245,41 @@ fn stalls_do_not_lower_the_estimate() {
     }
 }
 
+/// Five seconds in which every `loss_interval`th packet is lost, and a queue grows to `delay_ms`.
+fn queued(delay_ms: u32, loss_interval: u32) -> (Estimator, Instant) {
+    let begin = start();
+    let mut estimator = Estimator::new(begin);
+    for time in (0..5_000).step_by(100) {
+        let now = begin + MS * time;
+        let at = i64::from(time + time.min(delay_ms)) * 1_000;
+        let arrivals = [(); 10].map(|()| {
+            let sequence = estimator.next_sequence();
+            estimator.handle_sent(now, PACKET);
+            Arrival { sequence, at: (u32::from(sequence) % loss_interval > 0).then_some(at) }
+        });
+        estimator.handle_feedback(now, ONE_WAY, arrivals.into_iter());
+    }
+    (estimator, begin + MS * 5_000)
+}
+
 #[test]
 fn a_standing_queue_is_stuck_only_if_it_overflows_or_is_very_long() {
     let queue = |delay_ms: u32, loss_interval: u32| {
-        let begin = start();
-        let mut estimator = Estimator::new(begin);
-        for time in (0..5_000).step_by(100) {
-            let now = begin + MS * time;
-            let at = i64::from(time + time.min(delay_ms)) * 1_000;
-            let arrivals = [(); 10].map(|()| {
-                let sequence = estimator.next_sequence();
-                estimator.handle_sent(now, PACKET);
-                Arrival { sequence, at: (u32::from(sequence) % loss_interval > 0).then_some(at) }
-            });
-            estimator.handle_feedback(now, ONE_WAY, arrivals.into_iter());
-        }
-        estimator.queue(begin + MS * 5_000)
+        let (estimator, now) = queued(delay_ms, loss_interval);
+        estimator.queue(now)
     };
     assert_eq!(queue(300, 50), Queue::Shared, "as behind a download");
     assert_eq!([queue(300, 5), queue(900, 50)], [Queue::Stuck; 2]);
+}
+
+#[test]
+fn an_overload_needs_a_queue_heavy_loss_and_recent_feedback() {
+    let (estimator, now) = queued(300, 5);
+    assert!(estimator.overload_delay(now).is_some_and(|delay| delay > MS * 200));
+    assert_eq!(estimator.overload_delay(now + OUTDATED), None);
+    for (estimator, now) in [queued(0, 5), queued(300, 50)] {
+        assert_eq!(estimator.overload_delay(now), None);
+    }
 }
 
 #[test]

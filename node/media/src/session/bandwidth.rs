@@ -48,17 +48,17 @@ impl Session {
 
     /// Sets which of the wanted video tracks are paused. Returns whether the set has changed.
     pub(crate) fn set_paused(&mut self, now: Instant, paused: Vec<TrackId>) -> bool {
-        if let Some(track) = self.paused.iter().find(|track| !paused.contains(track)) {
-            self.resumed = Some((*track, now));
+        if self.paused.iter().any(|track| !paused.contains(track)) {
+            self.resumed_at = Some(now);
         }
         let differ = self.paused != paused;
         self.paused = paused;
         differ
     }
 
-    /// Whether a track is paused, or has only just resumed.
+    /// Whether a track is paused, or any track has only just resumed.
     pub(crate) fn was_paused(&self, now: Instant, track: TrackId) -> bool {
-        self.paused.contains(&track) || self.resumed.is_some_and(|(id, at)| id == track && now < at + PROBATION)
+        self.paused.contains(&track) || self.resumed_at.is_some_and(|at| now < at + PROBATION)
     }
 
     /// Whether the available bandwidth has fallen below the bitrate of the selected layers. Returns `true` only once

@@ -106,7 +106,7 @@ fn a_congested_path_gets_few_retransmissions_even_if_it_is_lossy() {
 }
 
 #[test]
-fn an_overflowing_queue_gets_few_retransmissions() {
+fn an_overloaded_path_gets_few_retransmissions() {
     let mut world = call(&[1], ms(20));
     world.set_downlink(BOB, Link { bitrate: Some(250_000), ..Link::lossy(ms(20), 0) });
     world.run(secs(2));

@@ -30,8 +30,8 @@ pub(super) struct Allowance(usize);
 impl Allowance {
     /// The allowance after a period without loss: about one keyframe.
     pub(super) const FULL: Self = Self(128 * 1024);
-    /// The most that is left of it while a queue overflows: enough to repair the keyframe of a smaller layer.
-    const OVERFLOWING: Self = Self(48 * 1024);
+    /// The maximum on an overloaded path. It pays for 16 KiB there, enough to repair the keyframe of a smaller layer.
+    const OVERLOADED: Self = Self(48 * 1024);
     /// On a congested path, retransmissions displace other packets, so their bytes count this many times.
     const CONGESTED_COST: usize = 3;
     /// The headers of a packet count too, so that empty packets are not free.
@@ -82,10 +82,10 @@ impl Repair {
         // cost another round trip.
         let (mut interval, cost) =
             if out.estimator.is_congested(now) { (round_trip, Allowance::CONGESTED_COST) } else { (round_trip / 2, 1) };
-        if let Some(delay) = out.estimator.overflowing_queue() {
+        if let Some(delay) = out.estimator.overload_delay(now) {
             // The round trip does not include a new queue yet, in which the previous copy is still waiting.
-            interval += delay;
-            stream.allowance.limit(Allowance::OVERFLOWING);
+            interval = interval.max(delay);
+            stream.allowance.limit(Allowance::OVERLOADED);
         }
         if stream.request(now, sequence, interval.max(MIN_INTERVAL), cost) {
             retransmit(now, sealer, out, stream, sequence);

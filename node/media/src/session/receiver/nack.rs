@@ -9,8 +9,8 @@ use super::random_loss::RandomLoss;
 const REORDERING: Duration = Duration::from_millis(3);
 /// The shortest time between two requests for a packet.
 const MIN_INTERVAL: Duration = Duration::from_millis(20);
-/// These requests last until libwebrtc's third retransmission is due. Later ones follow once per round trip, since the
-/// publisher may be congested, unless its loss is random.
+/// The number of closely spaced requests, enough to reach libwebrtc's third retransmission. Later ones follow once per
+/// round trip, since the publisher may be congested, unless its loss is random.
 const EAGER_REQUESTS: u8 = 10;
 
 /// How a publisher retransmits a stream.
