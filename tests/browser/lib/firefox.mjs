@@ -91,7 +91,8 @@ class Page {
   }
 
   async addInitScript(script, argument) {
-    await this.page.evaluateOnNewDocument(script, argument);
+    // After a reload, Firefox sometimes also runs the script in the previous document, whose `window` is the new one.
+    await this.page.evaluateOnNewDocument(`if (document === window.document) (${script})(${JSON.stringify(argument)});`);
   }
 
   goto(url) {
