@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
 import { svelte } from '@sveltejs/vite-plugin-svelte';
-import type { Plugin } from 'vite';
+import type { Plugin, Rolldown } from 'vite';
 import { defineConfig } from 'vitest/config';
 
 import { early, firstLoad } from './early.plugin.ts';
@@ -19,6 +19,13 @@ const htmlMessages: Plugin = {
   name: 'html-messages',
   transformIndexHtml: (html) =>
     html.replace(/\{\{(\w+)\}\}/gu, (_, key: string) => messages[key as keyof typeof messages]),
+};
+
+/** Small modules that the call shares with other pages. As files of their own, they would hardly compress. */
+const smallParts: Rolldown.CodeSplittingGroup = {
+  name: 'small-parts',
+  test: /\/(?:Avatar|EncryptionNote|Section|copier|folding|keep-focus|save-file|table-options|words)\.(?:svelte|ts)/u,
+  includeDependenciesRecursively: false,
 };
 
 const COMPONENT_TESTS = 'src/**/*.dom.test.ts';
@@ -59,7 +66,10 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     // The limit is in kB. Only lazily loaded chunks are this large, such as RapiDoc for /docs.
     chunkSizeWarningLimit: 1_200,
-    rollupOptions: { input: ['index.html', 'docs.html'], output: { codeSplitting: { groups: [firstLoad] } } },
+    rollupOptions: {
+      input: ['index.html', 'docs.html'],
+      output: { codeSplitting: { groups: [firstLoad, smallParts] } },
+    },
   },
   test: {
     projects: [
