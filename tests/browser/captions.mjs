@@ -29,7 +29,9 @@ before(async () => {
   const microphone = joinPath(folder, 'speech.wav');
   // Chromium reads it again and again, with a pause in between.
   await promisify(execFile)('ffmpeg', ['-v', 'error', '-i', SPEECH, '-af', 'apad=pad_dur=2', '-ar', '48000', '-ac', '1', microphone]);
-  [cluster, browser] = await Promise.all([startCluster(2, ['--set', `speech.model=${MODEL}`]), launch([`--use-file-for-fake-audio-capture=${microphone}`])]);
+  // By default, two cores give recognition one thread. On a slow machine, that is too little for drafts.
+  const settings = ['--set', `speech.model=${MODEL}`, '--set', 'speech.threads=2'];
+  [cluster, browser] = await Promise.all([startCluster(2, settings), launch([`--use-file-for-fake-audio-capture=${microphone}`])]);
 });
 after(async () => {
   await browser?.close();
