@@ -29,7 +29,7 @@ before(async () => {
   const microphone = joinPath(folder, 'speech.wav');
   // Chromium reads it again and again, with a pause in between.
   await promisify(execFile)('ffmpeg', ['-v', 'error', '-i', SPEECH, '-af', 'apad=pad_dur=2', '-ar', '48000', '-ac', '1', microphone]);
-  // By default, two cores give recognition one thread. On a slow machine, that is too little for drafts.
+  // By default, two cores give recognition one thread. On a slow machine, that is too little for interim captions.
   const settings = ['--set', `speech.model=${MODEL}`, '--set', 'speech.threads=2'];
   [cluster, browser] = await Promise.all([startCluster(2, settings), launch([`--use-file-for-fake-audio-capture=${microphone}`])]);
 });
