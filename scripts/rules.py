@@ -10,6 +10,7 @@ import re
 import subprocess
 import sys
 
+from config_reference import outdated_reference
 from doc_links import broken_links, broken_links_of
 from import_cycles import cycles, cycles_of
 from rust_source import is_test_file, product_code
@@ -112,7 +113,7 @@ def self_test():
 def main():
     breaches = self_test()
     if "--self-test" not in sys.argv[1:]:
-        breaches += [*purity(), *cycles(), *missing_files(), *broken_links()]
+        breaches += [*purity(), *cycles(), *missing_files(), *broken_links(), *outdated_reference()]
     print("\n".join(breaches), end="\n" if breaches else "")
     sys.exit(1 if breaches else 0)
 

@@ -1,4 +1,4 @@
-//! The list of the settings that must be the same on every node. The docs mark them with **=**.
+//! The list of the settings that must be the same on every node. The sample file marks them with `(shared)`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -126,16 +126,20 @@ fn unordered(list: &[impl ToString]) -> BTreeSet<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::SAMPLE;
     use crate::config::tests::load;
 
-    /// The keys that the configuration page marks with **=**.
+    /// The keys and sections that the sample file marks as shared.
     fn documented() -> BTreeSet<String> {
-        let (mut keys, mut section) = (BTreeSet::new(), String::new());
-        for line in include_str!("../../../docs/operators/configuration.md").lines() {
-            if line.starts_with("##") {
-                section = line.split(['[', ']']).nth(1).map(|name| format!("{name}.")).unwrap_or_default();
-            } else if let Some((names, _)) = line.strip_prefix("| ").and_then(|row| row.split_once("**=**")) {
-                keys.extend(names.split('`').skip(1).step_by(2).map(|name| format!("{section}{name}")));
+        let (mut keys, mut section) = (BTreeSet::new(), "");
+        for line in SAMPLE.lines() {
+            let line = line.trim_start_matches(['#', ' ']);
+            let is_shared = line.contains(" # (shared) ");
+            if let Some((name, _)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+                section = name.trim_start_matches('[');
+                keys.extend(is_shared.then(|| section.to_owned()));
+            } else if let Some((key, _)) = line.split_once(" = ") {
+                keys.extend(is_shared.then(|| format!("{section}.{key}")));
             }
         }
         keys
@@ -146,7 +150,7 @@ mod tests {
         let compared: BTreeSet<String> = Config::default().shared_settings().into_keys().map(str::to_owned).collect();
         let documented = documented();
         let unmatched: Vec<&String> = compared.symmetric_difference(&documented).collect();
-        assert!(unmatched.is_empty(), "list {unmatched:?} both in `Config::shared_settings` and in configuration.md");
+        assert!(unmatched.is_empty(), "list {unmatched:?} both in `Config::shared_settings` and in plenary.toml");
     }
 
     #[test]
