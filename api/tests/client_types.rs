@@ -10,69 +10,6 @@ use serde_json::{Map, Value};
 
 use crate::support::conformance;
 
-/// The response types that the client library and the web client read. The types of their fields are included.
-const REST_TYPES: &[&str] = &[
-    "AgendaEntry",
-    "AnalyticsReport",
-    "AttendanceList",
-    "Branding",
-    "CodeTarget",
-    "ConsentRecord",
-    "CreatedInvitation",
-    "CurrentUser",
-    "FinishedSignIn",
-    "HeldOccurrenceList",
-    "Invitation",
-    "InvitationPreview",
-    "CreatedApiKey",
-    "ListedApiKey",
-    "CreatedLiveKitKey",
-    "LiveKitKey",
-    "ListedAuditEntry",
-    "ListedMeeting",
-    "AddressList",
-    "CalendarFeed",
-    "CreatedCalendarFeed",
-    "InviteeList",
-    "Meeting",
-    "ListedRecording",
-    "LiveMeeting",
-    "MeetingAccess",
-    "MeetingPreview",
-    "MeetingUsage",
-    "Message",
-    "NamedVote",
-    "PastOccurrence",
-    "PersonalRoom",
-    "SharedFile",
-    "Node",
-    "OutboxEntry",
-    "QualityHistory",
-    "QualitySummary",
-    "Occurrence",
-    "StoredRecording",
-    "RecordingDetails",
-    "RecordingNotice",
-    "ResetAccount",
-    "ResetLink",
-    "SignedOut",
-    "SignInMethods",
-    "StartedSignIn",
-    "UserToken",
-    "TenantUsers",
-    "TranscriptLine",
-    "UnattributedSecret",
-    "UserImport",
-    "Relay",
-    "RetentionPreview",
-    "TenantUsage",
-    "UserUsage",
-    "UserSearchResult",
-    "Trends",
-    "WebhookDelivery",
-    "Webhook",
-];
-
 type Types = BTreeMap<String, Value>;
 
 #[test]
@@ -82,11 +19,13 @@ fn the_client_library_has_the_types_of_the_signalling_protocol() {
 
 #[tokio::test]
 async fn the_client_library_has_the_types_of_the_rest_api() {
-    let (schemas, protocol) = (&conformance::document().await["components"]["schemas"], protocol_types());
+    let (document, protocol) = (conformance::document().await, protocol_types());
+    let routes = routes(document);
     let (mut types, mut imports) = (Types::new(), BTreeSet::new());
-    let mut pending = REST_TYPES.to_vec();
+    let mut pending = Vec::new();
+    routes.values().for_each(|envelope| add_references(&envelope["properties"]["data"], &mut pending));
     while let Some(name) = pending.pop() {
-        let schema = schemas.get(name).unwrap_or_else(|| panic!("/openapi.json has no type {name}"));
+        let schema = named_schema(document, name);
         if protocol.contains_key(name) {
             imports.insert(name);
         } else if types.insert(name.to_owned(), schema.clone()).is_none() {
@@ -94,13 +33,60 @@ async fn the_client_library_has_the_types_of_the_rest_api() {
         }
     }
     let imports = Vec::from_iter(imports).join(", ");
-    let imports = format!("import type {{ {imports} }} from '../protocol/generated';\n");
-    assert_generated("rest", "/openapi.json", &imports, &types);
+    let head = format!("import type {{ {imports} }} from '../protocol/generated';\n\n{}", route_table(&routes));
+    assert_generated("rest", "/openapi.json", &head, &types);
 }
 
-fn assert_generated(folder: &str, source: &str, imports: &str, types: &Types) {
+/// Schemas of successful responses, by path and method.
+type Routes<'d> = BTreeMap<(String, String), &'d Value>;
+
+/// The routes that respond with the JSON envelope. The client library downloads other responses as files.
+fn routes(document: &Value) -> Routes<'_> {
+    let mut routes = Routes::new();
+    for (path, operations) in entries(&document["paths"]) {
+        // The client library's types don't know the names of parameters, only where a path has one.
+        let segments = path.split('/').skip(1).map(|segment| if segment.starts_with('{') { "{}" } else { segment });
+        let path = Vec::from_iter(segments).join("/");
+        for (method, operation) in entries(operations) {
+            let envelope = entries(&operation["responses"])
+                .filter_map(|(_, response)| referenced_name(&response["content"]["application/json"]["schema"]))
+                .map(|name| named_schema(document, name))
+                .find(|schema| schema["properties"]["success"]["const"] == true);
+            routes.extend(envelope.map(|envelope| ((path.clone(), method.to_uppercase()), envelope)));
+        }
+    }
+    routes
+}
+
+fn route_table(routes: &Routes) -> String {
+    let mut text = "/** The `data` of each route's response. `{}` stands for a path parameter. */\n".to_owned();
+    text.push_str("export interface Routes {\n");
+    for ((path, method), envelope) in routes {
+        let fields = &envelope["properties"];
+        let data = fields.get("data").map_or_else(|| "null".to_owned(), nullable_type_of);
+        // `Api.request` copies the cursor into the data, unless it is null.
+        let cursor = if fields.get("next_cursor").is_some() { " & { next_cursor?: string }" } else { "" };
+        // With single quotes, api/web/src/client.test.ts would mistake a path that ends in `import` for an import.
+        writeln!(text, "  \"{method} {path}\": {data}{cursor};").expect("a string accepts any text");
+    }
+    text + "}\n"
+}
+
+fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    object.as_object().into_iter().flatten()
+}
+
+fn referenced_name(schema: &Value) -> Option<&str> {
+    schema["$ref"].as_str()?.rsplit('/').next()
+}
+
+fn named_schema<'d>(document: &'d Value, name: &str) -> &'d Value {
+    document["components"]["schemas"].get(name).unwrap_or_else(|| panic!("/openapi.json has no type {name}"))
+}
+
+fn assert_generated(folder: &str, source: &str, head: &str, types: &Types) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("client/src/{folder}/generated.ts"));
-    let mut text = format!("// Generated from {source} by api/tests/client_types.rs. Do not edit.\n{imports}");
+    let mut text = format!("// Generated from {source} by api/tests/client_types.rs. Do not edit.\n{head}");
     for (name, schema) in types {
         write!(text, "\n{}{}", comment(schema, ""), declaration(name, schema)).expect("a string accepts any text");
     }
@@ -121,7 +107,7 @@ fn protocol_types() -> Types {
 
 /// Adds the names of the types that a schema refers to.
 fn add_references<'s>(schema: &'s Value, names: &mut Vec<&'s str>) {
-    names.extend(schema["$ref"].as_str().and_then(|reference| reference.rsplit('/').next()));
+    names.extend(referenced_name(schema));
     let inner = schema.as_object().into_iter().flat_map(Map::values).chain(schema.as_array().into_iter().flatten());
     inner.for_each(|inner| add_references(inner, names));
 }
@@ -178,10 +164,7 @@ fn nullable_type_of(schema: &Value) -> String {
 
 /// The TypeScript expression for a type, without `null`.
 fn type_of(schema: &Value) -> String {
-    let mut parts = Vec::new();
-    if let Some(reference) = schema["$ref"].as_str() {
-        parts.push(reference.rsplit('/').next().unwrap_or_default().to_owned());
-    }
+    let mut parts = Vec::from_iter(referenced_name(schema).map(str::to_owned));
     let variants = schema.get("oneOf").or_else(|| schema.get("anyOf")).and_then(Value::as_array);
     if let Some(variants) = variants {
         let variants: Vec<String> = variants.iter().map(type_of).filter(|one| one != "null").collect();

@@ -127,6 +127,7 @@ export {
   type RecordingNotice,
   type RequestOptions,
 } from './rest/api';
+export type { MeetingData, ResponseData } from './rest/routes';
 export type { UploadOptions } from './rest/upload';
 export { hasTrack, isMuted, participantsOf, type Participants } from './features/participants/roster';
 export { StoredRecordings } from './features/recordings/stored-recordings';

@@ -45,8 +45,9 @@ import type {
 } from './protocol/messages';
 import type { ReplyTo } from './protocol/signal';
 import { openSocket } from './protocol/socket';
-import { Api, browserName, uniqueKey, type Method, type RequestOptions } from './rest/api';
+import { Api, browserName, uniqueKey, type Call, type Method, type RequestOptions } from './rest/api';
 import { withRetries } from './rest/retry';
+import type { MeetingData, Untyped } from './rest/routes';
 import type { UploadOptions } from './rest/upload';
 
 const VERSION = '0.3.0';
@@ -333,11 +334,14 @@ export class Meeting extends Emitter<MeetingEvents> {
     return session.request(request);
   }
 
+  /** @internal */
+  rest<M extends Method, P extends string>(...call: Call<M, P>): Promise<MeetingData<M, P>>;
   /**
    * Sends a REST API request. `path` is relative to the meeting, such as `chat`, or empty for the meeting itself. GET,
    * PUT and DELETE are retried while the call moves to another node. Throws an `ApiError`.
    */
-  async rest(method: Method, path: string, body?: object, options?: RequestOptions): Promise<Record<string, unknown>> {
+  rest(method: Method, path: string, body?: object, options?: RequestOptions): Promise<Untyped>;
+  async rest(method: Method, path: string, body?: object, options?: RequestOptions): Promise<object> {
     // If only the response was lost, the idempotency key makes a retry return the original result, not "not found".
     const keyed = { idempotencyKey: uniqueKey(), ...options };
     return withRetries(method, () => this.#api.inMeeting(this.id, method, path, body, keyed), this.#isInCall);

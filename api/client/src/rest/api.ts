@@ -4,6 +4,7 @@ import type { ConsentName, FileInfo, IceServer } from '../protocol/messages';
 import type * as Rest from './generated';
 import { lifecyclePath, type RehearsalOptions } from './rehearsal';
 import { asObject, errorOf, iceServers, object, type Received, text } from './responses';
+import type { MeetingData, ResponseData, Untyped } from './routes';
 import { fetchWithProgress, type UploadOptions } from './upload';
 
 /** The result of joining a meeting: credentials and permissions. */
@@ -105,6 +106,8 @@ export interface RequestOptions {
   /** The response must reflect at least this revision, whichever node serves it. */
   atLeast?: number | undefined;
 }
+
+export type Call<M, P> = [method: M, path: P, body?: object, options?: RequestOptions];
 
 interface SendOptions extends RequestOptions {
   /** The token to send, if any, in place of the user token and the room token. */
@@ -220,20 +223,18 @@ export class Api {
     await this.inMeeting(id, 'POST', lifecyclePath('end', options));
   }
 
+  /** @internal */
+  request<M extends Method, P extends string>(...call: Call<M, P>): Promise<ResponseData<M, P>>;
   /**
    * Sends a request to any path, such as `api/me`. The body is sent as JSON, unless it is a file. Returns the `data` of
    * the response, which can also be a list.
    */
-  request(
-    method: Method,
-    path: string,
-    body: object = {},
-    options: RequestOptions = {},
-  ): Promise<Record<string, unknown>> {
+  request(method: Method, path: string, body?: object, options?: RequestOptions): Promise<Untyped>;
+  request(method: Method, path: string, body: object = {}, options: RequestOptions = {}): Promise<object> {
     return this.#request(method, path, body, options);
   }
 
-  async #request(method: Method, path: string, body: object, options: SendOptions): Promise<Record<string, unknown>> {
+  async #request(method: Method, path: string, body: object, options: SendOptions): Promise<Untyped> {
     const hasPassword = Object.keys(body).some((field) => field.endsWith('password'));
     const response = await (body instanceof Blob
       ? this.#ask(method, path, body, { ...options, upload: { fetch: this.#fetch, signal: undefined } })
@@ -245,17 +246,14 @@ export class Api {
     return Object.assign(data, next !== undefined && { next_cursor: next }, incomplete && { incomplete });
   }
 
+  /** @internal */
+  inMeeting<M extends Method, P extends string>(meeting: string, ...call: Call<M, P>): Promise<MeetingData<M, P>>;
   /**
    * Sends a request to a path relative to a meeting, or to the meeting itself if the path is empty. A paginated
    * response has the next page's cursor in `next_cursor`.
    */
-  inMeeting(
-    meeting: string,
-    method: Method,
-    path: string,
-    body: object = {},
-    options: RequestOptions = {},
-  ): Promise<Record<string, unknown>> {
+  inMeeting(meeting: string, method: Method, path: string, body?: object, options?: RequestOptions): Promise<Untyped>;
+  inMeeting(meeting: string, method: Method, path: string, body = {}, options = {}): Promise<object> {
     return this.request(method, pathInMeeting(meeting, path), body, options);
   }
 
@@ -356,9 +354,9 @@ export class Api {
     path: string,
     body: object,
     { key, rejoinToken }: Pick<JoinRequest, 'key' | 'rejoinToken'>,
-  ): Promise<Record<string, unknown>> {
+  ): Promise<Untyped> {
     const invitation = method === 'GET' ? this.#invitation : undefined;
-    const send = (token: string | undefined): Promise<Record<string, unknown>> =>
+    const send = (token: string | undefined): Promise<Untyped> =>
       this.#request(method, path, body, { idempotencyKey: key, credentials: { token }, invitation });
     const { userToken } = this;
     const data = await send(userToken ?? rejoinToken).catch((error: unknown) => {
@@ -376,7 +374,7 @@ export class Api {
     return data;
   }
 
-  #post(path: string, body: object): Promise<Record<string, unknown>> {
+  #post(path: string, body: object): Promise<Untyped> {
     return this.request('POST', path, body);
   }
 

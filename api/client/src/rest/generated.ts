@@ -1,11 +1,234 @@
 // Generated from /openapi.json by api/tests/client_types.rs. Do not edit.
-import type { ConsentName, DeletedBy, FileInfo, MeetingState, RecordingState, SourceName } from '../protocol/generated';
+import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SourceName, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
+
+/** The `data` of each route's response. `{}` stands for a path parameter. */
+export interface Routes {
+  "GET api/accounts": Account[] & { next_cursor?: string };
+  "DELETE api/accounts/{}": Revocations;
+  "PATCH api/accounts/{}": Account;
+  "POST api/accounts/{}/reset-link": ResetLink;
+  "POST api/addresses": AddressList;
+  "GET api/agenda": AgendaEntry[] & { next_cursor?: string };
+  "GET api/agenda/hidden": AgendaMeeting[];
+  "DELETE api/agenda/hidden/{}": null;
+  "PUT api/agenda/hidden/{}": null;
+  "GET api/agenda/live": LiveMeeting[];
+  "GET api/agenda/past": PastOccurrence[] & { next_cursor?: string };
+  "GET api/analytics": Trends;
+  "GET api/audit": ListedAuditEntry[] & { next_cursor?: string };
+  "POST api/auth/accept": UserToken;
+  "POST api/auth/guest": UserToken;
+  "POST api/auth/invitation": InvitationPreview;
+  "GET api/auth/invitations": Invitation[];
+  "POST api/auth/invitations": CreatedInvitation;
+  "POST api/auth/invitations/import": UserImport;
+  "DELETE api/auth/invitations/{}": null;
+  "POST api/auth/login": UserToken;
+  "POST api/auth/logout": SignedOut;
+  "GET api/auth/methods": SignInMethods;
+  "POST api/auth/password": UserToken;
+  "POST api/auth/reset": UserToken;
+  "POST api/auth/reset/check": ResetAccount;
+  "POST api/auth/reset/request": null;
+  "POST api/auth/sso/finish": FinishedSignIn;
+  "POST api/auth/sso/start": StartedSignIn;
+  "GET api/branding": Branding;
+  "PATCH api/branding": Branding;
+  "GET api/codes/{}": CodeTarget;
+  "GET api/events": EventList;
+  "GET api/keys": ListedApiKey[] & { next_cursor?: string };
+  "POST api/keys": CreatedApiKey;
+  "DELETE api/keys/{}": null;
+  "GET api/livekit/keys": LiveKitKey[];
+  "POST api/livekit/keys": CreatedLiveKitKey;
+  "DELETE api/livekit/keys/{}": null;
+  "DELETE api/me": Erasure;
+  "GET api/me": CurrentUser;
+  "PATCH api/me": CurrentUser;
+  "DELETE api/me/calendar": null;
+  "GET api/me/calendar": CalendarFeed;
+  "POST api/me/calendar": CreatedCalendarFeed;
+  "GET api/me/export": PersonalData;
+  "DELETE api/me/room": null;
+  "POST api/me/room": PersonalRoom;
+  "POST api/me/room/open": PersonalRoom;
+  "GET api/meeting": ListedMeeting[] & { next_cursor?: string };
+  "POST api/meeting": Meeting;
+  "GET api/meeting/system/health": SystemHealth;
+  "GET api/meeting/system/stats": SystemReport;
+  "DELETE api/meeting/{}": null;
+  "GET api/meeting/{}": MeetingDetails;
+  "PATCH api/meeting/{}": MeetingDetails;
+  "PUT api/meeting/{}": MeetingDetails;
+  "GET api/meeting/{}/analytics": AnalyticsReport;
+  "GET api/meeting/{}/attendance": AttendanceList & { next_cursor?: string };
+  "GET api/meeting/{}/attendance/export": AttendanceList;
+  "GET api/meeting/{}/blocked": BlockedList;
+  "DELETE api/meeting/{}/blocked/{}": AffectedParticipants;
+  "DELETE api/meeting/{}/breakout-rooms": BreakoutRoomList;
+  "GET api/meeting/{}/breakout-rooms": BreakoutRoomList;
+  "PATCH api/meeting/{}/breakout-rooms": BreakoutRoomList;
+  "POST api/meeting/{}/breakout-rooms": BreakoutRoomList;
+  "POST api/meeting/{}/breakout-rooms/assign": BreakoutRoomList;
+  "POST api/meeting/{}/breakout-rooms/distribute": BreakoutRoomList;
+  "POST api/meeting/{}/breakout-rooms/enter": BreakoutRoomList;
+  "GET api/meeting/{}/breakout-rooms/export": BreakoutVisitList;
+  "DELETE api/meeting/{}/breakout-rooms/{}": BreakoutRoomList;
+  "PATCH api/meeting/{}/breakout-rooms/{}": BreakoutRoomList;
+  "DELETE api/meeting/{}/captions": null;
+  "GET api/meeting/{}/captions": CaptionList & { next_cursor?: string };
+  "POST api/meeting/{}/captions": null;
+  "PUT api/meeting/{}/captions/live": SpeechRecognition;
+  "GET api/meeting/{}/chat": MessageList;
+  "POST api/meeting/{}/chat": Message | null;
+  "DELETE api/meeting/{}/chat/{}": Message | null;
+  "GET api/meeting/{}/chat/{}": Message;
+  "PATCH api/meeting/{}/chat/{}": Message | null;
+  "GET api/meeting/{}/chat/{}/reactions": ReactionList;
+  "DELETE api/meeting/{}/chat/{}/reactions/{}": Message | null;
+  "PUT api/meeting/{}/chat/{}/reactions/{}": Message | null;
+  "POST api/meeting/{}/end": EndedMeeting;
+  "GET api/meeting/{}/files": FileList & { next_cursor?: string };
+  "POST api/meeting/{}/files": UploadedFiles;
+  "DELETE api/meeting/{}/files/{}": null;
+  "GET api/meeting/{}/files/{}/link": DownloadLink;
+  "DELETE api/meeting/{}/hands": RaisedHandList;
+  "GET api/meeting/{}/hands": RaisedHandList;
+  "GET api/meeting/{}/held-occurrences": HeldOccurrenceList;
+  "GET api/meeting/{}/invitees": InviteeList;
+  "POST api/meeting/{}/join": MeetingAccess;
+  "POST api/meeting/{}/leave": Departure;
+  "GET api/meeting/{}/live-stats": LiveStatisticsReport;
+  "GET api/meeting/{}/occurrences": OccurrenceList;
+  "DELETE api/meeting/{}/occurrences/{}": null;
+  "PATCH api/meeting/{}/occurrences/{}": Occurrence;
+  "DELETE api/meeting/{}/participants": ParticipantRemoval;
+  "GET api/meeting/{}/participants": ParticipantList & { next_cursor?: string };
+  "POST api/meeting/{}/participants": ParticipantAddition;
+  "POST api/meeting/{}/participants/ask-to-unmute": AffectedParticipants;
+  "POST api/meeting/{}/participants/mute": AffectedParticipants;
+  "PATCH api/meeting/{}/participants/{}": Participant | null;
+  "GET api/meeting/{}/participants/{}/attributes": ParticipantAttributes;
+  "PATCH api/meeting/{}/participants/{}/attributes": ParticipantAttributes;
+  "DELETE api/meeting/{}/participants/{}/captions": CaptionPermission;
+  "PUT api/meeting/{}/participants/{}/captions": CaptionPermission;
+  "DELETE api/meeting/{}/participants/{}/hand": RaisedHandList;
+  "PUT api/meeting/{}/participants/{}/hand": RaisedHandList;
+  "DELETE api/meeting/{}/participants/{}/help": BreakoutRoomList;
+  "PUT api/meeting/{}/participants/{}/help": BreakoutRoomList;
+  "GET api/meeting/{}/participants/{}/quality": QualityHistory;
+  "DELETE api/meeting/{}/participants/{}/recordings": null;
+  "PATCH api/meeting/{}/participants/{}/role": RoleUpdate;
+  "DELETE api/meeting/{}/participants/{}/spotlight": SpotlightList;
+  "PUT api/meeting/{}/participants/{}/spotlight": SpotlightList;
+  "POST api/meeting/{}/pause": MeetingStatusChange;
+  "GET api/meeting/{}/polls": MeetingPolls & { next_cursor?: string };
+  "POST api/meeting/{}/polls": PollInfo | null;
+  "GET api/meeting/{}/polls/export": PollExport;
+  "DELETE api/meeting/{}/polls/{}": null;
+  "GET api/meeting/{}/polls/{}": PollDetails;
+  "PATCH api/meeting/{}/polls/{}": PollInfo | null;
+  "DELETE api/meeting/{}/polls/{}/vote": PollInfo | null;
+  "PUT api/meeting/{}/polls/{}/vote": PollInfo | null;
+  "GET api/meeting/{}/preview": MeetingPreview;
+  "GET api/meeting/{}/quality": QualitySummary[] & { next_cursor?: string };
+  "GET api/meeting/{}/questions": MeetingQuestions & { next_cursor?: string };
+  "POST api/meeting/{}/questions": QuestionInfo | null;
+  "GET api/meeting/{}/questions/export": QuestionExport;
+  "DELETE api/meeting/{}/questions/{}": null;
+  "PATCH api/meeting/{}/questions/{}": QuestionInfo | null;
+  "DELETE api/meeting/{}/questions/{}/vote": QuestionInfo | null;
+  "PUT api/meeting/{}/questions/{}/vote": QuestionInfo | null;
+  "POST api/meeting/{}/reactions": SentReaction;
+  "GET api/meeting/{}/recordings": MeetingRecordings & { next_cursor?: string };
+  "POST api/meeting/{}/recordings/consent": GivenConsent;
+  "GET api/meeting/{}/recordings/consents": MeetingConsents & { next_cursor?: string };
+  "GET api/meeting/{}/recordings/notice": RecordingNotice;
+  "POST api/meeting/{}/recordings/pause": MeetingRecordings;
+  "POST api/meeting/{}/recordings/resume": MeetingRecordings;
+  "POST api/meeting/{}/recordings/start": StoredRecording | null;
+  "POST api/meeting/{}/recordings/stop": MeetingRecordings;
+  "DELETE api/meeting/{}/recordings/{}": null;
+  "GET api/meeting/{}/recordings/{}": RecordingDetails;
+  "PATCH api/meeting/{}/recordings/{}": StoredRecording | null;
+  "DELETE api/meeting/{}/recordings/{}/share": null;
+  "PUT api/meeting/{}/recordings/{}/share": RecordingShare;
+  "GET api/meeting/{}/recordings/{}/transcript": Transcript;
+  "POST api/meeting/{}/reopen": MeetingStatusChange;
+  "POST api/meeting/{}/resume": MeetingStatusChange;
+  "POST api/meeting/{}/search-users": UserSearchResult;
+  "DELETE api/meeting/{}/spotlights": SpotlightList;
+  "GET api/meeting/{}/spotlights": SpotlightList;
+  "POST api/meeting/{}/start": StartedMeeting;
+  "GET api/meeting/{}/waiting-room": WaitingRoom;
+  "POST api/meeting/{}/waiting-room/admit": AffectedParticipants;
+  "POST api/meeting/{}/waiting-room/admit-all": AffectedParticipants;
+  "POST api/meeting/{}/waiting-room/deny": AffectedParticipants;
+  "DELETE api/meeting/{}/waiting-room/message": WaitingRoomNotice;
+  "PUT api/meeting/{}/waiting-room/message": WaitingRoomNotice;
+  "POST api/meeting/{}/waiting-room/move": AffectedParticipants;
+  "GET api/meeting/{}/webrtc-config": WebrtcConfigReport;
+  "GET api/meeting/{}/whiteboards": WhiteboardList;
+  "POST api/meeting/{}/whiteboards": Whiteboard | null;
+  "DELETE api/meeting/{}/whiteboards/{}": null;
+  "GET api/meeting/{}/whiteboards/{}": Whiteboard;
+  "PATCH api/meeting/{}/whiteboards/{}": Whiteboard | null;
+  "GET api/nodes": NodeList;
+  "GET api/nodes/relays": RelayList;
+  "DELETE api/nodes/{}/drain": Node | null;
+  "POST api/nodes/{}/drain": Node | null;
+  "GET api/outbox": OutboxEntry[] & { next_cursor?: string };
+  "POST api/outbox/retry": QueuedEmails;
+  "GET api/people": UserSearchResult;
+  "DELETE api/people/{}": Erasure;
+  "GET api/people/{}/export": PersonalData;
+  "GET api/recordings": ListedRecording[] & { next_cursor?: string };
+  "GET api/retention/preview": RetentionPreview;
+  "GET api/secrets/unattributed": UnattributedSecret[];
+  "GET api/usage": TenantUsage;
+  "GET api/usage/meetings": MeetingUsage[] & { next_cursor?: string };
+  "GET api/usage/users": UserUsage[] & { next_cursor?: string };
+  "GET api/users": TenantUsers & { next_cursor?: string };
+  "POST api/users/{}/disable": Revocations;
+  "POST api/users/{}/enable": null;
+  "GET api/webhooks": Webhook[];
+  "POST api/webhooks": WebhookWithSecret | null;
+  "DELETE api/webhooks/{}": null;
+  "GET api/webhooks/{}": Webhook;
+  "PATCH api/webhooks/{}": Webhook | null;
+  "GET api/webhooks/{}/deliveries": WebhookDelivery[] & { next_cursor?: string };
+  "GET api/webhooks/{}/deliveries/{}": WebhookDeliveryDetails;
+  "POST api/webhooks/{}/deliveries/{}/replay": QueuedDeliveries;
+  "POST api/webhooks/{}/replay": QueuedDeliveries;
+  "POST api/webhooks/{}/rotate-secret": WebhookWithSecret | null;
+  "POST api/webhooks/{}/test": WebhookDelivery | null;
+}
+
+export interface Absence {
+  left_at: string;
+  returned_at: string;
+}
+
+/** An account on this cluster. */
+export interface Account {
+  created_at: string;
+  email: string;
+  name: string;
+  user_id: string;
+  /** `admin`, or a type that the tenant defines. */
+  user_type: string | null;
+}
 
 export interface AddressList {
   /** The parts of the text that are not addresses. */
   invalid: string[];
   /** Each address once, in the order of the text. */
   people: NamedAddress[];
+}
+
+/** The participants that a request has changed. */
+export interface AffectedParticipants {
+  participant_ids: string[];
 }
 
 /** A planned occurrence of a meeting. */
@@ -44,6 +267,18 @@ export interface AnalyticsReport {
   timeline?: TimelineInterval[];
 }
 
+/** An API key, without its secret. */
+export interface ApiKey {
+  created_at: string;
+  created_by: string | null;
+  expires_at: string | null;
+  id: string;
+  name: string;
+  /** The user that the key acts as. */
+  user_id: string;
+  user_type: string | null;
+}
+
 /** The attendance of one occurrence. */
 export interface AttendanceList {
   ended_at: string;
@@ -69,6 +304,39 @@ export interface AttendeePermissions {
   unmute: boolean;
 }
 
+/** An entry of the audit trail. */
+export interface AuditEntry {
+  /** The id of another affected record, such as a user or an API key. */
+  about: string | null;
+  action: string;
+  /** The IP address of the request. */
+  address: string | null;
+  /** The personal data of the user who performed the action has been erased. */
+  forgotten: boolean;
+  meeting_id: string | null;
+  name: string | null;
+  /** The affected participants. */
+  participant_ids: string[];
+  revision: number;
+  sequence: number;
+  timestamp: string;
+  /** The user who performed the action. */
+  user_id: string | null;
+}
+
+export type Availability = 'operational' | 'unavailable';
+
+/** The sum of sent and received bitrates, in Mbit/s. */
+export interface BandwidthUsage {
+  per_participant_avg: number;
+  total_mbps: number;
+}
+
+export interface BlockedList {
+  participants: Participant[];
+  total_count: number;
+}
+
 /** The appearance of a tenant's pages. `null` stands for the product's own name, colour or logo. */
 export interface Branding {
   /** The accent colour, as `#rrggbb`. */
@@ -79,11 +347,62 @@ export interface Branding {
   name: string | null;
 }
 
+export interface BreakoutParticipant {
+  name: string;
+  participant_id: string;
+  /** False if the participant is assigned to the room but is not in it. Only hosts and co-hosts see such entries. */
+  present: boolean;
+}
+
+export interface BreakoutRoom {
+  id: string;
+  name: string;
+  participants: BreakoutParticipant[];
+}
+
+/** The breakout rooms of a meeting, and their settings. */
+export interface BreakoutRoomList {
+  /** People who join while the rooms are open are assigned to the emptiest room. */
+  assign_latecomers: boolean;
+  /** When the rooms close automatically. */
+  closes_at: string | null;
+  open: boolean;
+  opened_at: string | null;
+  /** Participants can enter any room, not only their assigned one. */
+  participants_choose: boolean;
+  /** Participants can return to the main room before the rooms close. */
+  participants_may_return: boolean;
+  rooms: BreakoutRoom[];
+}
+
+/** A participant's stay in a breakout room. */
+export interface BreakoutVisit {
+  entered_at: string;
+  left_at: string | null;
+  participant_id: string;
+  participant_name: string;
+  room_id: string;
+  room_name: string;
+}
+
+export interface BreakoutVisitList {
+  visits: BreakoutVisit[];
+}
+
 /** A user's calendar feed, without its URL. */
 export interface CalendarFeed {
   /** When the current URL was created; `null` if there is none. */
   created_at: string | null;
   enabled: boolean;
+}
+
+export interface CaptionList {
+  captions: CaptionInfo[];
+}
+
+export interface CaptionPermission {
+  may_caption: boolean;
+  participant_id: string;
 }
 
 /** What a code leads to. */
@@ -107,6 +426,11 @@ export interface CompositionProgress {
 }
 
 export type CompositionStatus = 'none' | 'waiting' | 'composing' | 'ready' | 'failed';
+
+/** A rating of round-trip time and packet loss; `none` if nobody is connected. */
+export type ConnectionQuality = 'excellent' | 'good' | 'fair' | 'poor' | 'none';
+
+export type Connectivity = 'connected' | 'disconnected';
 
 /** Who gave the consent: `program` if a client sent it when joining, otherwise `person`. */
 export type ConsentGiver = 'person' | 'program';
@@ -188,6 +512,32 @@ export interface CurrentUser {
 
 export type DeliveryState = 'waiting' | 'accepted' | 'failed';
 
+export interface Departure {
+  left_at: string | null;
+  participant_id: string;
+}
+
+export interface DownloadLink {
+  expires_at: string;
+  /** The download URL, which works without a token. */
+  url: string;
+}
+
+/** The delivery state of an email. */
+export interface Email {
+  attempts: number;
+  created_at: string;
+  /** Why the last attempt failed. */
+  error: string | null;
+  id: string;
+  last_attempt_at: string | null;
+  /** The meeting that the email is about; `null` for other emails. */
+  meeting_id: string | null;
+  next_attempt_at: string | null;
+  status: EmailStatus;
+  type: EmailType;
+}
+
 export interface EmailContent {
   /** The iCalendar attachment. */
   calendar: string | null;
@@ -212,12 +562,93 @@ export interface EnabledFeatures {
   video: boolean;
 }
 
+export interface EndedMeeting {
+  final_stats: FinalStatistics;
+  id: string;
+  /** The meeting's new status; `scheduled` if the meeting is recurring. */
+  status: MeetingState;
+}
+
 /** The number of participants at each level of engagement. */
 export interface Engagement {
   high_engagement: number;
   low_engagement: number;
   medium_engagement: number;
 }
+
+/** The result of erasing a person's data. */
+export interface Erasure {
+  /** Webhooks that the user created. */
+  disabled_webhooks: Webhook[];
+  forgotten_at: string;
+  revision: number;
+  /** Invitations that the user created. */
+  revoked_invitations: Invitation[];
+  /** API keys that the user created, or that acted as the user. */
+  revoked_keys: ApiKey[];
+  /** LiveKit keys that the user created. Absent if there are none. */
+  revoked_livekit_keys?: LiveKitKey[];
+  /** Recordings that the user had shared with anyone who has the link. Absent if there are none. */
+  withdrawn_shares?: WithdrawnShare[];
+}
+
+/** A change in a meeting. Its `type` determines which optional fields are present. */
+export interface Event {
+  attributes?: Record<string, string>;
+  breakout_room?: string;
+  connected?: boolean;
+  /** In `captions_added`. */
+  count?: number;
+  /** In `message_changed`. */
+  deleted?: boolean;
+  hand_raised_at?: string;
+  meeting_id: string;
+  /** In `message_sent`, `message_changed` and `message_reactions`. */
+  message_id?: string;
+  /** In `mute_asked`; false if the participant was asked to unmute. */
+  muted?: boolean;
+  /** In `participant_changed`, together with `role`, `connected`, `reconnecting`, `hand_raised_at`, `spotlighted_at`, `attributes` and `breakout_room`. */
+  name?: string;
+  /** In `participants_invited`. */
+  names?: string[];
+  /** In `participant_changed`, `participant_left`, `participant_removed`, `message_sent` and `mute_asked`. */
+  participant_id?: string;
+  /** In `poll_changed`. */
+  poll_id?: string;
+  /** In `question_changed`. */
+  question_id?: string;
+  /** In `reactions`. */
+  reactions?: EventReaction[];
+  /** In `participant_removed`. */
+  reason?: string;
+  reconnecting?: boolean;
+  revision: number;
+  role?: RoleName;
+  /** In `audience_changed`: the number of viewers. */
+  size?: number;
+  /** In `mute_asked`. */
+  source?: SourceName;
+  spotlighted_at?: string;
+  /** In `meeting_changed`; `null` in `meeting_deleted`. */
+  status?: MeetingState;
+  type: EventType;
+}
+
+export interface EventList {
+  events: Event[];
+  /** The revision to pass as `since` to get the following events. */
+  next_since: number;
+}
+
+export interface EventReaction {
+  count: number;
+  /** The sender; `null` if many people reacted simultaneously. */
+  participant_id: string | null;
+  /** An emoji. */
+  reaction: string;
+}
+
+export type EventType = 'meeting_changed' | 'meeting_deleted' | 'participant_changed' | 'participant_left' | 'participant_removed' | 'participants_invited' | 'audience_changed' | 'message_sent' | 'message_changed' | 'message_reactions' | 'waiting_room_changed' | 'mute_asked' | 'reactions' | 'poll_changed' | 'question_changed' | 'whiteboards_changed' | 'breakout_rooms_changed' | 'consents_changed' | 'recordings_changed' | 'live_captions_changed' | 'captions_added' | 'captions_changed';
 
 export interface ExpiredMeeting {
   id: string;
@@ -251,6 +682,152 @@ export interface ExpiringSeries {
   over_since: string;
 }
 
+/** The person's attendance of one occurrence. */
+export interface ExportedAttendance {
+  attended_seconds: number;
+  /** The time with the camera on; `null` if it is not known. */
+  camera_seconds: number | null;
+  meeting_id: string;
+  /** The number of public chat messages; `null` if it is not known. */
+  messages: number | null;
+  /** The time with the microphone on; `null` if it is not known. */
+  microphone_seconds: number | null;
+  /** The start of the occurrence. */
+  started_at: string;
+  /** Each join and leave, oldest first; empty if they were absent. */
+  visits: Visit[];
+}
+
+export interface ExportedCaption {
+  end: string;
+  language: string | null;
+  meeting_id: string;
+  start: string;
+  text: string;
+}
+
+/** An answer to the request for consent to be recorded. */
+export interface ExportedConsent {
+  agreed: boolean;
+  answered_at: string;
+  meeting_id: string;
+}
+
+export interface ExportedDrawing {
+  /** An Excalidraw element. */
+  element: object;
+  meeting_id: string;
+  whiteboard_id: string;
+}
+
+/** A record with the id of its meeting. */
+export interface ExportedMessage {
+  deleted_by: DeletedBy | null;
+  edited_at: string | null;
+  files: FileInfo[];
+  id: string;
+  meeting_id: string;
+  /** The ids of the mentioned participants, or `everyone`. */
+  mentions: string[];
+  /** The text; empty if the message was deleted. */
+  message: string;
+  /** The sender. */
+  participant_id: string;
+  participant_name: string;
+  reactions: ReactionSummary[];
+  reply_to: string | null;
+  /** The revision of the last change to the message or its reactions. */
+  revision: number;
+  /** A sequence number, which increases in the order in which messages were sent. */
+  sequence: number;
+  timestamp: string;
+  /** The recipient of a private message. */
+  to: string | null;
+  /** The message was sent to all breakout rooms. */
+  to_all_rooms: boolean;
+  to_name: string | null;
+  type: 'text';
+}
+
+/** A person's quality history in one meeting, for the export of their data. */
+export interface ExportedQuality {
+  meeting_id: string;
+  moves: NodeMove[];
+  periods: QualityPeriod[];
+}
+
+/** A record with the id of its meeting. */
+export interface ExportedQuestionInfo {
+  /** The answer in writing, if there is one. */
+  answer?: string;
+  /** The name of the host who wrote the answer. */
+  answered_by?: string;
+  /** When the question was asked, as an RFC 3339 time in UTC. */
+  asked_at: string;
+  /** The question was asked in an earlier occurrence of the meeting. */
+  earlier?: boolean;
+  /** The id of the question. */
+  id: string;
+  meeting_id: string;
+  /** The name of the person who asked. Absent for anonymous questions. */
+  name?: string;
+  /** Whether the recipient asked this question. Never set for anonymous questions. */
+  own?: boolean;
+  /** Whether the question is answered. */
+  status: QuestionState;
+  /** The question. */
+  text: string;
+  /** Whether the recipient has voted for the question. */
+  voted?: boolean;
+  /** How many people have voted for the question. */
+  votes: number;
+}
+
+export interface ExportedReactions {
+  meeting_id: string;
+  message_id: string;
+  /** The emojis with which the person reacted. */
+  reactions: string[];
+}
+
+/** A record with the id of its meeting. */
+export interface ExportedSharedFile {
+  /** The id of the file. */
+  id: string;
+  /** The file's media type as declared by the sender, such as `image/png`. */
+  media_type: string;
+  meeting_id: string;
+  /** The chat message that contains the file; `null` until it is sent. */
+  message_id: string | null;
+  /** The file name. It can contain any characters, so display it as plain text. */
+  name: string;
+  participant_id: string;
+  participant_name: string | null;
+  /** The SHA-256 hash of the content, in hexadecimal. */
+  sha256: string | null;
+  /** The file size in bytes. */
+  size: number;
+  uploaded_at: string;
+}
+
+/** A stay in a breakout room. */
+export interface ExportedVisit {
+  entered_at: string;
+  left_at: string | null;
+  meeting_id: string;
+  /** The room's name. */
+  name: string;
+  room_id: string;
+}
+
+export interface ExportedVote {
+  /** The texts of the chosen options. */
+  choices: string[];
+  meeting_id: string;
+  poll_id: string;
+  question: string;
+}
+
 /** Which features are enabled in a meeting. */
 export interface Features {
   /** Whether participants may publish microphones. */
@@ -271,6 +848,23 @@ export interface Features {
   whiteboard_enabled: boolean;
 }
 
+export interface FileList {
+  files: SharedFile[];
+  /** The meeting's remaining storage; `null` if it is unlimited. */
+  free_bytes: number | null;
+  /** The size limit for the next upload. */
+  max_file_bytes: number;
+}
+
+export interface FinalStatistics {
+  duration_minutes: number;
+  /** The highest number of simultaneously connected participants. */
+  max_participants: number;
+  /** The player page of the latest recording. */
+  recording_url: string | null;
+  total_chat_messages: number;
+}
+
 export interface FinishedSignIn {
   /** The session's lifetime in seconds. */
   expires_in: number;
@@ -278,6 +872,12 @@ export interface FinishedSignIn {
   /** The `next` of the request that started the sign-in. */
   next: string;
 }
+
+export interface GivenConsent {
+  consent: ConsentName;
+}
+
+export type HealthStatus = 'healthy' | 'degraded';
 
 /** An occurrence that has ended. */
 export interface HeldOccurrence {
@@ -480,10 +1080,45 @@ export interface LiveMeeting {
   started_at: string;
 }
 
+/** The current statistics of a meeting. Before it starts, all values are 0 or `none`. */
+export interface LiveStatistics {
+  active_speakers: number;
+  /** The number of viewers. */
+  audience_count: number;
+  bandwidth_usage: BandwidthUsage;
+  chat_messages: number;
+  current_participants: number;
+  duration_minutes: number;
+  quality_metrics: QualityMetrics;
+  recording_active: boolean;
+  screen_sharing: boolean;
+  status: MeetingState;
+}
+
+export interface LiveStatisticsReport {
+  live_stats: LiveStatistics;
+}
+
 export type MediaKind = 'audio' | 'video';
+
+/** The media that a participant is currently sending. */
+export interface MediaStatus {
+  audio: boolean;
+  screen_share: boolean;
+  video: boolean;
+}
 
 /** How media travels between a client and its node.  - `turn`: The built-in TURN server, over TLS. */
 export type MediaTransport = 'udp' | 'tcp' | 'turn';
+
+export interface MediaWorkers {
+  /** The number of workers that respond. */
+  active: number;
+  /** The CPU usage of each active worker, in percent of one core. */
+  load_distribution: number[];
+  /** The number of workers configured on the nodes that are up. */
+  total: number;
+}
 
 /** A meeting. Its password is never included. */
 export interface Meeting {
@@ -544,6 +1179,16 @@ export interface MeetingAccess {
   webrtc_config: WebrtcConfig;
 }
 
+export interface MeetingActivity {
+  /** The number of viewers. */
+  audience_count: number;
+  duration_minutes: number;
+  /** The number of connected participants. */
+  participant_count: number;
+  peak_participants: number;
+  start_time: string | null;
+}
+
 /** Statistics of a whole meeting. */
 export interface MeetingAnalytics {
   average_participants: number;
@@ -564,9 +1209,61 @@ export interface MeetingAnalytics {
   total_questions: number;
 }
 
+export interface MeetingConsents {
+  consents: ConsentRecord[];
+}
+
+/** A meeting with its live statistics. */
+export interface MeetingDetails {
+  attendee_permissions: AttendeePermissions;
+  /** The tenant. */
+  campus_id: string;
+  /** The short code, which also works in the link `/m/CODE`. Webhook events and data exports don't have it. */
+  code?: string;
+  created_at: string;
+  creator_id: string;
+  /** Media and chat are end-to-end encrypted. */
+  e2ee: boolean;
+  ended_at: string | null;
+  features: Features;
+  /** People can join without signing in. */
+  guests_allowed: boolean;
+  has_password: boolean;
+  id: string;
+  /** Always true. */
+  is_active: boolean;
+  /** Always false. */
+  is_deleted: boolean;
+  live_stats: RatedMeetingActivity;
+  locked: boolean;
+  max_participants: number;
+  meeting_description: string;
+  meeting_end_time: string | null;
+  meeting_location: string;
+  meeting_meta_data: MeetingMetadata;
+  meeting_name: string;
+  meeting_start_time: string;
+  meeting_type: MeetingType;
+  /** The user ids and email addresses of the invited people. */
+  participants: string[];
+  recording_config: RecordingConfig;
+  recurrence: Recurrence | null;
+  /** Everyone except hosts and co-hosts waits until a host admits them. */
+  require_host_approval: boolean;
+  started_at: string | null;
+  status: MeetingState;
+  updated_at: string;
+  /** People without an invitation wait until a host admits them. */
+  waiting_room_enabled: boolean;
+}
+
 /** The application's own metadata, plus the server's `webrtc_config`. */
 export interface MeetingMetadata {
   webrtc_config: RouterConfig;
+}
+
+export interface MeetingPolls {
+  polls: PollInfo[];
 }
 
 export interface MeetingPreview {
@@ -597,6 +1294,21 @@ export interface MeetingPreview {
   signed_in: boolean;
   /** The planned start; for a series, that of the current or the next occurrence. */
   start_time: string | null;
+}
+
+export interface MeetingQuestions {
+  /** Whether participants can ask questions. */
+  enabled: boolean;
+  questions: QuestionInfo[];
+}
+
+export interface MeetingRecordings {
+  recordings: StoredRecording[];
+}
+
+export interface MeetingStatusChange {
+  id: string;
+  status: MeetingState;
 }
 
 export type MeetingType = 'instant' | 'scheduled' | 'recurring';
@@ -641,6 +1353,16 @@ export interface Message {
   to_all_rooms: boolean;
   to_name: string | null;
   type: 'text';
+}
+
+export interface MessageList {
+  /** Present if earlier occurrences could not be read, and are missing from the messages and their total. That takes `partial`, or a `since` or `from` that is later than those occurrences. */
+  is_partial?: boolean;
+  messages: Message[];
+  /** The current revision. Pass it as `since` to get later changes. */
+  revision: number;
+  /** The number of messages that the caller can read. */
+  total_messages: number;
 }
 
 /** Why a recorded part cannot be played. `lost`: the nodes that stored it have left the cluster. `unavailable`: those nodes are offline, and the part is added when they return. */
@@ -689,6 +1411,10 @@ export interface NodeDrain {
   until: string;
 }
 
+export interface NodeList {
+  nodes: Node[];
+}
+
 /** The end of a session that the participant did not ask for. */
 export interface NodeMove {
   at: string;
@@ -708,6 +1434,10 @@ export interface Occurrence {
   /** The start time, which identifies the occurrence in paths. */
   id: string;
   start_time: string;
+}
+
+export interface OccurrenceList {
+  occurrences: Occurrence[];
 }
 
 /** An email with its content. */
@@ -734,6 +1464,72 @@ export interface OwnParticipant {
   consent: ConsentName | null;
   id: string;
   name: string;
+}
+
+/** A member of a meeting. Callers with a room token do not see the user ids and email addresses of others. */
+export interface Participant {
+  added_at: string;
+  email: string | null;
+  id: string;
+  /** When the participant joined. Equal to `added_at` until then. */
+  joined_at: string;
+  left_at: string | null;
+  media_status: MediaStatus;
+  name: string;
+  role: RoleName;
+  status: ParticipantState;
+  /** The user id; empty for guests. For people invited by email, this holds their address until they join. */
+  user_id: string;
+}
+
+export interface ParticipantAddition {
+  added_participants: Participant[];
+  /** The number of emails created. Without a mail server, they stay in `/api/outbox`. */
+  invitations_sent: number;
+  /** The number of connected participants who were notified. */
+  notifications_sent: number;
+}
+
+export interface ParticipantAttributes {
+  /** Values that applications have attached to the participant, by name. */
+  attributes: Record<string, string>;
+}
+
+export interface ParticipantList {
+  /** The number of viewers, who are not listed. */
+  audience_count: number;
+  connected_count: number;
+  max_participants: number;
+  participants: Participant[];
+  /** The total number of participants across all pages. */
+  total_count: number;
+}
+
+export interface ParticipantRemoval {
+  remaining_count: number;
+  /** Participant ids, and the user ids or email addresses of revoked invitations. */
+  removed_participants: string[];
+}
+
+export type ParticipantState = 'invited' | 'joining' | 'connected' | 'reconnecting' | 'left' | 'removed' | 'waiting';
+
+/** The person's participant record in one meeting. */
+export interface Participation {
+  absences: Absence[];
+  added_at: string;
+  attributes: Record<string, string>;
+  email: string | null;
+  id: string;
+  /** When the participant joined. Equal to `added_at` until then. */
+  joined_at: string;
+  left_at: string | null;
+  media_status: MediaStatus;
+  meeting_id: string;
+  name: string;
+  role: RoleName;
+  status: ParticipantState;
+  /** The user id; empty for guests. For people invited by email, this holds their address until they join. */
+  user_id: string;
 }
 
 /** An occurrence that was held. */
@@ -771,6 +1567,43 @@ export interface PersonAttendance {
   visits: Visit[];
 }
 
+/** All data about a person. An administrator's export excludes private messages. */
+export interface PersonalData {
+  account: Account | null;
+  /** The person's entries in the audit trail. */
+  actions: AuditEntry[];
+  /** The person's times and activity in each occurrence that has ended. */
+  attendance: ExportedAttendance[];
+  breakout_rooms: ExportedVisit[];
+  calendar_feed: CalendarFeed;
+  captions: ExportedCaption[];
+  consents: ExportedConsent[];
+  drawings: ExportedDrawing[];
+  files: ExportedSharedFile[];
+  /** Absent if the person has never changed their name. */
+  former_names?: string[];
+  /** The meetings that the person has removed from their agenda. */
+  hidden_meetings: string[];
+  /** The invitations to create an account that the person has not accepted. */
+  invitations: Invitation[];
+  keys: ApiKey[];
+  mails: Email[];
+  meetings_created: Meeting[];
+  message_reactions: ExportedReactions[];
+  messages: ExportedMessage[];
+  participations: Participation[];
+  person: User | null;
+  personal_room_code: string | null;
+  profile: Profile | null;
+  /** The measurements of the person's connections. */
+  quality: ExportedQuality[];
+  /** The questions that the person asked or answered. */
+  questions: ExportedQuestionInfo[];
+  user_id: string;
+  /** The person's votes, except in anonymous polls. */
+  votes: ExportedVote[];
+}
+
 /** A user's room with a permanent link. Each visit to it is a meeting of its own. */
 export interface PersonalRoom {
   code: string;
@@ -778,6 +1611,48 @@ export interface PersonalRoom {
   meeting_id: string | null;
   /** The permanent link. */
   url: string;
+}
+
+/** A poll with its individual votes. */
+export interface PollDetails {
+  /** If true, nobody can see individual votes. Otherwise, hosts can see them. */
+  anonymous: boolean;
+  /** The positions of the options that the recipient chose. Absent for anonymous polls, whose votes nobody can read. */
+  choices?: number[];
+  /** The poll belongs to an earlier occurrence of the meeting, and can't be opened again. */
+  earlier?: boolean;
+  /** The id of the poll. */
+  id: string;
+  /** The voting method. */
+  kind: PollKindName;
+  /** When the poll was first opened, as an RFC 3339 time in UTC. Absent for drafts. */
+  opened_at?: string;
+  /** The options. Votes refer to them by their zero-based index in this list. */
+  options: PollOptionInfo[];
+  /** The question. */
+  question: string;
+  /** The results. Absent if the recipient can't see them at present. */
+  results?: PollResults;
+  /** Who sees the results. */
+  results_for: ResultsForName;
+  /** The status of the poll, which determines whether people can vote. */
+  status: PollState;
+  /** Whether the recipient has voted. */
+  voted?: boolean;
+  /** The individual votes. Included only for hosts and co-hosts, and never for anonymous polls. */
+  votes?: NamedVote[];
+}
+
+export interface PollExport {
+  polls: PollDetails[];
+}
+
+/** A user's preferences, and where they sign in. */
+export interface Profile {
+  /** The identity provider of the latest single sign-on. */
+  issuer: string | null;
+  language: string | null;
+  timezone: string | null;
 }
 
 /** Where a problem arose.  - `uplink`: The participant's device, or their network towards the node. - `downlink`: The participant's network from the node. - `network`: The participant's network, in an unknown direction. - `sender`: The device, network or node of another participant. - `node`: The participant's node, which was overloaded. - `relay`: The links between nodes. */
@@ -853,6 +1728,15 @@ export interface QualityMeasurements {
   uplink: QualityTraffic;
 }
 
+/** Median values over all sessions. */
+export interface QualityMetrics {
+  /** The video height, such as `720p`, or `none` if there is no video. */
+  average_video_quality: string;
+  connection_quality: ConnectionQuality;
+  /** The round-trip time. */
+  latency_ms: number;
+}
+
 /** The quality of a participant's connection over some time. */
 export interface QualityPeriod {
   /** The average estimate of the downlink's bandwidth; `null` if the client sends no transport-wide feedback. */
@@ -916,6 +1800,59 @@ export interface QualityTraffic {
   layer_seconds: LayerSeconds;
   /** The packets that were lost before retransmission; `null` if none were counted. */
   loss_percent: number | null;
+}
+
+export interface QuestionExport {
+  questions: QuestionInfo[];
+}
+
+export interface QueuedDeliveries {
+  /** The number of events that will be sent again. */
+  queued: number;
+}
+
+export interface QueuedEmails {
+  /** The number of selected emails. */
+  queued: number;
+}
+
+export interface RaisedHand {
+  name: string;
+  participant_id: string;
+  raised_at: string;
+}
+
+export interface RaisedHandList {
+  hands: RaisedHand[];
+}
+
+export interface RatedMeetingActivity {
+  /** The number of viewers. */
+  audience_count: number;
+  duration_minutes: number;
+  /** The number of connected participants. */
+  participant_count: number;
+  peak_participants: number;
+  /** The estimated audio quality as a mean opinion score from 1 to 5; 0 if it is unknown. */
+  quality_score: number;
+  start_time: string | null;
+}
+
+export interface ReactionDetails {
+  count: number;
+  /** The participants who reacted with this emoji; at most 100. */
+  participants: ReactionSender[];
+  /** An emoji. */
+  reaction: string;
+}
+
+export interface ReactionList {
+  reactions: ReactionDetails[];
+}
+
+export interface ReactionSender {
+  participant_id: string;
+  participant_name: string | null;
 }
 
 export interface ReactionSummary {
@@ -1112,6 +2049,10 @@ export interface Relay {
   up: boolean | null;
 }
 
+export interface RelayList {
+  relays: Relay[];
+}
+
 /** The account whose password a link resets. */
 export interface ResetAccount {
   email: string;
@@ -1142,7 +2083,28 @@ export interface RetentionPreview {
   total_participants: number;
 }
 
+/** The credentials and webhooks that were revoked or disabled together with a user. */
+export interface Revocations {
+  /** Webhooks that the user created. */
+  disabled_webhooks: Webhook[];
+  /** Invitations that the user created. */
+  revoked_invitations: Invitation[];
+  /** API keys that the user created, or that acted as the user. */
+  revoked_keys: ApiKey[];
+  /** LiveKit keys that the user created. Absent if there are none. */
+  revoked_livekit_keys?: LiveKitKey[];
+  /** Recordings that the user had shared with anyone who has the link. Absent if there are none. */
+  withdrawn_shares?: WithdrawnShare[];
+}
+
 export type RoleName = 'host' | 'co_host' | 'presenter' | 'attendee';
+
+export interface RoleUpdate {
+  new_role: RoleName;
+  old_role: RoleName;
+  participant_id: string;
+  updated_at: string;
+}
 
 export interface RoomOwner {
   /** The caller is the owner. */
@@ -1194,6 +2156,19 @@ export interface RtpHeaderExtension {
 
 export type SecretKind = 'api_key' | 'livekit_key' | 'invitation' | 'webhook' | 'recording_share';
 
+/** An empty object. */
+export type SentReaction = object;
+
+export interface ServiceHealth {
+  /** Whether the cluster has a quorum. */
+  database: Connectivity;
+  /** Whether this node's media workers are running. */
+  mediasoup: Availability;
+  /** Whether the cluster has a leader. */
+  redis: Connectivity;
+  socket_io: 'active';
+}
+
 /** `invitees`: the invited people, whether or not they attended. `organisation`: all users of the tenant, except guests. `anyone`: the invitees, and everyone who has the link. */
 export type ShareAudience = 'invitees' | 'organisation' | 'anyone';
 
@@ -1236,6 +2211,39 @@ export interface SignInProvider {
 export interface SignedOut {
   /** After a single sign-on: the page that signs the user out at the provider too, if it has one. */
   provider_url: string | null;
+}
+
+export interface SpeechRecognition {
+  enabled: boolean;
+  /** The spoken language, such as `en` (RFC 5646); `null` to detect it automatically. */
+  language: string | null;
+}
+
+export interface Spotlight {
+  name: string;
+  participant_id: string;
+  spotlighted_at: string;
+}
+
+export interface SpotlightList {
+  spotlights: Spotlight[];
+}
+
+export interface StartWebrtcConfig {
+  /** The ICE servers. Their TURN credentials are for the caller only. */
+  ice_servers: RtcIceServer[];
+  router_capabilities: RtpCapabilities;
+  /** The id of the meeting's main room. */
+  router_id: string;
+  /** The same as `ice_servers`. */
+  turn_servers: RtcIceServer[];
+}
+
+export interface StartedMeeting {
+  id: string;
+  live_stats: MeetingActivity;
+  status: MeetingState;
+  webrtc_config: StartWebrtcConfig;
 }
 
 export interface StartedSignIn {
@@ -1282,6 +2290,29 @@ export interface StoredRecording {
   url: string;
 }
 
+export interface SystemHealth {
+  health_status: HealthStatus;
+  services: ServiceHealth;
+  timestamp: string;
+}
+
+export interface SystemReport {
+  system_stats: SystemStatistics;
+}
+
+/** Current numbers, and totals since the cluster was created. */
+export interface SystemStatistics {
+  active_meetings: number;
+  active_participants: number;
+  mediasoup_workers: MediaWorkers;
+  /** The age of the cluster as text, such as `3 days`. */
+  system_uptime: string;
+  system_uptime_seconds: number;
+  total_meetings: number;
+  total_participants: number;
+  total_recordings: number;
+}
+
 /** The usage of the caller's tenant. */
 export interface TenantUsage {
   /** The size of participants, chat, polls, whiteboards and all other records, including history. */
@@ -1323,6 +2354,10 @@ export interface TimelineInterval {
   /** The highest number of people who were in the meeting simultaneously. */
   participants: number;
   questions: number;
+}
+
+export interface Transcript {
+  lines: TranscriptLine[];
 }
 
 /** A line of a transcript. Times are in milliseconds since the start of the recording. */
@@ -1413,6 +2448,11 @@ export interface UnattributedSecret {
   path: string;
 }
 
+export interface UploadedFiles {
+  /** The uploaded files. An entry is `null` if the file was deleted during the request. */
+  files: SharedFile[];
+}
+
 /** A user in the tenant's user directory. Unknown values are empty strings. */
 export interface User {
   email: string;
@@ -1475,6 +2515,19 @@ export interface Visit {
   left_at: string;
 }
 
+export interface WaitingRoom {
+  /** A host's message to the people in the waiting room. */
+  message: WaitingRoomMessage | null;
+  /** The people in the waiting room, longest waiting first. */
+  participants: Participant[];
+  total_count: number;
+}
+
+export interface WaitingRoomNotice {
+  /** A host's message to the people in the waiting room. */
+  message: WaitingRoomMessage | null;
+}
+
 /** A webhook, without its secret. */
 export interface Webhook {
   created_at: string;
@@ -1517,9 +2570,55 @@ export interface WebhookDelivery {
   type: WebhookEventType;
 }
 
+/** The delivery of one event to a webhook. */
+export interface WebhookDeliveryDetails {
+  attempts: number;
+  /** Sent as the header `webhook-id`. */
+  id: string;
+  last_attempt_at: string | null;
+  meeting_id: string | null;
+  next_attempt_at: string | null;
+  /** The request body that the receiver gets. */
+  payload: object;
+  /** The start of the last response body, or the error. */
+  response: string;
+  /** The HTTP status of the last attempt; `null` if there was no response. */
+  response_status: number | null;
+  status: DeliveryState;
+  /** When the event occurred. */
+  timestamp: string;
+  type: WebhookEventType;
+}
+
 export type WebhookDisabledBy = 'administrator' | 'receiver' | 'account_removal';
 
 export type WebhookEventType = 'meeting.created' | 'meeting.updated' | 'meeting.started' | 'meeting.paused' | 'meeting.resumed' | 'meeting.ended' | 'meeting.deleted' | 'participant.waiting' | 'participant.joined' | 'participant.left' | 'participant.removed' | 'message.sent' | 'file.shared' | 'poll.closed' | 'question.asked' | 'question.answered' | 'webhook.test' | 'recording.started' | 'recording.ready' | 'recording.failed' | 'recording.deleted';
+
+/** A webhook with its new secret, which no later response contains. */
+export interface WebhookWithSecret {
+  created_at: string;
+  created_by: string | null;
+  description: string;
+  disabled_by: WebhookDisabledBy | null;
+  /** The subscribed events; `null` for all except `message.sent`. */
+  events: WebhookEventType[] | null;
+  /** The number of events whose delivery was abandoned. They can be replayed. */
+  failed_events: number;
+  /** When the current series of failed attempts began. */
+  failing_since: string | null;
+  id: string;
+  is_enabled: boolean;
+  /** Present if events have LiveKit's format: the key that signs them. */
+  livekit_key?: string;
+  /** The number of undelivered events that were dropped because of storage limits. */
+  lost_events: number;
+  /** Deliveries are paused until this time, after failed attempts. */
+  paused_until: string | null;
+  /** The key for verifying signatures: `whsec_` followed by Base64. */
+  secret: string | null;
+  url: string;
+  waiting_events: number;
+}
 
 export interface WebrtcConfig {
   /** The ICE servers. Their TURN credentials are for the caller only. */
@@ -1527,4 +2626,54 @@ export interface WebrtcConfig {
   router_capabilities: RtpCapabilities;
   /** The id of the meeting's main room. */
   router_id: string;
+}
+
+export interface WebrtcConfigDetails {
+  /** The ICE servers. Their TURN credentials are for the caller only. */
+  ice_servers: RtcIceServer[];
+  router_capabilities: RtpCapabilities;
+  /** The id of the meeting's main room. */
+  router_id: string;
+  worker_stats: WorkerStatistics;
+}
+
+export interface WebrtcConfigReport {
+  webrtc_config: WebrtcConfigDetails;
+}
+
+/** A whiteboard with its size. */
+export interface Whiteboard {
+  /** The id of the participant whose shared screen this whiteboard annotates. The whiteboard overlays that screen, which is 1600 units wide, and is deleted when sharing stops. */
+  annotates?: string;
+  /** When the whiteboard was created, as an RFC 3339 time in UTC. */
+  created_at: string;
+  /** The participant id of the whiteboard's creator, if the creator took part in the meeting. */
+  created_by?: string;
+  /** The number of elements. */
+  elements: number;
+  /** The id of the whiteboard. */
+  id: string;
+  max_elements: number;
+  /** The title. Empty for drawings on a shared screen. */
+  name: string;
+  /** The breakout room in which the whiteboard was created or is shown. Absent for the main room. A breakout room's whiteboard is visible only to hosts and to people who have been in that room, until it is shown elsewhere. */
+  room?: string;
+  /** The whiteboard is being presented to everyone in the room. */
+  shown?: boolean;
+}
+
+export interface WhiteboardList {
+  whiteboards: WhiteboardInfo[];
+}
+
+export interface WithdrawnShare {
+  meeting_id: string;
+  recording_id: string;
+}
+
+/** The media workers of the responding node. */
+export interface WorkerStatistics {
+  active_workers: number;
+  /** The average CPU usage of a worker, such as `12%`. */
+  current_load: string;
 }

@@ -1,6 +1,7 @@
 // Reads the REST API's filtered and paginated lists.
 import type { Page } from '../paged-list';
 import type { Api } from './api';
+import type { ResponseData } from './routes';
 
 /** Query parameters. Those that are undefined or empty are not sent. */
 export type QueryValues = Record<string, string | number | undefined>;
@@ -12,13 +13,15 @@ export interface PageQuery {
   limit?: number | undefined;
 }
 
-export function withQuery(path: string, values: QueryValues): string {
+type Item<Path extends string> = ResponseData<'GET', Path> extends (infer One)[] ? One : unknown;
+
+export function withQuery<Path extends string>(path: Path, values: QueryValues): Path | `${Path}?${string}` {
   const given = Object.entries(values).filter(([, value = '']) => value !== '');
   const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
   return query === '' ? path : `${path}?${query}`;
 }
 
-export async function readPage<Item>(api: Api, path: string, values: QueryValues): Promise<Page<Item>> {
-  const data = (await api.request('GET', withQuery(path, values))) as unknown as Item[] & { next_cursor?: string };
+export async function readPage<P extends string>(api: Api, path: P, values: QueryValues): Promise<Page<Item<P>>> {
+  const data = (await api.request('GET', withQuery(path, values))) as Item<P>[] & { next_cursor?: string };
   return { items: [...data], next: data.next_cursor, ...('incomplete' in data && { isIncomplete: true }) };
 }

@@ -24,7 +24,7 @@ export class ApiKeys {
 
   /** Returns the key with its secret, which can't be read later. */
   async create(draft: ApiKeyDraft): Promise<CreatedApiKey> {
-    return (await this.api.request('POST', 'api/keys', draft)) as unknown as CreatedApiKey;
+    return this.api.request('POST', 'api/keys', draft);
   }
 
   async revoke(key: string): Promise<void> {

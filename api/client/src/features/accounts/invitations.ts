@@ -25,18 +25,18 @@ export class Invitations {
 
   /** Lists the open invitations, oldest first. */
   async list(): Promise<Invitation[]> {
-    return (await this.api.request('GET', PATH)) as unknown as Invitation[];
+    return this.api.request('GET', PATH);
   }
 
   async create({ email, name, userType, sendsEmail }: NewInvitation): Promise<CreatedInvitation> {
     const body = { email, name, user_type: userType, send_email: sendsEmail };
-    return (await this.api.request('POST', PATH, body)) as unknown as CreatedInvitation;
+    return this.api.request('POST', PATH, body);
   }
 
   /** Invites all people in a CSV file, or none. The `details` of an error name the faulty rows. */
   async import(file: Blob, { isDryRun = false, sendsEmail = false }: ImportOptions = {}): Promise<UserImport> {
-    const path = `${PATH}/import?dry_run=${String(isDryRun)}&send_email=${String(sendsEmail)}`;
-    return (await this.api.request('POST', path, file)) as unknown as UserImport;
+    const path = `${PATH}/import?dry_run=${String(isDryRun)}&send_email=${String(sendsEmail)}` as const;
+    return this.api.request('POST', path, file);
   }
 
   async revoke(invitation: string): Promise<void> {
@@ -46,5 +46,5 @@ export class Invitations {
 
 /** The name and the address for which an invitation was made. Needs no token. */
 export async function invitedPerson(api: Api, invitation: string): Promise<InvitationPreview> {
-  return (await api.request('POST', 'api/auth/invitation', { invitation })) as unknown as InvitationPreview;
+  return api.request('POST', 'api/auth/invitation', { invitation });
 }

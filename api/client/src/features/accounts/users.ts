@@ -8,8 +8,8 @@ export class Users {
 
   /** Lists the users whose name, address or type has words that begin like those of `search`, by name. */
   async list(search = '', cursor = ''): Promise<TenantUsers & { next_cursor?: string }> {
-    const path = `api/users?q=${encodeURIComponent(search)}&cursor=${encodeURIComponent(cursor)}`;
-    return (await this.api.request('GET', path)) as unknown as TenantUsers;
+    const path = `api/users?q=${encodeURIComponent(search)}&cursor=${encodeURIComponent(cursor)}` as const;
+    return this.api.request('GET', path);
   }
 
   /** Changes the type of an account, for example to `admin`. */

@@ -25,7 +25,7 @@ export class Agenda {
 
   /** The meetings that are live, latest start first. This is cheap enough to poll. */
   async live(): Promise<readonly LiveMeeting[]> {
-    return (await readPage<LiveMeeting>(this.api, 'api/agenda/live', {})).items;
+    return (await readPage(this.api, 'api/agenda/live', {})).items;
   }
 
   /** The planned occurrences, earliest first. */
@@ -45,7 +45,7 @@ export class Agenda {
 
   /** The meetings that the user has hidden, newest first. */
   async hidden(): Promise<readonly AgendaMeeting[]> {
-    return (await readPage<AgendaMeeting>(this.api, 'api/agenda/hidden', {})).items;
+    return (await readPage(this.api, 'api/agenda/hidden', {})).items;
   }
 
   /** The occurrences that were held, newest first. */

@@ -22,7 +22,7 @@ export interface TrendsExport extends TrendsQuery, TableOptions {
 }
 
 export async function trends(api: Api, query: TrendsQuery = {}): Promise<Trends> {
-  return (await api.request('GET', withQuery('api/analytics', { ...query }))) as unknown as Trends;
+  return api.request('GET', withQuery('api/analytics', { ...query }));
 }
 
 /** Downloads the analytics as a CSV file. */

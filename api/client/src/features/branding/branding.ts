@@ -19,11 +19,11 @@ export interface BrandingChange {
 
 /** Reads a tenant's branding; by default that of the user, or of the default tenant. Needs no token. */
 export async function readBranding(api: Api, owner?: BrandingOwner): Promise<Branding> {
-  const query = owner === undefined ? '' : `?${new URLSearchParams(owner).toString()}`;
-  return (await api.request('GET', `api/branding${query}`)) as unknown as Branding;
+  const query = owner === undefined ? '' : (`?${new URLSearchParams(owner).toString()}` as const);
+  return api.request('GET', `api/branding${query}`);
 }
 
 /** Changes the branding of the user's tenant. For administrators only. */
 export async function changeBranding(api: Api, change: BrandingChange): Promise<Branding> {
-  return (await api.request('PATCH', 'api/branding', change)) as unknown as Branding;
+  return api.request('PATCH', 'api/branding', change);
 }

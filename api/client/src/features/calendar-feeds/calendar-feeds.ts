@@ -5,12 +5,12 @@ import type { CalendarFeed, CreatedCalendarFeed } from '../../rest/generated';
 const PATH = 'api/me/calendar';
 
 export async function calendarFeed(api: Api): Promise<CalendarFeed> {
-  return (await api.request('GET', PATH)) as unknown as CalendarFeed;
+  return api.request('GET', PATH);
 }
 
 /** Creates the feed, or replaces its URL. The URL can't be read again later. */
 export async function createCalendarFeed(api: Api): Promise<CreatedCalendarFeed> {
-  return (await api.request('POST', PATH)) as unknown as CreatedCalendarFeed;
+  return api.request('POST', PATH);
 }
 
 export async function deleteCalendarFeed(api: Api): Promise<void> {

@@ -56,9 +56,7 @@ export class Captions extends Emitter<CaptionEvents> {
       const { captions } = await this.meeting.rest('GET', 'captions');
       if (removals !== this.#removals) return;
       const stored = new Map(
-        [...(captions as CaptionInfo[]), ...this.#lines].flatMap((line) =>
-          line.id === undefined ? [] : [[line.id, line]],
-        ),
+        [...captions, ...this.#lines].flatMap((line) => (line.id === undefined ? [] : [[line.id, line]])),
       );
       const interim = this.#lines.filter(({ id }) => id === undefined);
       this.#lines = [

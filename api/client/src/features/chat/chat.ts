@@ -333,17 +333,9 @@ export class Chat extends Emitter<ChatEvents> {
     query: string,
     atLeast: number | undefined,
   ): Promise<{ entries: Entries; total: number; revision: number | undefined }> {
-    const {
-      messages,
-      total_messages: total,
-      is_partial: isPartial,
-      revision,
-    } = await this.meeting.rest('GET', `chat?${query}`, undefined, { atLeast });
-    return {
-      entries: await this.#read(messages as unknown[]),
-      total: isPartial === true ? Infinity : (total as number),
-      revision: revision as number | undefined,
-    };
+    const data = await this.meeting.rest('GET', `chat?${query}`, undefined, { atLeast });
+    const total = data.is_partial === true ? Infinity : data.total_messages;
+    return { entries: await this.#read(data.messages), total, revision: data.revision };
   }
 
   async #read(messages: unknown[]): Promise<Entries> {
@@ -372,7 +364,7 @@ export class Chat extends Emitter<ChatEvents> {
   async #loadOriginal(id: string): Promise<void> {
     const request = async (): Promise<{ entries: Entries; revision: number | undefined }> => {
       const stored = await this.meeting.rest('GET', `chat/${id}`, undefined, { atLeast: this.#revision });
-      return { entries: await this.#read([stored]), revision: stored['revision'] as number | undefined };
+      return { entries: await this.#read([stored]), revision: stored.revision };
     };
     const found = await this.#fetchMissing(request).then(
       ([entry]) => entry ?? null,

@@ -13,17 +13,17 @@ export function parseCode(typed: string): string | undefined {
 
 /** Finds the meeting or personal room of a code. Needs no token. Wrong codes are rate-limited. */
 export async function resolveCode(api: Api, code: string): Promise<CodeTarget> {
-  return (await api.request('GET', `api/codes/${encodeURIComponent(code)}`)) as unknown as CodeTarget;
+  return api.request('GET', `api/codes/${encodeURIComponent(code)}`);
 }
 
 /** Returns the user's personal room. The first call creates it. */
 export async function personalRoom(api: Api): Promise<PersonalRoom> {
-  return (await api.request('POST', 'api/me/room')) as unknown as PersonalRoom;
+  return api.request('POST', 'api/me/room');
 }
 
 /** Begins a visit to the user's personal room, unless one is in progress. `meeting_id` is the meeting to join. */
 export async function openPersonalRoom(api: Api): Promise<PersonalRoom> {
-  return (await api.request('POST', 'api/me/room/open')) as unknown as PersonalRoom;
+  return api.request('POST', 'api/me/room/open');
 }
 
 /** Deletes the user's personal room. Its link stops working, and the next room has another one. */

@@ -20,7 +20,7 @@ export class ChatFiles {
   async upload(file: Blob, { name, ...options }: UploadOptions & { name?: string } = {}): Promise<FileInfo> {
     if (file.size > CHECKED_FROM_BYTES) {
       // With `from`, the request also succeeds if the archives of earlier occurrences are unreadable.
-      const path = `files?limit=1&from=${new Date().toISOString()}`;
+      const path = `files?limit=1&from=${new Date().toISOString()}` as const;
       const { max_file_bytes: most, free_bytes: free } = await this.meeting.rest('GET', path);
       if (free === 0) throw new ApiError(409, 'STORAGE_LIMIT_REACHED', 'the meeting has no space left for files');
       if (typeof most === 'number' && file.size > most) throw new FileTooLarge(most);
@@ -38,8 +38,7 @@ export class ChatFiles {
    * `PlenaryError`.
    */
   async link(id: string): Promise<string> {
-    const { url } = await this.meeting.rest('GET', `files/${id}/link`);
-    return url as string;
+    return (await this.meeting.rest('GET', `files/${id}/link`)).url;
   }
 
   /** Deletes a file and removes it from its message. Hosts can delete any public file. Throws a `PlenaryError`. */

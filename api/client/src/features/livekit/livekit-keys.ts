@@ -15,7 +15,7 @@ export class LiveKitKeys {
 
   /** Returns the key with its secret, which can't be read later. */
   async create(name: string): Promise<CreatedLiveKitKey> {
-    return (await this.api.request('POST', 'api/livekit/keys', { name })) as unknown as CreatedLiveKitKey;
+    return this.api.request('POST', 'api/livekit/keys', { name });
   }
 
   async revoke(key: string): Promise<void> {

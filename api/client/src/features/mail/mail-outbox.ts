@@ -15,7 +15,6 @@ export class MailOutbox {
 
   /** Sends these unsent emails now, or else all that are waiting. Returns their number. */
   async retry(emails?: readonly string[]): Promise<number> {
-    const { queued } = await this.api.request('POST', 'api/outbox/retry', { mail_ids: emails });
-    return queued as number;
+    return (await this.api.request('POST', 'api/outbox/retry', { mail_ids: emails })).queued;
   }
 }

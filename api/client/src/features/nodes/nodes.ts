@@ -12,14 +12,12 @@ export class Nodes {
   constructor(private readonly api: Api) {}
 
   async list(): Promise<Node[]> {
-    const { nodes } = await this.api.request('GET', 'api/nodes');
-    return nodes as Node[];
+    return (await this.api.request('GET', 'api/nodes')).nodes;
   }
 
   /** Lists the media links between the nodes, one for each direction. */
   async relays(): Promise<Relay[]> {
-    const { relays } = await this.api.request('GET', 'api/nodes/relays');
-    return relays as Relay[];
+    return (await this.api.request('GET', 'api/nodes/relays')).relays;
   }
 
   /** Starts to move everyone to other nodes. The sessions that remain at the deadline are closed. */

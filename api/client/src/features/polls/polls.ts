@@ -86,8 +86,7 @@ export class Polls extends Emitter<PollEvents> {
 
   /** Returns each voter's name and choices. Empty for anonymous polls. */
   async votes(poll: string): Promise<NamedVote[]> {
-    const { votes } = await this.meeting.rest('GET', pathOf(poll));
-    return Array.isArray(votes) ? (votes as NamedVote[]) : [];
+    return (await this.meeting.rest('GET', pathOf(poll))).votes ?? [];
   }
 
   /**
@@ -112,7 +111,7 @@ export class Polls extends Emitter<PollEvents> {
     const { polls, next_cursor: next } = await this.meeting.rest('GET', `polls?${query}`, undefined, {
       atLeast: this.meeting.revision,
     });
-    return { items: (polls as PollInfo[]).map((poll) => this.#withSecret(poll)), next: next as string | undefined };
+    return { items: polls.map((poll) => this.#withSecret(poll)), next };
   }
 
   #change({ reset, polls = [], results = {}, removed = [], more }: PollList): void {
@@ -139,6 +138,6 @@ export class Polls extends Emitter<PollEvents> {
   }
 }
 
-function pathOf(poll: string): string {
+function pathOf(poll: string): `polls/${string}` {
   return `polls/${encodeURIComponent(poll)}`;
 }

@@ -17,7 +17,6 @@ export class Retention {
 
   /** Lists what retention would delete, without deleting it. Throws an `ApiError` when the server refuses. */
   async preview(periods: RetentionPeriods = {}): Promise<RetentionPreview> {
-    const path = withQuery('api/retention/preview', { ...periods });
-    return (await this.api.request('GET', path)) as unknown as RetentionPreview;
+    return this.api.request('GET', withQuery('api/retention/preview', { ...periods }));
   }
 }

@@ -1,6 +1,6 @@
 // The signed-in user's own account and data.
 import type { Api } from '../../rest/api';
-import type { CurrentUser, UserToken } from '../../rest/generated';
+import type { CurrentUser } from '../../rest/generated';
 
 /** Absent fields keep their values. A preference that is `null` follows the browser. */
 export interface ProfileChange {
@@ -11,17 +11,17 @@ export interface ProfileChange {
 }
 
 export async function currentUser(api: Api): Promise<CurrentUser> {
-  return (await api.request('GET', 'api/me')) as unknown as CurrentUser;
+  return api.request('GET', 'api/me');
 }
 
 export async function updateProfile(api: Api, change: ProfileChange): Promise<CurrentUser> {
-  return (await api.request('PATCH', 'api/me', change)) as unknown as CurrentUser;
+  return api.request('PATCH', 'api/me', change);
 }
 
 /** Changes the password, which revokes all tokens of the account. `api` stays signed in. */
 export async function changePassword(api: Api, oldPassword: string, newPassword: string): Promise<void> {
   const body = { old_password: oldPassword, new_password: newPassword };
-  const { token } = (await api.request('POST', 'api/auth/password', body)) as unknown as UserToken;
+  const { token } = await api.request('POST', 'api/auth/password', body);
   if (api.userToken !== undefined) api.userToken = token;
 }
 

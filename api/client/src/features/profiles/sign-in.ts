@@ -6,18 +6,18 @@ import type { FinishedSignIn, ResetAccount, ResetLink, SignInMethods, StartedSig
 const RESPONSE_PARAMETERS = ['code', 'state', 'iss', 'error', 'error_description'];
 
 export async function signInMethods(api: Api): Promise<SignInMethods> {
-  return (await api.request('GET', 'api/auth/methods')) as unknown as SignInMethods;
+  return api.request('GET', 'api/auth/methods');
 }
 
 /** Starts a single sign-on; open the returned `url`. Works only in pages of the server's own origin. */
 export async function startSingleSignOn(api: Api, provider: string, next = '/'): Promise<StartedSignIn> {
-  return (await api.request('POST', 'api/auth/sso/start', { provider, next })) as unknown as StartedSignIn;
+  return api.request('POST', 'api/auth/sso/start', { provider, next });
 }
 
 /** Finishes a single sign-on with the query of the provider's redirect. The session is kept in an HttpOnly cookie. */
 export async function finishSingleSignOn(api: Api, query: URLSearchParams): Promise<FinishedSignIn> {
   const response = Object.fromEntries([...query].filter(([name]) => RESPONSE_PARAMETERS.includes(name)));
-  return (await api.request('POST', 'api/auth/sso/finish', response)) as unknown as FinishedSignIn;
+  return api.request('POST', 'api/auth/sso/finish', response);
 }
 
 /** Sends a reset link to the address if it has an account. The result doesn't reveal whether it has one. */
@@ -27,7 +27,7 @@ export async function requestPasswordReset(api: Api, email: string): Promise<voi
 
 /** Finds the account of a reset link. Fails with `INVALID_RESET_LINK` if the link no longer works. */
 export async function checkResetLink(api: Api, token: string): Promise<ResetAccount> {
-  return (await api.request('POST', 'api/auth/reset/check', { token })) as unknown as ResetAccount;
+  return api.request('POST', 'api/auth/reset/check', { token });
 }
 
 /** Sets a new password with a reset link, and signs in with an HttpOnly cookie. */
@@ -37,5 +37,5 @@ export async function resetPassword(api: Api, token: string, password: string): 
 
 /** For administrators: creates a link with which a user can set a new password. */
 export async function createResetLink(api: Api, user: string): Promise<ResetLink> {
-  return (await api.request('POST', `api/accounts/${encodeURIComponent(user)}/reset-link`)) as unknown as ResetLink;
+  return api.request('POST', `api/accounts/${encodeURIComponent(user)}/reset-link`);
 }

@@ -1,5 +1,4 @@
 // The call quality of a meeting's participants, as the nodes have measured it. Works without joining the meeting.
-import type { Page } from '../../paged-list';
 import type { Api } from '../../rest/api';
 import type { QualityHistory, QualitySummary } from '../../rest/generated';
 import { readPage, withQuery } from '../../rest/lists';
@@ -13,7 +12,7 @@ export interface QualitySelection {
 
 /** For hosts, co-hosts and administrators. Every method throws an `ApiError` when the server refuses. */
 export class CallQuality {
-  readonly #path: string;
+  readonly #path: `api/meeting/${string}`;
 
   constructor(
     private readonly api: Api,
@@ -28,10 +27,7 @@ export class CallQuality {
     const all: QualitySummary[] = [];
     let cursor: string | undefined;
     do {
-      const page: Page<QualitySummary> = await readPage(this.api, `${this.#path}/quality`, {
-        ...this.selection,
-        cursor,
-      });
+      const page = await readPage(this.api, `${this.#path}/quality`, { ...this.selection, cursor });
       all.push(...page.items);
       cursor = page.next;
     } while (cursor !== undefined);
@@ -40,9 +36,7 @@ export class CallQuality {
 
   /** Participants can also read their own history. */
   async history(participant: string): Promise<QualityHistory> {
-    const path = withQuery(`${this.#path}/participants/${encodeURIComponent(participant)}/quality`, {
-      ...this.selection,
-    });
-    return (await this.api.request('GET', path)) as unknown as QualityHistory;
+    const path = `${this.#path}/participants/${encodeURIComponent(participant)}/quality` as const;
+    return this.api.request('GET', withQuery(path, { ...this.selection }));
   }
 }

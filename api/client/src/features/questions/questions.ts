@@ -82,7 +82,7 @@ export class Questions extends Emitter<QuestionEvents> {
     const { questions, next_cursor: next } = await this.meeting.rest('GET', `questions?${query}`, undefined, {
       atLeast: this.meeting.revision,
     });
-    return { items: questions as QuestionInfo[], next: next as string | undefined };
+    return { items: questions, next };
   }
 
   #change({ reset, questions = [], votes = {}, removed = [], more }: QuestionList): void {

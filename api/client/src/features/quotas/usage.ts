@@ -9,7 +9,7 @@ export class Usage {
   constructor(private readonly api: Api) {}
 
   async ofTenant(): Promise<TenantUsage> {
-    return (await this.api.request('GET', 'api/usage')) as unknown as TenantUsage;
+    return this.api.request('GET', 'api/usage');
   }
 
   /** Lists the users who have created meetings, largest first. */

@@ -9,7 +9,7 @@ import type {
   SharedFile,
   StoredRecording,
 } from '../../rest/generated';
-import { text } from '../../rest/responses';
+import type { MeetingData } from '../../rest/routes';
 import type { TableOptions } from '../../tables';
 import { type ChatEntry, readEntry } from '../chat/entries';
 
@@ -30,6 +30,7 @@ export interface RecapPage<Item> {
 }
 
 type Query = Record<string, string | number | undefined>;
+type NamedList<Name extends string> = MeetingData<'GET', Name> & Record<Name, unknown> & { next_cursor?: string };
 
 /** The default number of chat messages on a page. */
 const MESSAGES = 100;
@@ -43,7 +44,7 @@ export class Recap {
 
   /** The meeting's name, and its occurrences that have ended, oldest first. */
   async occurrences(): Promise<HeldOccurrenceList> {
-    return (await this.#get('held-occurrences')) as unknown as HeldOccurrenceList;
+    return this.#get('held-occurrences');
   }
 
   /** A page of the attendees and the absent invitees. This and the next two methods are for hosts and co-hosts. */
@@ -52,7 +53,7 @@ export class Recap {
     options: RecapPageOptions & { status?: 'attended' | 'absent' } = {},
   ): Promise<AttendanceList & { next: string | undefined }> {
     const data = await this.#get('attendance', { at, ...options });
-    return { ...(data as unknown as AttendanceList), next: text(data, 'next_cursor') };
+    return { ...data, next: data.next_cursor };
   }
 
   /** A CSV file with one row for each person, or for each join. */
@@ -64,14 +65,14 @@ export class Recap {
   }
 
   async analytics({ started_at: at }: Period): Promise<AnalyticsReport> {
-    return (await this.#get('analytics', { at })) as unknown as AnalyticsReport;
+    return this.#get('analytics', { at });
   }
 
   /** A page of the main room's chat, newest first. */
   async messages(period: Period, { cursor, limit = MESSAGES }: RecapPageOptions = {}): Promise<RecapPage<ChatEntry>> {
     // The chat has no cursor, so one more message tells whether there is another page.
     const { messages } = await this.#get('chat', { ...within(period), room: 'main', before: cursor, limit: limit + 1 });
-    const found = (messages as unknown[]).map(readEntry).reverse();
+    const found = messages.map(readEntry).reverse();
     return { items: found.slice(0, limit), next: found.length > limit ? found[limit - 1]?.id : undefined };
   }
 
@@ -89,8 +90,7 @@ export class Recap {
 
   /** A URL with which the browser can save a file of any size. It expires after five minutes. */
   async fileLink(file: string): Promise<string> {
-    const { url } = await this.#get(`files/${file}/link`);
-    return url as string;
+    return (await this.#get(`files/${file}/link`)).url;
   }
 
   polls(period: Period, options?: RecapPageOptions): Promise<RecapPage<PollInfo>> {
@@ -112,7 +112,7 @@ export class Recap {
   }
 
   async whiteboards(period: Period): Promise<WhiteboardInfo[]> {
-    return (await this.#page<WhiteboardInfo>('whiteboards', period)).items;
+    return (await this.#page('whiteboards', period)).items;
   }
 
   /** The whiteboard as it is now, which includes changes from later occurrences. */
@@ -127,16 +127,16 @@ export class Recap {
 
   /** The recordings of an occurrence, or of all occurrences. Only this method accepts a rejoin token. */
   async recordings(period?: Period): Promise<StoredRecording[]> {
-    return (await this.#page<StoredRecording>('recordings', period)).items;
+    return (await this.#page('recordings', period)).items;
   }
 
   /** Reads a list whose field in the response has the name of its path. */
-  async #page<Item>(name: string, period?: Period, options: RecapPageOptions = {}): Promise<RecapPage<Item>> {
-    const data = await this.#get(name, { ...within(period), ...options });
-    return { items: data[name] as Item[], next: text(data, 'next_cursor') };
+  async #page<Name extends string>(name: Name, period?: Period, options: RecapPageOptions = {}) {
+    const data = (await this.#get(name, { ...within(period), ...options })) as NamedList<Name>;
+    return { items: data[name], next: data.next_cursor };
   }
 
-  #get(path: string, query: Query = {}): Promise<Record<string, unknown>> {
+  #get<Path extends string>(path: Path, query: Query = {}) {
     return this.api.inMeeting(this.meeting, 'GET', withQuery(path, query));
   }
 
@@ -149,7 +149,7 @@ function within(period: Period | undefined): Query {
   return { from: period?.started_at, to: period?.ended_at };
 }
 
-function withQuery(path: string, query: Query): string {
+function withQuery<Path extends string>(path: Path, query: Query): Path | `${Path}?${string}` {
   const pairs = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]]));
   return pairs.length === 0 ? path : `${path}?${new URLSearchParams(pairs).toString()}`;
 }

@@ -2,7 +2,6 @@
 import { Emitter } from '../../events';
 import type { Meeting } from '../../meeting';
 import type { ConsentList, ConsentName, RecordingInfo, RecordingList } from '../../protocol/messages';
-import type { ConsentRecord } from '../../rest/generated';
 import { canModerate } from '../moderation/hosts';
 
 export interface RecordingEvents {
@@ -82,9 +81,8 @@ export class Recordings extends Emitter<RecordingEvents> {
   /** Loads every participant's consent; for hosts only. */
   async allConsents(): Promise<ConsentList> {
     const { consents } = await this.meeting.rest('GET', 'recordings/consents');
-    const all = consents as ConsentRecord[];
     const those = (answer: ConsentName): string[] =>
-      all.filter(({ consent }) => consent === answer).map(({ participant_id: id }) => id);
+      consents.filter(({ consent }) => consent === answer).map(({ participant_id: id }) => id);
     return { agreed: those('agreed'), declined: those('declined') };
   }
 

@@ -20,20 +20,18 @@ export class StoredRecordings {
 
   /** Lists the recordings, oldest first. The list is empty if the caller may not see any. */
   async list(): Promise<StoredRecording[]> {
-    const { recordings } = await this.#ask('GET');
-    return recordings as StoredRecording[];
+    return (await this.#ask('GET', '')).recordings;
   }
 
   async read(recording: string): Promise<RecordingDetails> {
-    const details = (await this.#ask('GET', recording)) as unknown as RecordingDetails;
+    const details = await this.#ask('GET', recording);
     // Keep the renewed token: guests have no other credential, and may watch for longer than a token lasts.
     this.api.roomToken = details.access_token ?? this.api.roomToken;
     return details;
   }
 
   async transcript(recording: string): Promise<TranscriptLine[]> {
-    const { lines } = await this.#ask('GET', `${recording}/transcript`);
-    return lines as TranscriptLine[];
+    return (await this.#ask('GET', `${recording}/transcript`)).lines;
   }
 
   /**
@@ -55,7 +53,7 @@ export class StoredRecordings {
    */
   async share(recording: string, audience: ShareAudience, expiresAt: Date | null): Promise<RecordingShare> {
     const body = { audience, expires_at: expiresAt?.toISOString() ?? null };
-    return (await this.#ask('PUT', `${recording}/share`, body)) as unknown as RecordingShare;
+    return this.#ask('PUT', `${recording}/share`, body);
   }
 
   /** Ends the share of a recording, and all of its links. */
@@ -67,7 +65,8 @@ export class StoredRecordings {
     await this.#ask('DELETE', recording);
   }
 
-  #ask(method: Method, path = '', body?: object): Promise<Record<string, unknown>> {
-    return this.api.inMeeting(this.meeting, method, `recordings${path === '' ? '' : `/${path}`}`, body);
+  #ask<M extends Method, P extends string>(method: M, path: P, body?: object) {
+    const full = `recordings${path === '' ? '' : `/${path}`}` as `recordings/${P}`;
+    return this.api.inMeeting(this.meeting, method, full, body);
   }
 }

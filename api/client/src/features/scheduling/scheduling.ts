@@ -1,5 +1,5 @@
 // Plans meetings: their times, settings, invitees and occurrences. Works without joining a meeting.
-import type { Api, Method } from '../../rest/api';
+import type { Api } from '../../rest/api';
 import type {
   AddressList,
   Features,
@@ -44,25 +44,25 @@ export class Scheduling {
   constructor(private readonly api: Api) {}
 
   create(plan: MeetingPlan & { meeting_name: string }): Promise<Meeting> {
-    return this.api.request('POST', 'api/meeting', plan) as Promise<unknown> as Promise<Meeting>;
+    return this.api.request('POST', 'api/meeting', plan);
   }
 
   read(meeting: string): Promise<Meeting> {
-    return this.#ask(meeting, 'GET', '');
+    return this.api.inMeeting(meeting, 'GET', '');
   }
 
   update(meeting: string, plan: MeetingPlan): Promise<Meeting> {
-    return this.#ask(meeting, 'PATCH', '', { ...plan, ...(plan.recurrence && { meeting_type: 'recurring' }) });
+    return this.api.inMeeting(meeting, 'PATCH', '', { ...plan, ...(plan.recurrence && { meeting_type: 'recurring' }) });
   }
 
   /** Makes an ended meeting scheduled again, with the same link. */
   async reopen(meeting: string): Promise<void> {
-    await this.#ask(meeting, 'POST', 'reopen');
+    await this.api.inMeeting(meeting, 'POST', 'reopen');
   }
 
   /** Deletes a meeting with its chat, files and recordings. People who were invited by email get a cancellation. */
   async delete(meeting: string): Promise<void> {
-    await this.#ask(meeting, 'DELETE', '');
+    await this.api.inMeeting(meeting, 'DELETE', '');
   }
 
   /** Cancels all future occurrences of a series. Unlike `delete`, this keeps everything from the earlier ones. */
@@ -75,26 +75,26 @@ export class Scheduling {
   }
 
   invitees(meeting: string): Promise<InviteeList> {
-    return this.#ask(meeting, 'GET', 'invitees');
+    return this.api.inMeeting(meeting, 'GET', 'invitees');
   }
 
   /** Invites people, and emails those who have not joined before. */
   async invite(meeting: string, people: readonly Recipient[]): Promise<void> {
-    await this.#ask(meeting, 'POST', 'participants', { participants: people, send_invitation: true });
+    await this.api.inMeeting(meeting, 'POST', 'participants', { participants: people, send_invitation: true });
   }
 
   /** Lists the occurrences that start at `from` or later. `limit` is at most 200. */
   async occurrences(meeting: string, from: Date, limit: number): Promise<Occurrence[]> {
-    const path = `occurrences?from=${from.toISOString()}&limit=${limit}`;
-    return (await this.#ask<{ occurrences: Occurrence[] }>(meeting, 'GET', path)).occurrences;
+    const path = `occurrences?from=${from.toISOString()}&limit=${limit}` as const;
+    return (await this.api.inMeeting(meeting, 'GET', path)).occurrences;
   }
 
   moveOccurrence(meeting: string, occurrence: string, to: Date): Promise<Occurrence> {
-    return this.#ask(meeting, 'PATCH', `occurrences/${occurrence}`, { start_time: to.toISOString() });
+    return this.api.inMeeting(meeting, 'PATCH', `occurrences/${occurrence}`, { start_time: to.toISOString() });
   }
 
   async cancelOccurrence(meeting: string, occurrence: string): Promise<void> {
-    await this.#ask(meeting, 'DELETE', `occurrences/${occurrence}`);
+    await this.api.inMeeting(meeting, 'DELETE', `occurrences/${occurrence}`);
   }
 
   /** Restores a cancelled occurrence, which is one of the times in `recurrence.except`. */
@@ -113,13 +113,12 @@ export class Scheduling {
 
   /** Searches the user directory by name or address. The query needs at least two characters. */
   async findPeople(query: string, limit = 10): Promise<User[]> {
-    const { users } = await this.api.request('GET', `api/people?q=${encodeURIComponent(query)}&limit=${limit}`);
-    return users as User[];
+    return (await this.api.request('GET', `api/people?q=${encodeURIComponent(query)}&limit=${limit}`)).users;
   }
 
   /** Finds the email addresses in text from a mail program or a spreadsheet, and lists the rest. */
   readAddresses(text: string): Promise<AddressList> {
-    return this.api.request('POST', 'api/addresses', { text }) as Promise<unknown> as Promise<AddressList>;
+    return this.api.request('POST', 'api/addresses', { text });
   }
 
   async #changeRecurrence(
@@ -128,9 +127,5 @@ export class Scheduling {
   ): Promise<void> {
     const { recurrence } = await this.read(meeting);
     if (recurrence !== null) await this.update(meeting, { recurrence: change(recurrence) });
-  }
-
-  #ask<Data>(meeting: string, method: Method, path: string, body?: object): Promise<Data> {
-    return this.api.inMeeting(meeting, method, path, body) as Promise<Data>;
   }
 }

@@ -26,16 +26,17 @@ export class Webhooks {
 
   /** Lists the webhooks, oldest first. */
   async list(): Promise<Webhook[]> {
-    return (await this.#ask('GET')) as Webhook[];
+    return this.#ask('GET', '');
   }
 
   /** Returns the webhook with its secret, which can't be read later. */
   async create(draft: WebhookDraft): Promise<Webhook> {
+    // The result of a change is cast: it is empty only if someone deletes the webhook at the same moment.
     return (await this.#ask('POST', '', draft)) as Webhook;
   }
 
   async read(id: string): Promise<Webhook> {
-    return (await this.#ask('GET', id)) as Webhook;
+    return this.#ask('GET', id);
   }
 
   async update(id: string, change: Partial<WebhookDraft & Pick<Webhook, 'is_enabled'>>): Promise<Webhook> {
@@ -65,15 +66,13 @@ export class Webhooks {
       ...(onlyFailed ? ['status=failed'] : []),
       ...(after === undefined ? [] : [`cursor=${encodeURIComponent(after)}`]),
     ];
-    const page = (await this.#ask('GET', `${id}/deliveries?${query.join('&')}`)) as Delivery[] & {
-      next_cursor?: string;
-    };
+    const page = await this.#ask('GET', `${id}/deliveries?${query.join('&')}`);
     return { deliveries: [...page], next: page.next_cursor };
   }
 
   /** A delivery's JSON payload. */
   async payload(id: string, delivery: string): Promise<string> {
-    const { payload } = (await this.#ask('GET', `${id}/deliveries/${delivery}`)) as { payload: unknown };
+    const { payload } = await this.#ask('GET', `${id}/deliveries/${delivery}`);
     return JSON.stringify(payload, undefined, 2);
   }
 
@@ -82,7 +81,7 @@ export class Webhooks {
     await this.#ask('POST', delivery === undefined ? `${id}/replay` : `${id}/deliveries/${delivery}/replay`);
   }
 
-  #ask(method: Method, path = '', body?: object): Promise<unknown> {
-    return this.api.request(method, `api/webhooks${path === '' ? '' : `/${path}`}`, body);
+  #ask<M extends Method, P extends string>(method: M, path: P, body?: object) {
+    return this.api.request(method, `api/webhooks${path === '' ? '' : `/${path}`}` as `api/webhooks/${P}`, body);
   }
 }
