@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 import { type Plugin, runnerImport } from 'vite';
 
+import enMail from './src/text/en-mail.json' with { type: 'json' };
 import { directionOf } from './src/text/locale.ts';
 
 const FOLDER = fileURLToPath(new URL('src/text/languages/', import.meta.url));
@@ -59,7 +60,8 @@ export const languages: Plugin = {
     for (const language of translations) {
       const { module } = await runnerImport<{ mail: object }>(`${FOLDER}${language}.ts`);
       const isRightToLeft = directionOf(language) === 'rtl';
-      const content = { tag: language, is_right_to_left: isRightToLeft, dates: datesOf(language), texts: module.mail };
+      const texts = { ...enMail, ...module.mail };
+      const content = { tag: language, is_right_to_left: isRightToLeft, dates: datesOf(language), texts };
       this.emitFile({ type: 'asset', fileName: `mail/${language}.json`, source: JSON.stringify(content) });
     }
   },

@@ -72,6 +72,7 @@ export default defineConfig({
     },
   },
   test: {
+    setupFiles: ['src/catalogue.ts'],
     projects: [
       {
         extends: true,

@@ -1,15 +1,15 @@
 <script lang="ts">
   // Shows the page for the current URL. There is no client-side routing: each navigation loads a new document, and
   // ends a call. All pages that a call doesn't need are loaded on demand.
-  import { loadPrefs } from './devices/prefs';
-  import { brand } from './features/branding/brand.svelte';
-  import CodePage from './features/codes/CodePage.svelte';
+  import CodePage from './pages/CodePage.svelte';
   import Landing from './pages/Landing.svelte';
   import Lazy from './pages/Lazy.svelte';
   import Meeting from './pages/Meeting.svelte';
-  import Message from './pages/Message.svelte';
   import { ROOT, routeOf } from './rest/link';
+  import { loadPrefs } from './storage/prefs';
   import { text } from './text';
+  import { brand } from './ui/brand/brand.svelte';
+  import Message from './ui/Message.svelte';
 
   const route = routeOf(location.pathname, location.hash);
   brand.restore();
@@ -35,7 +35,7 @@
 {:else if route.page === 'landing'}
   <Landing />
 {:else if route.page === 'recap'}
-  <Lazy page={import('./features/recap/Recap.svelte')} props={{ meeting: route.meeting }} />
+  <Lazy page={import('./pages/recap/Recap.svelte')} props={{ meeting: route.meeting }} />
 {:else if route.page === 'recordings'}
   <Lazy
     page={import('./features/recordings/Recordings.svelte')}
@@ -46,13 +46,13 @@
 {:else if route.page === 'details'}
   <Lazy page={import('./features/scheduling/Details.svelte')} props={{ meeting: route.meeting }} />
 {:else if route.page === 'login'}
-  <Lazy page={import('./features/accounts/Login.svelte')} props={{ invitation: route.invitation }} />
+  <Lazy page={import('./pages/account/Login.svelte')} props={{ invitation: route.invitation }} />
 {:else if route.page === 'reset'}
-  <Lazy page={import('./features/accounts/Reset.svelte')} props={{}} />
+  <Lazy page={import('./features/profiles/Reset.svelte')} props={{}} />
 {:else if route.page === 'account'}
-  <Lazy page={import('./features/accounts/Account.svelte')} props={{}} />
+  <Lazy page={import('./pages/account/Account.svelte')} props={{}} />
 {:else if route.page === 'administration'}
-  <Lazy page={import('./features/administration/Administration.svelte')} props={{ section: route.section }} />
+  <Lazy page={import('./pages/administration/Administration.svelte')} props={{ section: route.section }} />
 {:else}
   <Message title={text.app.pageNotFound} details={text.app.pageNotFoundHint}>
     <a class="button" href={ROOT}>{text.app.home}</a>

@@ -2,6 +2,7 @@
 import { mount } from 'svelte';
 
 import App from './App.svelte';
+import './catalogue';
 import { language } from './text';
 import { directionOf } from './text/locale';
 import './styles/tokens.css';

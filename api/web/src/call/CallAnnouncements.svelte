@@ -1,12 +1,12 @@
 <script lang="ts">
   // The components that watch the call, and report changes as notices or to screen readers.
-  import MutedHint from '../devices/MutedHint.svelte';
   import BreakoutAnnouncements from '../features/breakouts/BreakoutAnnouncements.svelte';
   import RoleNotice from '../features/moderation/RoleNotice.svelte';
   import SpotlightNotice from '../features/moderation/SpotlightNotice.svelte';
   import AwayAnnouncement from '../features/participants/AwayAnnouncement.svelte';
   import HandNotices from '../features/reactions/HandNotices.svelte';
   import type { Call } from './call.svelte';
+  import MutedHint from './devices/MutedHint.svelte';
   import StateAnnouncements from './StateAnnouncements.svelte';
 
   let { call }: { call: Call } = $props();

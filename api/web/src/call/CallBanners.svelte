@@ -1,9 +1,5 @@
 <script lang="ts">
   // The banners above the tiles. Each needs attention until it is resolved.
-  import AudioOnlyBanner from '../devices/AudioOnlyBanner.svelte';
-  import DeviceErrorBanner from '../devices/DeviceErrorBanner.svelte';
-  import ScreenErrorBanner from '../devices/ScreenErrorBanner.svelte';
-  import SharingBanner from '../devices/SharingBanner.svelte';
   import BreakoutBanners from '../features/breakouts/BreakoutBanners.svelte';
   import MismatchBanner from '../features/encryption/MismatchBanner.svelte';
   import HostPrompts from '../features/moderation/HostPrompts.svelte';
@@ -11,6 +7,10 @@
   import DrawingTools from '../features/whiteboards/DrawingTools.svelte';
   import { toggleScreen } from './bar/actions';
   import type { Call } from './call.svelte';
+  import AudioOnlyBanner from './devices/AudioOnlyBanner.svelte';
+  import DeviceErrorBanner from './devices/DeviceErrorBanner.svelte';
+  import ScreenErrorBanner from './devices/ScreenErrorBanner.svelte';
+  import SharingBanner from './devices/SharingBanner.svelte';
   import ReconnectBanner from './ReconnectBanner.svelte';
 
   let { call }: { call: Call } = $props();

@@ -4,8 +4,8 @@
   import CopyLink from '../features/meetings/CopyLink.svelte';
   import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
   import { text } from '../text';
+  import Logo from '../ui/brand/Logo.svelte';
   import Icon from '../ui/Icon.svelte';
-  import Logo from '../ui/Logo.svelte';
   import type { Call } from './call.svelte';
 
   /** `indicatorWidth` is the width in pixels of the recording indicator, which notices leave uncovered. */

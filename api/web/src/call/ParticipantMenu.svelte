@@ -2,7 +2,7 @@
   // The menu button of a participant.
   import type { Member } from '@plenary/client';
 
-  import { text } from '../text';
+  import { menuText } from '../features/moderation/en';
   import ActionMenu from '../ui/ActionMenu.svelte';
   import type { Call } from './call.svelte';
   import { actionsFor } from './participant-actions';
@@ -12,7 +12,7 @@
 
 <ActionMenu
   notices={call.notices}
-  label={text.menu.of(call.roster.nameOf(member))}
+  label={menuText.of(call.roster.nameOf(member))}
   actions={actionsFor(call, member)}
   testids={{ button: 'menu', menu: 'participant-menu' }}
 />

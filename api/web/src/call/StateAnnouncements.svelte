@@ -2,7 +2,9 @@
   // Announces the effects of buttons and shortcuts to screen readers.
   import { untrack } from 'svelte';
 
+  import { captionsText } from '../features/captions/en';
   import { isAway } from '../features/participants/away';
+  import { whiteboardsText } from '../features/whiteboards/en';
   import { text } from '../text';
   import { announceInDialog } from '../ui/announce-in-dialog';
   import { micState } from './bar/mic-state';
@@ -22,8 +24,8 @@
     self?.hand_raised_at === undefined ? text.announcements.handLowered : text.announcements.handRaised,
     isAway(self) ? text.announcements.away : text.announcements.back,
     text.announcements.layout(text.view.layouts[call.view.layout]),
-    call.whiteboards.open === undefined ? text.whiteboards.closed : text.whiteboards.opened(call.whiteboards.open.name),
-    call.captions.isShown ? text.captions.shown : text.captions.hidden,
+    call.whiteboards.open === undefined ? whiteboardsText.closed : whiteboardsText.opened(call.whiteboards.open.name),
+    call.captions.isShown ? captionsText.shown : captionsText.hidden,
     fullscreenElement === null ? text.announcements.window : text.announcements.fullScreen,
   ]);
 

@@ -12,27 +12,30 @@ import {
   type WaitingFor,
 } from '@plenary/client';
 
-import { DeviceControls } from '../devices/controls.svelte';
-import { rememberSecret } from '../devices/prefs';
-import type { SettingsTab } from '../devices/settings-tab';
-import type { DeviceSetup } from '../devices/setup';
 import { BreakoutState } from '../features/breakouts/breakouts.svelte';
 import { CaptionState } from '../features/captions/captions.svelte';
 import { CHAT, ChatState } from '../features/chat/chat.svelte';
+import { chatText } from '../features/chat/en';
 import { EVERYONE } from '../features/chat/mentions';
-import { noticeWeakConnection } from '../features/connection/weak-connection-notice';
 import type { EncryptionState } from '../features/encryption/encryption.svelte';
 import { Moderation } from '../features/moderation/moderation.svelte';
 import { Permissions } from '../features/moderation/permissions.svelte';
 import { endAway } from '../features/participants/away';
 import { Roster } from '../features/participants/roster.svelte';
+import { pollsText } from '../features/polls/en';
 import { PollState } from '../features/polls/polls.svelte';
+import { noticeWeakConnection } from '../features/quality/weak-connection-notice';
+import { questionsText } from '../features/questions/en';
 import { QuestionState } from '../features/questions/questions.svelte';
 import { ReactionState } from '../features/reactions/reactions.svelte';
 import { RecordingState } from '../features/recordings/recordings.svelte';
 import { WhiteboardState } from '../features/whiteboards/whiteboards.svelte';
+import { rememberSecret } from '../storage/prefs';
 import { text } from '../text';
 import { Notices } from '../ui/notices.svelte';
+import { DeviceControls } from './devices/controls.svelte';
+import type { SettingsTab } from './devices/settings-tab';
+import type { DeviceSetup } from './devices/setup';
 import type { DialogName } from './dialogs';
 import { Floating } from './floating/floating.svelte';
 import { explainMediaProblem } from './media-problem';
@@ -102,7 +105,7 @@ export class Call {
     this.meeting = new Meeting(link, { api, warmStandby, client: { name: 'plenary-web' } });
     this.roster = new Roster(this.meeting, () => [
       // Reserve "Everyone", so that a participant with that name isn't mistaken for the chat's public recipient.
-      { id: EVERYONE, name: text.chat.everyone },
+      { id: EVERYONE, name: chatText.everyone },
       ...this.breakouts.everyone.values(),
       ...this.moderation.waitingRoom,
       ...this.moderation.blocked,
@@ -129,9 +132,9 @@ export class Call {
       nameOf: (person) => this.roster.nameOf(person),
       memberOf: (participant) => this.breakouts.everyone.get(participant),
     });
-    this.polls = new PollState(this.meeting, (question) => this.#announce('polls', text.polls.opened, question));
+    this.polls = new PollState(this.meeting, (question) => this.#announce('polls', pollsText.opened, question));
     this.questions = new QuestionState(this.meeting, (question) =>
-      this.#announce('questions', text.questions.asked, question),
+      this.#announce('questions', questionsText.asked, question),
     );
     this.meeting.received.whenHidden = (key) => this.#hidden.whenHidden(key);
     noticeWeakConnection(this.meeting, this.notices, () => (this.openDialog = 'statistics'));

@@ -2,11 +2,11 @@ import { Api, type Member } from '@plenary/client';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { fakeFetch, FakeSocket, requestsTo } from '../../../client/src/testing/fake-socket';
-import { DeviceSetup } from '../devices/setup';
 import { EncryptionState } from '../features/encryption/encryption.svelte';
-import { loadPrefs } from '../devices/prefs';
 import { toggleAway } from '../features/participants/away';
+import { loadPrefs } from '../storage/prefs';
 import { Call } from './call.svelte';
+import { DeviceSetup } from './devices/setup';
 
 const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
 

@@ -1,7 +1,7 @@
 import { participantsOf, type Participants } from '@plenary/client';
 import { expect, it } from 'vitest';
 
-import { call } from './en';
+import { text } from '../text';
 import { MAX_PEOPLE, presenceChange } from './presence';
 
 /** `name@room` is in a breakout room. */
@@ -34,7 +34,7 @@ it('is quiet in a large meeting', () => {
 });
 
 it('names at most two people', () => {
-  expect([['Ada'], ['Ada', 'Bob'], ['Ada', 'Bob', 'Cleo']].map(call.joined)).toEqual([
+  expect([['Ada'], ['Ada', 'Bob'], ['Ada', 'Bob', 'Cleo']].map(text.call.joined)).toEqual([
     'Ada joined.',
     'Ada and Bob joined.',
     'Ada and 2 others joined.',

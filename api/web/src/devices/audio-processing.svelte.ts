@@ -1,8 +1,8 @@
 // The user's choice of noise suppression, echo cancellation and music mode.
 import { microphoneConstraints, suppressNoise, type MicrophoneSettings, type NoiseFailure } from '@plenary/client';
 
+import { loadPrefs, savePrefs } from '../storage/prefs';
 import type { Processor } from './media.svelte';
-import { loadPrefs, savePrefs } from './prefs';
 
 /** Why neural noise suppression is not in use although the user chose it. */
 export type NeuralFailure = NoiseFailure | 'unavailable';

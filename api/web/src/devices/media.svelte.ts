@@ -2,10 +2,10 @@
 import { browserName, deviceToFollow, openDevices, type DeviceConstraints, type ProcessedTrack } from '@plenary/client';
 import { tick } from 'svelte';
 
+import { loadPrefs, savePrefs, type Prefs } from '../storage/prefs';
 import { text } from '../text';
 import { AudioProcessing } from './audio-processing.svelte';
 import { DEVICE_KINDS, explainDeviceError, type DeviceError, type DeviceKind } from './device-errors';
-import { loadPrefs, savePrefs, type Prefs } from './prefs';
 import { Speaker } from './speaker.svelte';
 
 /** Which devices are turned on. */

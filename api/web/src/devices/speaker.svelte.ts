@@ -1,7 +1,7 @@
 // The speaker that plays the call. While the chosen one is unplugged, the default one is used.
 import { canChooseSpeaker, promptForSpeaker, setSpeaker } from '@plenary/client';
 
-import { loadPrefs, savePrefs } from './prefs';
+import { loadPrefs, savePrefs } from '../storage/prefs';
 
 export class Speaker {
   /** The speakers to choose from. There are none if the browser can't switch. */

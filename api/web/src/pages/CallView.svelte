@@ -9,7 +9,6 @@
 
   import { callShortcuts } from '../call/bar/call-shortcuts';
   import CallBar from '../call/bar/CallBar.svelte';
-  import { useShortcuts } from '../call/bar/shortcuts';
   import type { Call } from '../call/call.svelte';
   import CallAnnouncements from '../call/CallAnnouncements.svelte';
   import CallBanners from '../call/CallBanners.svelte';
@@ -26,17 +25,18 @@
   import SidePanel from '../call/panels/SidePanel.svelte';
   import PresenceNotice from '../call/PresenceNotice.svelte';
   import SlotAudio from '../call/stage/SlotAudio.svelte';
-  import { StageLayout } from '../call/stage/stage-layout.svelte';
   import Stage from '../call/stage/Stage.svelte';
+  import { StageLayout } from '../call/stage/stage-layout.svelte';
   import Subscriptions from '../call/stage/Subscriptions.svelte';
-  import { brand } from '../features/branding/brand.svelte';
   import CaptionOverlay from '../features/captions/CaptionOverlay.svelte';
-  import FileDrop from '../features/files/FileDrop.svelte';
+  import FileDrop from '../features/chat/FileDrop.svelte';
   import { endAway } from '../features/participants/away';
   import Reactions from '../features/reactions/Reactions.svelte';
   import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
   import { text } from '../text';
+  import { brand } from '../ui/brand/brand.svelte';
   import { rescueFocus } from '../ui/keep-focus';
+  import { useShortcuts } from '../ui/shortcuts';
 
   let { call }: { call: Call } = $props();
 

@@ -2,20 +2,20 @@
   // The start page for visitors who aren't signed in.
   import { browserName, type MeetingSecret } from '@plenary/client';
 
-  import { loadPrefs, loadUserToken, savePrefs, saveUserToken } from '../devices/prefs';
-  import { brand } from '../features/branding/brand.svelte';
-  import LegalLinks from '../features/branding/LegalLinks.svelte';
   import JoinField from '../features/codes/JoinField.svelte';
   import NewSecretButton from '../features/encryption/NewSecretButton.svelte';
-  import { linkWith, saveSecret } from '../features/encryption/secrets';
   import RecentMeetings from '../features/meetings/RecentMeetings.svelte';
   import { PageApi } from '../rest/access';
   import { errorMessage } from '../rest/errors';
   import { ROOT } from '../rest/link';
+  import { loadPrefs, loadUserToken, savePrefs, saveUserToken } from '../storage/prefs';
+  import { linkWith, saveSecret } from '../storage/secrets';
   import { text } from '../text';
-  import LanguageChoice from '../text/LanguageChoice.svelte';
+  import { brand } from '../ui/brand/brand.svelte';
+  import LegalLinks from '../ui/brand/LegalLinks.svelte';
+  import Logo from '../ui/brand/Logo.svelte';
   import Icon from '../ui/Icon.svelte';
-  import Logo from '../ui/Logo.svelte';
+  import LanguageChoice from '../ui/LanguageChoice.svelte';
   import ThemeChoice from '../ui/ThemeChoice.svelte';
 
   const words = text.landing;

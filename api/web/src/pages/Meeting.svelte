@@ -4,20 +4,22 @@
   import { onMount } from 'svelte';
 
   import type { Call } from '../call/call.svelte';
-  import { loadPrefs } from '../devices/prefs';
-  import { DeviceSetup } from '../devices/setup';
+  import { DeviceSetup } from '../call/devices/setup';
   import { EncryptionState, provideEncryption } from '../features/encryption/encryption.svelte';
-  import { keyIn, linkWith } from '../features/encryption/secrets';
+  import ChoosePerson from '../features/meetings/ChoosePerson.svelte';
   import { Entry } from '../features/meetings/entry.svelte';
-  import ChoosePerson from '../features/participants/ChoosePerson.svelte';
+  import { returningText } from '../features/participants/en';
+  import { recordingsText } from '../features/recordings/en';
   import { errorMessage } from '../rest/errors';
   import { invitationIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
   import { Requests } from '../rest/requests.svelte';
+  import { loadPrefs } from '../storage/prefs';
+  import { keyIn, linkWith } from '../storage/secrets';
   import { text } from '../text';
   import ConfirmButton from '../ui/ConfirmButton.svelte';
+  import Message from '../ui/Message.svelte';
   import type CallPage from './CallView.svelte';
   import Lazy from './Lazy.svelte';
-  import Message from './Message.svelte';
   import NotLoaded from './NotLoaded.svelte';
   import PreJoin from './PreJoin.svelte';
 
@@ -140,12 +142,12 @@
       data-testid="recordings"
       onclick={() => call.recordings.keepAccess()}
     >
-      {text.recordings.title}
+      {recordingsText.title}
     </a>
   {/if}
   <a class="button plain" href={ROOT}>{text.call.home}</a>
   {#if api.person}
-    {@const words = text.returning}
+    {@const words = returningText}
     <ConfirmButton
       label={words.forgetMe}
       question={words.forgetQuestion}
@@ -202,7 +204,7 @@
     {#if call}{@render waysOn(call, true)}{/if}
   </Message>
 {:else if entry.step === 'choosing'}
-  <ChoosePerson {entry} otherLabel={text.returning.joinAsOther} />
+  <ChoosePerson {entry} otherLabel={returningText.joinAsOther} />
 {:else if entry.step === 'ready' && entry.preview?.needsAccount}
   {@const words = text.prejoin}
   <Message

@@ -3,26 +3,26 @@
   import type { Api, MeetingPreview, PlenaryError } from '@plenary/client';
   import { onMount, tick } from 'svelte';
 
-  import { useShortcuts } from '../call/bar/shortcuts';
   import type { Call } from '../call/call.svelte';
+  import Preview from '../call/devices/Preview.svelte';
+  import type { SettingsTab } from '../call/devices/settings-tab';
+  import type SettingsDialog from '../call/devices/SettingsDialog.svelte';
+  import type { DeviceSetup } from '../call/devices/setup';
   import DeviceErrorNotice from '../devices/DeviceErrorNotice.svelte';
   import DeviceSelect from '../devices/DeviceSelect.svelte';
   import LevelMeter from '../devices/LevelMeter.svelte';
-  import { savePrefs } from '../devices/prefs';
-  import Preview from '../devices/Preview.svelte';
-  import type { SettingsTab } from '../devices/settings-tab';
-  import type SettingsDialog from '../devices/SettingsDialog.svelte';
-  import type { DeviceSetup } from '../devices/setup';
-  import { brand } from '../features/branding/brand.svelte';
-  import LegalLinks from '../features/branding/LegalLinks.svelte';
   import type { EncryptionState } from '../features/encryption/encryption.svelte';
   import EncryptionNotice from '../features/encryption/EncryptionNotice.svelte';
   import MeetingFacts from '../features/meetings/MeetingFacts.svelte';
   import JoinNotice from '../features/recordings/JoinNotice.svelte';
   import { errorMessage } from '../rest/errors';
   import { signInLink } from '../rest/link';
+  import { savePrefs } from '../storage/prefs';
   import { text } from '../text';
-  import Logo from '../ui/Logo.svelte';
+  import { brand } from '../ui/brand/brand.svelte';
+  import LegalLinks from '../ui/brand/LegalLinks.svelte';
+  import Logo from '../ui/brand/Logo.svelte';
+  import { useShortcuts } from '../ui/shortcuts';
 
   interface Props {
     meeting: string;
@@ -120,7 +120,7 @@
 
   async function openSettings(tab: SettingsTab): Promise<void> {
     try {
-      settings = { Dialog: (await import('../devices/SettingsDialog.svelte')).default, tab };
+      settings = { Dialog: (await import('../call/devices/SettingsDialog.svelte')).default, tab };
     } catch {
       error = text.app.pageNotLoadedHint;
     }

@@ -3,11 +3,11 @@
   import type { CurrentUser } from '@plenary/client';
   import type { Snippet } from 'svelte';
 
-  import { brand } from '../features/branding/brand.svelte';
-  import LegalLinks from '../features/branding/LegalLinks.svelte';
   import { ROOT } from '../rest/link';
   import { portalText } from '../text/portal';
-  import Logo from '../ui/Logo.svelte';
+  import { brand } from '../ui/brand/brand.svelte';
+  import LegalLinks from '../ui/brand/LegalLinks.svelte';
+  import Logo from '../ui/brand/Logo.svelte';
   import AccountMenu from './AccountMenu.svelte';
   import './portal.css';
   import { type Section, sectionsFor } from './sections';

@@ -2,9 +2,9 @@
   // A page for signed-in users. Anyone else signs in first, and then returns.
   import type { Snippet } from 'svelte';
 
-  import { saveUserToken } from '../devices/prefs';
   import { developmentToken } from '../rest/development';
   import { ROOT } from '../rest/link';
+  import { saveUserToken } from '../storage/prefs';
   import Layout from './Layout.svelte';
   import Loaded from './Loaded.svelte';
   import type { Section } from './sections';

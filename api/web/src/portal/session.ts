@@ -1,12 +1,12 @@
 // The signed-in user of a portal page.
 import { Api, ApiError, type CurrentUser, currentUser } from '@plenary/client';
 
-import { forgetMeeting, forgetUserToken, loadPrefs, rememberSecret, savePrefs, saveReturnPath } from '../devices/prefs';
 import { PageApi } from '../rest/access';
-import { forgetSecrets } from '../features/encryption/secrets';
 import { developmentToken } from '../rest/development';
 import { ROOT, userTokenIn } from '../rest/link';
-import { knownZone } from './time';
+import { forgetMeeting, forgetUserToken, loadPrefs, rememberSecret, savePrefs, saveReturnPath } from '../storage/prefs';
+import { forgetSecrets } from '../storage/secrets';
+import { knownZone } from '../text/time';
 
 export interface Session {
   api: Api;

@@ -1,5 +1,5 @@
 // Converts between instants and what the clocks in a time zone show.
-import type { Instant } from './time';
+import type { Instant } from '../text/time';
 
 /** The values of a date field and a time field, such as `2027-03-28` and `09:30`. */
 export interface WallClock {

@@ -1,9 +1,9 @@
 // The REST API client for a meeting's pages.
 import { Api, ApiError, type JoinRequest, type MeetingAccess } from '@plenary/client';
 
-import { forgetUserToken, loadUserToken, rememberSecret } from '../devices/prefs';
-import { saveKeyOfLink } from '../features/encryption/secrets';
-import { loadChoice, rememberPerson, saveChoice, type Choice, type Person } from '../features/participants/remembered';
+import { forgetUserToken, loadUserToken, rememberSecret } from '../storage/prefs';
+import { loadChoice, rememberPerson, saveChoice, type Choice, type Person } from '../storage/remembered';
+import { saveKeyOfLink } from '../storage/secrets';
 import { developmentToken, signInForDevelopment } from './development';
 import { invitationIn, ROOT, routeOf, userTokenIn } from './link';
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 
-import { loadPrefs, savePrefs } from '../devices/prefs';
+import { loadPrefs, savePrefs } from '../storage/prefs';
 import { developmentToken, signInForDevelopment } from './development';
 
 const tokenFor = (aud) => `header.${btoa(JSON.stringify({ aud }))}.signature`;

@@ -2,7 +2,7 @@
 // in a second window would then join as the host.
 import { Api, currentUser } from '@plenary/client';
 
-import { loadPrefs, savePrefs } from '../devices/prefs';
+import { loadPrefs, savePrefs } from '../storage/prefs';
 import { ROOT } from './link';
 
 /** Only development nodes accept this audience (`api/src/auth/token/development.rs`). */

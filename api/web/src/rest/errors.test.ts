@@ -1,10 +1,13 @@
 import { ApiError } from '@plenary/client';
 import { expect, it } from 'vitest';
 
-import restCodes from '../../../src/http/problem/code.rs?raw';
 import protocol from '../../../client/src/protocol/generated.ts?raw';
+import restCodes from '../../../src/http/problem/code.rs?raw';
+import { errors as pollErrors } from '../features/polls/en-errors';
 import { text } from '../text';
 import { callErrorMessage, errorMessage } from './errors';
+
+const OF_FEATURES = import.meta.glob<object>('../features/*/en-errors.ts', { eager: true, import: 'errors' });
 
 /** The codes that only other programs get, or a page with a bug. */
 const FOR_PROGRAMS = [
@@ -26,7 +29,8 @@ const FOR_PROGRAMS = [
 it('has a text for every code of the server that a person can meet', () => {
   const signalling = /type ErrorCode =[^;]+/u.exec(protocol)?.[0] ?? '';
   const codes = new Set((restCodes + signalling).match(/(?<=["'])[A-Z][A-Z\d_]+(?=["'])/gu));
-  expect([...codes].filter((code) => !(code in text.errors)).sort()).toEqual(FOR_PROGRAMS);
+  const known = [text.errors, ...Object.values(OF_FEATURES)].flatMap(Object.keys);
+  expect([...codes].filter((code) => !known.includes(code)).sort()).toEqual(FOR_PROGRAMS);
 });
 
 it('has a message of its own for a code that it knows', () => {
@@ -52,7 +56,7 @@ it('does not speak of joining to somebody who is in the meeting', () => {
     text.errors.ACCESS_DENIED,
     text.callErrors.ACCESS_DENIED,
   ]);
-  expect(callErrorMessage(new ApiError(409, 'POLL_NOT_OPEN', ''))).toBe(text.errors.POLL_NOT_OPEN);
+  expect(callErrorMessage(new ApiError(409, 'POLL_NOT_OPEN', ''))).toBe(pollErrors.POLL_NOT_OPEN);
 });
 
 it('passes on the reason that a host gave for a removal', () => {

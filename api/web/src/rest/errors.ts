@@ -1,6 +1,7 @@
 // Turns errors into user-facing messages, by their code. The server's own messages are in English and meant for
 // developers, so they appear only as technical details.
 import { text } from '../text';
+import { translated } from '../text/translation';
 
 /** The fields common to REST errors, signalling errors and close reasons. */
 interface Coded {
@@ -24,6 +25,13 @@ const DETAILED = [
   'VALIDATION_FAILED',
 ];
 
+const MESSAGES: Partial<Record<string, string>> = { ...text.errors };
+
+/** Adds the messages for a feature's error codes. */
+export function addErrorTexts(english: Record<string, string>): void {
+  Object.assign(MESSAGES, translated('errors', english));
+}
+
 /** Adds the server's or the browser's own words to a message. */
 export function withDetails(message: string, details: string): string {
   return details === '' ? message : text.withDetails(message, details.replaceAll('`', ''));
@@ -34,7 +42,7 @@ export function errorMessage(error: unknown): string {
   const { code = '', message } = error as Coded;
   if (code === 'removed' && message.startsWith(REMOVED_BECAUSE))
     return text.removedBecause(message.slice(REMOVED_BECAUSE.length));
-  const known = (text.errors as Partial<Record<string, string>>)[code];
+  const known = MESSAGES[code];
   return known === undefined || DETAILED.includes(code) ? withDetails(known ?? text.unknownError, message) : known;
 }
 

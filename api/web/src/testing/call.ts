@@ -6,8 +6,8 @@ import { onTestFinished, vi } from 'vitest';
 
 import { FakeSocket } from '../../../client/src/testing/fake-socket';
 import { Call } from '../call/call.svelte';
+import { DeviceSetup } from '../call/devices/setup';
 import { otherPanels } from '../call/panels/panels';
-import { DeviceSetup } from '../devices/setup';
 import { EncryptionState } from '../features/encryption/encryption.svelte';
 import CallView from '../pages/CallView.svelte';
 import { server } from './server';

@@ -1,48 +1,48 @@
-// The English catalogue of the portal: the pages before and after a meeting. It is separate from `en.ts`, so that a call
-// doesn't load it.
-import { myAccount, reset, signIn } from '../features/accounts/en.ts';
-import { invitations, users } from '../features/accounts/en-portal.ts';
-import { administration } from '../features/administration/en.ts';
-import { trends } from '../features/analytics/en.ts';
-import { audit } from '../features/audit/en.ts';
-import { agenda } from '../features/agenda/en.ts';
-import { branding } from '../features/branding/en.ts';
-import { personalRoom } from '../features/codes/en-portal.ts';
-import { keys } from '../features/keys/en.ts';
-import { outbox } from '../features/mail/en.ts';
-import { allMeetings } from '../features/meetings/en-portal.ts';
-import { cluster } from '../features/nodes/en.ts';
-import { retention } from '../features/privacy/en.ts';
-import { quality } from '../features/quality/en.ts';
-import { usage } from '../features/quotas/en.ts';
-import { recap } from '../features/recap/en.ts';
-import { sharing } from '../features/recordings/en-portal.ts';
-import { scheduling } from '../features/scheduling/en.ts';
-import { webhooks } from '../features/webhooks/en.ts';
-import { portal } from '../portal/en.ts';
+// The English texts that the pages of the portal share. They are separate from `en.ts`, so that a call doesn't load them.
 
 export const enPortal = {
-  administration,
-  allMeetings,
-  audit,
-  agenda,
-  branding,
-  cluster,
-  invitations,
-  keys,
-  myAccount,
-  outbox,
-  personalRoom,
-  portal,
-  quality,
-  recap,
-  reset,
-  retention,
-  scheduling,
-  sharing,
-  signIn,
-  trends,
-  usage,
-  users,
-  webhooks,
+  portal: {
+    navigation: 'Main',
+    skip: 'Skip to content',
+    sections: { home: 'Home', past: 'Past meetings', recordings: 'Recordings', administration: 'Admin' },
+    accountMenu: (name: string) => `Account of ${name}`,
+    myAccount: 'My account',
+    signIn: 'Sign in',
+    signOut: 'Sign out',
+    loading: 'Loading…',
+    tryAgain: 'Try again',
+    showMore: 'Show more',
+    copied: 'Copied',
+    copyYourself: 'Copy this text',
+    showTable: 'Show as a table',
+    noValue: '–',
+    preparing: 'Preparing…',
+    downloadCsv: 'Download CSV',
+  },
+
+  administration: {
+    title: 'Administration',
+    section: 'Section',
+    noSuchSection: 'The administration has no such section. Choose one from the list.',
+    onlyAdministrators: 'This page is for administrators',
+    onlyAdministratorsHint: (name: string) =>
+      `You're signed in as ${name}, who isn't an administrator. An administrator of your organisation can change your role.`,
+    otherAccount: 'Use another account',
+    onlyOperators: 'This page is for the operators of the cluster',
+    onlyOperatorsHint:
+      'The cluster serves all organisations, so only administrators of the organisation “default” can see it.',
+
+    signedOut: "You've been signed out. Reload the page to sign in again.",
+    denied: 'Only administrators can do this.',
+    gone: 'This no longer exists. Reload the page.',
+    refused: "This isn't possible right now.",
+
+    noMatch: 'Nothing matches.',
+    clear: (field: string) => `Clear “${field}”`,
+    from: 'From',
+    to: 'To',
+    cancel: 'Cancel',
+    copy: 'Copy',
+    done: 'Done',
+  },
 };

@@ -1,46 +1,9 @@
-// The English catalogue: every text that users see or that screen readers announce. A feature's texts are in its
-// folder.
+// The English texts that belong to no feature, except those of the portal. A feature's texts are in its folder.
 //
 // Style: short and friendly, sentence case, the reader is "you". An error names its cause and what to do about it.
-import {
-  activities,
-  announcements,
-  call,
-  connection,
-  controls,
-  invitation,
-  shortcuts,
-  tiles,
-  view,
-  zoom,
-} from '../call/en.ts';
-import {
-  audioOnly,
-  audioProcessing,
-  deviceErrors,
-  devices,
-  floating,
-  screenErrors,
-  settings,
-  sharing,
-  speaker,
-} from '../devices/en.ts';
-import { backgrounds } from '../features/backgrounds/en.ts';
-import { breakouts } from '../features/breakouts/en.ts';
-import { captions } from '../features/captions/en.ts';
-import { chat } from '../features/chat/en.ts';
-import { codes } from '../features/codes/en.ts';
-import { statistics, videoQuality, weakConnection } from '../features/connection/en.ts';
-import { encryption } from '../features/encryption/en.ts';
-import { files } from '../features/files/en.ts';
-import { everyone, hosts, menu, missing, permissions, roles, waiting } from '../features/moderation/en.ts';
-import { away, people, returning } from '../features/participants/en.ts';
-import { polls } from '../features/polls/en.ts';
-import { questions } from '../features/questions/en.ts';
-import { hands, reactions } from '../features/reactions/en.ts';
-import { recording, recordings } from '../features/recordings/en.ts';
-import { whiteboards } from '../features/whiteboards/en.ts';
-import { callErrors, errors, removedBecause, unknownError, withDetails } from './en-errors.ts';
+import { enCall } from './en-call.ts';
+import { enDevices } from './en-devices.ts';
+import { enErrors } from './en-errors.ts';
 import { formatterFor } from './format.ts';
 
 const { number, list } = formatterFor('en');
@@ -96,16 +59,12 @@ export const en = {
     themes: { system: 'Same as the system', light: 'Light', dark: 'Dark' },
   },
 
-  codes,
-
   profile: {
     name: 'Your name',
     namePlaceholder: 'Shown to everyone in the meeting',
     /** The name of a user who doesn't enter a name. */
     guest: 'Guest',
   },
-
-  returning,
 
   prejoin: {
     title: 'Ready to join?',
@@ -141,53 +100,7 @@ export const en = {
     joining: 'Joining…',
   },
 
-  devices,
-  settings,
-  speaker,
-  audioProcessing,
-  audioOnly,
-  floating,
-  deviceErrors,
-  screenErrors,
-  controls,
-  call,
-  invitation,
-  view,
-  zoom,
-  shortcuts,
-  sharing,
-  announcements,
-  tiles,
-  away,
-  hands,
-  chat,
-  people,
-  menu,
-  permissions,
-  everyone,
-  waiting,
-  missing,
-  reactions,
-  activities,
-  backgrounds,
-  breakouts,
-  polls,
-  questions,
-  files,
-  whiteboards,
-  encryption,
-  recording,
-  captions,
-  recordings,
-  roles,
-  hosts,
-  connection,
-  weakConnection,
-  statistics,
-  videoQuality,
-  errors,
-  callErrors,
-  removedBecause,
-  unknownError,
-  withDetails,
+  ...enCall,
+  ...enDevices,
+  ...enErrors,
 };

@@ -1,7 +1,6 @@
-// The texts of the call and of the pages that lead to it, in the page's language.
+// The shared texts of the call and of the pages that lead to it, in the page's language.
 import { en } from './en';
-import { translation } from './translation';
-import type { CallTexts } from './types';
+import { translation, withFallback } from './translation';
 
 export const language = translation?.language ?? 'en';
-export const text: CallTexts = translation?.call ?? en;
+export const text = withFallback(translation?.call, en);

@@ -1,13 +1,14 @@
 import { parse, type AST } from 'svelte/compiler';
 import { describe, expect, it } from 'vitest';
 
+import { hostsText } from '../features/moderation/en';
 import { en } from './en';
 import { formatterFor } from './format';
 import { directionOf, localeOf } from './locale';
 import { chooseLanguage } from './translation';
 
 const SOURCES = import.meta.glob<string>(
-  ['../**/*.{svelte,ts}', '!../**/*.test.ts', '!../testing/**', '!./**/*.ts', '!../**/{en,en-portal}.ts'],
+  ['../**/*.{svelte,ts}', '!../**/*.test.ts', '!../testing/**', '!./**/*.ts', '!../**/en{,-*}.ts'],
   {
     query: '?raw',
     import: 'default',
@@ -55,6 +56,7 @@ function visibleTexts(node: unknown, attribute?: string): string[] {
     case 'Attribute':
     case 'StyleDirective':
       return visibleTexts(rest['value'], rest['name'] as string);
+    case 'TSTemplateLiteralType':
     case 'StyleSheet':
     case 'Comment':
       return [];
@@ -106,7 +108,7 @@ it('isolates names only in languages that run from right to left', () => {
 it('counts people as English does', () => {
   expect(en.call.count(1, 0)).toBe('1 person in the meeting');
   expect(en.call.count(1200, 3)).toBe('1,200 people in the meeting, 3 watching');
-  expect([1, 2, 3].map((others) => en.hosts.wantsToJoin('Bob', others - 1))).toEqual([
+  expect([1, 2, 3].map((others) => hostsText.wantsToJoin('Bob', others - 1))).toEqual([
     'Bob wants to join.',
     'Bob and 1 other want to join.',
     'Bob and 2 others want to join.',

@@ -1,11 +1,12 @@
 // Chooses the page's language and loads its file from `languages/`. This module runs before the rest of the page, so it
 // must not import any text.
-import { loadPrefs } from '../devices/prefs';
-import type { CallTexts, PortalTexts } from './types';
+import { loadPrefs } from '../storage/prefs';
+
+type Texts = Partial<Record<string, unknown>>;
 
 // Each query makes the file a module of its own, from which the build removes the other exports.
-const CALL = import.meta.glob<CallTexts>('./languages/*.ts', { query: '?call', import: 'call' });
-const PORTAL = import.meta.glob<PortalTexts>('./languages/*.ts', { query: '?portal', import: 'portal' });
+const CALL = import.meta.glob<Texts>('./languages/*.ts', { query: '?call', import: 'call' });
+const PORTAL = import.meta.glob<Texts>('./languages/*.ts', { query: '?portal', import: 'portal' });
 
 /** The path of a meeting or of its code. These pages use none of the portal's texts. */
 const CALL_PATH = /\/m\/[^/]+$/u;
@@ -15,7 +16,20 @@ export const fileOf = (language: string): string => `./languages/${language}.ts`
 export const availableLanguages = ['en', ...Object.keys(CALL).map((file) => file.replace(/^.*\/|\.ts$/gu, ''))];
 
 /** The translation of this page. It is absent for English. */
-export let translation: { language: string; call: CallTexts; portal: PortalTexts | undefined } | undefined;
+export let translation: { language: string; call: Texts; portal: Texts | undefined } | undefined;
+
+/** Takes each text from `own`, or from `english` if it has not been translated yet. */
+export function withFallback<English>(own: unknown, english: English): English {
+  if (own === undefined) return english;
+  if (typeof english !== 'object' || Array.isArray(english)) return own as English;
+  const entries = Object.entries(english as Texts).map(([key, one]) => [key, withFallback((own as Texts)[key], one)]);
+  return Object.fromEntries(entries) as English;
+}
+
+/** A feature's texts in the page's language. `group` is their key in the files of `languages/`. */
+export function translated<English>(group: string, english: English): English {
+  return withFallback(translation?.call[group] ?? translation?.portal?.[group], english);
+}
 
 /** The first preferred language that is available, else English. */
 export function chooseLanguage(

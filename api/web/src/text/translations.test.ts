@@ -1,21 +1,36 @@
-// Checks each file in `languages/`. To check one: npx vitest run src/text/translations -t 'language de:'
+// Checks each file in `languages/`. Missing texts fail only the full run. To check one language:
+// FULL_TESTS=yes npx vitest run src/text/translations -t 'language de:'
 import { describe, expect, it } from 'vitest';
 
+import { placeOf, TranslationCheck } from '../testing/translation-check';
 import { en } from './en';
 import enMail from './en-mail.json';
 import { enPortal } from './en-portal';
 import { formatterFor } from './format';
-import { availableLanguages, fileOf } from './translation';
-import { TranslationCheck } from './translation-check';
+import { availableLanguages, fileOf, withFallback } from './translation';
 
 const FILES = import.meta.glob<Record<string, unknown>>('./languages/*.ts');
-const PARTS = [
-  ['call', en],
-  ['portal', enPortal],
-  ['mail', enMail],
-] as const;
+const OF_FEATURES = import.meta.glob<Record<string, Group>>('../{features,pages}/*/en{,-portal,-errors,-audit}.ts', {
+  eager: true,
+});
+const IS_FULL_RUN = import.meta.env['FULL_TESTS'] === 'yes';
 
-const check = new TranslationCheck();
+interface Group {
+  [key: string]: Group;
+}
+
+/** All English texts, arranged like a language's file. */
+const english = { call: { ...en }, portal: { ...enPortal } } as unknown as Group;
+for (const [file, exports] of Object.entries(OF_FEATURES))
+  for (const [name, texts] of Object.entries(exports)) {
+    const keys = placeOf(file, name).split('.');
+    const group = keys.reduce((outer, key) => (outer[key] = { ...outer[key] }), english);
+    Object.assign(group, texts);
+  }
+
+const PARTS = Object.entries({ ...english, mail: enMail });
+
+const check = new TranslationCheck(['./en.ts', './en-portal.ts', ...Object.keys(OF_FEATURES)]);
 
 /** Shows the check each plural of a language. A language's file must be imported after this. */
 function watchPlurals(language: string): void {
@@ -31,12 +46,41 @@ it('has all languages of the product', () => {
   expect(availableLanguages).toEqual(expect.arrayContaining(['ar', 'de', 'es', 'fr', 'ja', 'pt', 'zh']));
 });
 
+it('gives each group of texts a key of its own, which matches the name of its export', () => {
+  const sources = import.meta.glob<string>('../{features,pages}/*/en{,-portal}.ts', {
+    eager: true,
+    query: '?raw',
+    import: 'default',
+  });
+  const groups = [
+    ...Object.values(sources)
+      .join('')
+      .matchAll(/^export const (\w+) = (?:translated\('(\w+)')?/gmu),
+  ];
+  expect(groups.map(([, name]) => name)).toEqual(groups.map(([, , key]) => `${key}Text`));
+  // `translated` looks a key up in both parts.
+  const keys = [...Object.keys({ ...en, ...enPortal }), ...groups.map(([, , key]) => key)];
+  expect(keys).toEqual([...new Set(keys)]);
+});
+
+it('falls back to English for each missing key', () => {
+  const original = { title: 'Polls', form: { add: 'Add', hint: 'Ask' }, steps: ['one', 'two'] };
+  expect(withFallback({ form: { add: 'Neu' }, steps: ['eins'] }, original)).toEqual({
+    title: 'Polls',
+    form: { add: 'Neu', hint: 'Ask' },
+    steps: ['eins'],
+  });
+  expect(withFallback(undefined, original)).toBe(original);
+});
+
 describe.each(availableLanguages.filter((language) => language !== 'en'))('language %s:', (language) => {
   watchPlurals(language);
 
-  it.each(PARTS)('has all texts of the %s', async (part, english) => {
+  it.each(PARTS)('has correct texts for the %s', async (part, english) => {
     const file = await FILES[fileOf(language)]?.();
-    const problems = check.problemsOf(language, part, english, file?.[part] ?? {});
+    const problems = check
+      .problemsOf(language, part, english, file?.[part] ?? {})
+      .filter((problem) => IS_FULL_RUN || !problem.endsWith(': missing'));
     if (problems.length > 0) expect.fail(problems.join('\n'));
   });
 

@@ -1,15 +1,17 @@
 // The types of the three parts of a language's file.
-import type { en } from './en.ts';
 import type enMail from './en-mail.json';
-import type { enPortal } from './en-portal.ts';
 
-/** A translation has the keys and the parameters of the English texts. */
-type Translated<English> = English extends string
+/** The English texts of the `call` and of the `portal`. `catalogue.ts` declares both, since it knows the features. */
+// eslint-disable-next-line @typescript-eslint/no-empty-object-type
+export interface English {}
+
+/** A translation has the keys and the parameters of the English texts. It may lack keys. */
+type Translated<Texts> = Texts extends string
   ? string
-  : English extends (...values: infer Values) => infer Result
+  : Texts extends (...values: infer Values) => infer Result
     ? (...values: Values) => Translated<Result>
-    : { [Key in keyof English]: Translated<English[Key]> };
+    : { [Key in keyof Texts]?: Translated<Texts[Key]> };
 
-export type CallTexts = Translated<typeof en>;
-export type PortalTexts = Translated<typeof enPortal>;
-export type MailTexts = typeof enMail;
+export type CallTexts = Translated<English['call']>;
+export type PortalTexts = Translated<English['portal']>;
+export type MailTexts = Partial<typeof enMail>;

@@ -37,7 +37,7 @@
   {#if item.hint}<p>{item.hint}</p>{/if}
   <div class="button-row">
     <button type="submit" class="button small" class:danger={item.isSevere} data-testid="confirm">{item.label}</button>
-    <button type="button" class="button plain small" onclick={oncancel}>{text.menu.cancel}</button>
+    <button type="button" class="button plain small" onclick={oncancel}>{text.controls.cancel}</button>
   </div>
 </form>
 

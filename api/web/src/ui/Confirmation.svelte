@@ -15,7 +15,7 @@
     oncancel: () => void;
   }
 
-  let { question, confirm, cancel = text.menu.cancel, testid, onconfirm, oncancel }: Props = $props();
+  let { question, confirm, cancel = text.controls.cancel, testid, onconfirm, oncancel }: Props = $props();
 
   const id = $props.id();
   let first: HTMLButtonElement | undefined = $state();

@@ -1,6 +1,6 @@
 <script lang="ts">
   // Chooses the theme for this browser.
-  import { loadPrefs, savePrefs } from '../devices/prefs';
+  import { loadPrefs, savePrefs } from '../storage/prefs';
   import { text } from '../text';
 
   const words = text.appearance;

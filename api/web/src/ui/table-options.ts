@@ -1,6 +1,6 @@
 import type { TableOptions } from '@plenary/client';
 
-import { zone } from '../portal/time';
+import { zone } from '../text/time';
 
 /** CSV options for the user's spreadsheet program: local times, and semicolons in locales with a decimal comma. */
 export function tableOptions(locale: string = navigator.language): Required<TableOptions> {

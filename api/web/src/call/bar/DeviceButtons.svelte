@@ -1,9 +1,9 @@
 <script lang="ts">
   // The microphone and camera buttons, each with an arrow that opens its devices.
-  import DeviceMenu from '../../devices/DeviceMenu.svelte';
   import { text } from '../../text';
   import RoundButton from '../../ui/RoundButton.svelte';
   import type { Call } from '../call.svelte';
+  import DeviceMenu from '../devices/DeviceMenu.svelte';
   import { toggleCamera, toggleMic } from './actions';
   import { micState } from './mic-state';
 

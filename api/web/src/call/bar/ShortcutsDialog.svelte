@@ -2,7 +2,7 @@
   // A dialog that lists the keyboard shortcuts.
   import { text } from '../../text';
   import Dialog from '../../ui/Dialog.svelte';
-  import { isMac, type ShortcutGroup } from './shortcuts';
+  import { isMac, type ShortcutGroup } from '../../ui/shortcuts';
 
   let { groups, onclose }: { groups: readonly ShortcutGroup[]; onclose: () => void } = $props();
 </script>

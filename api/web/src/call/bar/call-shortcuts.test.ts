@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { Notices } from '../../ui/notices.svelte';
+import { useShortcuts } from '../../ui/shortcuts';
 import type { Call } from '../call.svelte';
 import { DIALOG_NOT_LOADED, DIALOGS } from '../dialogs';
 import { lacksCode } from '../late-code';
 import { OnDemand } from '../on-demand.svelte';
 import { otherPanels } from '../panels/panels';
 import { callShortcuts } from './call-shortcuts';
-import { useShortcuts } from './shortcuts';
 
 let call: Call;
 let page: EventTarget;

@@ -1,11 +1,13 @@
 // The keyboard shortcuts of a call. The shortcuts dialog displays this same table.
 import { toggleAway } from '../../features/participants/away';
+import { recordingText } from '../../features/recordings/en';
+import { whiteboardsText } from '../../features/whiteboards/en';
 import { text } from '../../text';
+import type { Shortcut, ShortcutGroup } from '../../ui/shortcuts';
 import type { Call } from '../call.svelte';
 import { availablePanels } from '../panels/panels';
 import { focusRegion } from '../regions';
 import { toggleCamera, toggleFullScreen, toggleMenu, toggleMic, toggleScreen } from './actions';
-import type { Shortcut, ShortcutGroup } from './shortcuts';
 
 const { shortcuts: labels } = text;
 
@@ -26,8 +28,8 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
         { keys: ['S'], label: labels.toggleScreen, run: () => toggleScreen(call) },
         { keys: ['H'], label: labels.toggleHand, run: call.reactions.toggleHand },
         { keys: ['B'], label: labels.toggleAway, run: () => void toggleAway(call.meeting, call.devices) },
-        { keys: ['D'], label: text.whiteboards.title, run: open('whiteboards') },
-        { keys: ['O'], label: text.recording.title, run: open('recording') },
+        { keys: ['D'], label: whiteboardsText.title, run: open('whiteboards') },
+        { keys: ['O'], label: recordingText.title, run: open('recording') },
       ],
     },
     {

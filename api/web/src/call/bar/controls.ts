@@ -1,4 +1,6 @@
 // The optional buttons of the bar. Those that don't fit become entries of "More".
+import { captionsText } from '../../features/captions/en';
+import { handsText, reactionsText } from '../../features/reactions/en';
 import { text } from '../../text';
 import type { MenuItem } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
@@ -33,11 +35,11 @@ export function actionControls(call: Call): Control[] {
   return [
     ...(devices.canShareScreen ? [share] : []),
     // The bar and the menu each show the choice of reactions in their own way.
-    { name: 'react', icon: 'smile', label: text.reactions.choose, run: () => undefined },
+    { name: 'react', icon: 'smile', label: reactionsText.choose, run: () => undefined },
     {
       name: 'hand',
       icon: 'hand',
-      label: isRaised ? text.hands.lower : text.hands.raise,
+      label: isRaised ? handsText.lower : handsText.raise,
       shortcut: 'H',
       isOn: isRaised,
       denied: isRaised ? undefined : permissions.denial('raise_hand'),
@@ -52,7 +54,7 @@ export function sideControls(call: Call): Control[] {
   const toggleCaptions: Control = {
     name: 'captions',
     icon: 'captions',
-    label: captions.isShown ? text.captions.hide : text.captions.show,
+    label: captions.isShown ? captionsText.hide : captionsText.show,
     shortcut: 'L',
     isOn: captions.isShown,
     run: captions.toggle,

@@ -1,5 +1,5 @@
 // Compares the microphone's local state with what the server has confirmed.
-import type { DeviceControls } from '../../devices/controls.svelte';
+import type { DeviceControls } from '../devices/controls.svelte';
 
 /** While the state is `changing` after a mute, the other participants may still hear the user. */
 export type MicState = 'starting' | 'changing' | 'muted' | 'unmuted' | 'unknown';

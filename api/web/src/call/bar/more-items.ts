@@ -1,7 +1,13 @@
 // The entries of the "More" menu, in groups.
 import { canModerate } from '@plenary/client';
 
+import { backgroundsText } from '../../features/backgrounds/en';
+import { encryptionText } from '../../features/encryption/en';
 import { isAway, toggleAway } from '../../features/participants/away';
+import { awayText } from '../../features/participants/en';
+import { statisticsText } from '../../features/quality/en';
+import { recordingText } from '../../features/recordings/en';
+import { whiteboardsText } from '../../features/whiteboards/en';
 import { text } from '../../text';
 import type { MenuItem } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
@@ -27,10 +33,10 @@ export function moreItems(call: Call): MenuItem[] {
   // prettier-ignore
   return [
     ...group(groups.meeting, [
-      { name: 'away', icon: 'clock', label: isAway(roster.self) ? text.away.back : text.away.leave, shortcut: 'B', run: () => toggleAway(call.meeting, devices) },
+      { name: 'away', icon: 'clock', label: isAway(roster.self) ? awayText.back : awayText.leave, shortcut: 'B', run: () => toggleAway(call.meeting, devices) },
       { name: 'invite', icon: 'link', label: text.invitation.title, run: open('invitation') },
-      { name: 'recording', icon: 'record', label: text.recording.title, shortcut: 'O', when: hasRecording, run: open('recording') },
-      { name: 'whiteboards', icon: 'whiteboard', label: text.whiteboards.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },
+      { name: 'recording', icon: 'record', label: recordingText.title, shortcut: 'O', when: hasRecording, run: open('recording') },
+      { name: 'whiteboards', icon: 'whiteboard', label: whiteboardsText.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },
       ...panels.map((panel) => panelControl(call, panel)),
     ]),
     ...group(groups.view, [
@@ -40,10 +46,10 @@ export function moreItems(call: Call): MenuItem[] {
       { name: 'audio-only', icon: 'headphones', label: text.audioOnly.title, isChecked: devices.media.audioOnly, run: () => devices.setAudioOnly(!devices.media.audioOnly) },
     ]),
     ...group(groups.settings, [
-      { name: 'backgrounds', icon: 'background', label: text.backgrounds.change, run: () => call.openSettings('backgrounds') },
+      { name: 'backgrounds', icon: 'background', label: backgroundsText.change, run: () => call.openSettings('backgrounds') },
       { name: 'devices', icon: 'settings', label: text.settings.title, run: () => call.openSettings('audio') },
-      { name: 'statistics', icon: 'signal', label: text.statistics.title, run: open('statistics') },
-      { name: 'encryption', icon: 'lock', label: text.encryption.title, when: call.encryption.isOn, run: open('encryption') },
+      { name: 'statistics', icon: 'signal', label: statisticsText.title, run: open('statistics') },
+      { name: 'encryption', icon: 'lock', label: encryptionText.title, when: call.encryption.isOn, run: open('encryption') },
       { name: 'shortcuts', icon: 'keyboard', label: text.shortcuts.title, shortcut: '?', when: hasKeys, run: open('shortcuts') },
     ]),
   ];

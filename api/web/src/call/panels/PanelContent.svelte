@@ -4,11 +4,11 @@
 
   import { CAPTIONS } from '../../features/captions/captions.svelte';
   import { CHAT } from '../../features/chat/chat.svelte';
-  import PeoplePanel from '../../features/participants/PeoplePanel.svelte';
   import { text } from '../../text';
   import type { Call } from '../call.svelte';
   import ParticipantMenu from '../ParticipantMenu.svelte';
   import { otherPanels } from './panels';
+  import PeoplePanel from './PeoplePanel.svelte';
   import { SHEET } from './sheet';
 
   let { call }: { call: Call } = $props();

@@ -1,8 +1,13 @@
 // The side panels of a call. Each has a button in the bar, a shortcut and a badge.
 import { canModerate, raisedHands } from '@plenary/client';
 
+import { breakoutsText } from '../../features/breakouts/en';
 import { CAPTIONS } from '../../features/captions/captions.svelte';
+import { captionsText } from '../../features/captions/en';
 import { CHAT } from '../../features/chat/chat.svelte';
+import { chatText } from '../../features/chat/en';
+import { everyoneText } from '../../features/moderation/en';
+import { peopleText } from '../../features/participants/en';
 import { text } from '../../text';
 import type { IconName } from '../../ui/icons';
 import type { Call } from '../call.svelte';
@@ -30,17 +35,17 @@ export interface Panel {
 export const PANELS: readonly Panel[] = [
   {
     name: 'host',
-    title: text.everyone.title,
+    title: everyoneText.title,
     icon: 'shield',
     shortcut: 'K',
     badge: () => 0,
     isAvailable: ({ roster }) => canModerate(roster.self),
     isTall: true,
   },
-  { name: 'people', title: text.people.title, icon: 'people', shortcut: 'P', badge: peopleBadge },
+  { name: 'people', title: peopleText.title, icon: 'people', shortcut: 'P', badge: peopleBadge },
   {
     name: CHAT,
-    title: text.chat.title,
+    title: chatText.title,
     icon: 'chat',
     shortcut: 'C',
     badge: ({ chat }) => chat.unread.length + chat.failed.length,
@@ -49,7 +54,7 @@ export const PANELS: readonly Panel[] = [
   { name: 'activities', title: text.activities.title, icon: 'poll', shortcut: 'A', badge: activitiesBadge },
   {
     name: 'breakouts',
-    title: text.breakouts.title,
+    title: breakoutsText.title,
     icon: 'rooms',
     shortcut: 'R',
     badge: () => 0,
@@ -59,7 +64,7 @@ export const PANELS: readonly Panel[] = [
   },
   {
     name: CAPTIONS,
-    title: text.captions.title,
+    title: captionsText.title,
     icon: 'captions',
     shortcut: 'T',
     badge: () => 0,

@@ -6,8 +6,8 @@
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import type { IconName } from '../../ui/icons';
+  import type { Rect } from '../../ui/rect';
   import type { Call } from '../call.svelte';
-  import type { Rect } from './layout';
   import type { Tile } from './tiles';
   import { MAX_SCALE, moved, zoomedPicture, type Move, type Point } from './zoom';
   import { followZoom } from './zoom-gestures';

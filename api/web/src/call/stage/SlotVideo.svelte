@@ -12,7 +12,7 @@
   import { onVideoFrame, playStream } from '@plenary/client';
   import { untrack } from 'svelte';
 
-  import type { Rect } from './layout';
+  import type { Rect } from '../../ui/rect';
 
   interface Props {
     stream: MediaStream;

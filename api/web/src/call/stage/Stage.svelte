@@ -2,8 +2,8 @@
   // The visible tiles in three layers: backgrounds, the videos of the slots, and names. All use the same rectangles.
   import { raisedHands } from '@plenary/client';
 
-  import QualityIndicator from '../../features/connection/QualityIndicator.svelte';
   import { isAway } from '../../features/participants/away';
+  import QualityIndicator from '../../features/quality/QualityIndicator.svelte';
   import WhiteboardTile from '../../features/whiteboards/WhiteboardTile.svelte';
   import type { Call } from '../call.svelte';
   import ParticipantMenu from '../ParticipantMenu.svelte';

@@ -2,7 +2,7 @@
   // The bottom layer of a tile: the local camera or screen, or the participant's initials.
   import CameraView from '../../devices/CameraView.svelte';
   import Avatar from '../../ui/Avatar.svelte';
-  import type { Rect } from './layout';
+  import type { Rect } from '../../ui/rect';
   import type { Tile } from './tiles';
 
   interface Props {

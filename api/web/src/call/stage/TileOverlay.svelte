@@ -2,9 +2,11 @@
   // The top layer of a tile: the name, notices, a menu, and a border around active speakers.
   import type { Snippet } from 'svelte';
 
+  import { peopleText } from '../../features/participants/en';
+  import { handsText } from '../../features/reactions/en';
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
-  import type { Rect } from './layout';
+  import type { Rect } from '../../ui/rect';
   import type { Tile } from './tiles';
 
   interface Props {
@@ -64,7 +66,7 @@
   const title = $derived(
     raised || (tile.self && tile.source === 'camera' && rect.width < OWN_NAME_PX) ? text.tiles.you : name,
   );
-  const shownRole = $derived(role === 'host' || role === 'co_host' ? text.roles.names[role] : undefined);
+  const shownRole = $derived(role === 'host' || role === 'co_host' ? peopleText.roles[role] : undefined);
 </script>
 
 <div
@@ -96,8 +98,8 @@
         class="hand"
         role="img"
         data-testid="hand-badge"
-        title={text.hands.place(handPlace)}
-        aria-label={text.hands.place(handPlace)}
+        title={handsText.place(handPlace)}
+        aria-label={handsText.place(handPlace)}
       >
         <Icon name="hand" size={18} />{handPlace}
       </span>

@@ -1,8 +1,8 @@
 import { participantsOf, type Member } from '@plenary/client';
 import { describe, expect, it } from 'vitest';
 
+import type { Rect } from '../../ui/rect';
 import { arrange, LAYOUTS, type Arrangement, type Wanted } from './arrangement';
-import type { Rect } from './layout';
 import { MAX_TILES, tilesOf, whiteboardTile } from './tiles';
 
 const WIDE = { width: 1240, height: 620 };

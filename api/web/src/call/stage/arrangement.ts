@@ -1,4 +1,6 @@
 // The layouts of a call: the visible tiles, with their sizes and positions. Pure.
+import type { DividerName, LayoutName, Shares } from '../../storage/prefs';
+import type { Rect } from '../../ui/rect';
 import {
   cameraShape,
   divide,
@@ -9,7 +11,6 @@ import {
   pairLayout,
   WIDESCREEN,
   type Area,
-  type Rect,
   type Shape,
 } from './layout';
 import { MAX_TILES, pageOf, withSpeakers, type Tile } from './tiles';
@@ -20,17 +21,7 @@ import { MAX_TILES, pageOf, withSpeakers, type Tile } from './tiles';
  * - `speaker`: the active speaker is large.
  * - `side`: only a shared screen and the active speaker, side by side.
  */
-export const LAYOUTS = ['auto', 'speaker', 'side', 'grid'] as const;
-export type LayoutName = (typeof LAYOUTS)[number];
-
-/**
- * The divider between screens and the grid (`screens`), screens and large tiles (`side`), or large and small tiles
- * (`large`).
- */
-export type DividerName = 'screens' | 'side' | 'large';
-
-/** The position of each divider that the user has moved, as a fraction of the area from 0 to 1. */
-export type Shares = Partial<Record<DividerName, number | undefined>>;
+export const LAYOUTS = ['auto', 'speaker', 'side', 'grid'] as const satisfies LayoutName[];
 
 /** The default divider positions, for landscape and portrait areas. */
 const SHARES: Record<DividerName, [wide: number, tall: number]> = {

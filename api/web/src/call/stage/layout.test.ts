@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
-import { cameraShape, divide, GAP, gridCapacity, gridLayout, pairLayout, type Rect, type Shape } from './layout';
+import type { Rect } from '../../ui/rect';
+import { cameraShape, divide, GAP, gridCapacity, gridLayout, pairLayout, type Shape } from './layout';
 
 function overlap(a: Rect, b: Rect): boolean {
   return a.left < b.left + b.width && b.left < a.left + a.width && a.top < b.top + b.height && b.top < a.top + a.height;

@@ -1,12 +1,6 @@
 // Computes the positions of the tiles. Pure. On the stage, `left` is measured from the edge at which lines of text
 // start, so CSS mirrors the layout for right-to-left languages.
-
-export interface Rect {
-  left: number;
-  top: number;
-  width: number;
-  height: number;
-}
+import type { Rect } from '../../ui/rect';
 
 export interface Area {
   width: number;

@@ -10,7 +10,7 @@ import {
 } from '@plenary/client';
 
 import { text } from '../../text';
-import type { Rect } from './layout';
+import type { Rect } from '../../ui/rect';
 
 export interface Tile {
   /** The tile's id, which stays the same while the tile exists. */

@@ -1,6 +1,7 @@
 // A participant's menu entries for pinning, spotlight and annotation.
 import { canModerate, hasTrack, type Member } from '@plenary/client';
 
+import { whiteboardsText } from '../../features/whiteboards/en';
 import { text } from '../../text';
 import type { MenuAction } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
@@ -34,7 +35,7 @@ export function viewActions(call: Call, member: Member): MenuAction[] {
 
 /** The actions to draw on a participant's shared screen and to delete the drawing. */
 function annotations(call: Call, member: Member): MenuAction[] {
-  const { start, delete: remove } = text.whiteboards.annotations;
+  const { start, delete: remove } = whiteboardsText.annotations;
   const { whiteboards } = call;
   if (!hasTrack(member, 'screen') || call.permissions.denial('draw') !== undefined) return [];
   const drawing = whiteboards.annotationOf(member.id);

@@ -1,7 +1,6 @@
 // The local view of a call: layout, pins, zoom and active speaker.
-import { loadPrefs, savePrefs } from '../../devices/prefs';
+import { type DividerName, type LayoutName, loadPrefs, savePrefs, type Shares } from '../../storage/prefs';
 import { ActiveSpeaker } from './active-speaker';
-import type { DividerName, LayoutName, Shares } from './arrangement';
 import { WHOLE, type Zoom } from './zoom';
 
 /** How many recent speakers are kept on the first page. */

@@ -1,5 +1,6 @@
 // The zoom of a shared screen. Pure. Positions are in pixels from the top left corner of the screen's tile.
-import { WIDESCREEN, type Area, type Rect } from './layout';
+import type { Rect } from '../../ui/rect';
+import { WIDESCREEN, type Area } from './layout';
 
 export interface Point {
   x: number;

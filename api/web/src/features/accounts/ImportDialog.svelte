@@ -3,10 +3,10 @@
   import { ApiError, type ImportedUser, type Invitations, type UserImport } from '@plenary/client';
 
   import { errorMessage } from '../../rest/errors';
-  import { portalText } from '../../text/portal';
   import Dialog from '../../ui/Dialog.svelte';
   import { saveFile } from '../../ui/save-file';
   import { tableOptions } from '../../ui/table-options';
+  import { invitationsText, usersText } from './en-portal';
   import ImportPreview from './ImportPreview.svelte';
   import { csvFile, linkRows, TEMPLATE } from './links-file';
   import { ADMIN } from './roles';
@@ -14,7 +14,7 @@
   let { invitations, oninvited, onclose }: { invitations: Invitations; oninvited: () => void; onclose: () => void } =
     $props();
 
-  const words = portalText.invitations.import;
+  const words = invitationsText.import;
   /** The codes for which only the server's message says what is wrong with the file. */
   const ABOUT_FILE = ['VALIDATION_FAILED', 'PAYLOAD_TOO_LARGE', 'CONFLICT'];
 
@@ -108,7 +108,7 @@
         >
           {words.download}
         </button>
-        <button type="button" class="button plain small" onclick={onclose}>{portalText.invitations.done}</button>
+        <button type="button" class="button plain small" onclick={onclose}>{invitationsText.done}</button>
       </div>
     {:else if preview}
       {@const { file, people, ignored_columns: ignored, is_mailed: canMail } = preview}
@@ -130,7 +130,7 @@
             {words.submit(invited.length)}
           </button>
         {/if}
-        <button type="button" class="button plain small" onclick={onclose}>{portalText.users.cancel}</button>
+        <button type="button" class="button plain small" onclick={onclose}>{usersText.cancel}</button>
       </div>
       <ImportPreview {people} />
     {/if}

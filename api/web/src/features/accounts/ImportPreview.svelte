@@ -4,6 +4,7 @@
 
   import Table from '../../portal/Table.svelte';
   import { portalText } from '../../text/portal';
+  import { invitationsText, usersText } from './en-portal';
   import { ADMIN, roleName } from './roles';
 
   let { people }: { people: readonly ImportedUser[] } = $props();
@@ -11,8 +12,8 @@
   /** The number of rows that are added at a time. */
   const STEP = 50;
 
-  const words = portalText.invitations.import;
-  const { email, name, role } = portalText.users.columns;
+  const words = invitationsText.import;
+  const { email, name, role } = usersText.columns;
   let shown = $state(STEP);
 </script>
 

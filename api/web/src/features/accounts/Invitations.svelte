@@ -9,13 +9,14 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
   import Table from '../../portal/Table.svelte';
-  import { date } from '../../portal/time';
   import { errorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
   import { folded } from '../../search/folding';
   import { portalText } from '../../text/portal';
+  import { date } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import { invitationsText as words, usersText } from './en-portal';
   import ImportDialog from './ImportDialog.svelte';
   import InviteDialog from './InviteDialog.svelte';
   import { ADMIN, ownTypes, roleName } from './roles';
@@ -25,8 +26,7 @@
   /** The number of rows that are added at a time. The server sends all invitations at once. */
   const STEP = 50;
 
-  const words = portalText.invitations;
-  const { name, email, role } = portalText.users.columns;
+  const { name, email, role } = usersText.columns;
   const requests = new Requests(errorMessage);
   // The session never changes during the life of a page.
   // svelte-ignore state_referenced_locally
@@ -78,7 +78,7 @@
     </label>
   {/if}
   <p class:quiet={message === ''} role="status">
-    {message || (matching.length > 0 ? portalText.users.count(matching.length) : '')}
+    {message || (matching.length > 0 ? usersText.count(matching.length) : '')}
   </p>
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   <PagedView {list}>

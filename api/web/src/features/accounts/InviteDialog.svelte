@@ -3,8 +3,8 @@
   import { ApiError, type CreatedInvitation, type Invitations } from '@plenary/client';
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
-  import { dateTime } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { dateTime } from '../../text/time';
+  import { invitationsText, usersText } from './en-portal';
   import LinkDialog from './LinkDialog.svelte';
   import RoleField from './RoleField.svelte';
 
@@ -18,7 +18,7 @@
 
   let { invitations, types, oninvited, onclose }: Props = $props();
 
-  const words = portalText.invitations.invite;
+  const words = invitationsText.invite;
   const EXPLANATIONS: Partial<Record<string, string>> = { EMAIL_TAKEN: words.taken, VALIDATION_FAILED: words.invalid };
   let email = $state('');
   let name = $state('');
@@ -44,13 +44,13 @@
     title={words.action}
     name="invite"
     choices={[{ label: words.submit, testid: 'confirm-invite', run: invite }]}
-    dismiss={portalText.users.cancel}
+    dismiss={usersText.cancel}
     staysOpen
     explain={(error) => (error instanceof ApiError ? EXPLANATIONS[error.code] : undefined)}
     {onclose}
   >
     <label class="field">
-      <span>{portalText.users.columns.email}</span>
+      <span>{usersText.columns.email}</span>
       <!-- svelte-ignore a11y_autofocus -->
       <input required autofocus inputmode="email" autocomplete="off" data-testid="invite-email" bind:value={email} />
     </label>

@@ -1,12 +1,10 @@
 <script lang="ts">
   // Shows a personal link that an administrator passes on.
   import CopyButton from '../../portal/CopyButton.svelte';
-  import { portalText } from '../../text/portal';
   import Dialog from '../../ui/Dialog.svelte';
+  import { invitationsText as words } from './en-portal';
 
   let { title, hint, link, onclose }: { title: string; hint: string; link: string; onclose: () => void } = $props();
-
-  const words = portalText.invitations;
 </script>
 
 <Dialog {title} name="link" {onclose}>

@@ -1,6 +1,6 @@
 <script lang="ts">
   // A password input. A new password can be shown, since it is typed only once.
-  import { portalText } from '../../text/portal';
+  import { signInText } from './en-portal';
   import { MIN_PASSWORD_LENGTH } from './entering';
 
   interface Props {
@@ -32,7 +32,7 @@
     />
   </label>
   {#if isNew}
-    <label class="show"><input type="checkbox" bind:checked={isShown} />{portalText.signIn.showPassword}</label>
+    <label class="show"><input type="checkbox" bind:checked={isShown} />{signInText.showPassword}</label>
   {/if}
 </div>
 

@@ -3,11 +3,11 @@
   import { type Api, ApiError, invitedPerson, type Organisation } from '@plenary/client';
   import { onMount } from 'svelte';
 
-  import { loadPrefs } from '../../devices/prefs';
   import { ignoreFailedRequest } from '../../rest/errors';
   import { ROOT } from '../../rest/link';
+  import { loadPrefs } from '../../storage/prefs';
   import { text } from '../../text';
-  import { portalText } from '../../text/portal';
+  import { signInText as words } from './en-portal';
   import { enter, failureMessage, MIN_PASSWORD_LENGTH } from './entering';
   import PasswordField from './PasswordField.svelte';
 
@@ -22,7 +22,6 @@
 
   let { api, invitation, next, isPrimary }: Props = $props();
 
-  const words = portalText.signIn;
   let name = $state(loadPrefs().name);
   let email = $state('');
   let password = $state('');

@@ -1,11 +1,11 @@
 <script lang="ts">
   // Chooses a user type, or names a new one.
-  import { portalText } from '../../text/portal';
+  import { usersText } from './en-portal';
   import { ADMIN, roleName } from './roles';
 
   let { value = $bindable(), known }: { value: string | null; known: readonly string[] } = $props();
 
-  const words = portalText.users.role;
+  const words = usersText.role;
   /** `false` stands for a type that is not in the list. */
   let choice = $state<string | null | false>(value);
   let other = $state('');

@@ -3,10 +3,10 @@
   import type { Snippet } from 'svelte';
 
   import '../../portal/portal.css';
+  import { brand } from '../../ui/brand/brand.svelte';
+  import LegalLinks from '../../ui/brand/LegalLinks.svelte';
+  import Logo from '../../ui/brand/Logo.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import Logo from '../../ui/Logo.svelte';
-  import { brand } from '../branding/brand.svelte';
-  import LegalLinks from '../branding/LegalLinks.svelte';
 
   interface Props {
     title: string;

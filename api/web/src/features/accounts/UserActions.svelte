@@ -4,12 +4,12 @@
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
   import type { Session } from '../../portal/session';
-  import { dateTime } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { dateTime } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
   import Menu from '../../ui/Menu.svelte';
   import type { MenuItem } from '../../ui/menu-item';
   import { saveFile } from '../../ui/save-file';
+  import { usersText as words } from './en-portal';
   import LinkDialog from './LinkDialog.svelte';
   import RoleField from './RoleField.svelte';
   import { ADMIN } from './roles';
@@ -27,7 +27,6 @@
 
   let { session, user, name, types, ondone, onerror }: Props = $props();
 
-  const words = portalText.users;
   const users = $derived(new Users(session.api));
   const isSelf = $derived(user.user_id === session.me.user_id);
   let isOpen = $state(false);

@@ -2,6 +2,7 @@
   // The users of the administrator's organisation.
   import { type TenantUser, Users } from '@plenary/client';
 
+  import { sectionLink } from '../../portal/administration/links';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
@@ -11,7 +12,7 @@
   import Table from '../../portal/Table.svelte';
   import { errorMessage } from '../../rest/errors';
   import { portalText } from '../../text/portal';
-  import { sectionLink } from '../administration/links';
+  import { usersText as words } from './en-portal';
   import { ADMIN, ownTypes, roleName } from './roles';
   import UserActions from './UserActions.svelte';
 
@@ -20,7 +21,6 @@
   /** The pause in typing after which the search starts. */
   const PAUSE_MS = 250;
 
-  const words = portalText.users;
   const columns = [words.columns.name, words.columns.email, words.columns.role, words.columns.signIn, ''];
   const initial = new URLSearchParams(location.search).get('q') ?? '';
   let typed = $state(initial);

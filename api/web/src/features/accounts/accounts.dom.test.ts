@@ -2,40 +2,15 @@ import { Invitations, type TenantUser } from '@plenary/client';
 import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it, vi } from 'vitest';
 
-import { click, fill, isGone, shows, valueOf } from '../../testing/page';
+import { click, fill, isGone, shows } from '../../testing/page';
 import { server, signedIn } from '../../testing/server';
-import ChangePassword from './ChangePassword.svelte';
 import InviteDialog from './InviteDialog.svelte';
-import Profile from './Profile.svelte';
 import UserActions from './UserActions.svelte';
 
 function renderActionsForBob(details: Partial<TenantUser> = {}) {
   const bob = { user_id: 'bob', user_type: null, sign_in: 'password', ...details } as TenantUser;
   render(UserActions, { session: signedIn(), user: bob, name: 'Bob', types: [], ondone: vi.fn(), onerror: vi.fn() });
 }
-
-it('saves the profile', async () => {
-  const session = signedIn();
-  const change = { name: 'Ada Lovelace', language: null, timezone: 'Asia/Tokyo' };
-  server.respond('PATCH /api/me', { ...session.me, ...change });
-  render(Profile, { session });
-  await fill({ 'profile-name': change.name, 'time-zone': change.timezone });
-  await click('save-profile');
-  expect(await server.received('PATCH /api/me')).toEqual(change);
-  await shows('profile-saved', 'Saved');
-});
-
-it('changes the password and clears the fields', async () => {
-  render(ChangePassword, { session: signedIn() });
-  await fill({ 'current-password': 'correct horse', 'new-password': 'battery staple' });
-  await click('save-password');
-  expect(await server.received('POST /api/auth/password')).toEqual({
-    old_password: 'correct horse',
-    new_password: 'battery staple',
-  });
-  await shows('password-changed', 'Password changed');
-  expect([await valueOf('current-password'), await valueOf('new-password')]).toEqual(['', '']);
-});
 
 it('invites a user with a role, and shows the link', async () => {
   const link = 'https://meet.example.org/invite/#secret';

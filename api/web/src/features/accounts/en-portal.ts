@@ -1,12 +1,38 @@
-// English texts for managing users and invitations.
-import { formatterFor } from '../../text/format.ts';
+// English texts for signing in, and for managing users and invitations.
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { list, number, plural } = formatterFor('en');
 
 const people = (count: number): string =>
   plural(count, { one: `${number(count)} person`, other: `${number(count)} people` });
 
-export const users = {
+export const signInText = translated('signIn', {
+  title: 'Sign in',
+  create: 'Create your account',
+  invited: "You've been invited to create an account. You'll sign in with the email and password you enter here.",
+  email: 'Email',
+  password: 'Password',
+  newPassword: (minLength: number) => `Password (at least ${number(minLength)} characters)`,
+  showPassword: 'Show password',
+  submitSignIn: 'Sign in',
+  submitCreate: 'Create account',
+  chooseOrganisation: 'You have an account in several organisations. Choose one:',
+  continueWith: (provider: string) => `Continue with ${provider}`,
+  orWithPassword: 'or with a password',
+  finishing: 'Signing you in…',
+  forgot: 'Forgot password?',
+  hasAccount: 'I already have an account',
+  backHome: 'Back to the home page',
+  backToMeeting: 'Back to the meeting',
+  failed: "We couldn't sign you in",
+  denied: "This server doesn't allow that. Ask your administrator.",
+  otherSite:
+    'The link that you opened would lead to another site after signing in, so we ignored that part. You can still sign in here.',
+  noCookie: "Your browser didn't keep the sign-in. Allow cookies for this site and try again.",
+});
+
+export const usersText = translated('users', {
   title: 'Users',
   description: 'People with an account, and people who have signed in through single sign-on.',
   invitePeople: 'Invite people',
@@ -78,9 +104,9 @@ export const users = {
     understood: "I understand that this can't be undone",
     done: (name: string) => `The data of ${name} was erased.`,
   },
-};
+});
 
-export const invitations = {
+export const invitationsText = translated('invitations', {
   title: 'Invitations',
   description: 'People who have not created their account yet. Hosts can already add them to meetings.',
   search: 'Search invitations',
@@ -140,4 +166,4 @@ export const invitations = {
       'Each link works once. You only get the links of people you invited yourself. To get them again, repeat the import.',
     download: 'Download the links (CSV)',
   },
-};
+});

@@ -1,12 +1,12 @@
 // The steps around signing in: where to go afterwards, and what to tell the user about a failure.
 import { ApiError } from '@plenary/client';
 
-import { savePrefs, saveReturnPath, saveUserToken, takeReturnPath } from '../../devices/prefs';
 import { forgetLinkToken, nameOf, openSession } from '../../portal/session';
 import { errorMessage, withDetails } from '../../rest/errors';
 import { ROOT } from '../../rest/link';
-import { portalText } from '../../text/portal';
-import { forgetChoices } from '../participants/remembered';
+import { savePrefs, saveReturnPath, saveUserToken, takeReturnPath } from '../../storage/prefs';
+import { forgetChoices } from '../../storage/remembered';
+import { signInText } from './en-portal';
 
 /** The minimum password length that the server accepts. */
 export const MIN_PASSWORD_LENGTH = 8;
@@ -56,7 +56,7 @@ export async function enter(path: string): Promise<void> {
 }
 
 export function failureMessage(error: unknown): string {
-  if (error instanceof NoCookie) return portalText.signIn.noCookie;
+  if (error instanceof NoCookie) return signInText.noCookie;
   const isDenied = error instanceof ApiError && error.code === 'ACCESS_DENIED';
-  return isDenied ? withDetails(portalText.signIn.denied, error.message) : errorMessage(error);
+  return isDenied ? withDetails(signInText.denied, error.message) : errorMessage(error);
 }

@@ -1,9 +1,9 @@
 // The CSV files that the import of users offers for download.
 import type { ImportedUser } from '@plenary/client';
 
-import { portalText } from '../../text/portal';
+import { invitationsText, usersText } from './en-portal';
 
-const { columns } = portalText.users;
+const { columns } = usersText;
 const HEADINGS = [columns.email, columns.name, columns.role];
 
 /** Tells Excel that the file is in UTF-8. */
@@ -19,12 +19,12 @@ export function csvFile(rows: readonly (readonly string[])[], separator: string)
   return new Blob([BYTE_ORDER_MARK, ...lines], { type: 'text/csv' });
 }
 
-export const TEMPLATE = [HEADINGS, portalText.invitations.import.example];
+export const TEMPLATE = [HEADINGS, invitationsText.import.example];
 
 /** The rows for a mail merge: everyone who has a link. */
 export function linkRows(people: readonly ImportedUser[]): string[][] {
   const rows = people.flatMap(({ email, name, user_type: role, link }) =>
     link === null ? [] : [[email, name ?? '', role ?? '', link]],
   );
-  return [[...HEADINGS, portalText.invitations.link], ...rows];
+  return [[...HEADINGS, invitationsText.link], ...rows];
 }

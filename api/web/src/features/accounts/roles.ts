@@ -1,10 +1,10 @@
 // The user types of a tenant, which the pages call roles.
-import { portalText } from '../../text/portal';
+import { usersText } from './en-portal';
 
 export const ADMIN = 'admin';
 
 export function roleName(userType: string | null): string {
-  const { admin, none } = portalText.users.role;
+  const { admin, none } = usersText.role;
   if (userType === null) return none;
   return userType === ADMIN ? admin : userType.charAt(0).toUpperCase() + userType.slice(1);
 }

@@ -12,11 +12,11 @@
   import SearchField from '../../portal/SearchField.svelte';
   import Tabs from '../../portal/Tabs.svelte';
   import { ROOT } from '../../rest/link';
-  import { portalText } from '../../text/portal';
   import DayGroups from './DayGroups.svelte';
+  import { agendaText } from './en-portal';
   import RecordingRow from './RecordingRow.svelte';
 
-  const words = portalText.agenda.recordings;
+  const words = agendaText.recordings;
   const query = new Query();
   const wantsAll = query.get('scope') === 'all';
   const tabs = [
@@ -44,7 +44,7 @@
           {#if q === ''}
             <Empty icon="record" title={words.empty} hint={words.emptyHint} />
           {:else}
-            <Empty icon="search" title={portalText.agenda.noMatch(q)} hint={portalText.agenda.noMatchHint} />
+            <Empty icon="search" title={agendaText.noMatch(q)} hint={agendaText.noMatchHint} />
           {/if}
         {/snippet}
         {#snippet children(items)}

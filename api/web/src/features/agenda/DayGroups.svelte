@@ -2,8 +2,8 @@
   // A sorted list with a heading for each day.
   import type { Snippet } from 'svelte';
 
-  import { zone } from '../../portal/time';
-  import { byDay } from './days';
+  import { byDay } from '../../portal/days';
+  import { zone } from '../../text/time';
   import { dayName } from './labels';
 
   interface Props {

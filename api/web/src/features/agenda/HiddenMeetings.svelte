@@ -7,7 +7,7 @@
   import { Paged } from '../../portal/paged.svelte';
   import { errorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
+  import { agendaText } from './en-portal';
   import { hostOf } from './labels';
   import { detailsLink } from './links';
   import Row from './Row.svelte';
@@ -21,7 +21,7 @@
 
   let { agenda, asked = $bindable(), onchange }: Props = $props();
 
-  const words = portalText.agenda.upcoming;
+  const words = agendaText.upcoming;
   const list = new Paged(async () => ({ items: await agenda.hidden(), next: undefined }));
   const requests = new Requests((error) => errorMessage(error));
   let summary: HTMLElement | undefined = $state();

@@ -2,12 +2,12 @@
   // Asks to remove a meeting from the user's agenda.
   import type { AgendaMeeting } from '@plenary/client';
 
-  import { portalText } from '../../text/portal';
   import Icon from '../../ui/Icon.svelte';
+  import { agendaText } from './en-portal';
 
   let { meeting, onhide }: { meeting: AgendaMeeting; onhide: (meeting: AgendaMeeting) => void } = $props();
 
-  const label = $derived(portalText.agenda.upcoming.hideNamed(meeting.meeting_name));
+  const label = $derived(agendaText.upcoming.hideNamed(meeting.meeting_name));
 </script>
 
 <button

@@ -3,8 +3,8 @@
   import type { AgendaMeeting, LiveMeeting } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
-  import { time } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { time } from '../../text/time';
+  import { agendaText as words } from './en-portal';
   import HideButton from './HideButton.svelte';
   import { dayAndTime, hostOf, today } from './labels';
   import { detailsLink, joinLink } from './links';
@@ -19,8 +19,6 @@
   }
 
   let { meetings, now, me, onhide }: Props = $props();
-
-  const words = portalText.agenda;
 </script>
 
 <Card title={words.live.title} testid="live-now">

@@ -5,10 +5,10 @@
   import type { Session } from '../../portal/session';
   import { errorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
+  import { linkWith, saveSecret } from '../../storage/secrets';
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import NewSecretButton from '../encryption/NewSecretButton.svelte';
-  import { linkWith, saveSecret } from '../encryption/secrets';
   import { joinLink } from './links';
 
   let { session }: { session: Session } = $props();

@@ -9,13 +9,13 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import { Query } from '../../portal/query.svelte';
   import type { Session } from '../../portal/session';
-  import { formatted, zone } from '../../portal/time';
   import { localTime } from '../../portal/wall-clock';
   import { ROOT } from '../../rest/link';
-  import { portalText } from '../../text/portal';
+  import { formatted, zone } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
   import JoinField from '../codes/JoinField.svelte';
   import PersonalRoom from '../codes/PersonalRoom.svelte';
+  import { agendaText as words } from './en-portal';
   import HiddenMeetings from './HiddenMeetings.svelte';
   import { HomeLists } from './home.svelte';
   import { dayAndTime } from './labels';
@@ -31,7 +31,6 @@
   /** How often a visible page asks what is live, in milliseconds. */
   const REFRESH_MS = 10_000;
 
-  const words = portalText.agenda;
   const agenda = new Agenda(untrack(() => session.api));
   const lists = new HomeLists(agenda);
   let now = $state(Date.now());

@@ -10,11 +10,10 @@
   import Portal from '../../portal/Portal.svelte';
   import { Query } from '../../portal/query.svelte';
   import SearchField from '../../portal/SearchField.svelte';
-  import { portalText } from '../../text/portal';
   import DayGroups from './DayGroups.svelte';
+  import { agendaText as words } from './en-portal';
   import PastRow from './PastRow.svelte';
 
-  const words = portalText.agenda;
   const query = new Query();
   const q = $derived(query.get('q'));
 

@@ -2,9 +2,9 @@
   // An occurrence that was held. It leads to its recap.
   import type { PastOccurrence } from '@plenary/client';
 
-  import { duration } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { duration } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
+  import { agendaText as words } from './en-portal';
   import { hostOf } from './labels';
   import { recapLink, recordingLink } from './links';
   import Row from './Row.svelte';
@@ -13,7 +13,6 @@
   /** With `when`, the row is compact and names its day, because it has no heading above it. */
   let { occurrence, when }: { occurrence: PastOccurrence; when?: string } = $props();
 
-  const words = portalText.agenda;
   const {
     meeting,
     started_at: start,

@@ -2,9 +2,9 @@
   // A recording. It leads to the player.
   import type { ListedRecording } from '@plenary/client';
 
-  import { date, duration, time } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { date, duration, time } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
+  import { agendaText } from './en-portal';
   import { hostOf } from './labels';
   import { recordingLink } from './links';
   import Row from './Row.svelte';
@@ -12,7 +12,7 @@
   /** With `when`, the row is compact and names its day, because it has no heading above it. */
   let { recording, when }: { recording: ListedRecording; when?: string } = $props();
 
-  const words = portalText.agenda.recordings;
+  const words = agendaText.recordings;
   const { meeting, status } = $derived(recording);
   const length = $derived(status === 'ready' && duration(recording.duration_seconds));
   const room = $derived(recording.room_name !== null && words.room(recording.room_name));

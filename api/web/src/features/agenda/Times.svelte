@@ -1,6 +1,6 @@
 <script lang="ts">
   // The start of an entry, above its end.
-  import { time } from '../../portal/time';
+  import { time } from '../../text/time';
 
   let { start, end }: { start: string; end: string | null } = $props();
 </script>

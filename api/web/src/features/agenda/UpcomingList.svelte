@@ -6,8 +6,8 @@
   import type { Paged } from '../../portal/paged.svelte';
   import PagedView from '../../portal/PagedView.svelte';
   import { ROOT } from '../../rest/link';
-  import { portalText } from '../../text/portal';
   import DayGroups from './DayGroups.svelte';
+  import { agendaText as words } from './en-portal';
   import HideButton from './HideButton.svelte';
   import { hostOf, today } from './labels';
   import { detailsLink, joinLink } from './links';
@@ -26,11 +26,9 @@
 
   /** The button to join stands out from this many milliseconds before the start. */
   const SOON_MS = 15 * 60_000;
-
-  const words = portalText.agenda;
 </script>
 
-{#if list.isIncomplete}<p class="error-text" role="status">{portalText.agenda.upcoming.incomplete}</p>{/if}
+{#if list.isIncomplete}<p class="error-text" role="status">{words.upcoming.incomplete}</p>{/if}
 <PagedView {list}>
   {#snippet empty()}
     <Empty icon="calendar" title={words.upcoming.empty} hint={words.upcoming.emptyHint}>

@@ -2,14 +2,14 @@
   // The planned occurrences of one week, with buttons for other weeks.
   import type { Agenda, AgendaEntry } from '@plenary/client';
 
+  import { byDay, type Day, firstWeekday, isDay, startOfWeek } from '../../portal/days';
   import Failure from '../../portal/Failure.svelte';
   import { Paged } from '../../portal/paged.svelte';
   import { Query } from '../../portal/query.svelte';
-  import { zone } from '../../portal/time';
   import { addDays } from '../../portal/wall-clock';
-  import { portalText } from '../../text/portal';
+  import { zone } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
-  import { byDay, type Day, firstWeekday, isDay, startOfWeek } from './days';
+  import { agendaText } from './en-portal';
   import { formattedDay, today } from './labels';
   import WeekGrid from './WeekGrid.svelte';
 
@@ -18,7 +18,7 @@
   /** More meetings than this would not be readable in a grid. */
   const MAX_SHOWN = 600;
 
-  const words = portalText.agenda.week;
+  const words = agendaText.week;
   const query = new Query();
   const chosen = $derived(query.get('week'));
   const current = $derived(startOfWeek(today(now), firstWeekday()));
@@ -59,7 +59,7 @@
   }
 </script>
 
-{#if list.isIncomplete}<p class="error-text" role="status">{portalText.agenda.upcoming.incomplete}</p>{/if}
+{#if list.isIncomplete}<p class="error-text" role="status">{agendaText.upcoming.incomplete}</p>{/if}
 <div class="controls">
   <h3 aria-live="polite" data-testid="week-name">{name(first)} – {name(addDays(first, 6), 'numeric')}</h3>
   <div class="button-row">

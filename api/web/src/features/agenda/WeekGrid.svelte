@@ -2,10 +2,10 @@
   // Seven days on a time grid. On narrow screens, they are lists below each other.
   import type { AgendaEntry } from '@plenary/client';
 
-  import { formatted, time, zone } from '../../portal/time';
+  import type { Day } from '../../portal/days';
   import { localTime } from '../../portal/wall-clock';
-  import { portalText } from '../../text/portal';
-  import type { Day } from './days';
+  import { formatted, time, zone } from '../../text/time';
+  import { agendaText as words } from './en-portal';
   import { clockRange, formattedDay } from './labels';
   import { detailsLink, joinLink, recapLink } from './links';
   import { blocksOf, hoursOf } from './week';
@@ -18,7 +18,6 @@
 
   let { days, now, isLoading }: Props = $props();
 
-  const words = portalText.agenda;
   const columns = $derived(days.map(({ day, entries }) => ({ day, blocks: blocksOf(entries, zone()) })));
   const hours = $derived(hoursOf(columns.flatMap(({ blocks }) => blocks)));
   const clock = $derived(localTime(now, zone()));

@@ -1,12 +1,10 @@
 // The words that describe an entry.
 import type { AgendaMeeting } from '@plenary/client';
 
-import { formatted, type Instant, time, zone } from '../../portal/time';
+import type { Day } from '../../portal/days';
 import { addDays, localTime } from '../../portal/wall-clock';
-import { portalText } from '../../text/portal';
-import type { Day } from './days';
-
-const words = portalText.agenda;
+import { formatted, type Instant, time, zone } from '../../text/time';
+import { agendaText as words } from './en-portal';
 
 export const today = (now: Instant): Day => localTime(now, zone()).day;
 

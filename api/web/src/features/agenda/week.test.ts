@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
+import { byDay, isDay, startOfWeek } from '../../portal/days';
 import { addDays, localTime } from '../../portal/wall-clock';
-import { byDay, isDay, startOfWeek } from './days';
 import { blocksOf, hoursOf } from './week';
 
 const at = (clock: string): string => `2027-01-04T${clock}:00Z`;

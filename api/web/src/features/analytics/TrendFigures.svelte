@@ -7,15 +7,15 @@
   import Empty from '../../portal/Empty.svelte';
   import Stats from '../../portal/Stats.svelte';
   import Table from '../../portal/Table.svelte';
-  import { duration, formatted } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { duration, formatted } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
+  import { allMeetingsText } from '../meetings/en-portal';
+  import { trendsText as words } from './en-portal';
 
   type TableName = 'periods' | 'organisers';
 
   let { trends, ondownload }: { trends: Trends; ondownload: (table: TableName) => void } = $props();
 
-  const words = portalText.trends;
   const { totals, periods, organisers, interval } = $derived(trends);
 
   const style = $derived<Intl.DateTimeFormatOptions>({
@@ -70,7 +70,7 @@
     {@const columns = [words.organiser, words.meetings, words.participants, words.meetingTime, words.recordings]}
     <Table label={words.organisers} {columns} rows={organisers}>
       {#snippet row(one)}
-        <td>{one.name ?? portalText.allMeetings.unknownOrganiser}</td>
+        <td>{one.name ?? allMeetingsText.unknownOrganiser}</td>
         <td>{words.number(one.meetings)}</td>
         <td>{words.number(one.participants)}</td>
         <td>{total(one.meeting_minutes)}</td>

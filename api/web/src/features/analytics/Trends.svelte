@@ -2,24 +2,24 @@
   // The page where administrators see how much the tenant meets.
   import { exportTrends, trends, type TrendsQuery } from '@plenary/client';
 
+  import DayField from '../../portal/administration/DayField.svelte';
+  import { administrationError } from '../../portal/administration/errors';
   import Card from '../../portal/Card.svelte';
+  import { isDay } from '../../portal/days';
   import Loaded from '../../portal/Loaded.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import { Query } from '../../portal/query.svelte';
   import type { Session } from '../../portal/session';
-  import { zone } from '../../portal/time';
   import { addDays, countDays, localTime } from '../../portal/wall-clock';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
+  import { zone } from '../../text/time';
   import { saveFile } from '../../ui/save-file';
-  import DayField from '../administration/DayField.svelte';
-  import { administrationError } from '../administration/errors';
-  import { isDay } from '../agenda/days';
+  import { trendsText as words } from './en-portal';
   import TrendFigures from './TrendFigures.svelte';
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.trends;
   const shared = portalText.administration;
   const PRESET_DAYS = [7, 30, 90, 365];
   /** Each interval with the longest range for which it is the default, and the longest that the server accepts, in days. */
@@ -46,7 +46,7 @@
   }
 </script>
 
-<PageHeader title={shared.sections.analytics} description={words.intro} />
+<PageHeader title={words.title} description={words.intro} />
 <Card>
   <div class="form-row">
     <label class="field">

@@ -2,25 +2,25 @@
   // The page where administrators search the audit trail.
   import { type AuditQuery, AuditTrail } from '@plenary/client';
 
+  import { type Choice, findMeetings, findPeople } from '../../portal/administration/choices';
+  import DayField from '../../portal/administration/DayField.svelte';
+  import Picker from '../../portal/administration/Picker.svelte';
   import Card from '../../portal/Card.svelte';
+  import { isDay } from '../../portal/days';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
   import PagedView from '../../portal/PagedView.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import { Query } from '../../portal/query.svelte';
   import type { Session } from '../../portal/session';
-  import { zone } from '../../portal/time';
   import { addDays, startOfDay } from '../../portal/wall-clock';
   import { portalText } from '../../text/portal';
-  import { type Choice, findMeetings, findPeople } from '../administration/choices';
-  import DayField from '../administration/DayField.svelte';
-  import Picker from '../administration/Picker.svelte';
-  import { isDay } from '../agenda/days';
+  import { zone } from '../../text/time';
   import AuditEntries from './AuditEntries.svelte';
+  import { type AuditLabels, auditText as words } from './en-portal';
 
-  let { session }: { session: Session } = $props();
+  let { session, labels }: { session: Session; labels: AuditLabels } = $props();
 
-  const words = portalText.audit;
   const shared = portalText.administration;
   const query = new Query();
   /** The names of the chosen person and meeting, by id. After a reload, the entries have them. */
@@ -51,7 +51,7 @@
   const reset = (): void => query.set({ person: '', meeting: '', action: '', from: '', to: '' });
 </script>
 
-<PageHeader title={shared.sections.audit} description={words.intro} />
+<PageHeader title={words.title} description={words.intro} />
 <Card>
   <div class="stack" role="search">
     <div class="form-row">
@@ -67,10 +67,10 @@
         <span>{words.action}</span>
         <select value={action} onchange={({ currentTarget }) => query.set({ action: currentTarget.value })}>
           <option value="">{words.anyAction}</option>
-          {#each Object.entries(words.groups) as [prefix, group] (prefix)}
+          {#each Object.entries(labels.groups) as [prefix, group] (prefix)}
             <optgroup label={group}>
               <option value={prefix}>{words.allOf(group)}</option>
-              {#each Object.entries(words.actions).filter(([name]) => name.startsWith(prefix)) as [name, label] (name)}
+              {#each Object.entries(labels.actions).filter(([name]) => name.startsWith(prefix)) as [name, label] (name)}
                 <option value={name}>{label}</option>
               {/each}
             </optgroup>
@@ -100,6 +100,6 @@
         <Empty icon="shield" title={words.none} />
       {/if}
     {/snippet}
-    {#snippet children(entries)}<AuditEntries {entries} onchoose={choose} />{/snippet}
+    {#snippet children(entries)}<AuditEntries {entries} {labels} onchoose={choose} />{/snippet}
   </PagedView>
 </Card>

@@ -3,17 +3,17 @@
   import type { ListedAuditEntry } from '@plenary/client';
 
   import Table from '../../portal/Table.svelte';
-  import { formatted } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { formatted } from '../../text/time';
+  import { type AuditLabels, auditText as words } from './en-portal';
 
   interface Props {
     entries: readonly ListedAuditEntry[];
+    labels: AuditLabels;
     onchoose: (filter: 'person' | 'meeting', choice: { id: string; name: string }) => void;
   }
 
-  let { entries, onchoose }: Props = $props();
+  let { entries, labels, onchoose }: Props = $props();
 
-  const words = portalText.audit;
   const columns = [words.action, words.person, words.meeting, words.time];
 </script>
 
@@ -21,10 +21,10 @@
   <button type="button" title={words.only(name)} onclick={() => onchoose(kind, { id, name })}>{name}</button>
 {/snippet}
 
-<Table label={portalText.administration.sections.audit} {columns} rows={entries} testid="audit">
+<Table label={words.title} {columns} rows={entries} testid="audit">
   {#snippet row(entry)}
     <td>
-      {words.actions[entry.action] ?? entry.action}
+      {labels.actions[entry.action] ?? entry.action}
       {#if entry.about_name}
         <small class="quiet">{entry.about_name}</small>
       {:else if entry.participant_ids.length > 1}

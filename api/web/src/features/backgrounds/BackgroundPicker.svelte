@@ -4,11 +4,12 @@
   // The choices are toggle buttons. With radio buttons, the arrow keys would pass over "None" and show the room.
   import { onMount, untrack, type Snippet } from 'svelte';
 
-  import { text } from '../../text';
+  import type { BackgroundChoice } from '../../storage/prefs';
   import Icon from '../../ui/Icon.svelte';
   import BackgroundPreview from './BackgroundPreview.svelte';
   import { Backgrounds } from './backgrounds.svelte';
-  import { BUILT_IN, type BackgroundChoice } from './choices';
+  import { BUILT_IN } from './choices';
+  import { backgroundsText } from './en';
   import { addOwnImage, listOwnImages, MAX_OWN_IMAGES, removeOwnImage, type OwnImage } from './own-images';
 
   let { backgrounds }: { backgrounds: Backgrounds } = $props();
@@ -51,7 +52,7 @@
   }
 
   function browse(): void {
-    error = own.length < MAX_OWN_IMAGES ? '' : text.backgrounds.tooMany(MAX_OWN_IMAGES);
+    error = own.length < MAX_OWN_IMAGES ? '' : backgroundsText.tooMany(MAX_OWN_IMAGES);
     if (error === '' && !isAdding) fileField?.click();
   }
 
@@ -62,7 +63,7 @@
     if (file === undefined) return;
     isAdding = true;
     const added = await addOwnImage(file).finally(() => (isAdding = false));
-    if (typeof added === 'string') return void (error = text.backgrounds[added]);
+    if (typeof added === 'string') return void (error = backgroundsText[added]);
     own = [...own, added];
     choose(added.id);
   }
@@ -102,13 +103,13 @@
   {#if !backgrounds.media.cameraOn}
     <label class="trial">
       <input type="checkbox" bind:checked={wantsTrial} data-testid="background-trial" />
-      {text.backgrounds.showPreview}
+      {backgroundsText.showPreview}
     </label>
   {/if}
-  <div class="choices" role="group" aria-label={text.backgrounds.title}>
+  <div class="choices" role="group" aria-label={backgroundsText.title}>
     {#each EFFECTS as { choice, icon } (choice)}
-      {#snippet content()}<Icon name={icon} size={22} />{text.backgrounds.choices[choice]}{/snippet}
-      {@render option(choice, text.backgrounds.choices[choice], content)}
+      {#snippet content()}<Icon name={icon} size={22} />{backgroundsText.choices[choice]}{/snippet}
+      {@render option(choice, backgroundsText.choices[choice], content)}
     {/each}
     <button
       bind:this={addButton}
@@ -118,18 +119,18 @@
       data-testid="background-add"
       onclick={browse}
     >
-      <Icon name="plus" size={22} />{text.backgrounds.addImage}
+      <Icon name="plus" size={22} />{backgroundsText.addImage}
     </button>
     <p class="error" class:visually-hidden={error === ''} role="alert" data-testid="background-error">{error}</p>
     {#each own as image, index (image.id)}
       {#snippet content()}<img alt="" {@attach (element) => show(element, image.file)} />{/snippet}
       <div class="own">
-        {@render option(image.id, text.backgrounds.ownImage(index + 1), content, 'own')}
+        {@render option(image.id, backgroundsText.ownImage(index + 1), content, 'own')}
         <button
           type="button"
           class="remove"
-          aria-label={text.backgrounds.removeImage(index + 1)}
-          title={text.backgrounds.removeImage(index + 1)}
+          aria-label={backgroundsText.removeImage(index + 1)}
+          title={backgroundsText.removeImage(index + 1)}
           data-testid="background-remove"
           onclick={() => void remove(image)}
         >
@@ -139,10 +140,10 @@
     {/each}
     {#each IMAGES as name (name)}
       {#snippet content()}<img src={BUILT_IN[name]} alt="" />{/snippet}
-      {@render option(name, text.backgrounds.choices[name], content)}
+      {@render option(name, backgroundsText.choices[name], content)}
     {/each}
   </div>
-  <p class="hint">{text.backgrounds.hint}</p>
+  <p class="hint">{backgroundsText.hint}</p>
   <input bind:this={fileField} type="file" accept="image/*" hidden data-testid="background-file" onchange={add} />
 </div>
 

@@ -2,18 +2,18 @@
   // The camera with its background, and what the effect is doing.
   import DeviceErrorNotice from '../../devices/DeviceErrorNotice.svelte';
   import SettingsPreview from '../../devices/SettingsPreview.svelte';
-  import { text } from '../../text';
   import type { Backgrounds } from './backgrounds.svelte';
+  import { backgroundsText } from './en';
 
   let { backgrounds, isPrivate }: { backgrounds: Backgrounds; isPrivate: boolean } = $props();
 
   const { media, status, problem, isLoading } = $derived(backgrounds);
   const error = $derived(media.cameraOn ? media.cameraError : undefined);
   const note = $derived.by(() => {
-    if (isLoading) return text.backgrounds.loading;
-    if (problem !== undefined) return text.backgrounds[problem];
-    if (isPrivate) return text.backgrounds.onlyYou;
-    return status?.state === 'reduced' || status?.state === 'overloaded' ? text.backgrounds[status.state] : '';
+    if (isLoading) return backgroundsText.loading;
+    if (problem !== undefined) return backgroundsText[problem];
+    if (isPrivate) return backgroundsText.onlyYou;
+    return status?.state === 'reduced' || status?.state === 'overloaded' ? backgroundsText[status.state] : '';
   });
 </script>
 

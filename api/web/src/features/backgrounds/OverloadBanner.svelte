@@ -3,6 +3,7 @@
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import type { Backgrounds } from './backgrounds.svelte';
+  import { backgroundsText } from './en';
 
   let { backgrounds }: { backgrounds: Backgrounds } = $props();
 
@@ -12,8 +13,8 @@
 {#if backgrounds.status?.state === 'overloaded' && !isDismissed}
   <div class="banner" data-testid="background-overload">
     <Icon name="warning" size={20} />
-    <p>{text.backgrounds.overloaded}</p>
-    <button type="button" onclick={() => backgrounds.choose('none')}>{text.backgrounds.continueWithout}</button>
-    <button type="button" onclick={() => (isDismissed = true)}>{text.hosts.dismiss}</button>
+    <p>{backgroundsText.overloaded}</p>
+    <button type="button" onclick={() => backgrounds.choose('none')}>{backgroundsText.continueWithout}</button>
+    <button type="button" onclick={() => (isDismissed = true)}>{text.controls.dismiss}</button>
   </div>
 {/if}

@@ -3,9 +3,8 @@ import type { Background, BackgroundEffect, BackgroundStatus, PlenaryError, Proc
 
 import type { DeviceError } from '../../devices/device-errors';
 import { LocalMedia, type Processor } from '../../devices/media.svelte';
-import { loadPrefs, savePrefs } from '../../devices/prefs';
-import { text } from '../../text';
-import type { BackgroundChoice } from './choices';
+import { type BackgroundChoice, loadPrefs, savePrefs } from '../../storage/prefs';
+import { backgroundsText } from './en';
 
 export class Backgrounds {
   choice = $state<BackgroundChoice>(loadPrefs().background);
@@ -103,7 +102,7 @@ export class Backgrounds {
   }
 
   #explain(error: unknown): DeviceError {
-    const words = text.backgrounds;
+    const words = backgroundsText;
     const alternative = { label: words.continueWithout, run: () => this.choose('none') };
     const { code } = error as Partial<PlenaryError>;
     if (code === 'BACKGROUND_UNSUPPORTED') return { cause: words.unsupported, fix: words.unsupportedFix, alternative };

@@ -1,9 +1,10 @@
 // Texts for backgrounds.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, plural } = formatterFor('en');
 
-export const backgrounds = {
+export const backgroundsText = translated('backgrounds', {
   change: 'Change background',
   title: 'Backgrounds',
   choices: {
@@ -44,4 +45,4 @@ export const backgrounds = {
       one: `You can keep ${number(count)} image. Remove it to add another.`,
       other: `You can keep ${number(count)} images. Remove one to add another.`,
     }),
-};
+});

@@ -1,7 +1,7 @@
 // The user's own background images. They are kept in this browser's IndexedDB and never leave it.
 import { readBackgroundImage } from '@plenary/client';
 
-export type OwnImageId = `own-${string}`;
+import type { OwnImageId } from '../../storage/prefs';
 
 export interface OwnImage {
   id: OwnImageId;

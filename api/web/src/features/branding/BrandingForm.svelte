@@ -7,15 +7,14 @@
   import { errorMessage } from '../../rest/errors';
   import { localUrl } from '../../rest/link';
   import { text } from '../../text';
-  import { portalText } from '../../text/portal';
+  import { brand } from '../../ui/brand/brand.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { brand } from './brand.svelte';
   import BrandingPreview from './BrandingPreview.svelte';
+  import { brandingText as words } from './en-portal';
   import { logoFrom } from './logo-file';
 
   let { api, stored }: { api: Api; stored: Branding } = $props();
 
-  const words = portalText.branding;
   const LINKS_MAX = 5;
   const DEFAULT_COLOUR = '#2f5bd3';
 

@@ -2,9 +2,9 @@
   // A small page in one theme, whichever theme the reader has.
   import type { LegalLink } from '@plenary/client';
 
-  import { portalText } from '../../text/portal';
-  import BrandMark from './BrandMark.svelte';
-  import { accentsOf, type Theme } from './colours';
+  import BrandMark from '../../ui/brand/BrandMark.svelte';
+  import { accentsOf, type Theme } from '../../ui/brand/colours';
+  import { brandingText } from './en-portal';
 
   interface Props {
     theme: Theme;
@@ -16,7 +16,7 @@
 
   let { theme, name, logo, colour, links }: Props = $props();
 
-  const { sample, themes } = portalText.branding;
+  const { sample, themes } = brandingText;
 </script>
 
 <div

@@ -5,13 +5,13 @@
   import Loaded from '../../portal/Loaded.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
-  import { portalText } from '../../text/portal';
   import BrandingForm from './BrandingForm.svelte';
+  import { brandingText } from './en-portal';
 
   let { session }: { session: Session } = $props();
 </script>
 
-<PageHeader title={portalText.branding.title} description={portalText.branding.description} />
+<PageHeader title={brandingText.title} description={brandingText.description} />
 <Loaded promise={readBranding(session.api)}>
   {#snippet children(stored)}<BrandingForm api={session.api} {stored} />{/snippet}
 </Loaded>

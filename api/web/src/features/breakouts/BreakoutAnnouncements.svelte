@@ -1,11 +1,11 @@
 <script lang="ts">
   // Announces room changes and closing times to screen readers.
-  import { text } from '../../text';
   import type { BreakoutState } from './breakouts.svelte';
+  import { breakoutsText } from './en';
 
   let { breakouts }: { breakouts: BreakoutState } = $props();
 
-  const words = text.breakouts.announcements;
+  const words = breakoutsText.announcements;
   /** The remaining seconds at which a warning is announced. */
   const WARNINGS = [300, 60, 10];
 

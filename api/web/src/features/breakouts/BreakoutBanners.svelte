@@ -3,16 +3,16 @@
   import { canModerate } from '@plenary/client';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import { keepFocus, returnFocus } from '../../ui/keep-focus';
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import Countdown from './Countdown.svelte';
+  import { breakoutsText } from './en';
 
   /** `onopen` opens the list of all rooms. */
   let { breakouts, roster, onopen }: { breakouts: BreakoutState; roster: Roster; onopen: () => void } = $props();
 
-  const words = text.breakouts.banner;
+  const words = breakoutsText.banner;
   const requests = new Requests();
   const { run } = requests;
   const { client } = $derived(breakouts);
@@ -33,7 +33,7 @@
   {#if breakouts.isOpen}
     <section
       class="banner"
-      aria-label={text.breakouts.title}
+      aria-label={breakoutsText.title}
       data-testid="breakout"
       {@attach keepFocus}
       {@attach returnFocus}
@@ -56,12 +56,12 @@
           data-testid="join-own-room"
           onclick={() => void run(client.enter(own.id))}
         >
-          {text.breakouts.joinRoom(own.name)}
+          {breakoutsText.joinRoom(own.name)}
         </button>
       {/if}
       {#if canChoose}
         <button type="button" data-testid="show-breakouts" onclick={onopen}>
-          {isHost ? words.manage : text.breakouts.choose}
+          {isHost ? words.manage : breakoutsText.choose}
         </button>
       {/if}
       {#if breakouts.current !== undefined && breakouts.canEnter(undefined)}
@@ -87,7 +87,7 @@
         data-testid="help"
         onclick={() => void run(client.enter(first.breakout_room))}
       >
-        {text.breakouts.joinRoom(breakouts.nameOf(first.breakout_room) ?? '')}
+        {breakoutsText.joinRoom(breakouts.nameOf(first.breakout_room) ?? '')}
       </button>
       <button type="button" data-testid="dismiss-help" onclick={() => void run(client.dismissHelp(first.id))}>
         {words.dismiss}

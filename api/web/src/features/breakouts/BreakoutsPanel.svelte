@@ -2,10 +2,10 @@
   // Lists all breakout rooms. Hosts manage them; others see their members and can join one.
   import { canModerate } from '@plenary/client';
 
-  import { text } from '../../text';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
+  import { breakoutsText } from './en';
   import NewRooms from './NewRooms.svelte';
   import RoomBoard from './RoomBoard.svelte';
   import RoomControls from './RoomControls.svelte';
@@ -22,7 +22,7 @@
   let { breakouts, roster, permissions, onentered }: Props = $props();
 </script>
 
-<div role="group" aria-label={text.breakouts.title}>
+<div role="group" aria-label={breakoutsText.title}>
   {#if !canModerate(roster.self)}
     <RoomList {breakouts} {roster} {onentered} />
   {:else if breakouts.rooms.length === 0}

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The time until the breakout rooms close. Screen readers get separate, less frequent announcements.
-  import { text } from '../../text';
+  import { breakoutsText } from './en';
 
   /** `until` is a `Date.now()` timestamp. */
   let { until }: { until: number } = $props();
@@ -16,7 +16,7 @@
 </script>
 
 <span role="timer" aria-live="off" class:soon={seconds <= 60} data-testid="countdown">
-  {text.breakouts.banner.closesIn(seconds)}
+  {breakoutsText.banner.closesIn(seconds)}
 </span>
 
 <style>

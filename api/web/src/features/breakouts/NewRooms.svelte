@@ -1,14 +1,14 @@
 <script lang="ts">
   // The form in which hosts create the first breakout rooms.
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import type { BreakoutState } from './breakouts.svelte';
+  import { breakoutsText } from './en';
 
   let { breakouts }: { breakouts: BreakoutState } = $props();
 
-  type How = keyof typeof text.breakouts.create.hows;
+  type How = keyof typeof breakoutsText.create.hows;
 
-  const words = text.breakouts.create;
+  const words = breakoutsText.create;
   const HOWS = Object.keys(words.hows) as How[];
   /** The server's limit on the number of rooms. */
   const MAX_ROOMS = 100;
@@ -22,7 +22,7 @@
   async function create(): Promise<void> {
     const { client } = breakouts;
     const number = Math.min(Math.max(Math.round(count ?? 1), 1), MAX_ROOMS);
-    await client.create(Array.from({ length: number }, (_, index) => text.breakouts.name(index + 1)));
+    await client.create(Array.from({ length: number }, (_, index) => breakoutsText.name(index + 1)));
     if (how === 'random') return client.distribute();
     // Latecomers are not assigned randomly when participants or the host choose the rooms.
     await client.change({ participants_choose: how === 'choose', assign_latecomers: false });

@@ -2,10 +2,10 @@
   // A person on the breakout room board. A click, key or touch opens the room menu; a mouse can also drag the chip.
   import type { Member } from '@plenary/client';
 
-  import { text } from '../../text';
   import Avatar from '../../ui/Avatar.svelte';
   import Menu from '../../ui/Menu.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { breakoutsText } from './en';
 
   interface Props {
     roster: Roster;
@@ -33,7 +33,7 @@
   let wasDragged = false;
 
   const known = $derived(roster.nameOf(member));
-  const name = $derived(member.id === roster.selfId ? text.breakouts.you(known) : known);
+  const name = $derived(member.id === roster.selfId ? breakoutsText.you(known) : known);
   const items = $derived(
     places.map((place) => ({
       name: `room-${place.id ?? 'main'}`,
@@ -113,7 +113,7 @@
   </button>
   {#if isOpen}
     <Menu
-      label={text.breakouts.manage.move(known)}
+      label={breakoutsText.manage.move(known)}
       {items}
       shortcuts={false}
       testid="room-menu"

@@ -3,18 +3,19 @@
   import type { Member } from '@plenary/client';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import type { MenuAction } from '../../ui/menu-item';
   import Section from '../../ui/Section.svelte';
   import Switch from '../../ui/Switch.svelte';
+  import { menuText } from '../moderation/en';
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
+  import { breakoutsText } from './en';
   import PersonChip from './PersonChip.svelte';
 
   let { breakouts, roster, onentered }: { breakouts: BreakoutState; roster: Roster; onentered: () => void } = $props();
 
-  const words = text.breakouts.manage;
+  const words = breakoutsText.manage;
   const SETTINGS = ['participants_choose', 'participants_may_return', 'assign_latecomers'] as const;
   /** The maximum number of people rendered, to keep the board fast. The rest can still be assigned randomly. */
   const MAX_SHOWN = 150;
@@ -22,7 +23,7 @@
   const requests = new Requests();
   const { run } = requests;
   const { client } = $derived(breakouts);
-  const mainRoom = $derived(breakouts.isOpen ? text.breakouts.mainRoom : words.unassigned);
+  const mainRoom = $derived(breakouts.isOpen ? breakoutsText.mainRoom : words.unassigned);
   const places = $derived([{ id: undefined, name: mainRoom }, ...breakouts.rooms]);
   /** The room over which a person is dragged. */
   let over = $state<string | undefined>();
@@ -36,7 +37,7 @@
     if (room === before) return;
     followed = member.id;
     if (!(await run(client.assign([member.id], room)))) return;
-    announcement = text.breakouts.announcements.moved(roster.nameOf(member), breakouts.nameOf(room) ?? mainRoom);
+    announcement = breakoutsText.announcements.moved(roster.nameOf(member), breakouts.nameOf(room) ?? mainRoom);
   }
 
   function follow(item: HTMLElement, participant: string): void {
@@ -48,7 +49,7 @@
   const actionsFor = (room: string, name: string): MenuAction[] => [
     {
       name: 'rename-room',
-      label: text.menu.rename,
+      label: menuText.rename,
       icon: 'edit',
       question: words.rename(name),
       value: name,
@@ -76,22 +77,22 @@
       <header>
         <div class="wrap-text">
           <h3><bdi>{name}</bdi></h3>
-          <p class="count">{people.length === 0 ? words.empty : text.breakouts.people(people.length)}</p>
+          <p class="count">{people.length === 0 ? words.empty : breakoutsText.people(people.length)}</p>
         </div>
         {#if breakouts.canEnter(id)}
           <button
             type="button"
             class="button plain small"
-            aria-label={text.breakouts.joinRoom(name)}
+            aria-label={breakoutsText.joinRoom(name)}
             data-testid="visit"
             onclick={() => void visit(id)}
           >
-            {text.breakouts.join}
+            {breakoutsText.join}
           </button>
         {/if}
         {#if id !== undefined}
           <ActionMenu
-            label={text.menu.of(name)}
+            label={menuText.of(name)}
             actions={actionsFor(id, name)}
             testids={{ button: 'room-options', menu: 'room-actions' }}
           />
@@ -111,18 +112,18 @@
           </li>
         {/each}
       </ul>
-      {#if people.length > MAX_SHOWN}<p class="count">{text.breakouts.more(people.length - MAX_SHOWN)}</p>{/if}
+      {#if people.length > MAX_SHOWN}<p class="count">{breakoutsText.more(people.length - MAX_SHOWN)}</p>{/if}
     </section>
   {/each}
 </div>
 <p class="visually-hidden" role="status">{announcement}</p>
 <p class="hint">{words.howToMove}</p>
 <div class="settings">
-  <Section title={text.breakouts.settings.title} testid="room-settings" open={false}>
+  <Section title={breakoutsText.settings.title} testid="room-settings" open={false}>
     <div class="switches">
       {#each SETTINGS as setting (setting)}
         <Switch
-          label={text.breakouts.settings[setting]}
+          label={breakoutsText.settings[setting]}
           on={breakouts.settings[setting]}
           testid={setting}
           onchange={(on) => run(client.change({ [setting]: on }))}

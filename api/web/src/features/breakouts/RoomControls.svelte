@@ -1,7 +1,6 @@
 <script lang="ts">
   // The hosts' controls to open and close breakout rooms and to broadcast a message, and the menu of the panel.
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import { inGroup, type MenuAction } from '../../ui/menu-item';
   import { usePanelMenu } from '../../ui/panel-menu';
@@ -10,10 +9,11 @@
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import Countdown from './Countdown.svelte';
+  import { breakoutsText } from './en';
 
   let { breakouts, permissions }: { breakouts: BreakoutState; permissions: Permissions } = $props();
 
-  const { control: words, manage } = text.breakouts;
+  const { control: words, manage } = breakoutsText;
   /** The selectable time limits, in minutes; 0 means no limit. */
   const TIMES = [0, 5, 10, 15, 20, 30, 45, 60, 90];
   const MORE_MINUTES = 5;
@@ -70,7 +70,7 @@
 
   usePanelMenu(() => [
     ...inGroup(words.time, breakouts.isOpen ? [...(breakouts.closesAt === undefined ? [] : [addTime]), closeSoon] : []),
-    ...inGroup(text.breakouts.title, [addRoom, distribute, ...(permissions.isRegularHost ? [download] : [])]),
+    ...inGroup(breakoutsText.title, [addRoom, distribute, ...(permissions.isRegularHost ? [download] : [])]),
     deleteAll,
   ]);
 

@@ -1,13 +1,12 @@
 <script lang="ts">
   // The participants' list of breakout rooms, with their members and join buttons.
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
+  import { breakoutsText as words } from './en';
 
   let { breakouts, roster, onentered }: { breakouts: BreakoutState; roster: Roster; onentered: () => void } = $props();
 
-  const words = text.breakouts;
   /** The maximum number of names listed per room. */
   const MAX_NAMES = 12;
 

@@ -8,8 +8,8 @@ import {
   type Meeting,
 } from '@plenary/client';
 
-import { text } from '../../text';
 import { groupsOf } from './breakout-groups';
+import { breakoutsText } from './en';
 
 export class BreakoutState {
   readonly client: Breakouts;
@@ -61,8 +61,8 @@ export class BreakoutState {
   freeName(): string {
     const names = this.rooms.map(({ name }) => name);
     let place = names.length + 1;
-    while (names.includes(text.breakouts.name(place))) place += 1;
-    return text.breakouts.name(place);
+    while (names.includes(breakoutsText.name(place))) place += 1;
+    return breakoutsText.name(place);
   }
 
   /** The default number of rooms, for groups of about four. */

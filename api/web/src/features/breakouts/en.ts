@@ -1,5 +1,6 @@
 // English texts for breakout rooms.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, list, plural } = formatterFor('en');
 
@@ -10,7 +11,7 @@ const clock = (seconds: number): string =>
 const minutes = (count: number): string =>
   plural(count, { one: `${number(count)} minute`, other: `${number(count)} minutes` });
 
-export const breakouts = {
+export const breakoutsText = translated('breakouts', {
   title: 'Breakout rooms',
   mainRoom: 'Main room',
   /** The name of a new room. */
@@ -98,4 +99,4 @@ export const breakouts = {
     participants_may_return: 'People can return to the main room',
     assign_latecomers: 'Automatically assign people who join later',
   },
-};
+});

@@ -1,7 +1,7 @@
 <script lang="ts">
   // Captions at the lower edge of a video. They are light on dark in every theme, as on television.
-  import { text } from '../../text';
-  import type { CaptionSize } from './captions.svelte';
+  import type { CaptionSize } from '../../storage/prefs';
+  import { captionsText } from './en';
 
   interface Line {
     name: string;
@@ -14,7 +14,7 @@
 </script>
 
 {#if lines.length > 0}
-  <div class="captions {size}" role="region" aria-label={text.captions.label} data-testid="caption-lines">
+  <div class="captions {size}" role="region" aria-label={captionsText.label} data-testid="caption-lines">
     <!-- A long text is clipped at the top, so that the latest words stay visible. -->
     <div class="lines">
       {#each lines as line, index (index)}

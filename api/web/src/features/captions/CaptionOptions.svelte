@@ -3,19 +3,19 @@
   import { canModerate } from '@plenary/client';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
+  import type { CaptionSize } from '../../storage/prefs';
   import Section from '../../ui/Section.svelte';
   import Switch from '../../ui/Switch.svelte';
   import { useEncryption } from '../encryption/encryption.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
-  import type { CaptionState, CaptionSize } from './captions.svelte';
+  import type { CaptionState } from './captions.svelte';
+  import { captionsText as words } from './en';
   import { SPOKEN } from './spoken-languages';
 
   let { captions, roster, permissions }: { captions: CaptionState; roster: Roster; permissions: Permissions } =
     $props();
 
-  const words = text.captions;
   const encryption = useEncryption();
   const requests = new Requests();
   const isHost = $derived(canModerate(roster.self));

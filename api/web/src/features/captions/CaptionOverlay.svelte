@@ -2,15 +2,15 @@
   // The latest captions, shown over the video. Screen reader users read them in the transcript instead.
   import type { CaptionInfo } from '@plenary/client';
 
-  import { text } from '../../text';
   import type { Roster } from '../participants/roster.svelte';
   import CaptionLines from './CaptionLines.svelte';
   import type { CaptionState } from './captions.svelte';
+  import { captionsText } from './en';
 
   let { captions, roster }: { captions: CaptionState; roster: Roster } = $props();
 
   const nameOf = ({ participant, name }: CaptionInfo): string =>
-    participant === undefined ? name || text.captions.unknownSpeaker : roster.nameOf({ id: participant, name });
+    participant === undefined ? name || captionsText.unknownSpeaker : roster.nameOf({ id: participant, name });
   const lines = $derived(
     captions.recent.map((line) => ({ name: nameOf(line), text: line.text, isInterim: line.interim === true })),
   );

@@ -1,12 +1,12 @@
 <script lang="ts">
   // The field for typing captions. Others see the line while it is typed; it is stored once complete.
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import { Throttle } from '../../ui/throttle';
   import { findPeople } from '../participants/people';
   import type { Roster } from '../participants/roster.svelte';
   import type { CaptionState } from './captions.svelte';
+  import { captionsText as words } from './en';
 
   let { captions, roster }: { captions: CaptionState; roster: Roster } = $props();
 
@@ -16,7 +16,6 @@
   /** The speaker selector's values that are not participant ids. */
   const [ACTIVE_SPEAKER, NOBODY] = ['', '-'];
 
-  const words = text.captions;
   const requests = new Requests();
   let line = $state('');
   let choice = $state(ACTIVE_SPEAKER);

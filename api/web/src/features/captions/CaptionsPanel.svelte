@@ -4,13 +4,13 @@
   import { onMount } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import type { Notices } from '../../ui/notices.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import CaptionOptions from './CaptionOptions.svelte';
   import type { CaptionState } from './captions.svelte';
   import CaptionWriter from './CaptionWriter.svelte';
+  import { captionsText } from './en';
   import Transcript from './Transcript.svelte';
   import type { TranscriptRow } from './transcript-row';
 
@@ -35,12 +35,12 @@
 
   function rowOf({ id, participant, name, text: said, start, interim }: CaptionInfo): TranscriptRow {
     const speaker =
-      participant === undefined ? name || text.captions.unknownSpeaker : roster.nameOf({ id: participant, name });
+      participant === undefined ? name || captionsText.unknownSpeaker : roster.nameOf({ id: participant, name });
     return {
       key: id ?? `interim-${participant ?? ''}`,
       name: speaker,
       text: said,
-      time: text.captions.at(new Date(start)),
+      time: captionsText.at(new Date(start)),
       isInterim: interim === true,
     };
   }
@@ -48,7 +48,7 @@
 
 <div class="panel">
   <CaptionOptions {captions} {roster} {permissions} />
-  <Transcript {rows} current={rows.at(-1)?.key} empty={text.captions.empty} />
+  <Transcript {rows} current={rows.at(-1)?.key} empty={captionsText.empty} />
   {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
   {#if mayWrite}<CaptionWriter {captions} {roster} />{/if}
 </div>

@@ -3,8 +3,8 @@
   import { tick } from 'svelte';
 
   import { hasWords, piecesOf, wordsOf } from '../../search/words';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { captionsText as words } from './en';
   import type { TranscriptRow } from './transcript-row';
 
   interface Props {
@@ -19,7 +19,6 @@
 
   let { rows, current, empty, onselect }: Props = $props();
 
-  const words = text.captions;
   let search = $state('');
   let scroller: HTMLElement | undefined = $state();
   let follows = $state(true);
@@ -102,12 +101,7 @@
           {#if row.name !== found[index - 1]?.name}<h3><bdi>{row.name}</bdi></h3>{/if}
           <time>{row.time}</time>
           {#if onselect}
-            <button
-              type="button"
-              dir="auto"
-              title={text.recordings.transcript.jump(row.time)}
-              onclick={() => onselect(row)}
-            >
+            <button type="button" dir="auto" title={words.jump(row.time)} onclick={() => onselect(row)}>
               {@render said(row)}
             </button>
           {:else}

@@ -1,15 +1,13 @@
 // The reactive state of captions: the lines over the video, and the transcript.
 import { Captions, type CaptionInfo, type Meeting } from '@plenary/client';
 
-import { loadPrefs, savePrefs } from '../../devices/prefs';
-import { text } from '../../text';
+import { type CaptionSize, loadPrefs, savePrefs } from '../../storage/prefs';
 import type { Notices } from '../../ui/notices.svelte';
+import { captionsText } from './en';
 import { RecentCaptions } from './recent-captions';
 
 /** The name of the transcript panel. */
 export const CAPTIONS = 'captions';
-
-export type CaptionSize = 'small' | 'medium' | 'large' | 'huge';
 
 export class CaptionState {
   readonly client: Captions;
@@ -82,8 +80,8 @@ export class CaptionState {
     this.#isAnnounced = true;
     this.notices.show({
       key: CAPTIONS,
-      title: text.captions.available,
-      text: text.captions.howToShow,
+      title: captionsText.available,
+      text: captionsText.howToShow,
       run: () => this.show(true),
     });
   }

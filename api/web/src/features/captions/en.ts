@@ -1,9 +1,10 @@
 // English texts for captions and the live transcript.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { languageName, number, plural, time } = formatterFor('en');
 
-export const captions = {
+export const captionsText = translated('captions', {
   title: 'Captions and transcript',
   show: 'Show captions',
   hide: 'Hide captions',
@@ -43,4 +44,5 @@ export const captions = {
   /** An entry in a participant's menu. */
   permit: 'Allow typing captions',
   forbid: "Don't allow typing captions",
-};
+  jump: (at: string) => `Play from ${at}`,
+});

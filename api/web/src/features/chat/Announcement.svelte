@@ -2,9 +2,9 @@
   // Announces new messages to screen readers while the panel is open. Messages in quick succession are batched.
   import type { ChatEntry } from '@plenary/client';
 
-  import { text } from '../../text';
   import type { ChatState } from './chat.svelte';
   import { summaryOf } from './chat-view';
+  import { chatText } from './en';
 
   let { chat }: { chat: ChatState } = $props();
 
@@ -32,8 +32,8 @@
     const names = [...new Set([first, ...others].map((entry) => chat.senderOf(entry)))];
     announcement =
       others.length === 0
-        ? text.chat.received(chat.senderOf(first), summaryOf(first), first.to !== undefined)
-        : text.chat.severalReceived(others.length + 1, names);
+        ? chatText.received(chat.senderOf(first), summaryOf(first), first.to !== undefined)
+        : chatText.severalReceived(others.length + 1, names);
   }
 </script>
 

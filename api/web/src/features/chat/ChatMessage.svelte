@@ -9,6 +9,7 @@
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import type { ChatState } from './chat.svelte';
+  import { chatText } from './en';
   import { EVERYONE } from './mentions';
   import { rightsFor } from './message-rights';
   import MessageActions from './MessageActions.svelte';
@@ -41,11 +42,11 @@
   const recipient = $derived(
     entry.to === undefined
       ? entry.to_all_rooms
-        ? text.chat.toAllRooms
+        ? chatText.toAllRooms
         : undefined
       : entry.to === me
-        ? text.chat.privateToYou
-        : text.chat.privateTo(roster.nameOf({ id: entry.to, name: entry.to_name ?? '' })),
+        ? chatText.privateToYou
+        : chatText.privateTo(roster.nameOf({ id: entry.to, name: entry.to_name ?? '' })),
   );
 
   function close(): void {
@@ -64,7 +65,7 @@
 >
   {#if isFirst}<MessageHeader sender={isOwn ? text.tiles.you : sender} timestamp={entry.timestamp} {recipient} />{/if}
   {#if entry.deleted_by}
-    <p class="deleted">{text.chat.deleted[entry.deleted_by]}</p>
+    <p class="deleted">{chatText.deleted[entry.deleted_by]}</p>
   {:else}
     {#if entry.reply_to}<Quote {chat} id={entry.reply_to} />{/if}
     <div class="body">
@@ -77,13 +78,13 @@
             ondelete={may.delete ? (file) => chat.client.files.delete(file) : undefined}
           />{/if}
         <MessageEncryption {entry} />
-        {#if entry.edited_at}<small>({text.chat.edited})</small>{/if}
+        {#if entry.edited_at}<small>({chatText.edited})</small>{/if}
       </div>
       {#if Object.values(may).includes(true)}
         <button
           type="button"
           class="more"
-          aria-label={text.chat.actions(sender)}
+          aria-label={chatText.actions(sender)}
           aria-expanded={isOpen}
           data-testid="message-more"
           bind:this={opener}
@@ -103,7 +104,7 @@
               disabled={!may.react && !entry.mine.includes(reaction)}
               onclick={() => attempt(chat.client.react(entry.id, reaction, !entry.mine.includes(reaction)))}
             >
-              {text.chat.reaction(reaction, count)}
+              {chatText.reaction(reaction, count)}
             </button>
           </li>
         {/each}

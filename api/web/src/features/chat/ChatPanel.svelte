@@ -3,7 +3,6 @@
   import { onMount, tick } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import { usePanelMenu } from '../../ui/panel-menu';
   import type { BreakoutState } from '../breakouts/breakouts.svelte';
@@ -17,6 +16,7 @@
   import { rowsOf } from './chat-view';
   import ChatMessage from './ChatMessage.svelte';
   import Composer from './Composer.svelte';
+  import { chatText } from './en';
   import OutgoingMessages from './OutgoingMessages.svelte';
   import { saveActions } from './save-chat';
 
@@ -134,7 +134,7 @@
   <div
     class="scroller"
     role="region"
-    aria-label={text.chat.messages}
+    aria-label={chatText.messages}
     tabindex="0"
     data-testid="chat-messages"
     bind:this={scroller}
@@ -144,21 +144,21 @@
     <EncryptionNote about="messages" />
     {#if hasOlder}
       <button type="button" class="older" data-testid="older" onclick={() => attempt(showOlder())}>
-        {text.chat.loadOlder}
+        {chatText.loadOlder}
       </button>
     {/if}
     {#if chat.messages.length === 0 && chat.outgoing.length === 0}
       <p class="empty">
-        {chat.isLoaded ? text.chat.empty : text.chat.loading}
-        {#if denial === undefined}<small>{text.chat.formatting}</small>{/if}
+        {chat.isLoaded ? chatText.empty : chatText.loading}
+        {#if denial === undefined}<small>{chatText.formatting}</small>{/if}
       </p>
     {/if}
     <ol bind:this={list}>
       {#each rows as row (row.key)}
         {#if row.kind === 'day'}
-          <li class="mark">{text.chat.day(row.day)}</li>
+          <li class="mark">{chatText.day(row.day)}</li>
         {:else if row.kind === 'unread'}
-          <li class="mark new" data-testid="new-messages">{text.chat.newMessages}</li>
+          <li class="mark new" data-testid="new-messages">{chatText.newMessages}</li>
         {:else}
           <ChatMessage {chat} {roster} {permissions} entry={row.entry} isFirst={row.isFirst} {attempt} />
         {/if}
@@ -169,12 +169,12 @@
   {#if !isAtEnd && height >= MIN_HEIGHT_PX}
     <div class="over">
       <button type="button" class="newest" data-testid="newest" onclick={toEnd}>
-        <Icon name="down" size={16} />{text.chat.toNewest(chat.unread.length)}
+        <Icon name="down" size={16} />{chatText.toNewest(chat.unread.length)}
       </button>
     </div>
   {/if}
   <p class="status truncate" data-testid="typing">
-    {isSaving ? text.chat.savingChat : typing.length === 0 ? '' : text.chat.typing(typing)}
+    {isSaving ? chatText.savingChat : typing.length === 0 ? '' : chatText.typing(typing)}
   </p>
   {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
   {#if denial === undefined}

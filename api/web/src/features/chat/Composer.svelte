@@ -3,18 +3,19 @@
   import { canModerate } from '@plenary/client';
   import { onMount, tick, untrack } from 'svelte';
 
-  import { text } from '../../text';
   import { isComposing } from '../../ui/composing';
   import Icon from '../../ui/Icon.svelte';
   import Option from '../../ui/Option.svelte';
   import type { BreakoutState } from '../breakouts/breakouts.svelte';
   import AttachmentList from '../files/AttachmentList.svelte';
   import { pastedFiles } from '../files/dropped-files';
+  import { filesText } from '../files/en';
   import type { Permissions } from '../moderation/permissions.svelte';
   import PersonName from '../participants/PersonName.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { MAX_LENGTH, type ChatState } from './chat.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
+  import { chatText } from './en';
   import { EVERYONE, matchingPeople, typedMention, type Mention } from './mentions';
   import Recipient from './Recipient.svelte';
 
@@ -165,7 +166,7 @@
 <div class="composer">
   {#if showsEmojis}<EmojiPicker onpick={insert} onclose={() => ((showsEmojis = false), field?.focus())} />{/if}
   {#if people.length > 0}
-    <ul id="mentions" role="listbox" aria-label={text.chat.people} data-testid="mentions">
+    <ul id="mentions" role="listbox" aria-label={chatText.people} data-testid="mentions">
       {#each people as person, index (person.id)}
         {@const member = roster.participants.get(person.id)}
         <Option id="mention-{index}" isCurrent={index === current} onchoose={() => complete(person)}>
@@ -177,9 +178,9 @@
   {#if chat.editing || chat.replyTo}
     <div class="about" data-testid="about">
       <span class="truncate">
-        {chat.editing ? text.chat.editing : text.chat.replyingTo(chat.replyTo ? chat.senderOf(chat.replyTo) : '')}
+        {chat.editing ? chatText.editing : chatText.replyingTo(chat.replyTo ? chat.senderOf(chat.replyTo) : '')}
       </span>
-      <button type="button" aria-label={text.chat.cancel} title={text.chat.cancel} onclick={() => chat.cancel()}>
+      <button type="button" aria-label={chatText.cancel} title={chatText.cancel} onclick={() => chat.cancel()}>
         <Icon name="close" size={16} />
       </button>
     </div>
@@ -198,8 +199,8 @@
       rows={Math.min(MAX_ROWS, chat.draft.split('\n').length)}
       dir="auto"
       enterkeyhint="send"
-      placeholder={text.chat.write}
-      aria-label={recipient === undefined ? text.chat.write : text.chat.writeTo(recipient)}
+      placeholder={chatText.write}
+      aria-label={recipient === undefined ? chatText.write : chatText.writeTo(recipient)}
       aria-autocomplete="list"
       aria-controls={people.length > 0 ? 'mentions' : undefined}
       aria-activedescendant={people.length > 0 ? `mention-${String(current)}` : undefined}
@@ -216,8 +217,8 @@
       <input type="file" multiple hidden data-testid="choose-files" bind:this={chooser} onchange={onfiles} />
       <button
         type="button"
-        aria-label={text.files.attach}
-        title={text.files.attach}
+        aria-label={filesText.attach}
+        title={filesText.attach}
         data-testid="attach"
         onclick={chooseFiles}
       >
@@ -226,8 +227,8 @@
     {/if}
     <button
       type="button"
-      aria-label={text.chat.emojis}
-      title={text.chat.emojis}
+      aria-label={chatText.emojis}
+      title={chatText.emojis}
       aria-expanded={showsEmojis}
       data-testid="emoji"
       onclick={() => (showsEmojis = !showsEmojis)}
@@ -236,15 +237,15 @@
     </button>
     <button
       class="send"
-      aria-label={chat.editing ? text.chat.save : text.chat.send}
-      title={chat.editing ? text.chat.save : text.chat.send}
+      aria-label={chat.editing ? chatText.save : chatText.send}
+      title={chat.editing ? chatText.save : chatText.send}
       disabled={(chat.draft.trim() === '' && !hasFiles) || isTooLong}
       data-testid="send"
     >
       <Icon name={chat.editing ? 'check' : 'send'} size={20} />
     </button>
   </form>
-  {#if isTooLong}<p role="alert">{text.chat.tooLong(MAX_LENGTH)}</p>{/if}
+  {#if isTooLong}<p role="alert">{chatText.tooLong(MAX_LENGTH)}</p>{/if}
 </div>
 
 <style>

@@ -1,8 +1,8 @@
 <script lang="ts">
   // The emoji picker. The arrow keys move the focus within the grid.
-  import { text } from '../../text';
   import { logicalKey } from '../../ui/direction';
   import { EMOJI_COLUMNS, EMOJIS } from './emojis';
+  import { chatText } from './en';
 
   let { onpick, onclose }: { onpick: (emoji: string) => void; onclose: () => void } = $props();
 
@@ -37,7 +37,7 @@
 <div
   class="grid outlined"
   role="toolbar"
-  aria-label={text.chat.emojis}
+  aria-label={chatText.emojis}
   tabindex="-1"
   data-testid="emojis"
   bind:this={grid}

@@ -6,9 +6,11 @@
   import { text } from '../../text';
   import Confirmation from '../../ui/Confirmation.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import { reactionsText } from '../reactions/en';
   import { REACTIONS } from '../reactions/reactions.svelte';
   import type { ChatState } from './chat.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
+  import { chatText } from './en';
   import type { MessageRights } from './message-rights';
 
   interface Props {
@@ -55,15 +57,15 @@
   class:asks={confirms}
   role="toolbar"
   tabindex="-1"
-  aria-label={text.chat.actions(chat.senderOf(entry))}
+  aria-label={chatText.actions(chat.senderOf(entry))}
   data-testid="message-actions"
   bind:this={bar}
   {onkeydown}
 >
   {#if confirms}
     <Confirmation
-      question={text.chat.confirmDelete}
-      confirm={text.chat.delete}
+      question={chatText.confirmDelete}
+      confirm={text.controls.delete}
       testid="confirm-delete"
       onconfirm={remove}
       oncancel={onclose}
@@ -75,8 +77,8 @@
           <button
             type="button"
             class="emoji"
-            aria-label={text.reactions.names[emoji]}
-            title={text.reactions.names[emoji]}
+            aria-label={reactionsText.names[emoji]}
+            title={reactionsText.names[emoji]}
             aria-pressed={entry.mine.includes(emoji)}
             onclick={() => react(emoji)}
           >
@@ -85,8 +87,8 @@
         {/each}
         <button
           type="button"
-          aria-label={text.chat.moreEmojis}
-          title={text.chat.moreEmojis}
+          aria-label={chatText.moreEmojis}
+          title={chatText.moreEmojis}
           aria-expanded={showsAll}
           onclick={() => (showsAll = !showsAll)}
         >
@@ -98,8 +100,8 @@
       {#if may.reply}
         <button
           type="button"
-          aria-label={text.chat.reply}
-          title={text.chat.reply}
+          aria-label={chatText.reply}
+          title={chatText.reply}
           data-testid="reply"
           onclick={() => write(() => chat.reply(entry))}
         >
@@ -109,8 +111,8 @@
       {#if may.edit}
         <button
           type="button"
-          aria-label={text.chat.edit}
-          title={text.chat.edit}
+          aria-label={chatText.edit}
+          title={chatText.edit}
           data-testid="edit"
           onclick={() => write(() => chat.edit(entry))}
         >
@@ -120,8 +122,8 @@
       {#if may.delete}
         <button
           type="button"
-          aria-label={text.chat.delete}
-          title={text.chat.delete}
+          aria-label={text.controls.delete}
+          title={text.controls.delete}
           data-testid="delete"
           onclick={() => (confirms = true)}
         >

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The line above a group of messages: who wrote them, when, and to whom.
-  import { text } from '../../text';
+  import { chatText } from './en';
 
   interface Props {
     sender: string;
@@ -15,7 +15,7 @@
 
 <header>
   <strong><bdi>{sender}</bdi></strong>
-  {#if timestamp !== undefined}<time datetime={timestamp}>{text.chat.time(new Date(timestamp))}</time>{/if}
+  {#if timestamp !== undefined}<time datetime={timestamp}>{chatText.time(new Date(timestamp))}</time>{/if}
   {#if recipient}<em>{recipient}</em>{/if}
 </header>
 

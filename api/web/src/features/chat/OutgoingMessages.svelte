@@ -3,8 +3,10 @@
   // read as part of the message above.
   import { text } from '../../text';
   import AttachmentList from '../files/AttachmentList.svelte';
+  import { filesText } from '../files/en';
   import type { ChatState } from './chat.svelte';
   import { chatError } from './chat-errors';
+  import { chatText } from './en';
   import MessageHeader from './MessageHeader.svelte';
   import MessageText from './MessageText.svelte';
 
@@ -17,7 +19,7 @@
 {#snippet header(to: string | undefined)}
   <MessageHeader
     sender={text.tiles.you}
-    recipient={to === undefined ? undefined : text.chat.privateTo(chat.recipientOf(to))}
+    recipient={to === undefined ? undefined : chatText.privateTo(chat.recipientOf(to))}
   />
 {/snippet}
 
@@ -26,16 +28,16 @@
     {@render header(message.options.to)}
     {#if message.text !== ''}<MessageText entry={{ message: message.text, mentions: [] }} />{/if}
     <AttachmentList attachments={message.attachments} />
-    {#if message.isElsewhere}<small role="alert">{text.files.otherRoom}</small>{/if}
+    {#if message.isElsewhere}<small role="alert">{filesText.otherRoom}</small>{/if}
     {#if message.isElsewhere || message.attachments.hasFailed}
       <button type="button" data-testid="send-again" onclick={() => void chat.uploading.send(message)}>
-        {text.chat.sendAgain}
+        {chatText.sendAgain}
       </button>
     {:else}
-      <small>{text.chat.sending}</small>
+      <small>{chatText.sending}</small>
     {/if}
     <button type="button" data-testid="discard" onclick={() => chat.uploading.discard(message)}>
-      {text.chat.discard}
+      {chatText.discard}
     </button>
   </li>
 {/each}
@@ -45,11 +47,11 @@
     {#if message !== ''}<MessageText entry={{ message, mentions: [] }} />{/if}
     {#each files as { id, name } (id)}<p dir="auto">{name}</p>{/each}
     {#if error}
-      <small role="alert">{text.chat.notSent} {chatError(error)}</small>
-      <button type="button" data-testid="send-again" onclick={() => retry(key)}>{text.chat.sendAgain}</button>
-      <button type="button" onclick={() => chat.client.discard(key)}>{text.chat.discard}</button>
+      <small role="alert">{chatText.notSent} {chatError(error)}</small>
+      <button type="button" data-testid="send-again" onclick={() => retry(key)}>{chatText.sendAgain}</button>
+      <button type="button" onclick={() => chat.client.discard(key)}>{chatText.discard}</button>
     {:else}
-      <small>{text.chat.sending}</small>
+      <small>{chatText.sending}</small>
     {/if}
   </li>
 {/each}

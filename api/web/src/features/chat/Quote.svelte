@@ -1,8 +1,8 @@
 <script lang="ts">
   // A one-line quote of the message being replied to.
-  import { text } from '../../text';
   import type { ChatState } from './chat.svelte';
   import { summaryOf } from './chat-view';
+  import { chatText } from './en';
 
   let { chat, id }: { chat: ChatState; id: string } = $props();
 
@@ -16,7 +16,7 @@
 {#if original !== undefined}
   <blockquote class="truncate" data-testid="quote">
     {#if original === null || original.deleted_by !== undefined}
-      {text.chat.originalGone}
+      {chatText.originalGone}
     {:else}
       <strong><bdi>{chat.senderOf(original)}</bdi></strong> <bdi>{summaryOf(original)}</bdi>
     {/if}

@@ -1,11 +1,12 @@
 <script lang="ts">
   // The recipient of the next message: everyone, or one person.
-  import { text } from '../../text';
   import Avatar from '../../ui/Avatar.svelte';
   import Icon from '../../ui/Icon.svelte';
   import type { BreakoutState } from '../breakouts/breakouts.svelte';
+  import { breakoutsText } from '../breakouts/en';
   import type { Roster } from '../participants/roster.svelte';
   import type { ChatState } from './chat.svelte';
+  import { chatText } from './en';
   import RecipientChoice from './RecipientChoice.svelte';
 
   interface Props {
@@ -25,9 +26,7 @@
 
   /** While breakout rooms are open, "everyone" means the current room. */
   const everyone = $derived(
-    breakouts.isOpen
-      ? text.breakouts.everyoneIn(breakouts.current?.name ?? text.breakouts.mainRoom)
-      : text.chat.everyone,
+    breakouts.isOpen ? breakoutsText.everyoneIn(breakouts.current?.name ?? breakoutsText.mainRoom) : chatText.everyone,
   );
   const member = $derived(roster.participants.get(chat.to ?? ''));
 
@@ -59,7 +58,7 @@
     bind:this={opener}
     onclick={() => (isOpen = !isOpen)}
   >
-    <span>{text.chat.to}</span>
+    <span>{chatText.to}</span>
     {#if member}<Avatar participant={member.id} name={member.name} size="1.5rem" />{/if}
     <strong class="truncate" dir="auto">{name ?? everyone}</strong>
     <Icon name={isOpen ? 'down' : 'up'} size={16} />

@@ -3,14 +3,15 @@
   import type { Member } from '@plenary/client';
   import { onMount, untrack } from 'svelte';
 
-  import { text } from '../../text';
   import { isComposing } from '../../ui/composing';
   import Icon from '../../ui/Icon.svelte';
   import Option from '../../ui/Option.svelte';
+  import { peopleText } from '../participants/en';
   import { findPeople } from '../participants/people';
   import PersonName from '../participants/PersonName.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import type { ChatState } from './chat.svelte';
+  import { chatText } from './en';
 
   interface Props {
     chat: ChatState;
@@ -75,8 +76,8 @@
     class="text-input"
     role="combobox"
     autocomplete="off"
-    placeholder={text.people.search}
-    aria-label={text.people.search}
+    placeholder={peopleText.search}
+    aria-label={peopleText.search}
     aria-autocomplete="list"
     aria-expanded="true"
     aria-controls="recipients"
@@ -92,7 +93,7 @@
       id="recipients"
       role="listbox"
       tabindex="-1"
-      aria-label={text.chat.recipients}
+      aria-label={chatText.recipients}
       aria-activedescendant={options.length === 0 ? undefined : `recipient-${String(current)}`}
       bind:this={list}
       {onkeydown}
@@ -104,13 +105,13 @@
           {:else}
             <span class="everyone">
               <Icon name="people" size={20} />
-            </span>{text.chat.everyone}
+            </span>{chatText.everyone}
           {/if}
         </Option>
       {/each}
     </ul>
-    {#if found.length === 0 && search.trim() !== ''}<p role="status">{text.people.nobodyFound}</p>{/if}
-    {#if found.length > MAX_SHOWN}<p>{text.people.moreFound(found.length - MAX_SHOWN)}</p>{/if}
+    {#if found.length === 0 && search.trim() !== ''}<p role="status">{peopleText.nobodyFound}</p>{/if}
+    {#if found.length > MAX_SHOWN}<p>{peopleText.moreFound(found.length - MAX_SHOWN)}</p>{/if}
   </div>
 </div>
 

@@ -1,8 +1,8 @@
 // Error messages for the chat.
 import { errorMessage } from '../../rest/errors';
-import { text } from '../../text';
+import { chatText } from './en';
 
 export function chatError(error: unknown): string {
   const { code = '' } = error as { code?: string };
-  return (text.chat.errors as Partial<Record<string, string>>)[code] ?? errorMessage(error);
+  return (chatText.errors as Partial<Record<string, string>>)[code] ?? errorMessage(error);
 }

@@ -1,9 +1,9 @@
 import { ApiError, type Meeting } from '@plenary/client';
 import { expect, it, vi } from 'vitest';
 
-import { text } from '../../text';
 import { Notices } from '../../ui/notices.svelte';
 import { ChatState } from './chat.svelte';
+import { chatText } from './en';
 
 /** A chat whose server responds to each message with the next of `answers`: an error, or success. */
 function chatWith(answers: (Error | undefined)[]): {
@@ -47,7 +47,7 @@ it('tells of a message that could not be sent until it is sent or seen', async (
   const { chat, notices } = chatWith([refusal, undefined]);
   await write(chat, 'hello');
   expect(notices.shown).toMatchObject([
-    { title: text.chat.notSent, text: text.chat.errors.ACCESS_DENIED, panel: 'chat', stays: true },
+    { title: chatText.notSent, text: chatText.errors.ACCESS_DENIED, panel: 'chat', stays: true },
   ]);
   // Other notices don't displace the failure notice.
   for (let key = 0; key < 5; key++) notices.show({ key: String(key), title: '', text: '' });

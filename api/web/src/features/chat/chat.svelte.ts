@@ -1,16 +1,17 @@
 // The reactive state of the chat. It outlives the panel.
 import { Chat, type ChatEntry, type Meeting, type OutgoingMessage } from '@plenary/client';
 
-import { text } from '../../text';
 import type { Notices } from '../../ui/notices.svelte';
 import { Attachments, MAX_FILES } from '../files/attachments.svelte';
 import type { DroppedFiles } from '../files/dropped-files';
+import { filesText } from '../files/en';
 import { fileError } from '../files/file-errors';
 import { FileMessage, FileMessages } from '../files/file-messages.svelte';
 import { ImageCache } from '../files/image-cache';
 import type { Named } from '../participants/names';
 import { chatError } from './chat-errors';
 import { isForUs, NoticeLimit, summaryOf } from './chat-view';
+import { chatText } from './en';
 import { EVERYONE, mentionedIn, type Mention } from './mentions';
 
 /** The name of the panel. */
@@ -121,7 +122,7 @@ export class ChatState {
   /** The name of a private message's recipient. A recipient who has left can read the message on returning. */
   recipientOf(participant: string): string {
     const member = this.panel.memberOf(participant);
-    return member === undefined ? text.chat.absent : this.panel.nameOf(member);
+    return member === undefined ? chatText.absent : this.panel.nameOf(member);
   }
 
   /** Opens the panel to write to one person. */
@@ -169,7 +170,7 @@ export class ChatState {
     this.panel.open();
     if (this.editing !== undefined) this.cancel();
     const fit = this.attachments.add(files);
-    this.attachmentProblem = !fit ? text.files.tooMany(MAX_FILES) : hasFolder ? text.files.folder : '';
+    this.attachmentProblem = !fit ? filesText.tooMany(MAX_FILES) : hasFolder ? filesText.folder : '';
     this.focusRequests++;
   }
 
@@ -204,7 +205,7 @@ export class ChatState {
   #tellOfFailures(before: readonly OutgoingMessage[]): void {
     const error = this.failed.findLast((message) => !before.includes(message))?.error;
     if (error !== undefined && !this.panel.isOpen())
-      this.notices.show({ key: NOT_SENT, title: text.chat.notSent, text: chatError(error), panel: CHAT, stays: true });
+      this.notices.show({ key: NOT_SENT, title: chatText.notSent, text: chatError(error), panel: CHAT, stays: true });
     else if (this.failed.length === 0 && before.length > 0) this.dismissFailures();
   }
 
@@ -213,8 +214,8 @@ export class ChatState {
     if (!this.panel.isOpen())
       this.notices.show({
         key: NOT_SENT,
-        title: text.chat.notSent,
-        text: isElsewhere ? text.files.otherRoom : fileError(error),
+        title: chatText.notSent,
+        text: isElsewhere ? filesText.otherRoom : fileError(error),
         panel: CHAT,
         stays: true,
       });
@@ -250,7 +251,7 @@ export class ChatState {
     const original = entry.reply_to === undefined ? undefined : this.client.original(entry.reply_to);
     if (!this.#limit.allows(isForUs(entry, this.meeting.participantId, original), performance.now())) return;
     const audience =
-      entry.to !== undefined ? text.chat.privateToYou : entry.to_all_rooms ? text.chat.toAllRooms : undefined;
+      entry.to !== undefined ? chatText.privateToYou : entry.to_all_rooms ? chatText.toAllRooms : undefined;
     const title = audience === undefined ? this.senderOf(entry) : `${this.senderOf(entry)} (${audience})`;
     const isHidden = entry.to !== undefined && this.panel.isShared();
     const notice = { title, text: isHidden ? '' : summaryOf(entry), panel: CHAT };

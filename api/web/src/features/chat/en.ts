@@ -1,9 +1,10 @@
 // English texts for chat.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, list, plural, time, day } = formatterFor('en');
 
-export const chat = {
+export const chatText = translated('chat', {
   title: 'Chat',
   messages: 'Messages',
   empty: 'No messages yet. Say hello!',
@@ -63,7 +64,6 @@ export const chat = {
   actions: (name: string) => `Options for the message from ${name}`,
   reply: 'Reply',
   edit: 'Edit',
-  delete: 'Delete',
   confirmDelete: 'Delete for everyone?',
   emojis: 'Emojis',
   moreEmojis: 'More emojis',
@@ -72,4 +72,4 @@ export const chat = {
   savingChat: 'Saving the chat…',
   saveAs: { text: 'Save chat as text', csv: 'Save chat as spreadsheet (CSV)', json: 'Save chat as JSON' },
   fileName: (format: string) => `chat.${format}`,
-};
+});

@@ -1,10 +1,10 @@
 // The menu entries that download the chat as a file.
-import { text } from '../../text';
 import type { MenuAction } from '../../ui/menu-item';
 import { saveFile } from '../../ui/save-file';
 import { tableOptions } from '../../ui/table-options';
-import { chatFile } from '../encryption/chat-file';
 import type { ChatState } from './chat.svelte';
+import { chatFile } from './chat-file';
+import { chatText } from './en';
 
 const FORMATS = [
   { format: 'text', extension: 'txt' },
@@ -20,13 +20,13 @@ export function saveActions(
 ): MenuAction[] {
   return FORMATS.filter(({ format }) => format === 'text' || !isEncrypted).map(({ format, extension }) => ({
     name: `save-${format}`,
-    label: text.chat.saveAs[format],
+    label: chatText.saveAs[format],
     icon: 'download',
     run: () =>
       attempt(async () => {
         const { timezone, delimiter } = tableOptions();
         const file = isEncrypted ? decryptedFile(chat) : chat.client.export(format, timezone, delimiter);
-        saveFile(await file, text.chat.fileName(extension));
+        saveFile(await file, chatText.fileName(extension));
       }),
   }));
 }

@@ -4,9 +4,8 @@
 
   import { errorMessage } from '../../rest/errors';
   import { codeIn, meetingIdIn, ROOT, secretIn } from '../../rest/link';
-  import { text } from '../../text';
+  import { codesText as words } from './en';
 
-  const words = text.codes;
   const id = $props.id();
 
   let typed = $state('');

@@ -7,12 +7,11 @@
   import Loaded from '../../portal/Loaded.svelte';
   import type { Session } from '../../portal/session';
   import { linkTo } from '../../rest/link';
-  import { portalText } from '../../text/portal';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
+  import { personalRoomText as words } from './en-portal';
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.personalRoom;
   let request = $derived(personalRoom(session.api));
 
   async function renew(): Promise<PersonalRoom> {

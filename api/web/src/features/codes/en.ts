@@ -1,6 +1,7 @@
 // The texts for joining by code, and for visitors of a personal room.
+import { translated } from '../../text/translation';
 
-export const codes = {
+export const codesText = translated('codes', {
   field: 'Meeting code or link',
   example: 'abc-defg-hij',
   join: 'Join',
@@ -13,4 +14,4 @@ export const codes = {
   waiting: (owner: string | null) =>
     `Waiting for ${owner ?? 'the host'} to open the room. Keep this page open. When the room opens, you can check your camera and microphone, and then join.`,
   ownerSignIn: 'Is this your room? Sign in',
-};
+});

@@ -3,12 +3,12 @@
   // browser can't encrypt.
   import { canEncrypt, type MeetingPreview } from '@plenary/client';
 
-  import Message from '../../pages/Message.svelte';
-  import { text } from '../../text';
+  import { isDamaged } from '../../storage/secrets';
+  import Message from '../../ui/Message.svelte';
+  import { encryptionText } from './en';
   import type { EncryptionState } from './encryption.svelte';
   import NewSecretButton from './NewSecretButton.svelte';
   import SecretForm from './SecretForm.svelte';
-  import { isDamaged } from './secrets';
 
   let {
     encryption,
@@ -16,7 +16,7 @@
     preview,
   }: { encryption: EncryptionState; meeting: string; preview: MeetingPreview | undefined } = $props();
 
-  const words = text.encryption.ask;
+  const words = encryptionText.ask;
   const isOptional = $derived(preview?.e2ee === false);
   const problem = $derived(encryption.secret && isDamaged(encryption.secret) ? 'damaged' : undefined);
 </script>
@@ -35,7 +35,7 @@
 {/snippet}
 
 {#if canEncrypt() && encryption.offered}
-  {@const choice = text.encryption.replace}
+  {@const choice = encryptionText.replace}
   <Message title={choice.title} details={choice.hint}>
     <button type="button" class="button" data-testid="keep-secret" onclick={() => encryption.use(encryption.secret)}>
       {choice.keep}
@@ -50,7 +50,7 @@
     </button>
   </Message>
 {:else if canEncrypt()}
-  <Message title={isOptional ? text.encryption.title : words.title} details={isOptional ? '' : words.hint}>
+  <Message title={isOptional ? encryptionText.title : words.title} details={isOptional ? '' : words.hint}>
     <div class="form">
       <SecretForm {meeting} code={preview?.code} {problem} onenter={(secret) => encryption.use(secret)} />
       <div class="button-row">

@@ -1,12 +1,11 @@
 <script lang="ts">
   // The lock in the header of an encrypted call.
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { encryptionText as words } from './en';
   import type { EncryptionState } from './encryption.svelte';
 
   let { encryption, onopen }: { encryption: EncryptionState; onopen: () => void } = $props();
 
-  const words = text.encryption;
   const warns = $derived(encryption.strangers.length > 0);
   const label = $derived(warns ? words.badgeWarning : words.badgeLabel);
 </script>

@@ -1,14 +1,14 @@
 <script lang="ts">
   // The verification code of an encrypted call, and the state of the key exchange with each person.
-  import { text } from '../../text';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { encryptionText } from './en';
   import type { EncryptionState } from './encryption.svelte';
 
   let { encryption, roster, onclose }: { encryption: EncryptionState; roster: Roster; onclose: () => void } = $props();
 
-  const { title, details: words, mismatch } = text.encryption;
+  const { title, details: words, mismatch } = encryptionText;
   const ICONS = { 'other-secret': 'warning', connecting: 'clock', secure: 'lock' } as const;
   const ORDER = Object.keys(ICONS);
 

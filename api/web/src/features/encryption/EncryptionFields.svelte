@@ -1,8 +1,8 @@
 <script lang="ts">
   // The part of the scheduling form that turns encryption on.
   import Card from '../../portal/Card.svelte';
-  import { text } from '../../text';
   import Switch from '../../ui/Switch.svelte';
+  import { encryptionText } from './en';
   import type { SecretChoice } from './new-secret';
   import SecretFields from './SecretFields.svelte';
 
@@ -16,7 +16,7 @@
 
   let { isOn = $bindable(), choice = $bindable(), wasOn, isLive }: Props = $props();
 
-  const { title, create: words } = text.encryption;
+  const { title, create: words } = encryptionText;
 
   function set(on: boolean): Promise<boolean> {
     isOn = on;

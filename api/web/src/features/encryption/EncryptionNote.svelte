@@ -1,20 +1,20 @@
 <script lang="ts">
   // In an encrypted call, says what encryption means for a feature.
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { encryptionText } from './en';
   import { useEncryption } from './encryption.svelte';
 
   /** `about` is a feature or a panel. Nothing is shown for one without a note. `isShort` is for toolbars. */
   let { about, isShort = false }: { about: string; isShort?: boolean } = $props();
 
   const encryption = useEncryption();
-  const note = $derived((text.encryption.notes as Partial<Record<string, string>>)[about]);
+  const note = $derived((encryptionText.notes as Partial<Record<string, string>>)[about]);
 </script>
 
 {#if encryption?.isOn && note !== undefined}
   <p class:is-short={isShort} data-testid="encryption-note-{about}">
     <Icon name={['messages', 'passphrase'].includes(about) ? 'lock' : 'unlock'} size={16} />{isShort
-      ? text.encryption.messages.clear
+      ? encryptionText.messages.clear
       : note}
   </p>
 {/if}

@@ -1,13 +1,11 @@
 <script lang="ts">
   // Tells the user before joining that the call will be encrypted.
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { encryptionText as words } from './en';
   import type { EncryptionState } from './encryption.svelte';
 
   /** `isSetUp` is false if the server says that the meeting isn't encrypted. */
   let { encryption, isSetUp }: { encryption: EncryptionState; isSetUp: boolean } = $props();
-
-  const words = text.encryption;
 </script>
 
 {#if encryption.isOn}

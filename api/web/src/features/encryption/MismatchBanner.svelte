@@ -1,12 +1,11 @@
 <script lang="ts">
   // Names the people whom the user can't see or hear, because they have another secret.
-  import { text } from '../../text';
   import type { Roster } from '../participants/roster.svelte';
+  import { encryptionText as words } from './en';
   import type { EncryptionState } from './encryption.svelte';
 
   let { encryption, roster, onopen }: { encryption: EncryptionState; roster: Roster; onopen: () => void } = $props();
 
-  const words = text.encryption;
   /** More names would cover the call. The dialog lists everyone. */
   const MAX_NAMES = 5;
   const members = $derived(encryption.strangers.flatMap((id) => roster.participants.get(id) ?? []));

@@ -4,6 +4,7 @@
 
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { encryptionText } from './en';
 
   interface Props {
     /** The meeting exists, and had another secret. */
@@ -14,7 +15,7 @@
 
   let { replaces = false, isBusy = false, onchoose }: Props = $props();
 
-  const words = text.encryption.create;
+  const words = encryptionText.create;
 
   let isOpen = $state(false);
 </script>

@@ -2,8 +2,8 @@
   // Asks a host for the kind of secret, for a new meeting or to replace a lost one.
   import { canEncrypt, type MeetingSecret } from '@plenary/client';
 
-  import { text } from '../../text';
   import Dialog from '../../ui/Dialog.svelte';
+  import { encryptionText } from './en';
   import { newChoice, secretOf } from './new-secret';
   import SecretFields from './SecretFields.svelte';
 
@@ -16,7 +16,7 @@
 
   let { replaces = false, onchoose, onclose }: Props = $props();
 
-  const { create: words, ask } = text.encryption;
+  const { create: words, ask } = encryptionText;
 
   let choice = $state(newChoice());
 

@@ -4,10 +4,10 @@
 
   import Card from '../../portal/Card.svelte';
   import CopyButton from '../../portal/CopyButton.svelte';
-  import { text } from '../../text';
+  import { isDamaged, saveSecret } from '../../storage/secrets';
+  import { encryptionText } from './en';
   import NewSecretButton from './NewSecretButton.svelte';
   import SecretForm from './SecretForm.svelte';
-  import { isDamaged, saveSecret } from './secrets';
 
   interface Props {
     meeting: string;
@@ -18,7 +18,7 @@
 
   let { meeting, code, isHost, secret = $bindable() }: Props = $props();
 
-  const { title, isOn, create, planned } = text.encryption;
+  const { title, isOn, create, planned } = encryptionText;
 
   function use(chosen: MeetingSecret): void {
     saveSecret(meeting, chosen);

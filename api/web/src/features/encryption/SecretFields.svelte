@@ -1,12 +1,12 @@
 <script lang="ts">
   // A host's choice between a key in the link and a passphrase, and what they must know about it.
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { encryptionText } from './en';
   import { isStrong, MIN_PASSPHRASE, type SecretChoice } from './new-secret';
 
   let { choice = $bindable() }: { choice: SecretChoice } = $props();
 
-  const words = text.encryption.create;
+  const words = encryptionText.create;
   const id = $props.id();
   const KINDS = [
     { kind: 'key', label: words.key, hint: words.keyHint },

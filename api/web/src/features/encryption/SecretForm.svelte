@@ -2,7 +2,7 @@
   // A field for a meeting's full link or passphrase.
   import type { MeetingSecret } from '@plenary/client';
 
-  import { text } from '../../text';
+  import { encryptionText } from './en';
   import { readSecret, type EntryProblem } from './new-secret';
 
   interface Props {
@@ -15,7 +15,7 @@
 
   let { meeting, code, problem, onenter }: Props = $props();
 
-  const words = text.encryption.ask;
+  const words = encryptionText.ask;
   const id = $props.id();
 
   let entered = $state('');

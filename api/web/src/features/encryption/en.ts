@@ -1,9 +1,10 @@
 // English texts about end-to-end encryption.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { list, number } = formatterFor('en');
 
-export const encryption = {
+export const encryptionText = translated('encryption', {
   title: 'End-to-end encryption',
   badge: 'Encrypted',
   badgeLabel: 'Encrypted end to end. Show details',
@@ -114,4 +115,4 @@ export const encryption = {
     sentSeparately:
       'This meeting is end-to-end encrypted. You also need the full link or the passphrase, which the host sends separately.',
   },
-};
+});

@@ -2,7 +2,7 @@
 import { canEncrypt, type Meeting, type MeetingSecret, type PeerEncryption } from '@plenary/client';
 import { getContext, setContext } from 'svelte';
 
-import { forgetSecret, isDamaged, loadOffered, loadSecret, saveSecret } from './secrets';
+import { forgetSecret, isDamaged, loadOffered, loadSecret, saveSecret } from '../../storage/secrets';
 
 const NO_PEERS: ReadonlyMap<string, PeerEncryption> = new Map();
 

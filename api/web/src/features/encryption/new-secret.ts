@@ -2,7 +2,7 @@
 import { createMeetingKey, type MeetingSecret } from '@plenary/client';
 
 import { codeIn, meetingIdIn } from '../../rest/link';
-import { isDamaged, keyIn } from './secrets';
+import { isDamaged, keyIn } from '../../storage/secrets';
 
 export interface SecretChoice {
   kind: 'key' | 'passphrase';

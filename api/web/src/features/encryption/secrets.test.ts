@@ -1,7 +1,6 @@
 import { beforeEach, expect, it, vi } from 'vitest';
 
-import { isStrong, newChoice, readSecret, secretOf } from './new-secret';
-import type * as Secrets from './secrets';
+import type * as Secrets from '../../storage/secrets';
 import {
   forgetSecret,
   forgetSecrets,
@@ -11,7 +10,8 @@ import {
   loadSecret,
   saveKeyOfLink,
   saveSecret,
-} from './secrets';
+} from '../../storage/secrets';
+import { isStrong, newChoice, readSecret, secretOf } from './new-secret';
 
 const KEY = `${'Ab-_9'.repeat(8)}xyA`;
 const OTHER_KEY = KEY.replace('A', 'B');
@@ -28,7 +28,7 @@ beforeEach(() => {
 
 async function nextPage(): Promise<typeof Secrets> {
   vi.resetModules();
-  return import('./secrets');
+  return import('../../storage/secrets');
 }
 
 it('keeps a secret for the next page, until it is forgotten', async () => {

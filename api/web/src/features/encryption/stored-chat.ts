@@ -2,7 +2,7 @@
 import { Meeting, type ChatEntry } from '@plenary/client';
 
 import { linkTo } from '../../rest/link';
-import { isDamaged, loadSecret } from './secrets';
+import { isDamaged, loadSecret } from '../../storage/secrets';
 
 /** An encrypted text has a prefix, and at least a nonce and a tag in Base64. */
 const CIPHERTEXT = /^e2ee:[\w-]{38,}$/u;

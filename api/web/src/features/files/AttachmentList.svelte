@@ -1,9 +1,9 @@
 <script lang="ts">
   // The attachments of an unsent message, with their upload progress.
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Attachment, Attachments } from './attachments.svelte';
+  import { filesText } from './en';
   import { fileError } from './file-errors';
   import { isPicture } from './image-cache';
   import Picture from './Picture.svelte';
@@ -17,7 +17,7 @@
   const hasPicture = ({ file: { type, size } }: Attachment): boolean => isPicture({ media_type: type, size });
 </script>
 
-<ul aria-label={text.files.attached} data-testid="attachments">
+<ul aria-label={filesText.attached} data-testid="attachments">
   {#each attachments.list as attachment (attachment)}
     {@const { file, sent, stored, error } = attachment}
     <li>
@@ -29,17 +29,17 @@
         {#if error !== undefined}
           <small role="alert">{fileError(error)}</small>
         {:else if stored === undefined}
-          <progress value={sent} aria-label={text.files.uploading(file.name)}></progress>
+          <progress value={sent} aria-label={filesText.uploading(file.name)}></progress>
         {:else}
-          <small data-testid="uploaded">{text.files.size(file.size)}</small>
+          <small data-testid="uploaded">{filesText.size(file.size)}</small>
         {/if}
       </div>
       {#if error !== undefined}
         <button
           type="button"
           class="icon-button"
-          aria-label={text.files.tryAgain(file.name)}
-          title={text.files.tryAgain(file.name)}
+          aria-label={filesText.tryAgain(file.name)}
+          title={filesText.tryAgain(file.name)}
           data-testid="upload-again"
           onclick={() => void attachment.finish()}
         >
@@ -49,8 +49,8 @@
       <button
         type="button"
         class="icon-button"
-        aria-label={stored === undefined ? text.files.cancel(file.name) : text.files.remove(file.name)}
-        title={stored === undefined ? text.files.cancel(file.name) : text.files.remove(file.name)}
+        aria-label={stored === undefined ? filesText.cancel(file.name) : filesText.remove(file.name)}
+        title={stored === undefined ? filesText.cancel(file.name) : filesText.remove(file.name)}
         data-testid="remove-attachment"
         onclick={() => attachments.remove(attachment)}
       >
@@ -62,9 +62,9 @@
 {#if attachments.list.length > 0}<EncryptionNote about="files" />{/if}
 <p class="visually-hidden" role="status">
   {uploading > 0
-    ? text.files.allUploading(uploading)
+    ? filesText.allUploading(uploading)
     : attachments.list.length > 0
-      ? text.files.allReady(attachments.list.length)
+      ? filesText.allReady(attachments.list.length)
       : ''}
 </p>
 

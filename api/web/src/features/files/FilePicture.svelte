@@ -2,8 +2,8 @@
   // An image in a message, which can be enlarged. It is loaded when it comes near the viewport.
   import type { FileInfo } from '@plenary/client';
 
-  import { text } from '../../text';
   import Dialog from '../../ui/Dialog.svelte';
+  import { filesText } from './en';
   import type { ImageCache } from './image-cache';
   import Picture from './Picture.svelte';
 
@@ -38,7 +38,7 @@
 {#if !isBroken}
   <button
     type="button"
-    aria-label={text.files.enlarge(file.name)}
+    aria-label={filesText.enlarge(file.name)}
     disabled={content === undefined}
     data-testid="picture"
     {@attach loadWhenVisible}

@@ -7,6 +7,7 @@
   import Confirmation from '../../ui/Confirmation.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { saveFrom } from '../../ui/save-file';
+  import { filesText } from './en';
   import { fileError } from './file-errors';
   import FilePicture from './FilePicture.svelte';
   import { type ImageCache, isPicture } from './image-cache';
@@ -37,14 +38,14 @@
   }
 </script>
 
-<ul aria-label={text.files.attached} data-testid="message-files">
+<ul aria-label={filesText.attached} data-testid="message-files">
   {#each files as file (file.id)}
     <li>
       {#if isPicture(file)}<FilePicture {images} {file} />{/if}
       {#if deleting === file.id}
         <Confirmation
-          question={text.files.confirmDelete(file.name)}
-          confirm={text.chat.delete}
+          question={filesText.confirmDelete(file.name)}
+          confirm={text.controls.delete}
           testid="confirm-delete-file"
           onconfirm={() => remove(file.id)}
           oncancel={() => (deleting = '')}
@@ -54,21 +55,21 @@
           <button
             type="button"
             class="save"
-            aria-label={text.files.saveOf(`${file.name} ${text.files.size(file.size)}`)}
-            title={text.files.save}
+            aria-label={filesText.saveOf(`${file.name} ${filesText.size(file.size)}`)}
+            title={filesText.save}
             data-testid="save-file"
             onclick={() => void requests.run(save(file))}
           >
             <Icon name="file" size={20} />
-            <span class="wrap-text"><bdi>{file.name}</bdi> <small>{text.files.size(file.size)}</small></span>
+            <span class="wrap-text"><bdi>{file.name}</bdi> <small>{filesText.size(file.size)}</small></span>
             <Icon name="download" size={18} />
           </button>
           {#if ondelete}
             <button
               type="button"
               class="delete"
-              aria-label={text.files.deleteOf(file.name)}
-              title={text.files.deleteOf(file.name)}
+              aria-label={filesText.deleteOf(file.name)}
+              title={filesText.deleteOf(file.name)}
               data-testid="delete-file"
               onclick={() => (deleting = file.id)}
             >

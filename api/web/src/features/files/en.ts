@@ -1,12 +1,13 @@
 // English texts for files in the chat.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, plural, size } = formatterFor('en');
 
 const names = (count: number): string =>
   plural(count, { one: `${number(count)} file`, other: `${number(count)} files` });
 
-export const files = {
+export const filesText = translated('files', {
   attach: 'Attach files',
   drop: 'Drop files to attach them to a message',
   attached: 'Attached files',
@@ -45,4 +46,4 @@ export const files = {
   },
   tooLarge: (limit: string) => `This file is too large. The limit is ${limit}. Choose a smaller one, or compress it.`,
   notAccepted: 'File sharing is turned off on this server. Contact your administrator.',
-};
+});

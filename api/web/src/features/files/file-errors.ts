@@ -2,11 +2,11 @@
 import { FileTooLarge } from '@plenary/client';
 
 import { errorMessage } from '../../rest/errors';
-import { text } from '../../text';
+import { filesText } from './en';
 
 export function fileError(error: unknown): string {
   if (error instanceof FileTooLarge)
-    return error.maxBytes === 0 ? text.files.notAccepted : text.files.tooLarge(text.files.size(error.maxBytes));
+    return error.maxBytes === 0 ? filesText.notAccepted : filesText.tooLarge(filesText.size(error.maxBytes));
   const { code = '' } = error as { code?: string };
-  return (text.files.errors as Partial<Record<string, string>>)[code] ?? errorMessage(error);
+  return (filesText.errors as Partial<Record<string, string>>)[code] ?? errorMessage(error);
 }

@@ -2,11 +2,12 @@
   // The form for a new API key.
   import type { Api, ApiKeyDraft } from '@plenary/client';
 
+  import { type Choice, findPeople } from '../../portal/administration/choices';
+  import { administrationError } from '../../portal/administration/errors';
+  import Picker from '../../portal/administration/Picker.svelte';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
-  import { type Choice, findPeople } from '../administration/choices';
-  import { administrationError } from '../administration/errors';
-  import Picker from '../administration/Picker.svelte';
+  import { keysText as words } from './en-portal';
 
   interface Props {
     api: Api;
@@ -16,7 +17,6 @@
 
   let { api, onsave, oncancel }: Props = $props();
 
-  const words = portalText.keys;
   const DAY_MS = 86_400_000;
   const requests = new Requests(administrationError);
 

@@ -1,7 +1,10 @@
 <script lang="ts">
   // The page where administrators create and revoke API keys.
   import { type ApiKeyDraft, ApiKeys, type CreatedApiKey, type ListedApiKey } from '@plenary/client';
+  import type { Snippet } from 'svelte';
 
+  import { administrationError } from '../../portal/administration/errors';
+  import NewSecret from '../../portal/administration/NewSecret.svelte';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
@@ -9,21 +12,18 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
   import Table from '../../portal/Table.svelte';
-  import { date } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
+  import { date } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { administrationError } from '../administration/errors';
-  import NewSecret from '../administration/NewSecret.svelte';
-  import LiveKitKeys from '../livekit/LiveKitKeys.svelte';
+  import { keysText as words } from './en-portal';
   import KeyForm from './KeyForm.svelte';
   import SecretReview from './SecretReview.svelte';
 
-  let { session }: { session: Session } = $props();
+  /** `children` lists other kinds of keys. */
+  let { session, children }: { session: Session; children?: Snippet } = $props();
 
-  const words = portalText.keys;
-  const title = portalText.administration.sections.keys;
+  const { title } = words;
   const columns = [words.name, words.actsAs, words.created, words.expires, ''];
   const keys = $derived(new ApiKeys(session.api));
   const list = $derived(new Paged((cursor) => keys.list({ cursor })));
@@ -108,5 +108,5 @@
     {/snippet}
   </PagedView>
 </Card>
-{#key reviewed}<LiveKitKeys api={session.api} />{/key}
+{#key reviewed}{@render children?.()}{/key}
 <SecretReview api={session.api} {onrevoked} />

@@ -3,18 +3,19 @@
   import { type Api, type UnattributedSecret, UnattributedSecrets } from '@plenary/client';
   import { onMount } from 'svelte';
 
+  import { administrationError } from '../../portal/administration/errors';
+  import FirstItems from '../../portal/administration/FirstItems.svelte';
   import Card from '../../portal/Card.svelte';
   import Table from '../../portal/Table.svelte';
-  import { date } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
+  import { date } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
-  import { administrationError } from '../administration/errors';
-  import FirstItems from '../administration/FirstItems.svelte';
+  import { keysText } from './en-portal';
 
   let { api, onrevoked }: { api: Api; onrevoked: () => void } = $props();
 
-  const words = { ...portalText.keys, ...portalText.keys.review };
+  const words = { ...keysText, ...keysText.review };
   const columns = [words.name, words.kind, words.created, ''];
   const secrets = $derived(new UnattributedSecrets(api));
   const requests = new Requests(administrationError);

@@ -2,23 +2,25 @@
   // The card where administrators create and revoke the keys for LiveKit's SDKs.
   import { type Api, type CreatedLiveKitKey, type LiveKitKey, LiveKitKeys } from '@plenary/client';
 
+  import { administrationError } from '../../portal/administration/errors';
+  import NewSecret from '../../portal/administration/NewSecret.svelte';
   import Card from '../../portal/Card.svelte';
   import { Paged } from '../../portal/paged.svelte';
   import PagedView from '../../portal/PagedView.svelte';
   import Table from '../../portal/Table.svelte';
-  import { date } from '../../portal/time';
   import { ROOT } from '../../rest/link';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
+  import { date } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { administrationError } from '../administration/errors';
-  import NewSecret from '../administration/NewSecret.svelte';
+  import { keysText } from '../keys/en-portal';
+  import { livekitText } from './en-portal';
   import { environmentOf } from './environment';
 
   let { api }: { api: Api } = $props();
 
-  const words = { ...portalText.keys, ...portalText.keys.livekit };
+  const words = { ...keysText, ...livekitText };
   const columns = [words.name, words.id, words.created, ''];
   const keys = $derived(new LiveKitKeys(api));
   const list = $derived(new Paged(() => keys.list()));

@@ -3,12 +3,10 @@
   import type { OutboxEntry } from '@plenary/client';
 
   import CopyButton from '../../portal/CopyButton.svelte';
-  import { portalText } from '../../text/portal';
   import Dialog from '../../ui/Dialog.svelte';
+  import { outboxText as words } from './en-portal';
 
   let { email, onclose }: { email: NonNullable<OutboxEntry['mail']>; onclose: () => void } = $props();
-
-  const words = portalText.outbox;
 </script>
 
 <Dialog title={email.subject} name="email" {onclose}>

@@ -2,6 +2,8 @@
   // The page where administrators see the tenant's emails, and send those that are stuck.
   import { MailOutbox, type OutboxEntry } from '@plenary/client';
 
+  import { administrationError } from '../../portal/administration/errors';
+  import { sectionLink } from '../../portal/administration/links';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
@@ -11,17 +13,14 @@
   import type { Session } from '../../portal/session';
   import Table from '../../portal/Table.svelte';
   import Tabs from '../../portal/Tabs.svelte';
-  import { formatted } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
-  import { administrationError } from '../administration/errors';
-  import { sectionLink } from '../administration/links';
+  import { formatted } from '../../text/time';
   import EmailDialog from './EmailDialog.svelte';
+  import { outboxText as words } from './en-portal';
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.outbox;
-  const title = portalText.administration.sections.outbox;
+  const { title } = words;
   const STATUSES = ['waiting', 'failed', 'sent'] as const;
   /** How long the leader usually needs to try the emails. */
   const ATTEMPT_MS = 3000;

@@ -2,6 +2,7 @@
   // The administration's list of the tenant's meetings, or one of them.
   import { type ListedMeeting, type Page, TenantMeetings } from '@plenary/client';
 
+  import { meetingLink } from '../../portal/administration/links';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
@@ -11,9 +12,8 @@
   import SearchField from '../../portal/SearchField.svelte';
   import type { Session } from '../../portal/session';
   import Table from '../../portal/Table.svelte';
-  import { dateTime } from '../../portal/time';
-  import { portalText } from '../../text/portal';
-  import { meetingLink } from '../administration/links';
+  import { dateTime } from '../../text/time';
+  import { allMeetingsText as words } from './en-portal';
   import LiveMeetings from './LiveMeetings.svelte';
   import { meetingIdOf } from './meeting-id';
   import MeetingOverview from './MeetingOverview.svelte';
@@ -21,7 +21,6 @@
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.allMeetings;
   const STATUSES = ['live', 'paused', 'scheduled', 'ended'] as const;
   const query = new Query();
   const meeting = query.get('meeting');
@@ -41,7 +40,7 @@
 {#if meeting !== ''}
   <MeetingOverview api={session.api} {meeting} />
 {:else}
-  <PageHeader title={portalText.administration.sections.meetings} description={words.intro} />
+  <PageHeader title={words.title} description={words.intro} />
   <LiveMeetings {meetings} />
   <Card title={words.all}>
     <div class="form-row">

@@ -2,19 +2,18 @@
   // The tenant's meetings that are taking place, largest first.
   import type { ListedMeeting, TenantMeetings } from '@plenary/client';
 
+  import FirstItems from '../../portal/administration/FirstItems.svelte';
+  import { meetingLink } from '../../portal/administration/links';
+  import Refreshed from '../../portal/administration/Refreshed.svelte';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import Table from '../../portal/Table.svelte';
-  import { duration } from '../../portal/time';
-  import { portalText } from '../../text/portal';
-  import FirstItems from '../administration/FirstItems.svelte';
-  import { meetingLink } from '../administration/links';
-  import Refreshed from '../administration/Refreshed.svelte';
+  import { duration } from '../../text/time';
+  import { allMeetingsText as words } from './en-portal';
   import MeetingStatus from './MeetingStatus.svelte';
 
   let { meetings }: { meetings: TenantMeetings } = $props();
 
-  const words = portalText.allMeetings;
   const columns = [words.meeting, words.organiser, words.runningFor, words.people];
   const LIMIT = 200;
 

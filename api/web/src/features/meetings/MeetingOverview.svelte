@@ -2,22 +2,22 @@
   // What administrators see of one meeting: its state and its call quality, but not its content.
   import { type Api, TenantMeetings } from '@plenary/client';
 
+  import { administrationError } from '../../portal/administration/errors';
+  import { sectionLink } from '../../portal/administration/links';
+  import Refreshed from '../../portal/administration/Refreshed.svelte';
   import Card from '../../portal/Card.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import Stats from '../../portal/Stats.svelte';
-  import { dateTime } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
+  import { dateTime } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { administrationError } from '../administration/errors';
-  import { sectionLink } from '../administration/links';
-  import Refreshed from '../administration/Refreshed.svelte';
+  import { qualityText } from '../quality/en-portal';
   import MeetingQuality from '../quality/MeetingQuality.svelte';
+  import { allMeetingsText as words } from './en-portal';
 
   let { api, meeting }: { api: Api; meeting: string } = $props();
 
-  const words = portalText.allMeetings;
   const meetings = $derived(new TenantMeetings(api));
   const requests = new Requests(administrationError);
   let view: { refresh: () => Promise<void> } | undefined = $state();
@@ -72,8 +72,8 @@
           ...(isLive ? [{ label: words.people, value: words.size(one.participant_count, one.audience_count) }] : []),
         ]}
       />
-      <Card title={portalText.quality.title} description={portalText.quality.intro}>
-        {#if one.meeting_type === 'recurring'}<p class="quiet">{portalText.quality.latestOccurrence}</p>{/if}
+      <Card title={qualityText.title} description={qualityText.intro}>
+        {#if one.meeting_type === 'recurring'}<p class="quiet">{qualityText.latestOccurrence}</p>{/if}
         <MeetingQuality {api} {meeting} live={isLive} />
       </Card>
     {/if}

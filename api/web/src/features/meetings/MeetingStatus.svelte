@@ -1,11 +1,11 @@
 <script lang="ts">
   import type { ListedMeeting } from '@plenary/client';
 
-  import { portalText } from '../../text/portal';
+  import { allMeetingsText } from './en-portal';
 
   let { status }: { status: ListedMeeting['status'] } = $props();
 </script>
 
 <span class="badge" class:good={status === 'live'} class:warn={status === 'paused'}>
-  {portalText.allMeetings.statuses[status]}
+  {allMeetingsText.statuses[status]}
 </span>

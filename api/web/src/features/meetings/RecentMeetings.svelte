@@ -1,11 +1,12 @@
 <script lang="ts">
   // The meetings that somebody has joined from this browser without an account.
-  import { date } from '../../portal/time';
   import { ROOT } from '../../rest/link';
+  import { rememberedMeetings, rememberedPeople } from '../../storage/remembered';
+  import { forgetSecret } from '../../storage/secrets';
   import { text } from '../../text';
+  import { date } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
-  import { forgetSecret } from '../encryption/secrets';
-  import { rememberedMeetings, rememberedPeople } from '../participants/remembered';
+  import { returningText } from '../participants/en';
   import { forgetPerson, forgetTabIdentity } from './forget';
 
   const words = text.landing;
@@ -34,7 +35,7 @@
           <ConfirmButton
             label={words.forget}
             question={words.forgetQuestion}
-            confirm={text.returning.forgetConfirm}
+            confirm={returningText.forgetConfirm}
             testid="forget-meeting"
             confirmtestid="forget-confirm"
             onconfirm={() => forget(id)}

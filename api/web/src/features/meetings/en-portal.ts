@@ -1,9 +1,11 @@
 // English texts for the administration's view of meetings.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number } = formatterFor('en');
 
-export const allMeetings = {
+export const allMeetingsText = translated('allMeetings', {
+  title: 'Meetings',
   intro:
     "Find any meeting of your organisation, and see how well each participant's connection works. You can't read what is said or shared in it.",
   live: 'Live now',
@@ -42,4 +44,4 @@ export const allMeetings = {
   deleteQuestion: "Delete it with its chat, files and recordings? This can't be undone.",
   deleteSeriesQuestion: "Delete all occurrences with their chat, files and recordings? This can't be undone.",
   deleteNow: 'Delete',
-};
+});

@@ -1,12 +1,12 @@
 // The check that runs when a meeting page loads: whether the meeting exists or has ended, and who this tab's user is.
 import { Api, ApiError, StoredRecordings, type MeetingPreview } from '@plenary/client';
 
-import { loadPrefs, rememberSecret, saveConsent } from '../../devices/prefs';
 import { openApi, PageApi } from '../../rest/access';
 import { developmentToken } from '../../rest/development';
 import { ROOT } from '../../rest/link';
-import { forgetSecret } from '../encryption/secrets';
-import { forgetPeople, rememberedPeople, type Person } from '../participants/remembered';
+import { loadPrefs, rememberSecret, saveConsent } from '../../storage/prefs';
+import { forgetPeople, rememberedPeople, type Person } from '../../storage/remembered';
+import { forgetSecret } from '../../storage/secrets';
 import { forgetPerson, forgetTabIdentity } from './forget';
 
 export class Entry {

@@ -1,6 +1,6 @@
 // Removes what this browser and this tab know about the people in a meeting.
-import { forgetMeeting, loadPrefs, savePrefs, saveUserToken } from '../../devices/prefs';
-import { forgetPeople, saveChoice, type Person } from '../participants/remembered';
+import { forgetMeeting, loadPrefs, savePrefs, saveUserToken } from '../../storage/prefs';
+import { forgetPeople, saveChoice, type Person } from '../../storage/remembered';
 
 /** Removes a remembered person, and their name if it is the one that the browser suggests. */
 export function forgetPerson(person: Person): void {

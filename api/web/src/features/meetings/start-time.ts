@@ -1,5 +1,5 @@
 // When a meeting starts, in the reader's words.
-import { locale, range, zone } from '../../portal/time';
+import { locale, range, zone } from '../../text/time';
 
 /** Such as "Mon, Jan 4, 2027, 9:00 – 9:50 AM (GMT+1)". The zone is named, because a traveller's clock may differ. */
 export function plannedTime(start: string, end: string | undefined): string {

@@ -1,8 +1,8 @@
 <script lang="ts">
   // People who can't join because a host has blocked them.
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import Section from '../../ui/Section.svelte';
+  import { peopleText } from '../participants/en';
   import type { Roster } from '../participants/roster.svelte';
   import type { Moderation } from './moderation.svelte';
 
@@ -11,7 +11,7 @@
   const requests = new Requests();
 </script>
 
-<Section title={text.people.blocked(moderation.blocked.length)} testid="blocked" open={false}>
+<Section title={peopleText.blocked(moderation.blocked.length)} testid="blocked" open={false}>
   <ul>
     {#each moderation.blocked as person (person.id)}
       <li>
@@ -19,10 +19,10 @@
         <button
           type="button"
           class="button plain small"
-          aria-label={text.people.unblockOf(roster.nameOf(person))}
+          aria-label={peopleText.unblockOf(roster.nameOf(person))}
           onclick={() => void requests.run(moderation.hostControls.unblock(person.id))}
         >
-          {text.people.unblock}
+          {peopleText.unblock}
         </button>
       </li>
     {/each}

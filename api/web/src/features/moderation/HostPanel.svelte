@@ -3,9 +3,9 @@
   import type { PermissionName } from '@plenary/client';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import Switch from '../../ui/Switch.svelte';
+  import { everyoneText as words, permissionsText } from './en';
   import type { Moderation } from './moderation.svelte';
   import type { Permissions } from './permissions.svelte';
 
@@ -13,7 +13,6 @@
 
   const PERMISSIONS: PermissionName[] = ['unmute', 'share_screen', 'chat', 'share_files', 'react', 'rename', 'draw'];
 
-  const words = text.everyone;
   const requests = new Requests();
   const { run } = requests;
   const { hostControls } = $derived(moderation);
@@ -82,7 +81,7 @@
   <h3 id="host-permissions">{words.attendeesCan}</h3>
   {#each available as permission (permission)}
     <Switch
-      label={text.permissions.names[permission]}
+      label={permissionsText.names[permission]}
       on={!settings.denied.includes(permission)}
       testid="permit-{permission}"
       onchange={(on) => run(hostControls.permit(permission, on))}

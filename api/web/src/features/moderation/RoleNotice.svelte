@@ -3,18 +3,18 @@
   import { roleChanges, type Participants, type RoleChange } from '@plenary/client';
   import { untrack } from 'svelte';
 
-  import { text } from '../../text';
   import type { Notices } from '../../ui/notices.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { rolesText } from './en';
 
   let { roster, notices }: { roster: Roster; notices: Notices } = $props();
 
   const sentence = ({ member, now }: RoleChange): string => {
     const self = member.id === roster.selfId;
-    if (now === 'none') return self ? text.roles.lost : '';
+    if (now === 'none') return self ? rolesText.lost : '';
     // A returning host needs no notice of their own return.
-    if (now === 'returned') return roster.self?.role === 'host' ? '' : text.roles.returned;
-    return self ? text.roles.self[now] : text.roles.other[now](roster.nameOf(member));
+    if (now === 'returned') return roster.self?.role === 'host' ? '' : rolesText.returned;
+    return self ? rolesText.self[now] : rolesText.other[now](roster.nameOf(member));
   };
 
   let before: Participants = untrack(() => roster.participants);

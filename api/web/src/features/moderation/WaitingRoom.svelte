@@ -1,10 +1,10 @@
 <script lang="ts">
   // The people in the waiting room. Hosts can admit them, deny them entry or send them a message.
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import Section from '../../ui/Section.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { hostsText, waitingText } from './en';
   import type { Moderation } from './moderation.svelte';
 
   let { moderation, roster }: { moderation: Moderation; roster: Roster } = $props();
@@ -24,8 +24,8 @@
   }
 </script>
 
-<Section title={text.waiting.title(moderation.waiting)} testid="waiting-room">
-  <ul class="bare-list" aria-label={text.waiting.title(moderation.waiting)}>
+<Section title={waitingText.title(moderation.waiting)} testid="waiting-room">
+  <ul class="bare-list" aria-label={waitingText.title(moderation.waiting)}>
     {#each moderation.waitingRoom as person (person.id)}
       {@const name = roster.nameOf(person)}
       <li data-participant={person.id}>
@@ -33,23 +33,23 @@
         <button
           type="button"
           class="button plain small"
-          aria-label={text.waiting.deny(name)}
+          aria-label={waitingText.deny(name)}
           onclick={() => void run(hostControls.deny([person.id]))}
         >
-          {text.hosts.deny(name, 1)}
+          {hostsText.deny(name, 1)}
         </button>
         <button
           type="button"
           class="button small"
-          aria-label={text.waiting.admit(name)}
+          aria-label={waitingText.admit(name)}
           onclick={() => void run(hostControls.admit([person.id]))}
         >
-          {text.hosts.admit(1)}
+          {hostsText.admit(1)}
         </button>
       </li>
     {/each}
   </ul>
-  {#if moderation.moreWaiting > 0}<p>{text.waiting.more(moderation.moreWaiting)}</p>{/if}
+  {#if moderation.moreWaiting > 0}<p>{waitingText.more(moderation.moreWaiting)}</p>{/if}
   {#if moderation.waiting > 1}
     <button
       type="button"
@@ -57,17 +57,17 @@
       data-testid="admit-all"
       onclick={() => void run(moderation.admitAll())}
     >
-      {text.waiting.admitAll}
+      {waitingText.admitAll}
     </button>
   {/if}
   {#if moderation.message}
     <p class="message" data-testid="waiting-message">
-      <span class="wrap-text">{text.waiting.theyRead(moderation.message.text)}</span>
+      <span class="wrap-text">{waitingText.theyRead(moderation.message.text)}</span>
       <button
         type="button"
         class="icon"
-        aria-label={text.waiting.removeMessage}
-        title={text.waiting.removeMessage}
+        aria-label={waitingText.removeMessage}
+        title={waitingText.removeMessage}
         onclick={() => void run(hostControls.writeToWaitingRoom(''))}
       >
         <Icon name="close" size={18} />
@@ -81,16 +81,16 @@
       bind:this={field}
       bind:value={message}
       maxlength="500"
-      placeholder={text.waiting.write}
-      aria-label={text.waiting.write}
+      placeholder={waitingText.write}
+      aria-label={waitingText.write}
       data-testid="write-to-waiting"
     />
     <button
       type="submit"
       class="icon"
       disabled={message.trim() === ''}
-      aria-label={text.waiting.send}
-      title={text.waiting.send}
+      aria-label={waitingText.send}
+      title={waitingText.send}
     >
       <Icon name="send" size={20} />
     </button>

@@ -1,7 +1,7 @@
 // Explains why an action is denied: a host's restriction, or a disabled meeting feature. Pure.
 import { isPermitted, type FeatureName, type MeetingSettings, type Member, type PermissionName } from '@plenary/client';
 
-import { text } from '../../text';
+import { missingText, permissionsText } from './en';
 
 /** An action in a meeting. `camera` and `raise_hand` need no permission, but the meeting can disable them. */
 export type Ability = PermissionName | 'camera' | 'raise_hand';
@@ -18,8 +18,8 @@ const FEATURES = {
 
 /** Returns the reason why an action is denied, or undefined if it is allowed. */
 export function denialOf(ability: Ability, settings: MeetingSettings, member: Member | undefined): string | undefined {
-  if (ability === 'raise_hand') return settings.disabled.includes('hand_raise') ? text.permissions.noHands : undefined;
+  if (ability === 'raise_hand') return settings.disabled.includes('hand_raise') ? permissionsText.noHands : undefined;
   const feature = ability in FEATURES ? FEATURES[ability as keyof typeof FEATURES] : undefined;
-  if (feature !== undefined && settings.disabled.includes(feature)) return text.missing[feature];
-  return ability === 'camera' || isPermitted(ability, settings, member) ? undefined : text.permissions.denied[ability];
+  if (feature !== undefined && settings.disabled.includes(feature)) return missingText[feature];
+  return ability === 'camera' || isPermitted(ability, settings, member) ? undefined : permissionsText.denied[ability];
 }

@@ -1,16 +1,16 @@
 // English texts for hosts, permissions and the waiting room.
 import type { SourceName } from '@plenary/client';
 
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, plural } = formatterFor('en');
 
 /** The entries of a participant's menu. */
-export const menu = {
+export const menuText = translated('menu', {
   of: (name: string) => `Options for ${name}`,
   /** The names of the groups of entries, for screen readers. */
   groups: { view: 'View', devices: 'Audio and video', role: 'Name and role' },
-  cancel: 'Cancel',
   rename: 'Rename',
   newName: (name: string) => `New name for ${name}`,
   stop: { microphone: 'Mute', camera: 'Turn off camera', screen: 'Stop screen sharing' },
@@ -25,10 +25,10 @@ export const menu = {
   blockedStay: "They can't rejoin until a host unblocks them.",
   guestsReturn:
     'People without an account can rejoin under another name. Lock the meeting or use the waiting room to keep them out.',
-};
+});
 
 /** Attendee permissions. */
-export const permissions = {
+export const permissionsText = translated('permissions', {
   names: {
     unmute: 'Unmute themselves',
     share_screen: 'Share their screen',
@@ -49,10 +49,10 @@ export const permissions = {
     draw: "The host doesn't let attendees draw.",
   },
   noHands: 'The host turned off hand raising.',
-};
+});
 
 /** Host controls that affect everyone. */
-export const everyone = {
+export const everyoneText = translated('everyone', {
   title: 'Host controls',
   audio: 'Microphones',
   mute: 'Mute everyone',
@@ -68,10 +68,10 @@ export const everyone = {
   sound: 'Play a sound when someone is waiting',
   attendeesCan: 'Attendees can',
   exceptions: 'Hosts, co-hosts and presenters can always do these things.',
-};
+});
 
 /** The waiting room, as hosts see it. */
-export const waiting = {
+export const waitingText = translated('waiting', {
   title: (people: number) => (people === 0 ? 'Waiting room' : `Waiting to join (${number(people)})`),
   admit: (name: string) => `Admit ${name}`,
   admitAll: 'Admit all',
@@ -81,21 +81,20 @@ export const waiting = {
   send: 'Send',
   theyRead: (message: string) => `Waiting room message: “${message}”`,
   removeMessage: 'Remove this message',
-};
+});
 
 /** Features that are disabled for the meeting. */
-export const missing = {
+export const missingText = translated('missing', {
   audio: 'Audio is turned off for this meeting.',
   video: 'Video is turned off for this meeting.',
   screen_sharing: 'Screen sharing is turned off for this meeting.',
   chat: 'Chat is turned off for this meeting.',
   whiteboard: 'Whiteboards are turned off for this meeting.',
   recording: "This meeting can't be recorded.",
-};
+});
 
 /** Roles and changes of host. The attendee role has no label. */
-export const roles = {
-  names: { host: 'Host', co_host: 'Co-host', presenter: 'Presenter' } as Partial<Record<string, string>>,
+export const rolesText = translated('roles', {
   other: {
     host: (name: string) => `${name} is now a host.`,
     co_host: (name: string) => `${name} is now a co-host.`,
@@ -108,10 +107,10 @@ export const roles = {
   },
   returned: 'The host is back.',
   lost: "You're no longer a host.",
-};
+});
 
 /** Hosts' actions and requests. */
-export const hosts = {
+export const hostsText = translated('hosts', {
   paused: "The host paused the meeting. Participants can't see or hear each other.",
   wantsToJoin: (name: string, others: number) =>
     others === 0
@@ -138,6 +137,5 @@ export const hosts = {
     screen: 'Share screen',
     screen_audio: 'Share screen',
   } satisfies Record<SourceName, string>,
-  dismiss: 'OK',
   decline: 'Not now',
-};
+});

@@ -10,7 +10,7 @@ import type {
 } from '@plenary/client';
 import { SvelteSet } from 'svelte/reactivity';
 
-import { loadPrefs, savePrefs } from '../../devices/prefs';
+import { loadPrefs, savePrefs } from '../../storage/prefs';
 import { playKnock } from './knock';
 import { Knocks } from './knocks';
 

@@ -1,10 +1,10 @@
 // The local participant's permissions, which follow from their role and the meeting's settings.
 import { canModerate, OPEN_SETTINGS, type Meeting, type MeetingSettings, type Member } from '@plenary/client';
 
-import { text } from '../../text';
 import type { Notices } from '../../ui/notices.svelte';
 import type { Roster } from '../participants/roster.svelte';
 import { denialOf, type Ability } from './denials';
+import { permissionsText } from './en';
 
 export class Permissions {
   settings = $state.raw<MeetingSettings>(OPEN_SETTINGS);
@@ -56,7 +56,7 @@ export class Permissions {
   /** Returns whether an action is allowed now. If it is not, shows a notice with the reason. */
   allows(ability: Ability): boolean {
     const reason = this.denial(ability);
-    if (reason !== undefined) this.notices.show({ key: 'denied', title: text.permissions.notPossible, text: reason });
+    if (reason !== undefined) this.notices.show({ key: 'denied', title: permissionsText.notPossible, text: reason });
     return reason === undefined;
   }
 }

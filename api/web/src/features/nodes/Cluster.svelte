@@ -2,22 +2,21 @@
   // The page where the operators of the cluster watch its nodes and relays, and drain a node.
   import { Nodes } from '@plenary/client';
 
+  import Refreshed from '../../portal/administration/Refreshed.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
   import Stats from '../../portal/Stats.svelte';
-  import { portalText } from '../../text/portal';
-  import Refreshed from '../administration/Refreshed.svelte';
+  import { clusterText as words } from './en-portal';
   import NodeCard from './NodeCard.svelte';
   import Relays from './Relays.svelte';
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.cluster;
   const nodes = $derived(new Nodes(session.api));
   let view: { refresh: () => Promise<void> } | undefined = $state();
 </script>
 
-<PageHeader title={portalText.administration.sections.cluster} description={words.intro} />
+<PageHeader title={words.title} description={words.intro} />
 <Refreshed read={() => nodes.list()} everyMs={2000} bind:this={view}>
   {#snippet children(all)}
     {@const available = all.filter((node) => node.status === 'up' && node.drain === null)}

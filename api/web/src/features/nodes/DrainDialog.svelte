@@ -2,14 +2,14 @@
   // Asks before a node is drained.
   import type { ClusterNode } from '@plenary/client';
 
-  import { duration } from '../../portal/time';
   import { portalText } from '../../text/portal';
+  import { duration } from '../../text/time';
   import Dialog from '../../ui/Dialog.svelte';
+  import { clusterText as words } from './en-portal';
 
   let { node, ondrain, onclose }: { node: ClusterNode; ondrain: (seconds: number) => void; onclose: () => void } =
     $props();
 
-  const words = portalText.cluster;
   const DEADLINE_SECONDS = [120, 600, 3600];
   let seconds = $state(120);
 </script>

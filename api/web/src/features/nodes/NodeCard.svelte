@@ -2,13 +2,13 @@
   // One node, with the button that drains it or stops the drain.
   import type { ClusterNode, Nodes } from '@plenary/client';
 
+  import { administrationError } from '../../portal/administration/errors';
+  import Meter from '../../portal/administration/Meter.svelte';
   import Card from '../../portal/Card.svelte';
-  import { time } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
-  import { administrationError } from '../administration/errors';
-  import Meter from '../administration/Meter.svelte';
+  import { time } from '../../text/time';
   import DrainDialog from './DrainDialog.svelte';
+  import { clusterText as words } from './en-portal';
 
   interface Props {
     node: ClusterNode;
@@ -20,7 +20,6 @@
 
   let { node, nodes, hasOthers, onchange }: Props = $props();
 
-  const words = portalText.cluster;
   const requests = new Requests(administrationError);
   let isAsking = $state(false);
   /** The people at the start of the drain, as far as this page has seen it. */

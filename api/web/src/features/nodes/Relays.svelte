@@ -2,16 +2,16 @@
   // The relays between the nodes, those with problems first.
   import type { ClusterNode, Nodes, Relay } from '@plenary/client';
 
+  import FirstItems from '../../portal/administration/FirstItems.svelte';
+  import Refreshed from '../../portal/administration/Refreshed.svelte';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import Table from '../../portal/Table.svelte';
   import { portalText } from '../../text/portal';
-  import FirstItems from '../administration/FirstItems.svelte';
-  import Refreshed from '../administration/Refreshed.svelte';
+  import { clusterText as words } from './en-portal';
 
   let { nodes, all }: { nodes: Nodes; all: readonly ClusterNode[] } = $props();
 
-  const words = portalText.cluster;
   const { noValue } = portalText.portal;
   const columns = [words.relay, words.status, words.publishers, words.roundTrip, words.loss];
   /** The loss from which `plenary explain` reports a relay. */

@@ -2,9 +2,9 @@
   // Announces to screen readers that a participant is away.
   import type { Member } from '@plenary/client';
 
-  import { text } from '../../text';
   import { addedMembers } from './announcements';
   import { isAway } from './away';
+  import { awayText } from './en';
   import type { Roster } from './roster.svelte';
 
   let { roster }: { roster: Roster } = $props();
@@ -17,7 +17,7 @@
   let before: Member[] = [];
   $effect(() => {
     const added = addedMembers(before, away);
-    if (added.length > 0) announcement = text.away.announcement(added.map((member) => roster.nameOf(member)));
+    if (added.length > 0) announcement = awayText.announcement(added.map((member) => roster.nameOf(member)));
     // Clear the text, because screen readers announce only changes.
     else if (away.length < before.length) announcement = '';
     before = away;

@@ -5,16 +5,17 @@
   import { text } from '../../text';
   import Avatar from '../../ui/Avatar.svelte';
   import { isAway } from './away';
+  import { peopleText } from './en';
   import type { Roster } from './roster.svelte';
 
   let { roster, member }: { roster: Roster; member: Member } = $props();
 
   const name = $derived(member.id === roster.selfId ? text.tiles.self(roster.nameOf(member)) : roster.nameOf(member));
-  const role = $derived(member.acting_host === true ? text.people.actingHost : text.roles.names[member.role]);
+  const role = $derived(member.acting_host === true ? peopleText.actingHost : peopleText.roles[member.role]);
   const details = $derived(
     [
       role,
-      ...(member.reconnecting === true ? [text.people.reconnecting] : []),
+      ...(member.reconnecting === true ? [peopleText.reconnecting] : []),
       ...(isAway(member) ? [text.tiles.away] : []),
     ].filter((one) => one !== undefined),
   );
@@ -23,7 +24,7 @@
 <Avatar participant={member.id} name={member.name} />
 <span class="who">
   <span class="name truncate" title={name} data-testid="person-name"><bdi>{name}</bdi></span>
-  {#if details.length > 0}<span class="details truncate">{text.people.details(details)}</span>{/if}
+  {#if details.length > 0}<span class="details truncate">{peopleText.details(details)}</span>{/if}
 </span>
 
 <style>

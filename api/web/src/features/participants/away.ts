@@ -1,7 +1,7 @@
 // The "Be right back" status.
 import type { Meeting, Member } from '@plenary/client';
 
-import type { DeviceControls } from '../../devices/controls.svelte';
+import type { DeviceSwitches } from '../../devices/device-switches';
 import { ignoreFailedRequest } from '../../rest/errors';
 
 const ATTRIBUTE = 'away';
@@ -11,7 +11,7 @@ export function isAway(member: Member | undefined): boolean {
 }
 
 /** Sets the away status and turns off microphone and camera, or clears the status. */
-export async function toggleAway(meeting: Meeting, devices: DeviceControls): Promise<void> {
+export async function toggleAway(meeting: Meeting, devices: DeviceSwitches): Promise<void> {
   if (isAway(meeting.me)) return endAway(meeting);
   // Mute only if the status was set. Otherwise, the others wouldn't know why the user is silent.
   if (await setAway(meeting, 'yes')) await Promise.all([devices.setMic(false), devices.setCamera(false)]);

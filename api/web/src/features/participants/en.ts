@@ -1,10 +1,11 @@
 // English texts for the participant list and returning participants.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, list } = formatterFor('en');
 
 /** The list of people. */
-export const people = {
+export const peopleText = translated('people', {
   title: 'People',
   search: 'Search by name',
   nobodyFound: 'No matching participants.',
@@ -24,17 +25,18 @@ export const people = {
   blocked: (people: number) => `Blocked (${number(people)})`,
   unblock: 'Unblock',
   unblockOf: (name: string) => `Unblock ${name}`,
-};
+  roles: { host: 'Host', co_host: 'Co-host', presenter: 'Presenter' } as Partial<Record<string, string>>,
+});
 
-export const away = {
+export const awayText = translated('away', {
   leave: 'Be right back',
   back: "I'm back",
   /** Announced by screen readers. */
   announcement: (names: string[]) => `${list(names)} will be right back`,
-};
+});
 
 /** Texts for a browser from which someone has joined the meeting before. */
-export const returning = {
+export const returningText = translated('returning', {
   title: 'Joined this meeting before?',
   hint: 'Someone joined this meeting from this browser. If that was you, continue as the same person to keep your role, votes, messages and recordings.',
   continueAs: (name: string) => `Continue as ${name}`,
@@ -46,4 +48,4 @@ export const returning = {
   forgetQuestion:
     "Unless this person has an account, they'll permanently lose their role in this meeting and access to its recordings.",
   forgetConfirm: 'Forget',
-};
+});

@@ -1,7 +1,7 @@
 // The participants of a call, and the names under which they are shown.
 import { participantsOf, type Meeting, type WeakConnections } from '@plenary/client';
 
-import { text } from '../../text';
+import { peopleText } from './en';
 import { DistinctNames, type Named } from './names';
 
 const NONE_WEAK: WeakConnections = new Map();
@@ -40,6 +40,6 @@ export class Roster {
   nameOf({ id, name }: Named): string {
     const known = this.#numbers.get(id);
     // Add the number only to the current name: old messages carry the name that their sender had at the time.
-    return known?.name === name ? text.people.numbered(name, known.number) : name;
+    return known?.name === name ? peopleText.numbered(name, known.number) : name;
   }
 }

@@ -7,6 +7,8 @@
   import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import type { MenuAction } from '../../ui/menu-item';
+  import { menuText } from '../moderation/en';
+  import { pollsText as words } from './en';
   import { actionsOf, type PollAction } from './poll-actions';
   import PollResults from './PollResults.svelte';
   import type { PollState } from './polls.svelte';
@@ -34,10 +36,10 @@
   /** The text that explains why the user can't see the results yet. */
   const unseenResults = $derived(
     poll.voted !== true
-      ? text.polls.notShared
+      ? words.notShared
       : poll.status === 'open' && poll.results_for === 'everyone_afterwards'
-        ? text.polls.countedForNow
-        : text.polls.counted,
+        ? words.countedForNow
+        : words.counted,
   );
   const requests = new Requests();
   const { run } = requests;
@@ -60,7 +62,6 @@
     votes = votes === undefined ? await polls.client.votes(poll.id) : undefined;
   }
 
-  const words = text.polls;
   const { client } = $derived(polls);
   const all: Record<PollAction, Omit<MenuAction, 'name'>> = $derived({
     'start-poll': { label: words.start, icon: 'play', run: () => void run(client.open(poll.id)) },
@@ -112,7 +113,7 @@
       </p>
     </div>
     <ActionMenu
-      label={text.menu.of(poll.question)}
+      label={menuText.of(poll.question)}
       actions={menu.map((name) => ({ name, ...all[name] }))}
       testids={{ button: 'poll-menu', menu: 'poll-actions' }}
     />

@@ -6,6 +6,7 @@
   import { text } from '../../text';
   import { isComposing } from '../../ui/composing';
   import Icon from '../../ui/Icon.svelte';
+  import { pollsText } from './en';
   import MoveButtons from './MoveButtons.svelte';
   import { MAX_OPTIONS, type WrittenOption, type PollDraftState } from './poll-draft.svelte';
 
@@ -18,7 +19,7 @@
 
   let { poll, onsave, oncancel }: Props = $props();
 
-  const words = text.polls.form;
+  const words = pollsText.form;
 
   const requests = new Requests();
   let announcement = $state('');
@@ -157,9 +158,9 @@
   </label>
   {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
   <div class="actions">
-    <button class="button small" data-testid="save-poll">{text.polls.start}</button>
+    <button class="button small" data-testid="save-poll">{pollsText.start}</button>
     <button type="button" class="button plain small" data-testid="save-draft" onclick={() => void save(true)}>
-      {text.polls.saveDraft}
+      {pollsText.saveDraft}
     </button>
     <button type="button" class="button plain small" onclick={oncancel}>{text.activities.cancel}</button>
   </div>

@@ -2,8 +2,8 @@
   // The results of a poll, as bars with numbers, so that no information depends on colour alone.
   import type { PollInfo } from '@plenary/client';
 
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { pollsText } from './en';
   import { resultsOf } from './presentation';
 
   let { poll }: { poll: PollInfo } = $props();
@@ -16,15 +16,15 @@
 </script>
 
 {#if isWithheld}
-  <p data-testid="withheld">{text.polls.withheld}</p>
+  <p data-testid="withheld">{pollsText.withheld}</p>
 {:else}
   <ul class="bare-list" data-testid="results">
     {#each results as option, index (index)}
       <li>
         <div class="option">
           <span class="text" dir="auto">{option.text}</span>
-          {#if option.correct}<span class="mark correct"><Icon name="check" size={16} />{text.polls.correct}</span>{/if}
-          {#if option.chosen}<span class="mark">{text.polls.yours}</span>{/if}
+          {#if option.correct}<span class="mark correct"><Icon name="check" size={16} />{pollsText.correct}</span>{/if}
+          {#if option.chosen}<span class="mark">{pollsText.yours}</span>{/if}
         </div>
         <div class="bar" aria-hidden="true">
           <div class:correct={option.correct} style:width="{option.percent}%"></div>
@@ -32,16 +32,16 @@
         <span class="number" data-testid="result">
           {poll.kind === 'ranking'
             ? voters > 0
-              ? text.polls.place(option.value)
+              ? pollsText.place(option.value)
               : ''
-            : text.polls.result(option.value, option.percent)}
+            : pollsText.result(option.value, option.percent)}
         </span>
       </li>
     {/each}
   </ul>
 {/if}
 <p data-testid="voters">
-  {text.polls.voters(voters)}{correct === undefined ? '' : ` · ${text.polls.correctVoters(correct)}`}
+  {pollsText.voters(voters)}{correct === undefined ? '' : ` · ${pollsText.correctVoters(correct)}`}
 </p>
 
 <style>

@@ -3,6 +3,7 @@
   import type { PollInfo } from '@plenary/client';
 
   import { text } from '../../text';
+  import { pollsText } from './en';
   import MoveButtons from './MoveButtons.svelte';
   import { moved } from './presentation';
 
@@ -41,7 +42,7 @@
 
 <form onsubmit={submit} data-testid="vote">
   <fieldset>
-    <legend>{text.polls.how[poll.kind]}</legend>
+    <legend>{pollsText.how[poll.kind]}</legend>
     {#if isRanking}
       <ol class="bare-list">
         {#each chosen as option, place (option)}
@@ -72,7 +73,7 @@
     {/if}
   </fieldset>
   <div class="button-row">
-    <button class="button small" data-testid="submit-vote" disabled={chosen.length === 0}>{text.polls.vote}</button>
+    <button class="button small" data-testid="submit-vote" disabled={chosen.length === 0}>{pollsText.vote}</button>
     {#if oncancel}<button type="button" class="button plain small" onclick={oncancel}>
         {text.activities.cancel}
       </button>{/if}

@@ -10,6 +10,7 @@
   import { saveFile } from '../../ui/save-file';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { pollsText } from './en';
   import { PollDraftState } from './poll-draft.svelte';
   import PollCard from './PollCard.svelte';
   import PollForm from './PollForm.svelte';
@@ -61,13 +62,13 @@
       ? [
           {
             name: 'download-polls',
-            label: text.polls.download,
+            label: pollsText.download,
             icon: 'download',
             run: () => void run(download('options')),
           },
           {
             name: 'download-votes',
-            label: text.polls.downloadVotes,
+            label: pollsText.downloadVotes,
             icon: 'download',
             run: () => void run(download('votes')),
           },
@@ -90,7 +91,7 @@
       bind:this={newButton}
       onclick={() => void write(new PollDraftState())}
     >
-      <Icon name="plus" size={18} />{text.polls.create}
+      <Icon name="plus" size={18} />{pollsText.create}
     </button>
   {/if}
   {#each ordered as poll (poll.id)}
@@ -103,7 +104,7 @@
       oncopy={() => void write(new PollDraftState(poll))}
     />
   {:else}
-    <p class="empty">{isHost ? text.polls.noneForHosts : text.polls.none}</p>
+    <p class="empty">{isHost ? pollsText.noneForHosts : pollsText.none}</p>
   {/each}
   {#if polls.hasMore}
     <button

@@ -1,12 +1,13 @@
 // English texts for polls.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, list, plural } = formatterFor('en');
 
 const people = (count: number): string =>
   plural(count, { one: `${number(count)} person`, other: `${number(count)} people` });
 
-export const polls = {
+export const pollsText = translated('polls', {
   create: 'New poll',
   none: 'No polls yet.',
   noneForHosts: 'Create a poll and see the answers live.',
@@ -74,4 +75,4 @@ export const polls = {
     incomplete: 'Enter a question and at least two different options.',
     noAnswer: 'Mark the correct answer.',
   },
-};
+});

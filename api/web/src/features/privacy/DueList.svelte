@@ -1,10 +1,11 @@
 <script lang="ts">
   // Meetings that retention affects, each with a date.
+  import FirstItems from '../../portal/administration/FirstItems.svelte';
+  import { meetingLink } from '../../portal/administration/links';
   import Table from '../../portal/Table.svelte';
-  import { date } from '../../portal/time';
   import { portalText } from '../../text/portal';
-  import FirstItems from '../administration/FirstItems.svelte';
-  import { meetingLink } from '../administration/links';
+  import { date } from '../../text/time';
+  import { retentionText as words } from './en-portal';
 
   interface Props {
     label: string;
@@ -16,8 +17,6 @@
   }
 
   let { label, column, items, total }: Props = $props();
-
-  const words = portalText.retention;
 </script>
 
 {#if items.length > 0}

@@ -7,12 +7,11 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import { Query } from '../../portal/query.svelte';
   import type { Session } from '../../portal/session';
-  import { portalText } from '../../text/portal';
   import DueList from './DueList.svelte';
+  import { retentionText as words } from './en-portal';
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.retention;
   const DAYS = ['1', '7', '30', '90', '180', '365', '730', '1825'];
   const query = new Query();
 
@@ -36,7 +35,7 @@
   </label>
 {/snippet}
 
-<PageHeader title={portalText.administration.sections.retention} description={words.intro} />
+<PageHeader title={words.title} description={words.intro} />
 <Card title={words.tryTitle} description={words.tryHint}>
   <div class="form-row">
     {@render period('days', words.keepMeetings)}

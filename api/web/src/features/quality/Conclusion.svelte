@@ -3,10 +3,10 @@
   import type { QualityHistory } from '@plenary/client';
 
   import { language } from '../../text';
-  import { portalText } from '../../text/portal';
+  import { qualityText } from './en-portal';
 
   let { cause, conclusion }: Pick<QualityHistory, 'cause' | 'conclusion'> = $props();
 </script>
 
-{#if language !== 'en' && cause !== null}{portalText.quality.causes[cause]}{/if}
+{#if language !== 'en' && cause !== null}{qualityText.causes[cause]}{/if}
 <bdi lang="en">{conclusion}</bdi>

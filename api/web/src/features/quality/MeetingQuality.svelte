@@ -2,15 +2,16 @@
   // The call quality of a meeting's participants, worst first. For hosts, co-hosts and administrators.
   import { type Api, CallQuality, type QualitySummary } from '@plenary/client';
 
+  import FirstItems from '../../portal/administration/FirstItems.svelte';
+  import Refreshed from '../../portal/administration/Refreshed.svelte';
   import Empty from '../../portal/Empty.svelte';
   import SearchField from '../../portal/SearchField.svelte';
   import Table from '../../portal/Table.svelte';
-  import { zone } from '../../portal/time';
   import { portalText } from '../../text/portal';
+  import { zone } from '../../text/time';
   import Dialog from '../../ui/Dialog.svelte';
-  import FirstItems from '../administration/FirstItems.svelte';
-  import Refreshed from '../administration/Refreshed.svelte';
   import Conclusion from './Conclusion.svelte';
+  import { qualityText as words } from './en-portal';
   import QualityHistory from './QualityHistory.svelte';
   import Rating from './Rating.svelte';
   import { worstFirst } from './worst-first';
@@ -26,7 +27,6 @@
 
   let { api, meeting, since, live = false }: Props = $props();
 
-  const words = portalText.quality;
   /** The number of participants from which the list has a search field. */
   const SEARCHED = 10;
   const quality = $derived(new CallQuality(api, meeting, { since, timezone: zone() }));

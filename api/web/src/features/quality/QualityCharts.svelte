@@ -3,13 +3,12 @@
   import type { QualityHistory } from '@plenary/client';
 
   import Chart from '../../portal/Chart.svelte';
-  import { formatted } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { formatted } from '../../text/time';
+  import { qualityText as words } from './en-portal';
   import { counted, highest, timeline } from './timeline';
 
   let { periods }: { periods: QualityHistory['periods'] } = $props();
 
-  const words = portalText.quality;
   const DIRECTIONS = ['uplink', 'downlink'] as const;
   const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000];
 

@@ -2,15 +2,13 @@
   // One participant's call quality: the conclusion, the advice, the measurements and the events behind them.
   import type { QualityHistory } from '@plenary/client';
 
-  import { time } from '../../portal/time';
-  import { portalText } from '../../text/portal';
+  import { time } from '../../text/time';
   import Conclusion from './Conclusion.svelte';
+  import { qualityText as words } from './en-portal';
   import QualityCharts from './QualityCharts.svelte';
   import Rating from './Rating.svelte';
 
   let { history }: { history: QualityHistory } = $props();
-
-  const words = portalText.quality;
 </script>
 
 <div class="conclusion" data-testid="quality-conclusion">

@@ -1,11 +1,11 @@
 <script lang="ts">
   import type { QualitySummary } from '@plenary/client';
 
-  import { portalText } from '../../text/portal';
+  import { qualityText } from './en-portal';
 
   let { rating }: { rating: QualitySummary['rating'] } = $props();
 </script>
 
 <span class="badge" class:good={rating === 'good'} class:warn={rating === 'fair'} class:danger={rating === 'poor'}>
-  {portalText.quality.ratings[rating]}
+  {qualityText.ratings[rating]}
 </span>

@@ -1,59 +1,96 @@
-// English texts for call quality. The conclusions and the advice come from the server.
-import { formatterFor } from '../../text/format.ts';
+// The texts about video sizes, weak connections and statistics.
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
-const { number } = formatterFor('en');
+const { list, number, percent } = formatterFor('en');
 
-export const quality = {
-  title: 'Call quality',
-  intro: "How well each participant's connection worked, worst first. The details show the cause and what to do.",
-  latestOccurrence: 'The figures cover the latest occurrence of this series.',
-  none: 'No measurements',
-  noneHint: 'Participants appear here a few seconds after they join.',
-  search: 'Find a participant',
-  participant: 'Participant',
-  left: 'Left',
-  rating: 'Quality',
-  ratings: { poor: 'Poor', fair: 'Fair', good: 'Good', unknown: 'Not measured' },
-  conclusion: 'Conclusion',
-  history: 'Details and advice',
-  historyOf: (name: string) => `Details and advice for ${name}`,
-  qualityOf: (name: string) => `Call quality of ${name}`,
+export const videoQualityText = translated('videoQuality', {
+  label: 'Video quality you send',
+  choices: {
+    auto: 'Automatic (recommended)',
+    360: 'Data saver (360p)',
+    720: 'High definition (720p)',
+    1080: 'Full HD (1080p)',
+    2160: 'Ultra HD (4K)',
+  },
+  hint: 'Your video gets smaller by itself when your connection or your device needs it.',
+  largeHint: 'This size needs a fast connection and a powerful device, and uses more battery.',
+  cameraOff: 'Turn on your camera to see the sizes that it offers.',
+  /** `height` is a number of lines, as in "1080p". */
+  limited: (height: number) => `This server allows up to ${String(height)}p.`,
+  screenContent: 'Optimise your shared screen for',
+  screenContents: { text: 'Sharp text', motion: 'Smooth motion' },
+});
 
-  /** Where the most important problem arose. */
-  causes: {
-    uplink: 'The cause is their device, or their network when sending.',
-    downlink: 'The cause is their network when receiving.',
-    network: 'The cause is their network.',
-    sender: "The cause is another participant's device or network.",
-    node: 'The cause is an overloaded node.',
-    relay: 'The cause is the connection between nodes.',
+export const weakConnectionText = translated('weakConnection', {
+  other: {
+    uplink: (name: string) => `${name} has a weak connection. You may not hear or see them well.`,
+    downlink: (name: string) => `${name} has a weak connection. They may not hear or see you well.`,
+    both: (name: string) => `${name} has a weak connection. You may not hear or see each other well.`,
+    delay: (name: string) => `${name} has a slow connection. They hear you with a delay.`,
   },
-  advice: 'What to do:',
-  connections: {
-    udp: (node: number) => `Last connected to node ${node} over UDP, which works best.`,
-    tcp: (node: number) => `Last connected to node ${node} over TCP, because their network blocks UDP.`,
-    turn: (node: number) => `Last connected to node ${node} through the TURN server, because their network blocks UDP.`,
+  own: {
+    uplink: 'Your connection is weak. Others may not hear or see you well.',
+    downlink: 'Your connection is weak. You may not hear or see others well.',
+    both: 'Your connection is weak. Sound and video may break up in both directions.',
+    delay: 'Your connection is slow. Sound arrives with a delay.',
   },
-  time: 'Time',
-  uplink: 'Sent',
-  downlink: 'Received',
-  loss: 'Packet loss',
-  roundTrip: 'Round-trip time',
-  bitrate: 'Bitrate',
-  freezes: 'Video freezes',
-  percent: (value: number) => `${number(value)} %`,
-  milliseconds: (value: number) => `${number(value)} ms`,
-  kbps: (value: number) => `${number(value)} kbit/s`,
-  thresholds:
-    'People notice a packet loss of 5 % and a round-trip time of 400 ms. A gap in a line means that nothing was measured.',
-  findings: 'All problems',
-  moves: 'Reconnections',
-  reasons: {
-    draining: (node: number) => `Node ${node} was drained for maintenance.`,
-    node_down: (node: number) => `Node ${node} failed or was restarted.`,
-    overloaded: (node: number) => `Node ${node} was overloaded.`,
-    connection_lost: (node: number) => `The connection to node ${node} was lost.`,
+  advice: {
+    uplink: 'Move closer to your Wi-Fi router, or turn off your camera.',
+    downlink: 'Move closer to your Wi-Fi router, or pause downloads.',
+    both: 'Move closer to your Wi-Fi router, or try another network.',
+    delay: 'Pause uploads and downloads, or turn off your VPN.',
   },
-  move: (time: string, reason: string, node: number | null) =>
-    `${time}: ${reason} ${node === null ? "They didn't reconnect." : `They reconnected to node ${node}.`}`,
-};
+});
+
+export const statisticsText = translated('statistics', {
+  title: 'Connection details',
+  verdicts: {
+    measuring: { title: 'Measuring your connection…', advice: 'This takes a few seconds.' },
+    disconnected: { title: 'Sound and video are not connected.', advice: 'The call keeps trying to connect.' },
+    good: { title: 'Your connection is good.', advice: 'There is nothing you need to do.' },
+    cpu: {
+      title: 'Your connection is good, but your device is busy.',
+      advice: 'Close other apps and tabs, turn off your background, or choose a lower video quality.',
+    },
+    bandwidth: {
+      title: 'Your connection is stable, but your upload speed limits your video.',
+      advice: 'This is normal just after you join. If it lasts, pause other uploads or use a cable.',
+    },
+    paused: {
+      title: 'Your download speed is too low for all videos.',
+      advice: 'Pause downloads, or move closer to your Wi-Fi router. Videos return by themselves.',
+    },
+  },
+  others: 'Other people',
+  sent: 'You send',
+  received: 'You receive',
+  nothing: 'Nothing right now.',
+  sources: { microphone: 'Microphone', camera: 'Camera', screen: 'Screen', screen_audio: 'Screen sound' },
+  sourcesOf: {
+    microphone: (name: string) => `${name}'s voice`,
+    camera: (name: string) => `${name}'s camera`,
+    screen: (name: string) => `${name}'s screen`,
+    screen_audio: (name: string) => `${name}'s screen sound`,
+  },
+  /** The size, frame rate and bitrate of a track. */
+  measures: (parts: readonly string[]) => list(parts),
+  size: (width: number, height: number) => `${String(width)} × ${String(height)}`,
+  frameRate: (frames: number) => `${number(frames)} fps`,
+  kilobits: (rate: number) => `${number(rate)} kbit/s`,
+  megabits: (rate: number) => `${number(rate)} Mbit/s`,
+  milliseconds: (time: number) => `${number(time)} ms`,
+  percent: (share: number) => percent(share),
+  network: 'Network',
+  path: 'Route to the server',
+  paths: { udp: 'Direct (UDP)', tcp: 'Direct, on a slower fallback (TCP)', turn: 'Through a relay (TURN)' },
+  roundTrip: 'Delay, there and back',
+  sentLoss: 'Data lost when sending',
+  receivedLoss: 'Data lost when receiving',
+  available: 'Estimated upload speed',
+  limit: 'Your video is limited by',
+  limits: { cpu: 'Your busy device', bandwidth: 'Your upload speed', none: 'Nothing' },
+  download: 'Download support file',
+  downloadHint:
+    "The file holds these numbers, your browser's version, the IDs of this meeting and of your connection, and a log of connection events. It holds no names, messages, passwords, keys or IP addresses.",
+});

@@ -8,6 +8,7 @@
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import Icon from '../../ui/Icon.svelte';
   import type { MenuAction } from '../../ui/menu-item';
+  import { questionsText } from './en';
   import type { QuestionState } from './questions.svelte';
 
   interface Props {
@@ -21,7 +22,7 @@
 
   const own = $derived(question.own === true);
   const name = $derived(
-    question.name === undefined ? text.questions.somebody : own ? text.questions.self(question.name) : question.name,
+    question.name === undefined ? questionsText.somebody : own ? questionsText.self(question.name) : question.name,
   );
   /** The answer that is being written. */
   const answer = $derived(questions?.answers.get(question.id));
@@ -46,7 +47,7 @@
   /** The next step for an open question is its button, so the menu has everything else. */
   function actionsOf({ client }: QuestionState): MenuAction[] {
     const { id, status } = question;
-    const words = text.questions;
+    const words = questionsText;
     const remove: MenuAction = {
       name: 'delete',
       label: text.activities.delete,
@@ -71,7 +72,7 @@
 
 <article aria-labelledby="question-{question.id}" data-testid="question" data-status={question.status}>
   {#if questions === undefined}
-    <span class="votes" role="img" aria-label={text.questions.votes(question.votes)}>
+    <span class="votes" role="img" aria-label={questionsText.votes(question.votes)}>
       <Icon name="up" size={18} />{question.votes}
     </span>
   {:else}
@@ -79,7 +80,7 @@
       type="button"
       class="votes"
       aria-pressed={question.voted === true}
-      aria-label={text.questions.vote(question.votes)}
+      aria-label={questionsText.vote(question.votes)}
       disabled={question.status === 'dismissed'}
       data-testid="upvote"
       onclick={() => void run(questions.client.vote(question.id, question.voted !== true))}
@@ -90,11 +91,11 @@
   <div class="content">
     <header>
       <p class="name wrap-text">
-        <bdi>{name}</bdi>{#if question.status === 'dismissed'}{` · ${text.questions.dismissed}`}{/if}
+        <bdi>{name}</bdi>{#if question.status === 'dismissed'}{` · ${questionsText.dismissed}`}{/if}
       </p>
       {#if questions}
         <ActionMenu
-          label={text.questions.options(name)}
+          label={questionsText.options(name)}
           actions={actionsOf(questions)}
           testids={{ button: 'question-menu', menu: 'question-actions' }}
         />
@@ -103,12 +104,12 @@
     <p class="text" dir="auto" id="question-{question.id}">{question.text}</p>
     {#if question.answer !== undefined}
       <p class="answer" data-testid="answer">
-        <strong>{text.questions.answeredBy(question.answered_by ?? text.questions.somebody)}</strong><bdi>
+        <strong>{questionsText.answeredBy(question.answered_by ?? questionsText.somebody)}</strong><bdi>
           {question.answer}
         </bdi>
       </p>
     {:else if question.status === 'answered'}
-      <p class="answer"><strong>{text.questions.answeredLive}</strong></p>
+      <p class="answer"><strong>{questionsText.answeredLive}</strong></p>
     {/if}
     {#if questions && isHost && answer !== undefined}
       <form onsubmit={(event) => void sendAnswer(event)}>
@@ -119,11 +120,11 @@
           bind:this={field}
           rows="3"
           maxlength="2000"
-          aria-label={text.questions.answerOf(question.text)}
+          aria-label={questionsText.answerOf(question.text)}
           data-testid="answer-text"></textarea>
         <div class="actions">
           <button class="button small" data-testid="send-answer" disabled={answer.trim() === ''}>
-            {text.questions.sendAnswer}
+            {questionsText.sendAnswer}
           </button>
           <button type="button" class="button plain small" onclick={() => questions.answers.delete(question.id)}>
             {text.activities.cancel}
@@ -133,7 +134,7 @@
     {:else if isHost && question.status === 'open'}
       <div class="actions">
         <button type="button" class="button plain small" data-testid="write-answer" onclick={() => void startAnswer()}>
-          <Icon name="reply" size={18} />{text.questions.answer}
+          <Icon name="reply" size={18} />{questionsText.answer}
         </button>
       </div>
     {/if}

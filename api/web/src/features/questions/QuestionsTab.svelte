@@ -9,6 +9,7 @@
   import { usePanelMenu } from '../../ui/panel-menu';
   import { saveFile } from '../../ui/save-file';
   import type { Roster } from '../participants/roster.svelte';
+  import { questionsText as words } from './en';
   import QuestionCard from './QuestionCard.svelte';
   import type { QuestionState } from './questions.svelte';
 
@@ -41,7 +42,7 @@
     // The user may have started typing another question.
     if (questions.draft.text === question) questions.draft = { text: '', anonymous };
     wantsToAsk = questions.draft.text !== '';
-    announcement = text.questions.sent;
+    announcement = words.sent;
   }
 
   async function showForm(): Promise<void> {
@@ -64,7 +65,6 @@
     saveFile(await questions.export(), 'questions.csv');
   }
 
-  const words = text.questions;
   const asking: MenuAction = { name: 'ask-question', label: words.ask, icon: 'edit', run: showForm };
   const saving: MenuAction = {
     name: 'download-questions',
@@ -88,7 +88,7 @@
 {:else if !isHost || wantsToAsk}
   <form onsubmit={(event) => void ask(event)}>
     <label class="field">
-      <span>{text.questions.ask}</span>
+      <span>{words.ask}</span>
       <textarea
         class="text-area"
         dir="auto"
@@ -99,12 +99,15 @@
         data-testid="question-text"></textarea>
     </label>
     <label class="check">
-      <input type="checkbox" bind:checked={questions.draft.anonymous} data-testid="question-anonymous" />{text.questions
-        .anonymous}
+      <input
+        type="checkbox"
+        bind:checked={questions.draft.anonymous}
+        data-testid="question-anonymous"
+      />{words.anonymous}
     </label>
     <div class="button-row">
       <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === ''}>
-        {text.questions.send}
+        {words.send}
       </button>
       {#if isHost}<button type="button" class="button plain small" onclick={cancel}>
           {text.activities.cancel}
@@ -121,7 +124,7 @@
 {/each}
 {#if shown.length < all.length || questions.hasMore}
   <button type="button" class="button plain small" data-testid="more-questions" onclick={() => void showMore()}>
-    {text.questions.more}
+    {words.more}
   </button>
 {/if}
 

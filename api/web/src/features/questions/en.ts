@@ -1,12 +1,13 @@
 // English texts for questions to the hosts.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, plural } = formatterFor('en');
 
 const votes = (count: number): string =>
   plural(count, { one: `${number(count)} vote`, other: `${number(count)} votes` });
 
-export const questions = {
+export const questionsText = translated('questions', {
   none: 'No questions yet.',
   noneForHosts: 'Questions from participants appear here, with the most votes first.',
   offForHosts: "Questions are turned off, so participants can't ask any.",
@@ -38,4 +39,4 @@ export const questions = {
   dismissed: 'Dismissed',
   restore: 'Restore',
   download: 'Download questions',
-};
+});

@@ -2,6 +2,8 @@
   // The page where administrators see what the tenant, its users and its meetings store, and how close their quotas are.
   import { Usage } from '@plenary/client';
 
+  import { meetingLink } from '../../portal/administration/links';
+  import Meter from '../../portal/administration/Meter.svelte';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import Loaded from '../../portal/Loaded.svelte';
@@ -10,14 +12,11 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
   import Table from '../../portal/Table.svelte';
-  import { portalText } from '../../text/portal';
-  import { meetingLink } from '../administration/links';
-  import Meter from '../administration/Meter.svelte';
   import MeetingStatus from '../meetings/MeetingStatus.svelte';
+  import { usageText as words } from './en-portal';
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.usage;
   const limit = 10;
   const usage = $derived(new Usage(session.api));
   const users = $derived(new Paged((cursor) => usage.ofUsers({ cursor, limit })));
@@ -34,7 +33,7 @@
 
 {#snippet empty()}<Empty icon="file" title={words.none} />{/snippet}
 
-<PageHeader title={portalText.administration.sections.usage} description={words.intro} />
+<PageHeader title={words.title} description={words.intro} />
 <Card title={words.organisation} testid="tenant-usage">
   <Loaded promise={usage.ofTenant()}>
     {#snippet children(tenant)}

@@ -3,10 +3,10 @@
   import { canModerate, raisedHands, type Member } from '@plenary/client';
   import { untrack } from 'svelte';
 
-  import { text } from '../../text';
   import type { Notices } from '../../ui/notices.svelte';
   import { addedMembers } from '../participants/announcements';
   import type { Roster } from '../participants/roster.svelte';
+  import { handsText } from './en';
 
   let { roster, notices, showsPeople }: { roster: Roster; notices: Notices; showsPeople: boolean } = $props();
 
@@ -23,11 +23,9 @@
       if (isShorter) announcement = '';
       return;
     }
-    const words = text.hands.raised(others.map((member) => roster.nameOf(member)));
+    const words = handsText.raised(others.map((member) => roster.nameOf(member)));
     if (canModerate(roster.self) && !showsPeople)
-      untrack(() =>
-        notices.show({ key: 'hands', title: words, text: text.hands.count(hands.length), panel: 'people' }),
-      );
+      untrack(() => notices.show({ key: 'hands', title: words, text: handsText.count(hands.length), panel: 'people' }));
     else announcement = words;
   });
 </script>

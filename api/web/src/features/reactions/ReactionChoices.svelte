@@ -1,19 +1,19 @@
 <script lang="ts">
   // The reactions to choose from.
-  import { text } from '../../text';
+  import { reactionsText } from './en';
   import { REACTIONS } from './reactions.svelte';
 
   /** `role` is the buttons' ARIA role inside a menu. */
   let { onreact, role }: { onreact: (reaction: string) => void; role?: 'menuitem' } = $props();
 </script>
 
-<div role="group" aria-label={text.reactions.choose}>
+<div role="group" aria-label={reactionsText.choose}>
   {#each REACTIONS as reaction (reaction)}
     <button
       type="button"
       {role}
-      aria-label={text.reactions.names[reaction]}
-      title={text.reactions.names[reaction]}
+      aria-label={reactionsText.names[reaction]}
+      title={reactionsText.names[reaction]}
       onclick={() => onreact(reaction)}
     >
       {reaction}

@@ -1,9 +1,9 @@
 <script lang="ts">
   // The button that opens the list of reactions.
-  import { text } from '../../text';
   import { besideParent } from '../../ui/menu-position';
   import RoundButton from '../../ui/RoundButton.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
+  import { reactionsText } from './en';
   import ReactionChoices from './ReactionChoices.svelte';
   import type { ReactionState } from './reactions.svelte';
 
@@ -35,7 +35,7 @@
 <div class="menu" bind:this={menu}>
   <RoundButton
     icon="smile"
-    label={text.reactions.choose}
+    label={reactionsText.choose}
     denied={permissions.denial('react')}
     testid="react"
     expanded={open}

@@ -1,7 +1,7 @@
 <script lang="ts">
   // Shows reactions, which float up over the tiles for a few seconds.
-  import { text } from '../../text';
   import type { Roster } from '../participants/roster.svelte';
+  import { reactionsText } from './en';
   import type { ReactionState } from './reactions.svelte';
 
   let { reactions, roster }: { reactions: ReactionState; roster: Roster } = $props();
@@ -13,7 +13,7 @@
   {#each reactions.list as shown (shown.key)}
     <span style:left="{shown.left}%">
       {shown.reaction}
-      <small>{shown.count > 1 ? text.reactions.times(shown.count) : name(shown.participant)}</small>
+      <small>{shown.count > 1 ? reactionsText.times(shown.count) : name(shown.participant)}</small>
     </span>
   {/each}
 </div>

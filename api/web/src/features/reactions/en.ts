@@ -1,15 +1,16 @@
 // English texts for reactions and raised hands.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, list, plural } = formatterFor('en');
 
-export const reactions = {
+export const reactionsText = translated('reactions', {
   choose: 'React',
   names: { '👍': 'Thumbs up', '👏': 'Clap', '❤️': 'Heart', '😂': 'Laugh', '😮': 'Surprise', '🎉': 'Celebrate' },
   times: (count: number) => `× ${number(count)}`,
-};
+});
 
-export const hands = {
+export const handsText = translated('hands', {
   title: 'Raised hands',
   raise: 'Raise hand',
   count: (hands: number) =>
@@ -20,4 +21,4 @@ export const hands = {
   raised: (names: string[]) => `${list(names)} raised ${names.length === 1 ? 'a hand' : 'their hands'}`,
   /** A tile's label for a raised hand, with its position in the queue. */
   place: (place: number) => `Hand raised, number ${number(place)}`,
-};
+});

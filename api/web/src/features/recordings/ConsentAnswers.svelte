@@ -4,11 +4,11 @@
   import { SvelteSet } from 'svelte/reactivity';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import { Throttle } from '../../ui/throttle';
   import VirtualList from '../../ui/VirtualList.svelte';
   import { findPeople } from '../participants/people';
   import type { Roster } from '../participants/roster.svelte';
+  import { recordingText } from './en';
   import type { RecordingState } from './recordings.svelte';
 
   let { recordings, roster }: { recordings: RecordingState; roster: Roster } = $props();
@@ -18,7 +18,7 @@
   /** The minimum interval between reloads of the answers in large meetings. */
   const EVERY_MS = 10_000;
 
-  const words = text.recording.answers;
+  const words = recordingText.answers;
   const requests = new Requests();
   const asked = new SvelteSet<string>();
 

@@ -1,9 +1,9 @@
 <script lang="ts">
   // Asks for consent to be recorded. The user can take part in the meeting without answering, or after declining.
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import type { Notices } from '../../ui/notices.svelte';
+  import { recordingText as words } from './en';
   import type { RecordingState } from './recordings.svelte';
 
   let {
@@ -12,7 +12,6 @@
     hasLiveCaptions,
   }: { recordings: RecordingState; notices: Notices; hasLiveCaptions: boolean } = $props();
 
-  const words = text.recording;
   const requests = new Requests();
   const question = $derived(
     recordings.isAskedAgain

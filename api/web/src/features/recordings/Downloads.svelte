@@ -5,9 +5,9 @@
   import { withDetails } from '../../rest/errors';
   import { localUrl } from '../../rest/link';
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import { saveFrom } from '../../ui/save-file';
+  import { recordingsText } from './en';
   import { COMPOSITE } from './player/media';
 
   interface Props {
@@ -20,18 +20,18 @@
 
   let { recording, renew, oncompose }: Props = $props();
 
-  const words = text.recordings.files;
+  const words = recordingsText.files;
   const requests = new Requests();
   const { composition } = $derived(recording);
 
   function titleOf({ name, whiteboard_name: whiteboard }: RecordedFile): string {
     const [kind = '', extension = ''] = name.split('.');
-    const title = whiteboard === null ? (words.kinds[kind] ?? kind) : text.recordings.player.whiteboard(whiteboard);
+    const title = whiteboard === null ? (words.kinds[kind] ?? kind) : recordingsText.player.whiteboard(whiteboard);
     return words.withFormat(title, extension);
   }
 
   const titleOfTrack = ({ participant_name: person, source }: RecordedTrack): string =>
-    words.track(person ?? text.recordings.player.unknown, words.sources[source]);
+    words.track(person ?? recordingsText.player.unknown, words.sources[source]);
 
   async function save(name: string): Promise<void> {
     const { files, tracks } = await renew();

@@ -1,11 +1,11 @@
 <script lang="ts">
   // Lets a person without an account prove that they are invited, with the link from their email.
   import { invitationIn, secretIn } from '../../rest/link';
-  import { portalText } from '../../text/portal';
+  import { sharesText } from './en-portal';
 
   let { oninvitation }: { oninvitation: (token: string) => void } = $props();
 
-  const words = portalText.sharing.invitation;
+  const words = sharesText.invitation;
   let pasted = $state('');
   let isInvalid = $state(false);
 

@@ -3,8 +3,8 @@
   import type { Api, RecordingNotice } from '@plenary/client';
   import { onMount } from 'svelte';
 
-  import { loadConsent, saveConsent } from '../../devices/prefs';
-  import { text } from '../../text';
+  import { loadConsent, saveConsent } from '../../storage/prefs';
+  import { recordingText } from './en';
   import type { RecordingState } from './recordings.svelte';
 
   let { recordings, meeting, api }: { recordings: RecordingState | undefined; meeting: string; api: Api } = $props();
@@ -12,7 +12,7 @@
   /** The interval for checking whether a recording has started in the meantime. */
   const EVERY_MS = 15_000;
 
-  const words = text.recording.prejoin;
+  const words = recordingText.prejoin;
   // `meeting` never changes during the life of a page.
   // svelte-ignore state_referenced_locally
   const id = meeting;
@@ -60,7 +60,7 @@
           onchange={() => choose(false)}
         />{words.decline}
       </label>
-      <p data-testid="sharing-notice">{text.recording.sharing}</p>
+      <p data-testid="sharing-notice">{recordingText.sharing}</p>
       <p>{words.hint}</p>
     </fieldset>
   {/if}

@@ -4,14 +4,15 @@
 
   import { withDetails } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { useEncryption } from '../encryption/encryption.svelte';
+  import { missingText } from '../moderation/en';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import Answers from './ConsentAnswers.svelte';
+  import { recordingText } from './en';
   import type { RecordingState } from './recordings.svelte';
 
   let {
@@ -21,7 +22,7 @@
     onclose,
   }: { recordings: RecordingState; roster: Roster; permissions: Permissions; onclose: () => void } = $props();
 
-  const words = text.recording.dialog;
+  const words = recordingText.dialog;
   const requests = new Requests();
   /** A page with a secret encrypts in any meeting, so a recording would hold only ciphertext. */
   const encryption = useEncryption();
@@ -43,12 +44,12 @@
   }
 </script>
 
-<Dialog title={text.recording.title} name="recording" {onclose}>
+<Dialog title={recordingText.title} name="recording" {onclose}>
   <div class="content">
     <p>{headline}</p>
     {#if recordings.problem}
       <p class="problem" role="alert" data-testid="recording-problem">
-        {withDetails(text.recording.problem, recordings.problem)}
+        {withDetails(recordingText.problem, recordings.problem)}
       </p>
     {/if}
     {#if isHost && current}
@@ -82,9 +83,9 @@
         </button>
       </div>
     {:else if isHost && (permissions.settings.disabled.includes('recording') || encryption?.isOn)}
-      <p class="quiet">{text.missing.recording}</p>
+      <p class="quiet">{missingText.recording}</p>
     {:else if isHost}
-      <p class="quiet">{words.startHint} {text.recording.sharing}</p>
+      <p class="quiet">{words.startHint} {recordingText.sharing}</p>
       <!-- svelte-ignore a11y_autofocus -->
       <div class="buttons button-row">
         <button
@@ -121,7 +122,7 @@
             onchange={() => void requests.run(recordings.answer(false))}
           />{words.decline}
         </label>
-        <p class="quiet">{text.recording.sharing}</p>
+        <p class="quiet">{recordingText.sharing}</p>
       </fieldset>
       {#if recordings.wasRecorded}
         {#if isErased}

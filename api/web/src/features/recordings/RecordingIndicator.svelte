@@ -1,7 +1,7 @@
 <script lang="ts">
   // Shows that the meeting is being recorded, and whether the user is included. A click opens the details.
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
+  import { recordingText } from './en';
   import type { RecordingState } from './recordings.svelte';
 
   /** `width` is the indicator's width in pixels, which notices leave uncovered. */
@@ -12,19 +12,17 @@
   }: { recordings: RecordingState; onopen: () => void; width?: number } = $props();
 
   const isActive = $derived(recordings.current?.status === 'active');
-  const state = $derived(isActive ? text.recording.indicator.active : text.recording.indicator.paused);
-  const own = $derived(text.recording.you[recordings.consent ?? 'none']);
+  const state = $derived(isActive ? recordingText.indicator.active : recordingText.indicator.paused);
+  const own = $derived(recordingText.you[recordings.consent ?? 'none']);
   /** Include any problem in the label, so that hosts see it immediately. */
-  const label = $derived(
-    text.recording.summary(state, recordings.problem === undefined ? own : text.recording.problem),
-  );
+  const label = $derived(recordingText.summary(state, recordings.problem === undefined ? own : recordingText.problem));
 </script>
 
 {#if recordings.current}
   <button
     type="button"
     class:active={isActive}
-    aria-label={text.recording.details(label)}
+    aria-label={recordingText.details(label)}
     title={label}
     data-testid="recording-indicator"
     data-state={recordings.current.status}
@@ -34,7 +32,7 @@
     {#if recordings.problem === undefined}<span class="dot"></span>{:else}<Icon name="warning" size={18} />{/if}
     <span>
       {state}
-      {#if recordings.consent !== 'agreed'}<span class="own">({text.recording.withoutYou})</span>{/if}
+      {#if recordings.consent !== 'agreed'}<span class="own">({recordingText.withoutYou})</span>{/if}
     </span>
   </button>
 {/if}

@@ -6,11 +6,11 @@
   import Empty from '../../portal/Empty.svelte';
   import Loading from '../../portal/Loading.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
-  import { date } from '../../portal/time';
   import { linkTo } from '../../rest/link';
-  import { text } from '../../text';
-  import { portalText } from '../../text/portal';
+  import { date } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
+  import { recordingsText as words } from './en';
+  import { sharesText } from './en-portal';
   import { nameOf } from './name';
   import { timecode } from './player/timecode';
   import ShareButton from './ShareButton.svelte';
@@ -28,7 +28,6 @@
   /** The polling interval while a recording is being processed. */
   const EVERY_MS = 2000;
 
-  const words = text.recordings;
   const recordings = $derived(new StoredRecordings(api, meeting));
   const page = $derived(linkTo(location.origin, meeting));
   let list = $state.raw<StoredRecording[] | undefined>();
@@ -57,14 +56,14 @@
 
 <PageHeader title={words.title}>
   {#if list?.some((one) => !one.by_share)}
-    <a class="button plain small" href="{page}/recap" data-testid="recap">{portalText.sharing.recap}</a>
+    <a class="button plain small" href="{page}/recap" data-testid="recap">{sharesText.recap}</a>
   {/if}
   {#if !hasEnded}<a class="button plain small" href={page}>{words.backToMeeting}</a>{/if}
 </PageHeader>
 {#if list === undefined}
   <Loading />
 {:else if list.length === 0}
-  <Empty icon="record" title={portalText.sharing.noRecordings} hint={words.none} />
+  <Empty icon="record" title={sharesText.noRecordings} hint={words.none} />
 {/if}
 <ul class="bare-list" data-testid="recordings">
   {#each list ?? [] as one (one.id)}

@@ -6,13 +6,15 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import { withDetails } from '../../rest/errors';
   import { isShareId, linkTo, localUrl } from '../../rest/link';
-  import { text } from '../../text';
-  import { portalText } from '../../text/portal';
+  import { brand } from '../../ui/brand/brand.svelte';
   import Section from '../../ui/Section.svelte';
+  import { captionsText } from '../captions/en';
   import Transcript from '../captions/Transcript.svelte';
   import type { TranscriptRow } from '../captions/transcript-row';
-  import { brand } from '../branding/brand.svelte';
+  import { peopleText } from '../participants/en';
   import Downloads from './Downloads.svelte';
+  import { recordingsText as words, recordingText } from './en';
+  import { sharesText } from './en-portal';
   import { nameOf } from './name';
   import Chapters from './player/Chapters.svelte';
   import { DistinctPeople } from './player/distinct-people';
@@ -39,10 +41,9 @@
   const [SOON_MS, LATER_MS] = [1000, 5000];
   const TABS = ['transcript', 'chapters'] as const;
 
-  const words = text.recordings;
   const recordings = $derived(new StoredRecordings(api, meeting));
   const page = $derived(linkTo(location.origin, meeting));
-  const people = new DistinctPeople(text.people.numbered);
+  const people = new DistinctPeople(peopleText.numbered);
   let recording = $state.raw<RecordingDetails | undefined>();
   let lines = $state.raw<readonly TranscriptLine[]>([]);
   let playback = $state.raw<Playback | undefined>();
@@ -54,7 +55,7 @@
   const rows = $derived(
     lines.map((line): TranscriptRow => ({
       key: line.id,
-      name: line.participant_name || text.captions.unknownSpeaker,
+      name: line.participant_name || captionsText.unknownSpeaker,
       text: line.text,
       time: timecode(line.start_ms),
     })),
@@ -69,9 +70,7 @@
       recording?.composition.status === 'ready',
   );
   const description = $derived(
-    [recording && nameOf(recording), recording?.by_share && portalText.sharing.sharedWithYou]
-      .filter(Boolean)
-      .join(' · '),
+    [recording && nameOf(recording), recording?.by_share && sharesText.sharedWithYou].filter(Boolean).join(' · '),
   );
 
   async function look(): Promise<RecordingDetails> {
@@ -129,7 +128,7 @@
   {#if recording}<ShareButton {api} {meeting} {recording} />{/if}
   {#if recording?.by_share === false}
     <a class="button plain small" href="{page}/recap?at={encodeURIComponent(recording.started_at)}" data-testid="recap">
-      {portalText.sharing.recap}
+      {sharesText.recap}
     </a>
   {/if}
   {#if hasList}<a class="button plain small" href="{page}/recordings" data-testid="all-recordings">{words.all}</a>{/if}
@@ -186,8 +185,8 @@
     </aside>
     <div class="more outlined">
       <h2 class="visually-hidden">{words.details}</h2>
-      {#if recording.problem}<p class="problem">{withDetails(text.recording.problem, recording.problem)}</p>{/if}
-      {#if recording.can_change && !recording.can_share}<p class="note quiet">{portalText.sharing.tooOld}</p>{/if}
+      {#if recording.problem}<p class="problem">{withDetails(recordingText.problem, recording.problem)}</p>{/if}
+      {#if recording.can_change && !recording.can_share}<p class="note quiet">{sharesText.tooOld}</p>{/if}
       <Section title={words.files.title} testid="downloads">
         <Downloads {recording} renew={look} oncompose={compose} />
       </Section>

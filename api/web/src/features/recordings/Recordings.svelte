@@ -2,7 +2,6 @@
   // A meeting's recording pages: the list of recordings, and the player.
   import { ApiError } from '@plenary/client';
 
-  import { loadPrefs, rememberSecret, saveReturnPath } from '../../devices/prefs';
   import Frame from '../../portal/Frame.svelte';
   import Loaded from '../../portal/Loaded.svelte';
   import Loading from '../../portal/Loading.svelte';
@@ -10,11 +9,14 @@
   import { PageApi } from '../../rest/access';
   import { errorMessage } from '../../rest/errors';
   import { isShareId, linkTo, ROOT, shareTokenIn } from '../../rest/link';
+  import { loadPrefs, rememberSecret, saveReturnPath } from '../../storage/prefs';
+  import { rememberedPeople } from '../../storage/remembered';
   import { text } from '../../text';
-  import { portalText } from '../../text/portal';
+  import ChoosePerson from '../meetings/ChoosePerson.svelte';
   import { Entry } from '../meetings/entry.svelte';
-  import ChoosePerson from '../participants/ChoosePerson.svelte';
-  import { rememberedPeople } from '../participants/remembered';
+  import { returningText } from '../participants/en';
+  import { recordingsText as words } from './en';
+  import { sharesText } from './en-portal';
   import InvitationField from './InvitationField.svelte';
   import { firstWithAccess } from './link-access';
   import RecordingList from './RecordingList.svelte';
@@ -25,7 +27,6 @@
   // svelte-ignore state_referenced_locally
   const { meeting, recording } = props;
 
-  const words = text.recordings;
   const shareToken = shareTokenIn(location.hash);
   const entry = new Entry(meeting);
   // `Entry` removes the fragment. A share's link isn't personal, and must survive copying and bookmarking.
@@ -52,7 +53,7 @@
   const needsAccount = $derived((isReady && first === undefined) || status === 401);
   const [title, hint] = $derived.by((): [string, string] => {
     if (needsAccount) return [words.signIn, words.signInHint];
-    if (status === 404) return [portalText.sharing.unavailable, portalText.sharing.unavailableHint];
+    if (status === 404) return [sharesText.unavailable, sharesText.unavailableHint];
     return [failure === undefined ? words.title : errorMessage(failure), ''];
   });
 
@@ -77,7 +78,7 @@
 <svelte:window onhashchange={() => location.reload()} />
 
 {#if entry.step === 'choosing' && !isReady}
-  <ChoosePerson {entry} otherLabel={text.returning.other} />
+  <ChoosePerson {entry} otherLabel={returningText.other} />
 {:else}
   <Frame title={words.title}>
     {#if entry.step === 'missing'}
@@ -103,7 +104,7 @@
             data-testid="continue-as"
             onclick={() => void entry.choose(person).then(() => (failure = undefined))}
           >
-            {text.returning.continueAs(person.name)}
+            {returningText.continueAs(person.name)}
           </button>
         {/each}
         <button type="button" class="button plain" onclick={() => location.reload()}>{words.tryAgain}</button>

@@ -2,10 +2,10 @@
   // Lets hosts set how long a recording is kept.
   import type { RecordingDetails, StoredRecordings } from '@plenary/client';
 
-  import { date } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
+  import { date } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
+  import { recordingsText } from './en';
 
   interface Props {
     recording: RecordingDetails;
@@ -16,7 +16,7 @@
 
   let { recording, recordings, onchange, ondelete }: Props = $props();
 
-  const words = text.recordings.manage;
+  const words = recordingsText.manage;
   const DAYS = [7, 30, 90, 365];
   const [FOREVER, UNCHANGED] = ['forever', ''];
   const requests = new Requests();

@@ -2,8 +2,8 @@
   // Lets a host share a recording. Other people see nothing.
   import { type Api, type RecordingShare, type StoredRecording, StoredRecordings } from '@plenary/client';
 
-  import { portalText } from '../../text/portal';
   import Icon from '../../ui/Icon.svelte';
+  import { sharesText as words } from './en-portal';
   import ShareDialog from './ShareDialog.svelte';
 
   interface Props {
@@ -14,7 +14,6 @@
 
   let { api, meeting, recording }: Props = $props();
 
-  const words = portalText.sharing;
   let isOpen = $state(false);
   /** The result of the last change here, which is newer than `recording`. */
   let changed = $state.raw<RecordingShare | null | undefined>();

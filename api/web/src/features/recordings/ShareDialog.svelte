@@ -4,11 +4,11 @@
   import { tick } from 'svelte';
 
   import CopyButton from '../../portal/CopyButton.svelte';
-  import { dateTime } from '../../portal/time';
   import { errorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
+  import { dateTime } from '../../text/time';
   import Dialog from '../../ui/Dialog.svelte';
+  import { sharesText as words } from './en-portal';
 
   interface Props {
     recordings: StoredRecordings;
@@ -24,7 +24,6 @@
   const DAYS = [1, 7, 30, 90, 365];
   const DAY_MS = 24 * 3_600_000;
 
-  const words = portalText.sharing;
   const requests = new Requests(errorMessage);
   // The form starts with the current share, and starts again whenever that changes.
   let audience = $derived(share?.audience ?? 'invitees');

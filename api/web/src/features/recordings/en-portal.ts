@@ -1,9 +1,10 @@
 // English texts for sharing recordings.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, plural } = formatterFor('en');
 
-export const sharing = {
+export const sharesText = translated('shares', {
   share: 'Share',
   shared: 'Shared',
   title: 'Share recording',
@@ -42,4 +43,4 @@ export const sharing = {
     submit: 'Continue',
     invalid: "This isn't the personal link from an invitation. Copy the whole link from the email.",
   },
-};
+});

@@ -1,10 +1,11 @@
 // English texts for recordings, consent and the player.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number, plural, time, size } = formatterFor('en');
 
 /** Texts shown during a meeting. */
-export const recording = {
+export const recordingText = translated('recording', {
   title: 'Recording',
   /** Shown in the header for the duration of the recording. */
   indicator: { active: 'Recording', paused: 'Recording paused' },
@@ -86,12 +87,12 @@ export const recording = {
     askAll: 'Ask all again',
     asked: 'Asked',
   },
-};
+});
 
 const DAYS = (days: number): string => plural(days, { one: `${number(days)} day`, other: `${number(days)} days` });
 
 /** The pages with the recordings of a meeting. */
-export const recordings = {
+export const recordingsText = translated('recordings', {
   title: 'Recordings',
   none: 'You can see recordings that were made while you were in the meeting, or that a host has shared with you.',
   signIn: 'Sign in to see this recording',
@@ -165,7 +166,6 @@ export const recordings = {
   transcript: {
     title: 'Transcript',
     none: 'There is no transcript because captions were off.',
-    jump: (at: string) => `Play from ${at}`,
   },
   chapters: {
     title: 'Chapters',
@@ -212,4 +212,4 @@ export const recordings = {
     deleteQuestion: 'Delete this recording and its transcript for everyone?',
     deleteNow: 'Delete',
   },
-};
+});

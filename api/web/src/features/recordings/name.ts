@@ -1,6 +1,6 @@
 import type { StoredRecording } from '@plenary/client';
 
-import { dateTime } from '../../portal/time';
+import { dateTime } from '../../text/time';
 
 /** A recording's start in the reader's time zone, and its breakout room. */
 export function nameOf({

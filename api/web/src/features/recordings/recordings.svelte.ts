@@ -1,8 +1,8 @@
 // The reactive state of recordings in a call: status, consent and problems.
 import { Recordings, type ConsentList, type ConsentName, type Meeting, type RecordingInfo } from '@plenary/client';
 
-import { text } from '../../text';
 import type { Notices } from '../../ui/notices.svelte';
+import { recordingText } from './en';
 import { problemOf, recordingChange } from './recording-changes';
 
 const PROBLEM = 'recording-problem';
@@ -95,8 +95,8 @@ export class RecordingState {
     const change = recordingChange(before, current);
     // The consent prompt already says that recording has started.
     if (change !== undefined && !(change === 'started' && this.asks)) {
-      const own = change === 'ended' || this.consent === undefined ? '' : text.recording.you[this.consent];
-      this.notices.show({ key: 'recording', title: text.recording.changes[change], text: own });
+      const own = change === 'ended' || this.consent === undefined ? '' : recordingText.you[this.consent];
+      this.notices.show({ key: 'recording', title: recordingText.changes[change], text: own });
     }
     this.#tellProblem(problemOf(list));
     this.#tellReady(list);
@@ -106,7 +106,7 @@ export class RecordingState {
     if (problem === this.problem) return;
     this.problem = problem;
     if (problem === undefined) this.notices.dismiss(PROBLEM);
-    else this.notices.show({ key: PROBLEM, title: text.recording.problem, text: problem, stays: true });
+    else this.notices.show({ key: PROBLEM, title: recordingText.problem, text: problem, stays: true });
   }
 
   /** Notifies the user when a recording that they were present for is ready. */
@@ -118,8 +118,8 @@ export class RecordingState {
         this.#seen = this.#seen.filter((one) => one !== id);
         this.notices.show({
           key: `recording-${id}`,
-          title: text.recording.ready,
-          text: text.recording.play,
+          title: recordingText.ready,
+          text: recordingText.play,
           run: () => this.open(id),
         });
       }

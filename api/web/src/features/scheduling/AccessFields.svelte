@@ -1,13 +1,13 @@
 <script lang="ts">
   // Who can join a meeting, and how.
   import Card from '../../portal/Card.svelte';
-  import { portalText } from '../../text/portal';
   import Switch from '../../ui/Switch.svelte';
+  import { schedulingText } from './en-portal';
   import type { Form } from './form';
 
   let { form = $bindable(), hasPassword }: { form: Form; hasPassword: boolean } = $props();
 
-  const words = portalText.scheduling.access;
+  const words = schedulingText.access;
   const id = $props.id();
 
   function removePassword(on: boolean): Promise<boolean> {

@@ -4,17 +4,17 @@
 
   import { linkTo, ROOT } from '../../rest/link';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { saveFile } from '../../ui/save-file';
+  import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
   import { calendarLinks } from './invitation';
   import type { Details } from './meeting-details.svelte';
 
   let { details, next }: { details: Details; next: Occurrence } = $props();
 
-  const words = portalText.scheduling.calendar;
+  const words = schedulingText.calendar;
   const requests = new Requests(schedulingError);
   const { meeting, scheduling } = $derived(details);
 

@@ -6,15 +6,15 @@
   import CopyButton from '../../portal/CopyButton.svelte';
   import Loaded from '../../portal/Loaded.svelte';
   import type { Session } from '../../portal/session';
-  import { date } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
+  import { date } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
+  import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.scheduling.feed;
+  const words = schedulingText.feed;
   const requests = new Requests(schedulingError);
 
   let createdAt = $state<string | null>(null);

@@ -2,13 +2,13 @@
   // Cancels a meeting or a series. A series that has begun can end instead, so that its recordings stay.
   import ActionDialog, { type Choice } from '../../portal/ActionDialog.svelte';
   import { ROOT } from '../../rest/link';
-  import { portalText } from '../../text/portal';
+  import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
   import type { Details } from './meeting-details.svelte';
 
   let { details, sendsMail }: { details: Details; sendsMail: boolean } = $props();
 
-  const words = portalText.scheduling.cancel;
+  const words = schedulingText.cancel;
   const { meeting, scheduling, upcoming } = $derived(details);
   const wasHeld = $derived(meeting.started_at !== null);
   const isAhead = $derived(upcoming.some(({ start_time: start }) => Date.parse(start) > Date.now()));

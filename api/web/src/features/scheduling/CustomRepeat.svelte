@@ -1,7 +1,7 @@
 <script lang="ts">
   // Edits the interval, the days and the end of a recurrence rule.
   import { addDays } from '../../portal/wall-clock';
-  import { portalText } from '../../text/portal';
+  import { schedulingText } from './en-portal';
   import {
     FREQUENCIES,
     MONTHLY_FORMS,
@@ -17,7 +17,7 @@
 
   let { repeat = $bindable(), start }: { repeat: Repeat; start: Start } = $props();
 
-  const words = portalText.scheduling.repeat;
+  const words = schedulingText.repeat;
   /** The suggested length of a series, in days: about one school term. */
   const TERM_DAYS = 91;
   const weekdays = $derived(repeat.weekdays.length > 0 ? repeat.weekdays : [weekdayOf(start.date)]);

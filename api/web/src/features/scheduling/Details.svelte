@@ -4,14 +4,14 @@
 
   import Loaded from '../../portal/Loaded.svelte';
   import Portal from '../../portal/Portal.svelte';
-  import { portalText } from '../../text/portal';
+  import { schedulingText } from './en-portal';
   import { Details } from './meeting-details.svelte';
   import MeetingDetails from './MeetingDetails.svelte';
 
   let { meeting }: { meeting: string } = $props();
 </script>
 
-<Portal section="home" title={portalText.scheduling.details.title}>
+<Portal section="home" title={schedulingText.details.title}>
   {#snippet children({ api, me })}
     <Loaded promise={Details.open(new Scheduling(api), meeting)}>
       {#snippet children(details)}<MeetingDetails {api} {details} sendsMail={me.sends_mail} />{/snippet}

@@ -1,13 +1,13 @@
 <script lang="ts">
   // The features of a meeting, and whether it is recorded.
   import Card from '../../portal/Card.svelte';
-  import { portalText } from '../../text/portal';
   import Switch from '../../ui/Switch.svelte';
+  import { schedulingText } from './en-portal';
   import { FEATURES, type Form } from './form';
 
   let { form = $bindable() }: { form: Form } = $props();
 
-  const words = portalText.scheduling.features;
+  const words = schedulingText.features;
 
   function set(name: keyof Form['features'], on: boolean): Promise<boolean> {
     form.features[name] = on;

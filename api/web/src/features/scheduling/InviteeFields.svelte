@@ -3,8 +3,8 @@
   import type { Invitee, Scheduling } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
-  import { portalText } from '../../text/portal';
   import Icon from '../../ui/Icon.svelte';
+  import { schedulingText } from './en-portal';
   import { isSamePerson, labelOf } from './form';
   import NoMail from './NoMail.svelte';
   import { PeoplePicker } from './people-picker.svelte';
@@ -22,7 +22,7 @@
 
   let { people = $bindable(), scheduling, organizer, assignsRoles, sendsMail }: Props = $props();
 
-  const { people: words, roles } = portalText.scheduling;
+  const { people: words, roles } = schedulingText;
   // svelte-ignore state_referenced_locally
   const picker = new PeoplePicker(scheduling, {
     has: (person) => isSamePerson(organizer, person) || people.some((other) => isSamePerson(other, person)),

@@ -3,7 +3,7 @@
   import type { InviteeList } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
-  import { portalText } from '../../text/portal';
+  import { schedulingText } from './en-portal';
   import { moderates } from './form';
   import NoMail from './NoMail.svelte';
   import PersonLine from './PersonLine.svelte';
@@ -17,7 +17,7 @@
 
   let { list, lacksMail, explains }: Props = $props();
 
-  const { people: words, roles } = portalText.scheduling;
+  const { people: words, roles } = schedulingText;
   const AT_FIRST = 15;
   const people = $derived([...list.invitees].sort((a, b) => Number(moderates(b.role)) - Number(moderates(a.role))));
 

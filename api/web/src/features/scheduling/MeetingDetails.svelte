@@ -5,17 +5,17 @@
   import Card from '../../portal/Card.svelte';
   import CopyButton from '../../portal/CopyButton.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
-  import { range, zone, zoneName } from '../../portal/time';
   import { linkTo, ROOT } from '../../rest/link';
   import { Requests } from '../../rest/requests.svelte';
+  import { linkWith, loadSecret } from '../../storage/secrets';
   import { text } from '../../text';
-  import { portalText } from '../../text/portal';
+  import { range, zone, zoneName } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
   import SecretCard from '../encryption/SecretCard.svelte';
-  import { linkWith, loadSecret } from '../encryption/secrets';
   import AddToCalendar from './AddToCalendar.svelte';
   import CancelMeeting from './CancelMeeting.svelte';
+  import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
   import { hasStart, recordingOf, waitingRoomOf } from './form';
   import { invitationText, repetition } from './invitation';
@@ -26,7 +26,7 @@
 
   let { api, details, sendsMail }: { api: Api; details: Details; sendsMail: boolean } = $props();
 
-  const { details: words, access, features, inZone } = portalText.scheduling;
+  const { details: words, access, features, inZone } = schedulingText;
   const meeting = $derived(details.meeting);
   // svelte-ignore state_referenced_locally
   const saved = takeSaved(details.meeting.id);

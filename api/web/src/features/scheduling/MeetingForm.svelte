@@ -3,13 +3,13 @@
   import type { CurrentUser, InviteeList, PlannedMeeting, Scheduling } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
-  import { zone } from '../../portal/time';
   import { ROOT } from '../../rest/link';
-  import { portalText } from '../../text/portal';
+  import { forgetSecret, saveSecret } from '../../storage/secrets';
+  import { zone } from '../../text/time';
   import EncryptionFields from '../encryption/EncryptionFields.svelte';
   import { newChoice, secretOf } from '../encryption/new-secret';
-  import { forgetSecret, saveSecret } from '../encryption/secrets';
   import AccessFields from './AccessFields.svelte';
+  import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
   import FeatureFields from './FeatureFields.svelte';
   import { changesOf, type Form, formOf, newcomers, newForm, planOf } from './form';
@@ -25,7 +25,7 @@
 
   let { scheduling, me, existing }: Props = $props();
 
-  const words = portalText.scheduling.form;
+  const words = schedulingText.form;
   // The form starts from the meeting as it was when the page opened.
   // svelte-ignore state_referenced_locally
   const { meeting, list } = existing ?? {};
@@ -73,7 +73,7 @@
     let explain = schedulingError;
     try {
       if ((await invitees?.settle()) === false) {
-        [isSaving, error] = [false, portalText.scheduling.people.unresolved];
+        [isSaving, error] = [false, schedulingText.people.unresolved];
         return;
       }
       const id = await save();

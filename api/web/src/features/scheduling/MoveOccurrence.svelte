@@ -3,9 +3,9 @@
   import type { Occurrence, PlenaryError } from '@plenary/client';
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
-  import { range, zone, zoneName } from '../../portal/time';
   import { instantOf, wallClock } from '../../portal/wall-clock';
-  import { portalText } from '../../text/portal';
+  import { range, zone, zoneName } from '../../text/time';
+  import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
 
   interface Props {
@@ -18,7 +18,7 @@
 
   let { occurrence, notifies, onmove, onclose }: Props = $props();
 
-  const { occurrences: words, form } = portalText.scheduling;
+  const { occurrences: words, form } = schedulingText;
   // svelte-ignore state_referenced_locally
   const to = $state(wallClock(occurrence.start_time, zone()));
   const move = { label: words.move, testid: 'confirm-move', run: () => onmove(instantOf(to, zone())) };

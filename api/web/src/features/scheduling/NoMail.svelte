@@ -1,11 +1,11 @@
 <script lang="ts">
   // Warns that invitees get no email.
-  import { portalText } from '../../text/portal';
   import Icon from '../../ui/Icon.svelte';
+  import { schedulingText } from './en-portal';
 </script>
 
 <p data-testid="no-mail">
-  <Icon name="warning" size={20} /><span class="wrap-text">{portalText.scheduling.noMail}</span>
+  <Icon name="warning" size={20} /><span class="wrap-text">{schedulingText.noMail}</span>
 </p>
 
 <style>

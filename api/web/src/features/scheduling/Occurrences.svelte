@@ -5,9 +5,10 @@
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
   import Card from '../../portal/Card.svelte';
-  import { dateTime, range } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
+  import { dateTime, range } from '../../text/time';
+  import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
   import type { Details } from './meeting-details.svelte';
   import MoveOccurrence from './MoveOccurrence.svelte';
@@ -15,7 +16,7 @@
 
   let { details, recurrence, sendsMail }: { details: Details; recurrence: Recurrence; sendsMail: boolean } = $props();
 
-  const words = portalText.scheduling.occurrences;
+  const words = schedulingText.occurrences;
   const requests = new Requests(schedulingError);
   const { scheduling, meeting } = $derived(details);
   const rows = $derived(rowsOf(details.upcoming, recurrence, details.hasMore, Date.now()));

@@ -1,13 +1,13 @@
 <script lang="ts">
   // The field that finds people by name and takes pasted addresses (WAI-ARIA combobox with a list of suggestions).
-  import { portalText } from '../../text/portal';
   import { isComposing } from '../../ui/composing';
+  import { schedulingText } from './en-portal';
   import type { PeoplePicker } from './people-picker.svelte';
   import PersonLine from './PersonLine.svelte';
 
   let { picker }: { picker: PeoplePicker } = $props();
 
-  const words = portalText.scheduling.people;
+  const words = schedulingText.people;
   const id = $props.id();
   /** The pause in typing after which the directory is searched. */
   const PAUSE_MS = 150;

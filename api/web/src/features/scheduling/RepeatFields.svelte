@@ -1,14 +1,14 @@
 <script lang="ts">
   // Chooses a recurrence rule: a common one in words, or a custom one.
   import { isComplete, wallClock } from '../../portal/wall-clock';
-  import { portalText } from '../../text/portal';
   import CustomRepeat from './CustomRepeat.svelte';
+  import { schedulingText } from './en-portal';
   import { PRESETS, type Repeat, ruleOf, type Start } from './repeat';
   import { describeRule } from './rule-words';
 
   let { repeat = $bindable(), start: given }: { repeat: Repeat | string | null; start: Start } = $props();
 
-  const words = portalText.scheduling.repeat;
+  const words = schedulingText.repeat;
   const presets = Object.entries<Repeat>(PRESETS);
   /** While the user edits the date, it may be incomplete. */
   const start = $derived(isComplete(given) ? given : { ...given, ...wallClock(Date.now(), given.zone) });

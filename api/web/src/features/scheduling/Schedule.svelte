@@ -7,13 +7,13 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import Portal from '../../portal/Portal.svelte';
   import { ROOT } from '../../rest/link';
-  import { portalText } from '../../text/portal';
+  import { schedulingText } from './en-portal';
   import { moderates } from './form';
   import MeetingForm from './MeetingForm.svelte';
 
   let { meeting }: { meeting: string | undefined } = $props();
 
-  const words = portalText.scheduling.form;
+  const words = schedulingText.form;
   const title = $derived(meeting === undefined ? words.newTitle : words.editTitle);
 </script>
 

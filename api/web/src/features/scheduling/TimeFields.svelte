@@ -2,15 +2,15 @@
   // When a meeting takes place, and how it repeats.
   import type { PlannedMeeting } from '@plenary/client';
 
-  import { formatted, range, zone, zoneChoices, zoneName } from '../../portal/time';
   import { wallClock } from '../../portal/wall-clock';
-  import { portalText } from '../../text/portal';
+  import { formatted, range, zone, zoneChoices, zoneName } from '../../text/time';
+  import { schedulingText } from './en-portal';
   import { type Form, hasStart, timesOf } from './form';
   import RepeatFields from './RepeatFields.svelte';
 
   let { form = $bindable(), meeting }: { form: Form; meeting: PlannedMeeting | undefined } = $props();
 
-  const words = portalText.scheduling.form;
+  const words = schedulingText.form;
   const zones = zoneChoices(form.start.zone);
   const isRequired = $derived(!meeting || hasStart(meeting) || form.start.date !== '' || form.start.time !== '');
   const canRepeat = $derived(!meeting || (meeting.meeting_type !== 'instant' && meeting.status !== 'ended'));

@@ -2,9 +2,9 @@
 import type { PlenaryError } from '@plenary/client';
 
 import { errorMessage, withDetails } from '../../rest/errors';
-import { portalText } from '../../text/portal';
+import { schedulingText } from './en-portal';
 
-const words = portalText.scheduling.errors;
+const words = schedulingText.errors;
 
 export function schedulingError(error: unknown): string {
   const { code = '', message } = error as Partial<PlenaryError> & Error;

@@ -1,7 +1,7 @@
 import type { Invitee, PlannedMeeting } from '@plenary/client';
 import { expect, it } from 'vitest';
 
-import { zoneChoices } from '../../portal/time';
+import { zoneChoices } from '../../text/time';
 import { changesOf, formOf, newcomers } from './form';
 import { calendarLinks, invitationText } from './invitation';
 import { rowsOf } from './occurrence-rows';

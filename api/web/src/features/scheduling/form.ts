@@ -1,8 +1,8 @@
 // The values of the scheduling form, and their conversion from and to the fields of a meeting.
 import type { Invitee, MeetingPlan, PlannedMeeting, Recipient } from '@plenary/client';
 
-import { knownZone } from '../../portal/time';
 import { instantOf, isComplete, wallClock } from '../../portal/wall-clock';
+import { knownZone } from '../../text/time';
 import { type Repeat, repeatOf, ruleOf, type Start } from './repeat';
 
 export const FEATURES = [

@@ -1,15 +1,13 @@
 // A meeting as text to paste into a message, and as links that add it to a web calendar.
 import type { Occurrence, PlannedMeeting } from '@plenary/client';
 
-import { range, zone, zoneName } from '../../portal/time';
-import { text } from '../../text';
-import { portalText } from '../../text/portal';
-import { keyIn } from '../encryption/secrets';
+import { keyIn } from '../../storage/secrets';
+import { range, zone, zoneName } from '../../text/time';
+import { encryptionText } from '../encryption/en';
+import { schedulingText as words } from './en-portal';
 import { startOf } from './form';
 import { compact } from './repeat';
 import { describeRule } from './rule-words';
-
-const words = portalText.scheduling;
 
 /** The duration that calendars show for a meeting without a planned end. */
 const HOUR_MS = 3600 * 1000;
@@ -44,7 +42,7 @@ export function invitationText({ meeting, next, organizer, link, password }: Inv
       invitation.join(link),
       // The code can't replace a link with a key.
       !hasKey && meeting.code && invitation.code(meeting.code),
-      !hasKey && meeting.e2ee && text.encryption.planned.sentSeparately,
+      !hasKey && meeting.e2ee && encryptionText.planned.sentSeparately,
       password === undefined ? unknownPassword : invitation.password(password),
     ],
   ]
@@ -66,7 +64,7 @@ export function calendarLinks(meeting: PlannedMeeting, next: Occurrence, link: s
   const [start, end] = [next.start_time, next.end_time ?? new Date(Date.parse(next.start_time) + HOUR_MS).toJSON()];
   // Servers refuse long URLs.
   const description = meeting.meeting_description.slice(0, 500);
-  const separately = meeting.e2ee && text.encryption.planned.sentSeparately;
+  const separately = meeting.e2ee && encryptionText.planned.sentSeparately;
   const details = [words.invitation.join(link), separately, description].filter(Boolean).join('\n\n');
   const location = meeting.meeting_location || link;
   const hasExceptions = [recurrence?.except ?? [], recurrence?.also ?? []].flat().some((at) => at >= start);

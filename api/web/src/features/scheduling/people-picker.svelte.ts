@@ -1,10 +1,10 @@
 // The state of the field that adds invitees: its text, the suggestions for it, and what was not an address.
 import type { Invitee, Scheduling } from '@plenary/client';
 
-import { portalText } from '../../text/portal';
+import { schedulingText } from './en-portal';
 import { schedulingError } from './errors';
 
-const words = portalText.scheduling.people;
+const words = schedulingText.people;
 
 const SUGGESTIONS = 6;
 /** The lengths of a query that the server accepts, in characters. */

@@ -1,10 +1,10 @@
 // Describes any recurrence rule in words, such as "Weekly on Monday, until Jun 28, 2027".
-import { formatted, locale } from '../../portal/time';
-import { portalText } from '../../text/portal';
-import type { Frequency } from './en';
+import { formatted, locale } from '../../text/time';
+import type { Frequency } from './en-portal';
+import { schedulingText } from './en-portal';
 import { dayOf, lastDate, partsOf, type Start, weekdayOf, WEEKDAYS } from './repeat';
 
-const words = portalText.scheduling.rules;
+const words = schedulingText.rules;
 
 /** 1 January 2024 was a Monday. */
 export function weekdayName(day: string, weekday: 'long' | 'short' = 'long'): string {

@@ -3,10 +3,11 @@
   import type { Webhook, WebhookDelivery as Delivery, Webhooks } from '@plenary/client';
   import { onMount } from 'svelte';
 
-  import { shortDateTime } from '../../portal/time';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
+  import { shortDateTime } from '../../text/time';
   import { DeliveryLog } from './delivery-log.svelte';
+  import { webhooksText } from './en-portal';
   import { webhookError } from './webhooks';
 
   interface Props {
@@ -21,7 +22,7 @@
   /** The polling interval while deliveries are pending. */
   const EVERY_MS = 4000;
 
-  const words = portalText.webhooks.deliveries;
+  const words = webhooksText.deliveries;
   // `webhooks` and `webhook.id` never change while this component is shown.
   // svelte-ignore state_referenced_locally
   const log = new DeliveryLog(webhooks, webhook.id);
@@ -99,7 +100,7 @@
   <ul class="bare-list" data-testid="deliveries">
     {#each log.list ?? [] as one (one.id)}
       {@const at = shortDateTime(one.timestamp)}
-      {@const name = portalText.webhooks.events[one.type] ?? one.type}
+      {@const name = webhooksText.events[one.type] ?? one.type}
       <li data-testid="delivery" data-status={one.status} data-type={one.type}>
         <div>
           <strong>{name}</strong> <time datetime={one.timestamp}>{at}</time>

@@ -2,15 +2,15 @@
   // A webhook's status and the administrator's actions.
   import type { Webhook, WebhookDraft, Webhooks } from '@plenary/client';
 
-  import { shortDateTime } from '../../portal/time';
+  import NewSecret from '../../portal/administration/NewSecret.svelte';
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
+  import { shortDateTime } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Section from '../../ui/Section.svelte';
   import Switch from '../../ui/Switch.svelte';
-  import NewSecret from '../administration/NewSecret.svelte';
   import Deliveries from './Deliveries.svelte';
+  import { webhooksText as words } from './en-portal';
   import WebhookForm from './WebhookForm.svelte';
   import { stateOf, webhookError } from './webhooks';
 
@@ -24,7 +24,6 @@
 
   let { webhook, webhooks, open, onchange, ondelete }: Props = $props();
 
-  const words = portalText.webhooks;
   const requests = new Requests(webhookError);
   // `open` is only the initial state; afterwards, the browser toggles the card.
   // svelte-ignore state_referenced_locally

@@ -3,7 +3,7 @@
   import type { Webhook, WebhookDraft } from '@plenary/client';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
+  import { webhooksText as words } from './en-portal';
   import { toggled, webhookError } from './webhooks';
 
   interface Props {
@@ -14,7 +14,6 @@
 
   let { webhook, onsave, oncancel }: Props = $props();
 
-  const words = portalText.webhooks;
   const id = $props.id();
   /** Omits the test event, which has its own button. */
   const NAMES = Object.keys(words.events).filter((name) => name !== 'webhook.test');

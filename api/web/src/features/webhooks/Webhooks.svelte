@@ -7,14 +7,13 @@
   import Loaded from '../../portal/Loaded.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
-  import { portalText } from '../../text/portal';
   import Icon from '../../ui/Icon.svelte';
+  import { webhooksText as words } from './en-portal';
   import WebhookCard from './WebhookCard.svelte';
   import WebhookForm from './WebhookForm.svelte';
 
   let { session }: { session: Session } = $props();
 
-  const words = portalText.webhooks;
   const named = location.hash;
   const webhooks = $derived(new Webhooks(session.api));
 
@@ -47,7 +46,7 @@
   }
 </script>
 
-<PageHeader title={portalText.administration.sections.webhooks} description={words.intro}>
+<PageHeader title={words.title} description={words.intro}>
   <button
     type="button"
     class="button"

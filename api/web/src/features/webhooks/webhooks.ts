@@ -1,8 +1,8 @@
 // The status of a webhook, and the page's messages.
 import type { ApiError, Webhook } from '@plenary/client';
 
-import { portalText } from '../../text/portal';
-import { administrationError } from '../administration/errors';
+import { administrationError } from '../../portal/administration/errors';
+import { webhooksText } from './en-portal';
 
 export type WebhookState = 'active' | 'failing' | 'disabled';
 
@@ -14,7 +14,7 @@ export function stateOf({ is_enabled: isEnabled, failing_since: since }: Webhook
 /** The user-facing message for a failed webhook request. */
 export function webhookError(cause: unknown): string {
   const { code } = cause as ApiError;
-  return code === 'CONFLICT' ? portalText.webhooks.conflict : administrationError(cause);
+  return code === 'CONFLICT' ? webhooksText.conflict : administrationError(cause);
 }
 
 /** Adds or removes an event name. Names that this page does not know are preserved. */

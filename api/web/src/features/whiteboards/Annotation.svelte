@@ -1,11 +1,11 @@
 <script lang="ts">
   // The drawing layer over a shared screen, aligned with its video. The tools are in `DrawingTools.svelte`.
-  import type { Rect } from '../../call/stage/layout';
-  import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import type { Notices } from '../../ui/notices.svelte';
+  import type { Rect } from '../../ui/rect';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { whiteboardsText } from './en';
   import { drawOnScreen } from './whiteboard-actions';
   import WhiteboardEditor from './WhiteboardEditor.svelte';
   import type { WhiteboardState } from './whiteboards.svelte';
@@ -28,7 +28,7 @@
 
   /** The minimum tile width at which the button's label fits beside the tile's menu. */
   const BUTTON_PX = 420;
-  const words = text.whiteboards.annotations;
+  const words = whiteboardsText.annotations;
 
   const annotation = $derived(whiteboards.annotationOf(participant));
   const mayDraw = $derived(permissions.denial('draw') === undefined);

@@ -5,13 +5,14 @@
   import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { whiteboardsText } from './en';
   import { COLOURS, TOOLS } from './pen';
   import type { WhiteboardState } from './whiteboards.svelte';
 
   let { whiteboards, roster, permissions }: { whiteboards: WhiteboardState; roster: Roster; permissions: Permissions } =
     $props();
 
-  const words = text.whiteboards.annotations;
+  const words = whiteboardsText.annotations;
   const sharer = $derived(roster.participants.get(whiteboards.drawingOn?.participant ?? ''));
   const drawing = $derived(
     sharer && permissions.denial('draw') === undefined && whiteboards.drawsOn(sharer.id)

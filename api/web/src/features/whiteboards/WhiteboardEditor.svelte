@@ -2,14 +2,14 @@
   // The whiteboard editor. Its code is large, so it is loaded lazily.
   import { isPermitted, SignalError, type PlenaryError } from '@plenary/client';
 
-  import type { Rect } from '../../call/stage/layout';
   import { callErrorMessage } from '../../rest/errors';
-  import { text } from '../../text';
-  import { isDarkTheme } from '../../ui/theme';
   import type { Notices } from '../../ui/notices.svelte';
+  import type { Rect } from '../../ui/rect';
+  import { isDarkTheme } from '../../ui/theme';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import type { Editor, EditorSettings } from './editor/editor';
+  import { whiteboardsText as words } from './en';
   import type { WhiteboardState } from './whiteboards.svelte';
 
   interface Props {
@@ -29,7 +29,6 @@
 
   let { whiteboards, roster, permissions, notices, whiteboard, label, canDraw, rect, over }: Props = $props();
 
-  const words = text.whiteboards;
   /**
    * Derived, so that the editor restarts only when the id changes. The object that the prop is read from changes with
    * each roster update.

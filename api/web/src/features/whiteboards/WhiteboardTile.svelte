@@ -2,15 +2,15 @@
   // A whiteboard tile, laid out like a shared screen.
   import type { WhiteboardInfo } from '@plenary/client';
 
-  import type { Rect } from '../../call/stage/layout';
-  import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { returnFocus } from '../../ui/keep-focus';
   import type { Notices } from '../../ui/notices.svelte';
+  import type { Rect } from '../../ui/rect';
   import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { whiteboardsText as words } from './en';
   import { whiteboardActions } from './whiteboard-actions';
   import WhiteboardEditor from './WhiteboardEditor.svelte';
   import type { WhiteboardState } from './whiteboards.svelte';
@@ -31,7 +31,6 @@
     rect: Rect;
   } = $props();
 
-  const words = text.whiteboards;
   const denial = $derived(permissions.denial('draw'));
   const state = $derived(whiteboards.shown?.id === whiteboard.id ? undefined : words.onlyYou);
 </script>

@@ -1,7 +1,6 @@
 <script lang="ts">
   // All whiteboards of the meeting.
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -10,6 +9,7 @@
   import type { BreakoutState } from '../breakouts/breakouts.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { whiteboardsText as words } from './en';
   import { whiteboardActions } from './whiteboard-actions';
   import type { WhiteboardState } from './whiteboards.svelte';
 
@@ -29,7 +29,6 @@
     onclose: () => void;
   } = $props();
 
-  const words = text.whiteboards;
   const requests = new Requests();
   const mayDraw = $derived(permissions.denial('draw') === undefined);
 

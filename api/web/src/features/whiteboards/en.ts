@@ -1,9 +1,10 @@
 // English texts for whiteboards.
-import { formatterFor } from '../../text/format.ts';
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
 
 const { number } = formatterFor('en');
 
-export const whiteboards = {
+export const whiteboardsText = translated('whiteboards', {
   title: 'Whiteboards',
   none: 'Draw, write and collect ideas with everyone in the meeting.',
   viewersOnly: 'There are no whiteboards.',
@@ -52,4 +53,4 @@ export const whiteboards = {
     delete: 'Delete drawing',
     label: (name: string) => `Drawing on ${name}`,
   },
-};
+});

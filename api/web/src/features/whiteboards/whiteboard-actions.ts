@@ -2,12 +2,12 @@
 import type { WhiteboardInfo } from '@plenary/client';
 
 import { callErrorMessage } from '../../rest/errors';
-import { text } from '../../text';
 import type { MenuAction } from '../../ui/menu-item';
 import type { Notices } from '../../ui/notices.svelte';
 import { saveFile } from '../../ui/save-file';
 import type { Permissions } from '../moderation/permissions.svelte';
 import type { Roster } from '../participants/roster.svelte';
+import { whiteboardsText } from './en';
 import { converted } from './whiteboard-file';
 import type { WhiteboardState } from './whiteboards.svelte';
 
@@ -16,7 +16,7 @@ export function drawOnScreen(whiteboards: WhiteboardState, participant: string, 
   whiteboards
     .annotate(participant)
     .catch((cause: unknown) =>
-      notices.show({ key: 'action', title: text.whiteboards.annotations.start, text: callErrorMessage(cause) }),
+      notices.show({ key: 'action', title: whiteboardsText.annotations.start, text: callErrorMessage(cause) }),
     );
 }
 
@@ -25,7 +25,7 @@ export function whiteboardActions(
   { id, name, created_by: creator, created_at: createdAt }: WhiteboardInfo,
 ): MenuAction[] {
   const { client, shown } = whiteboards;
-  const words = text.whiteboards.actions;
+  const words = whiteboardsText.actions;
   const isShown = shown?.id === id;
   const show: MenuAction = {
     name: 'show',

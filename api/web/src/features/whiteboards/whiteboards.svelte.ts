@@ -2,7 +2,7 @@
 import { Whiteboards, type Meeting, type WhiteboardInfo } from '@plenary/client';
 import { SvelteMap } from 'svelte/reactivity';
 
-import { text } from '../../text';
+import { whiteboardsText } from './en';
 import { COLOURS, type Pen } from './pen';
 
 /** A rendered element. */
@@ -85,8 +85,8 @@ export class WhiteboardState {
   async create(): Promise<void> {
     const names = this.list.map(({ name }) => name);
     let place = 1;
-    while (names.includes(text.whiteboards.name(place))) place += 1;
-    await this.client.create(text.whiteboards.name(place));
+    while (names.includes(whiteboardsText.name(place))) place += 1;
+    await this.client.create(whiteboardsText.name(place));
   }
 
   /** The annotation over a participant's shared screen. */

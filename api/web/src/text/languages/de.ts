@@ -279,6 +279,9 @@ export const call: CallTexts = {
     previousPage: 'Vorherige Seite',
     nextPage: 'Nächste Seite',
     page: (page, pages) => `${number(page)} / ${number(pages)}`,
+    cancel: 'Abbrechen',
+    dismiss: 'OK',
+    delete: 'Löschen',
   },
   call: {
     participants: 'Personen im Meeting',
@@ -462,7 +465,6 @@ export const call: CallTexts = {
     actions: (name) => `Optionen für die Nachricht von ${name}`,
     reply: 'Antworten',
     edit: 'Bearbeiten',
-    delete: 'Löschen',
     confirmDelete: 'Für alle löschen?',
     emojis: 'Emojis',
     moreEmojis: 'Weitere Emojis',
@@ -494,11 +496,11 @@ export const call: CallTexts = {
     blocked: (count) => `Blockiert (${number(count)})`,
     unblock: 'Blockierung aufheben',
     unblockOf: (name) => `Blockierung aufheben: ${name}`,
+    roles: { host: 'Host', co_host: 'Co-Host', presenter: 'Referent' },
   },
   menu: {
     of: (name) => `Optionen für ${name}`,
     groups: { view: 'Ansicht', devices: 'Audio und Video', role: 'Name und Rolle' },
-    cancel: 'Abbrechen',
     rename: 'Umbenennen',
     newName: (name) => `Neuer Name für ${name}`,
     stop: { microphone: 'Stummschalten', camera: 'Kamera ausschalten', screen: 'Bildschirmfreigabe beenden' },
@@ -1108,6 +1110,7 @@ export const call: CallTexts = {
     nobody: 'Ohne Namen',
     permit: 'Untertiteleingabe erlauben',
     forbid: 'Untertiteleingabe nicht erlauben',
+    jump: (at) => `Ab ${at} abspielen`,
   },
   recordings: {
     title: 'Aufzeichnungen',
@@ -1177,7 +1180,6 @@ export const call: CallTexts = {
     transcript: {
       title: 'Transkript',
       none: 'Es gibt kein Transkript, weil die Untertitel aus waren.',
-      jump: (at) => `Ab ${at} abspielen`,
     },
     chapters: {
       title: 'Kapitel',
@@ -1217,7 +1219,6 @@ export const call: CallTexts = {
     },
   },
   roles: {
-    names: { host: 'Host', co_host: 'Co-Host', presenter: 'Referent' },
     other: {
       host: (name) => `${name} ist jetzt Host.`,
       co_host: (name) => `${name} ist jetzt Co-Host.`,
@@ -1256,7 +1257,6 @@ export const call: CallTexts = {
       screen: 'Bildschirm teilen',
       screen_audio: 'Bildschirm teilen',
     },
-    dismiss: 'OK',
     decline: 'Nicht jetzt',
   },
   connection: {
@@ -1474,20 +1474,6 @@ export const portal: PortalTexts = {
   administration: {
     title: 'Verwaltung',
     section: 'Bereich',
-    sections: {
-      users: 'Benutzer',
-      invitations: 'Einladungen',
-      meetings: 'Meetings',
-      analytics: 'Statistiken',
-      usage: 'Nutzung',
-      audit: 'Audit-Protokoll',
-      retention: 'Aufbewahrung',
-      outbox: 'Postausgang',
-      keys: 'API-Schlüssel',
-      webhooks: 'Webhooks',
-      branding: 'Branding',
-      cluster: 'Cluster',
-    },
     noSuchSection: 'Diesen Bereich gibt es in der Verwaltung nicht. Wählen Sie einen aus der Liste.',
     onlyAdministrators: 'Diese Seite ist nur für Administratoren',
     onlyAdministratorsHint: (name) =>
@@ -1547,6 +1533,7 @@ export const portal: PortalTexts = {
     deleteSeriesQuestion:
       'Alle Termine samt Chat, Dateien und Aufzeichnungen löschen? Das lässt sich nicht rückgängig machen.',
     deleteNow: 'Löschen',
+    title: 'Meetings',
   },
   audit: {
     intro:
@@ -1695,6 +1682,7 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'Verlorenes Archiv aufgegeben',
       'cluster.replace_keys': 'Schlüssel des Clusters ersetzt',
     },
+    title: 'Audit-Protokoll',
   },
   agenda: {
     greeting: (hour, name) => {
@@ -1860,6 +1848,7 @@ export const portal: PortalTexts = {
     publishers: 'Sendende Personen',
     roundTrip: 'Round-Trip-Zeit',
     loss: 'Paketverlust',
+    title: 'Cluster',
   },
   invitations: {
     title: 'Einladungen',
@@ -1962,19 +1951,7 @@ export const portal: PortalTexts = {
       },
       revokeQuestion: 'Das lässt sich nicht rückgängig machen.',
     },
-    livekit: {
-      title: 'LiveKit-Schlüssel',
-      intro:
-        'Mit einem LiveKit-Schlüssel kann eine Anwendung, die die SDKs von LiveKit nutzt, jedem Meeting der Organisation beitreten und es verwalten.',
-      none: 'Noch keine LiveKit-Schlüssel',
-      add: 'Neuer LiveKit-Schlüssel',
-      id: 'Schlüssel-ID',
-      secret: (name) => `LiveKit-Schlüssel für ${name}`,
-      secretHint:
-        'Kopieren Sie diese Zeilen jetzt in die Umgebungsvariablen Ihrer Anwendung. Das Secret wird nicht noch einmal angezeigt.',
-      revokeQuestion: (name) =>
-        `Die Tokens von ${name} werden sofort ungültig, und die Clients werden innerhalb von fünf Minuten getrennt.`,
-    },
+    title: 'API-Schlüssel',
   },
   myAccount: {
     title: 'Mein Konto',
@@ -2043,6 +2020,7 @@ export const portal: PortalTexts = {
     retry: 'Erneut versuchen',
     retryAll: 'Ausstehende jetzt senden',
     sending: (count) => `${counted(count, 'E-Mail wird', 'E-Mails werden')} gesendet…`,
+    title: 'Postausgang',
   },
   personalRoom: {
     title: 'Ihr persönlicher Raum',
@@ -2068,6 +2046,8 @@ export const portal: PortalTexts = {
     copyYourself: 'Kopieren Sie diesen Text',
     showTable: 'Als Tabelle anzeigen',
     noValue: '–',
+    preparing: 'Wird vorbereitet…',
+    downloadCsv: 'CSV herunterladen',
   },
   quality: {
     title: 'Anrufqualität',
@@ -2140,7 +2120,6 @@ export const portal: PortalTexts = {
     sections: 'Bereiche der Zusammenfassung',
     tabs: {
       overview: 'Übersicht',
-      attendance: 'Anwesenheit',
       chat: 'Chat',
       files: 'Dateien',
       polls: 'Umfragen',
@@ -2156,8 +2135,6 @@ export const portal: PortalTexts = {
       'Aufzeichnungen, Chat, Dateien, Umfragen und Whiteboards erscheinen hier, sofern es welche gab und Sie sie sehen dürfen.',
     restricted:
       'Chat, Dateien, Umfragen und Whiteboards sieht nur, wer am jüngsten Meeting dieser Serie teilgenommen hat.',
-    preparing: 'Wird vorbereitet…',
-    downloadCsv: 'CSV herunterladen',
     downloadText: 'Text herunterladen',
     figures: {
       duration: 'Dauer',
@@ -2179,20 +2156,6 @@ export const portal: PortalTexts = {
       engagementHint: 'Basiert auf Teilnahmedauer, Nutzung von Kamera und Mikrofon sowie Beiträgen.',
       level: 'Stufe',
       levels: { high: 'Hoch', medium: 'Mittel', low: 'Niedrig' },
-    },
-    attendance: {
-      attended: (count) => `Anwesend (${number(count)})`,
-      absent: (count) => `Eingeladen, aber abwesend (${number(count)})`,
-      zone: (zone) => `Zeitzone: ${zone.replaceAll('_', ' ')}`,
-      unlisted: (count) => `Nicht aufgeführt: ${people(count)}, deren Daten gelöscht wurden oder abgelaufen sind.`,
-      nobody: 'Niemand ist aufgeführt',
-      downloadVisits: 'Teilnahmezeiten herunterladen',
-      columns: { name: 'Name', visits: 'Anwesend von/bis', total: 'Gesamtdauer', engagement: 'Beteiligung' },
-      roles: { host: 'Host', co_host: 'Co-Host', presenter: 'Referent' },
-      guest: 'Gast',
-      share: percent,
-      score: (points) => `${number(points)} von 100`,
-      moreVisits: (count) => `${number(count)} weitere`,
     },
     files: { from: (name, when) => `${name}, ${when}` },
     polls: { notShared: 'Der Host hat die Ergebnisse nicht geteilt.' },
@@ -2280,6 +2243,7 @@ export const portal: PortalTexts = {
     oldestOccurrence: 'Ältester Termin',
     deletedOn: 'Wird gelöscht',
     oldest: (count) => `Dies sind die ${number(count)} ältesten.`,
+    title: 'Aufbewahrung',
   },
   scheduling: {
     rules: {
@@ -2512,51 +2476,6 @@ export const portal: PortalTexts = {
       },
     },
   },
-  sharing: {
-    share: 'Teilen',
-    shared: 'Geteilt',
-    title: 'Aufzeichnung teilen',
-    intro: 'Wer dabei war, kann diese Aufzeichnung abspielen. Gäste, die früher gegangen sind, brauchen einen Link.',
-    who: 'Wer sie außerdem abspielen darf',
-    audiences: {
-      invitees: {
-        name: 'Eingeladene',
-        hint: 'Alle, die zum Meeting eingeladen sind, auch wenn sie nicht dabei waren. Wer kein Konto hat, wird nach dem Link aus der Einladungs-E-Mail gefragt.',
-      },
-      organisation: { name: 'Ihre Organisation', hint: 'Alle, die sich bei Ihrer Organisation anmelden. Keine Gäste.' },
-      anyone: {
-        name: 'Alle mit dem Link',
-        hint: 'Es ist keine Anmeldung nötig, und der Link kann weitergegeben werden.',
-      },
-    },
-    content:
-      'Diese Personen können Aufzeichnung und Transkript abspielen und herunterladen. Chat, Umfragen und Anwesenheit sehen sie nicht.',
-    noEmail: 'Beim Teilen wird keine E-Mail gesendet. Kopieren Sie den Link und senden Sie ihn selbst.',
-    expiry: 'Zugriff endet',
-    inDays: (count) => `In ${daysDative(count)}`,
-    never: 'Nie',
-    save: 'Änderungen speichern',
-    newLink: 'Der bisherige Link für alle wird ungültig.',
-    state: (audience, until) => (until === undefined ? `Geteilt: ${audience}` : `Geteilt: ${audience}, bis ${until}`),
-    link: 'Link zur Aufzeichnung',
-    copy: 'Link kopieren',
-    stop: 'Nicht mehr teilen',
-    stopped: 'Die Aufzeichnung wird nicht mehr geteilt.',
-    tooOld:
-      'Diese Aufzeichnung lässt sich nicht teilen: Als sie entstand, wurden Teilnehmer noch nicht darauf hingewiesen, dass Hosts das können.',
-    recap: 'Zusammenfassung des Meetings',
-    sharedWithYou: 'Mit Ihnen geteilt',
-    noRecordings: 'Keine Aufzeichnungen verfügbar',
-    unavailable: 'Diese Aufzeichnung ist nicht verfügbar',
-    unavailableHint:
-      'Sie wurde gelöscht oder nicht mit Ihnen geteilt, oder der Link ist abgelaufen oder wurde widerrufen. Fragen Sie den Host.',
-    invitation: {
-      label: 'Per E-Mail eingeladen? Fügen Sie den Link aus der E-Mail ein',
-      submit: 'Weiter',
-      invalid:
-        'Das ist nicht der persönliche Link aus einer Einladung. Kopieren Sie den vollständigen Link aus der E-Mail.',
-    },
-  },
   signIn: {
     title: 'Anmelden',
     create: 'Konto erstellen',
@@ -2613,6 +2532,7 @@ export const portal: PortalTexts = {
     organiser: 'Organisator',
     download: 'CSV herunterladen',
     files: { periods: 'meetings', organisers: 'organisatoren' },
+    title: 'Statistiken',
   },
   usage: {
     intro:
@@ -2637,6 +2557,7 @@ export const portal: PortalTexts = {
     largestHint: 'Öffnen Sie ein Meeting, um es zu löschen.',
     meeting: 'Meeting',
     status: 'Status',
+    title: 'Nutzung',
   },
   users: {
     title: 'Benutzer',
@@ -2795,6 +2716,80 @@ export const portal: PortalTexts = {
       replay: 'Erneut senden',
       replayOf: (event, when) => `Erneut senden: ${event}, ${when}`,
       replayAll: (count) => `${events(count)} erneut senden`,
+    },
+    title: 'Webhooks',
+  },
+  attendance: {
+    attended: (count) => `Anwesend (${number(count)})`,
+    absent: (count) => `Eingeladen, aber abwesend (${number(count)})`,
+    zone: (zone) => `Zeitzone: ${zone.replaceAll('_', ' ')}`,
+    unlisted: (count) => `Nicht aufgeführt: ${people(count)}, deren Daten gelöscht wurden oder abgelaufen sind.`,
+    nobody: 'Niemand ist aufgeführt',
+    downloadVisits: 'Teilnahmezeiten herunterladen',
+    columns: { name: 'Name', visits: 'Anwesend von/bis', total: 'Gesamtdauer', engagement: 'Beteiligung' },
+    roles: { host: 'Host', co_host: 'Co-Host', presenter: 'Referent' },
+    guest: 'Gast',
+    share: percent,
+    score: (points) => `${number(points)} von 100`,
+    moreVisits: (count) => `${number(count)} weitere`,
+    title: 'Anwesenheit',
+  },
+  livekit: {
+    title: 'LiveKit-Schlüssel',
+    intro:
+      'Mit einem LiveKit-Schlüssel kann eine Anwendung, die die SDKs von LiveKit nutzt, jedem Meeting der Organisation beitreten und es verwalten.',
+    none: 'Noch keine LiveKit-Schlüssel',
+    add: 'Neuer LiveKit-Schlüssel',
+    id: 'Schlüssel-ID',
+    secret: (name) => `LiveKit-Schlüssel für ${name}`,
+    secretHint:
+      'Kopieren Sie diese Zeilen jetzt in die Umgebungsvariablen Ihrer Anwendung. Das Secret wird nicht noch einmal angezeigt.',
+    revokeQuestion: (name) =>
+      `Die Tokens von ${name} werden sofort ungültig, und die Clients werden innerhalb von fünf Minuten getrennt.`,
+  },
+  shares: {
+    share: 'Teilen',
+    shared: 'Geteilt',
+    title: 'Aufzeichnung teilen',
+    intro: 'Wer dabei war, kann diese Aufzeichnung abspielen. Gäste, die früher gegangen sind, brauchen einen Link.',
+    who: 'Wer sie außerdem abspielen darf',
+    audiences: {
+      invitees: {
+        name: 'Eingeladene',
+        hint: 'Alle, die zum Meeting eingeladen sind, auch wenn sie nicht dabei waren. Wer kein Konto hat, wird nach dem Link aus der Einladungs-E-Mail gefragt.',
+      },
+      organisation: { name: 'Ihre Organisation', hint: 'Alle, die sich bei Ihrer Organisation anmelden. Keine Gäste.' },
+      anyone: {
+        name: 'Alle mit dem Link',
+        hint: 'Es ist keine Anmeldung nötig, und der Link kann weitergegeben werden.',
+      },
+    },
+    content:
+      'Diese Personen können Aufzeichnung und Transkript abspielen und herunterladen. Chat, Umfragen und Anwesenheit sehen sie nicht.',
+    noEmail: 'Beim Teilen wird keine E-Mail gesendet. Kopieren Sie den Link und senden Sie ihn selbst.',
+    expiry: 'Zugriff endet',
+    inDays: (count) => `In ${daysDative(count)}`,
+    never: 'Nie',
+    save: 'Änderungen speichern',
+    newLink: 'Der bisherige Link für alle wird ungültig.',
+    state: (audience, until) => (until === undefined ? `Geteilt: ${audience}` : `Geteilt: ${audience}, bis ${until}`),
+    link: 'Link zur Aufzeichnung',
+    copy: 'Link kopieren',
+    stop: 'Nicht mehr teilen',
+    stopped: 'Die Aufzeichnung wird nicht mehr geteilt.',
+    tooOld:
+      'Diese Aufzeichnung lässt sich nicht teilen: Als sie entstand, wurden Teilnehmer noch nicht darauf hingewiesen, dass Hosts das können.',
+    recap: 'Zusammenfassung des Meetings',
+    sharedWithYou: 'Mit Ihnen geteilt',
+    noRecordings: 'Keine Aufzeichnungen verfügbar',
+    unavailable: 'Diese Aufzeichnung ist nicht verfügbar',
+    unavailableHint:
+      'Sie wurde gelöscht oder nicht mit Ihnen geteilt, oder der Link ist abgelaufen oder wurde widerrufen. Fragen Sie den Host.',
+    invitation: {
+      label: 'Per E-Mail eingeladen? Fügen Sie den Link aus der E-Mail ein',
+      submit: 'Weiter',
+      invalid:
+        'Das ist nicht der persönliche Link aus einer Einladung. Kopieren Sie den vollständigen Link aus der E-Mail.',
     },
   },
 };

@@ -264,6 +264,9 @@ export const call: CallTexts = {
     previousPage: 'Página anterior',
     nextPage: 'Página siguiente',
     page: (page, pages) => `${number(page)} / ${number(pages)}`,
+    cancel: 'Cancelar',
+    dismiss: 'Entendido',
+    delete: 'Eliminar',
   },
   call: {
     participants: 'Personas en la reunión',
@@ -443,7 +446,6 @@ export const call: CallTexts = {
     actions: (name) => `Opciones del mensaje de ${name}`,
     reply: 'Responder',
     edit: 'Editar',
-    delete: 'Eliminar',
     confirmDelete: '¿Eliminar para todos?',
     emojis: 'Emojis',
     moreEmojis: 'Más emojis',
@@ -475,11 +477,11 @@ export const call: CallTexts = {
     blocked: (count) => `Personas bloqueadas (${number(count)})`,
     unblock: 'Desbloquear',
     unblockOf: (name) => `Desbloquear a ${name}`,
+    roles: { host: 'Anfitrión', co_host: 'Coanfitrión', presenter: 'Presentador' },
   },
   menu: {
     of: (name) => `Opciones para ${name}`,
     groups: { view: 'Vista', devices: 'Audio y video', role: 'Nombre y rol' },
-    cancel: 'Cancelar',
     rename: 'Cambiar nombre',
     newName: (name) => `Nuevo nombre de ${name}`,
     stop: { microphone: 'Silenciar', camera: 'Desactivar cámara', screen: 'Detener pantalla compartida' },
@@ -1091,6 +1093,7 @@ export const call: CallTexts = {
     nobody: 'Sin nombre de orador',
     permit: 'Permitir escribir subtítulos',
     forbid: 'No permitir escribir subtítulos',
+    jump: (at) => `Reproducir desde ${at}`,
   },
   recordings: {
     title: 'Grabaciones',
@@ -1159,7 +1162,6 @@ export const call: CallTexts = {
     transcript: {
       title: 'Transcripción',
       none: 'No hay transcripción porque los subtítulos estaban desactivados.',
-      jump: (at) => `Reproducir desde ${at}`,
     },
     chapters: {
       title: 'Capítulos',
@@ -1205,7 +1207,6 @@ export const call: CallTexts = {
     },
   },
   roles: {
-    names: { host: 'Anfitrión', co_host: 'Coanfitrión', presenter: 'Presentador' },
     other: {
       host: (name) => `${name} ahora tiene el rol de anfitrión.`,
       co_host: (name) => `${name} ahora tiene el rol de coanfitrión.`,
@@ -1244,7 +1245,6 @@ export const call: CallTexts = {
       screen: 'Compartir pantalla',
       screen_audio: 'Compartir pantalla',
     },
-    dismiss: 'Entendido',
     decline: 'Ahora no',
   },
   connection: {
@@ -1484,20 +1484,6 @@ export const portal: PortalTexts = {
   administration: {
     title: 'Administración',
     section: 'Sección',
-    sections: {
-      users: 'Usuarios',
-      invitations: 'Invitaciones',
-      meetings: 'Reuniones',
-      analytics: 'Estadísticas',
-      usage: 'Uso',
-      audit: 'Auditoría',
-      retention: 'Retención',
-      outbox: 'Bandeja de salida',
-      keys: 'Claves de API',
-      webhooks: 'Webhooks',
-      branding: 'Marca',
-      cluster: 'Clúster',
-    },
     noSuchSection: 'Esta sección de la administración no existe. Elija una de la lista.',
     onlyAdministrators: 'Esta página es para administradores',
     onlyAdministratorsHint: (name) =>
@@ -1555,6 +1541,7 @@ export const portal: PortalTexts = {
     deleteSeriesQuestion:
       '¿Eliminar todas las sesiones con su chat, sus archivos y sus grabaciones? Esta acción no se puede deshacer.',
     deleteNow: 'Eliminar',
+    title: 'Reuniones',
   },
   audit: {
     intro:
@@ -1703,6 +1690,7 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'Descartó un historial archivado perdido',
       'cluster.replace_keys': 'Reemplazó las claves del clúster',
     },
+    title: 'Auditoría',
   },
   agenda: {
     greeting: (hour, name) => {
@@ -1867,6 +1855,7 @@ export const portal: PortalTexts = {
     publishers: 'Personas que envían',
     roundTrip: 'Tiempo de ida y vuelta',
     loss: 'Pérdida de paquetes',
+    title: 'Clúster',
   },
   invitations: {
     title: 'Invitaciones',
@@ -1968,19 +1957,7 @@ export const portal: PortalTexts = {
       },
       revokeQuestion: 'Esto no se puede deshacer.',
     },
-    livekit: {
-      title: 'Claves de LiveKit',
-      intro:
-        'Una clave de LiveKit permite a una aplicación creada con los SDK de LiveKit unirse a todas las reuniones de la organización y administrarlas.',
-      none: 'Aún no hay claves de LiveKit',
-      add: 'Nueva clave de LiveKit',
-      id: 'ID de la clave',
-      secret: (name) => `Clave de LiveKit para ${name}`,
-      secretHint:
-        'Copie ahora estas líneas en las variables de entorno de su aplicación. El secreto no se volverá a mostrar.',
-      revokeQuestion: (name) =>
-        `Los tokens de ${name} dejarán de funcionar de inmediato y sus clientes se desconectarán en un máximo de cinco minutos.`,
-    },
+    title: 'Claves de API',
   },
   myAccount: {
     title: 'Mi cuenta',
@@ -2049,6 +2026,7 @@ export const portal: PortalTexts = {
     retry: 'Reintentar',
     retryAll: 'Enviar ahora los correos en espera',
     sending: (count) => `Enviando ${counted(count, 'correo', 'correos')}…`,
+    title: 'Bandeja de salida',
   },
   personalRoom: {
     title: 'Su sala personal',
@@ -2074,6 +2052,8 @@ export const portal: PortalTexts = {
     copyYourself: 'Copie este texto',
     showTable: 'Mostrar como tabla',
     noValue: '–',
+    preparing: 'Preparando…',
+    downloadCsv: 'Descargar CSV',
   },
   quality: {
     title: 'Calidad de la llamada',
@@ -2144,7 +2124,6 @@ export const portal: PortalTexts = {
     sections: 'Secciones del resumen',
     tabs: {
       overview: 'General',
-      attendance: 'Asistencia',
       chat: 'Chat',
       files: 'Archivos',
       polls: 'Encuestas',
@@ -2160,8 +2139,6 @@ export const portal: PortalTexts = {
       'Aquí aparecen las grabaciones, el chat, los archivos, las encuestas y las pizarras, si los hubo y tiene permiso para verlos.',
     restricted:
       'El chat, los archivos, las encuestas y las pizarras son solo para quienes se unieron a la última reunión de esta serie.',
-    preparing: 'Preparando…',
-    downloadCsv: 'Descargar CSV',
     downloadText: 'Descargar texto',
     figures: {
       duration: 'Duración',
@@ -2183,21 +2160,6 @@ export const portal: PortalTexts = {
       engagementHint: 'Según el tiempo de asistencia, el uso de la cámara y el micrófono, y las contribuciones.',
       level: 'Nivel',
       levels: { high: 'Alta', medium: 'Media', low: 'Baja' },
-    },
-    attendance: {
-      attended: (count) => `Asistieron (${number(count)})`,
-      absent: (count) => `Invitados ausentes (${number(count)})`,
-      zone: (zone) => `Zona horaria: ${zone.replaceAll('_', ' ')}`,
-      unlisted: (count) =>
-        `No ${form(count, 'figura', 'figuran')} ${people(count)} cuyos datos se borraron o caducaron.`,
-      nobody: 'No hay nadie en la lista',
-      downloadVisits: 'Descargar entradas y salidas',
-      columns: { name: 'Nombre', visits: 'Entrada y salida', total: 'Tiempo total', engagement: 'Participación' },
-      roles: { host: 'Anfitrión', co_host: 'Coanfitrión', presenter: 'Presentador' },
-      guest: 'Visitante',
-      share: percent,
-      score: (points) => `${number(points)} de 100`,
-      moreVisits: (count) => `${number(count)} más`,
     },
     files: { from: (name, when) => `${name}, ${when}` },
     polls: { notShared: 'El anfitrión no ha compartido los resultados.' },
@@ -2282,6 +2244,7 @@ export const portal: PortalTexts = {
     oldestOccurrence: 'Sesión más antigua',
     deletedOn: 'Se eliminará',
     oldest: (count) => `Estas son las ${number(count)} más antiguas.`,
+    title: 'Retención',
   },
   scheduling: {
     rules: {
@@ -2507,54 +2470,6 @@ export const portal: PortalTexts = {
       },
     },
   },
-  sharing: {
-    share: 'Compartir',
-    shared: 'Compartida',
-    title: 'Compartir grabación',
-    intro:
-      'Quienes asistieron pueden reproducir esta grabación. Los visitantes que salieron antes necesitan un enlace.',
-    who: 'Quién más puede reproducirla',
-    audiences: {
-      invitees: {
-        name: 'Invitados',
-        hint: 'Todas las personas invitadas a la reunión, aunque no hayan asistido. A quienes no tienen cuenta se les pide el enlace de su correo de invitación.',
-      },
-      organisation: {
-        name: 'Su organización',
-        hint: 'Todos los que inician sesión en su organización. No incluye a los visitantes.',
-      },
-      anyone: {
-        name: 'Cualquiera que tenga el enlace',
-        hint: 'No hace falta iniciar sesión y el enlace se puede reenviar.',
-      },
-    },
-    content:
-      'Podrán reproducir y descargar la grabación y su transcripción. No verán el chat, las encuestas ni la asistencia.',
-    noEmail: 'Al compartir no se envía ningún correo. Copie el enlace y envíelo usted.',
-    expiry: 'El acceso termina',
-    inDays: (count) => `En ${days(count)}`,
-    never: 'Nunca',
-    save: 'Guardar cambios',
-    newLink: 'El enlace público actual dejará de funcionar.',
-    state: (audience, until) =>
-      until === undefined ? `Compartida: ${audience}` : `Compartida: ${audience}, hasta el ${until}`,
-    link: 'Enlace a la grabación',
-    copy: 'Copiar enlace',
-    stop: 'Dejar de compartir',
-    stopped: 'La grabación ya no se comparte.',
-    tooOld:
-      'Esta grabación no se puede compartir porque se hizo antes de que se informara a los participantes de esa posibilidad.',
-    recap: 'Resumen de la reunión',
-    sharedWithYou: 'Compartida con usted',
-    noRecordings: 'No hay grabaciones disponibles',
-    unavailable: 'Esta grabación no está disponible',
-    unavailableHint: 'Se eliminó, su enlace caducó o se retiró, o no está compartida con usted. Consulte al anfitrión.',
-    invitation: {
-      label: '¿Recibió una invitación por correo? Pegue el enlace de ese mensaje',
-      submit: 'Continuar',
-      invalid: 'Este no es el enlace personal de una invitación. Copie el enlace completo del correo.',
-    },
-  },
   signIn: {
     title: 'Iniciar sesión',
     create: 'Cree su cuenta',
@@ -2610,6 +2525,7 @@ export const portal: PortalTexts = {
     organiser: 'Organizador',
     download: 'Descargar CSV',
     files: { periods: 'reuniones', organisers: 'organizadores' },
+    title: 'Estadísticas',
   },
   usage: {
     intro: 'Qué almacena su organización, quién y qué ocupa más espacio, y cuánto falta para alcanzar las cuotas.',
@@ -2633,6 +2549,7 @@ export const portal: PortalTexts = {
     largestHint: 'Abra una reunión para eliminarla.',
     meeting: 'Reunión',
     status: 'Estado',
+    title: 'Uso',
   },
   users: {
     title: 'Usuarios',
@@ -2789,6 +2706,83 @@ export const portal: PortalTexts = {
       replay: 'Reenviar',
       replayOf: (event, when) => `Reenviar: ${event}, ${when}`,
       replayAll: (count) => `Reenviar ${events(count)}`,
+    },
+    title: 'Webhooks',
+  },
+  attendance: {
+    attended: (count) => `Asistieron (${number(count)})`,
+    absent: (count) => `Invitados ausentes (${number(count)})`,
+    zone: (zone) => `Zona horaria: ${zone.replaceAll('_', ' ')}`,
+    unlisted: (count) => `No ${form(count, 'figura', 'figuran')} ${people(count)} cuyos datos se borraron o caducaron.`,
+    nobody: 'No hay nadie en la lista',
+    downloadVisits: 'Descargar entradas y salidas',
+    columns: { name: 'Nombre', visits: 'Entrada y salida', total: 'Tiempo total', engagement: 'Participación' },
+    roles: { host: 'Anfitrión', co_host: 'Coanfitrión', presenter: 'Presentador' },
+    guest: 'Visitante',
+    share: percent,
+    score: (points) => `${number(points)} de 100`,
+    moreVisits: (count) => `${number(count)} más`,
+    title: 'Asistencia',
+  },
+  livekit: {
+    title: 'Claves de LiveKit',
+    intro:
+      'Una clave de LiveKit permite a una aplicación creada con los SDK de LiveKit unirse a todas las reuniones de la organización y administrarlas.',
+    none: 'Aún no hay claves de LiveKit',
+    add: 'Nueva clave de LiveKit',
+    id: 'ID de la clave',
+    secret: (name) => `Clave de LiveKit para ${name}`,
+    secretHint:
+      'Copie ahora estas líneas en las variables de entorno de su aplicación. El secreto no se volverá a mostrar.',
+    revokeQuestion: (name) =>
+      `Los tokens de ${name} dejarán de funcionar de inmediato y sus clientes se desconectarán en un máximo de cinco minutos.`,
+  },
+  shares: {
+    share: 'Compartir',
+    shared: 'Compartida',
+    title: 'Compartir grabación',
+    intro:
+      'Quienes asistieron pueden reproducir esta grabación. Los visitantes que salieron antes necesitan un enlace.',
+    who: 'Quién más puede reproducirla',
+    audiences: {
+      invitees: {
+        name: 'Invitados',
+        hint: 'Todas las personas invitadas a la reunión, aunque no hayan asistido. A quienes no tienen cuenta se les pide el enlace de su correo de invitación.',
+      },
+      organisation: {
+        name: 'Su organización',
+        hint: 'Todos los que inician sesión en su organización. No incluye a los visitantes.',
+      },
+      anyone: {
+        name: 'Cualquiera que tenga el enlace',
+        hint: 'No hace falta iniciar sesión y el enlace se puede reenviar.',
+      },
+    },
+    content:
+      'Podrán reproducir y descargar la grabación y su transcripción. No verán el chat, las encuestas ni la asistencia.',
+    noEmail: 'Al compartir no se envía ningún correo. Copie el enlace y envíelo usted.',
+    expiry: 'El acceso termina',
+    inDays: (count) => `En ${days(count)}`,
+    never: 'Nunca',
+    save: 'Guardar cambios',
+    newLink: 'El enlace público actual dejará de funcionar.',
+    state: (audience, until) =>
+      until === undefined ? `Compartida: ${audience}` : `Compartida: ${audience}, hasta el ${until}`,
+    link: 'Enlace a la grabación',
+    copy: 'Copiar enlace',
+    stop: 'Dejar de compartir',
+    stopped: 'La grabación ya no se comparte.',
+    tooOld:
+      'Esta grabación no se puede compartir porque se hizo antes de que se informara a los participantes de esa posibilidad.',
+    recap: 'Resumen de la reunión',
+    sharedWithYou: 'Compartida con usted',
+    noRecordings: 'No hay grabaciones disponibles',
+    unavailable: 'Esta grabación no está disponible',
+    unavailableHint: 'Se eliminó, su enlace caducó o se retiró, o no está compartida con usted. Consulte al anfitrión.',
+    invitation: {
+      label: '¿Recibió una invitación por correo? Pegue el enlace de ese mensaje',
+      submit: 'Continuar',
+      invalid: 'Este no es el enlace personal de una invitación. Copie el enlace completo del correo.',
     },
   },
 };

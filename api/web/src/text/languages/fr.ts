@@ -297,6 +297,9 @@ export const call: CallTexts = {
     previousPage: 'Page précédente',
     nextPage: 'Page suivante',
     page: (page, pages) => `${number(page)} / ${number(pages)}`,
+    cancel: 'Annuler',
+    dismiss: 'OK',
+    delete: 'Supprimer',
   },
   call: {
     participants: 'Participants à la réunion',
@@ -488,7 +491,6 @@ export const call: CallTexts = {
     actions: (name) => `Options du message ${de(name)}`,
     reply: 'Répondre',
     edit: 'Modifier',
-    delete: 'Supprimer',
     confirmDelete: 'Supprimer pour tous\u202f?',
     emojis: 'Émojis',
     moreEmojis: 'Plus d’émojis',
@@ -520,11 +522,11 @@ export const call: CallTexts = {
     blocked: (count) => `Personnes bloquées (${number(count)})`,
     unblock: 'Débloquer',
     unblockOf: (name) => `Débloquer ${name}`,
+    roles: { host: 'Hôte', co_host: 'Co-hôte', presenter: 'Présentateur' },
   },
   menu: {
     of: (name) => `Options pour ${name}`,
     groups: { view: 'Affichage', devices: 'Audio et vidéo', role: 'Nom et rôle' },
-    cancel: 'Annuler',
     rename: 'Renommer',
     newName: (name) => `Nouveau nom pour ${name}`,
     stop: { microphone: 'Couper le micro', camera: 'Désactiver la caméra', screen: 'Arrêter le partage d’écran' },
@@ -1141,6 +1143,7 @@ export const call: CallTexts = {
     nobody: 'Sans nom d’intervenant',
     permit: 'Autoriser la saisie de sous-titres',
     forbid: 'Interdire la saisie de sous-titres',
+    jump: (at) => `Lire à partir de ${at}`,
   },
   recordings: {
     title: 'Enregistrements',
@@ -1214,7 +1217,6 @@ export const call: CallTexts = {
     transcript: {
       title: 'Transcription',
       none: 'Il n’y a pas de transcription, car les sous-titres étaient désactivés.',
-      jump: (at) => `Lire à partir de ${at}`,
     },
     chapters: {
       title: 'Chapitres',
@@ -1260,7 +1262,6 @@ export const call: CallTexts = {
     },
   },
   roles: {
-    names: { host: 'Hôte', co_host: 'Co-hôte', presenter: 'Présentateur' },
     other: {
       host: (name) => `${name} est maintenant hôte.`,
       co_host: (name) => `${name} est maintenant co-hôte.`,
@@ -1299,7 +1300,6 @@ export const call: CallTexts = {
       screen: 'Partager l’écran',
       screen_audio: 'Partager l’écran',
     },
-    dismiss: 'OK',
     decline: 'Pas maintenant',
   },
   connection: {
@@ -1511,20 +1511,6 @@ export const portal: PortalTexts = {
   administration: {
     title: 'Administration',
     section: 'Section',
-    sections: {
-      users: 'Utilisateurs',
-      invitations: 'Invitations',
-      meetings: 'Réunions',
-      analytics: 'Statistiques',
-      usage: 'Utilisation',
-      audit: 'Journal d’audit',
-      retention: 'Conservation',
-      outbox: 'Boîte d’envoi',
-      keys: 'Clés API',
-      webhooks: 'Webhooks',
-      branding: 'Personnalisation',
-      cluster: 'Cluster',
-    },
     noSuchSection: 'Cette section n’existe pas. Choisissez-en une dans la liste.',
     onlyAdministrators: 'Cette page est réservée aux administrateurs',
     onlyAdministratorsHint: (name) =>
@@ -1585,6 +1571,7 @@ export const portal: PortalTexts = {
     deleteSeriesQuestion:
       'Supprimer toutes les occurrences avec leur chat, leurs fichiers et leurs enregistrements\u202f? Cette action est irréversible.',
     deleteNow: 'Supprimer',
+    title: 'Réunions',
   },
   audit: {
     intro:
@@ -1733,6 +1720,7 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'A abandonné une archive perdue',
       'cluster.replace_keys': 'A remplacé les clés du cluster',
     },
+    title: 'Journal d’audit',
   },
   agenda: {
     greeting: (hour, name) => {
@@ -1898,6 +1886,7 @@ export const portal: PortalTexts = {
     publishers: 'Émetteurs',
     roundTrip: 'Délai aller-retour',
     loss: 'Perte de paquets',
+    title: 'Cluster',
   },
   invitations: {
     title: 'Invitations',
@@ -2003,19 +1992,7 @@ export const portal: PortalTexts = {
       },
       revokeQuestion: 'Cette action est irréversible.',
     },
-    livekit: {
-      title: 'Clés LiveKit',
-      intro:
-        'Une clé LiveKit permet à une application conçue avec les SDK de LiveKit de rejoindre et d’administrer toutes les réunions de l’organisation.',
-      none: 'Aucune clé LiveKit pour l’instant',
-      add: 'Nouvelle clé LiveKit',
-      id: 'ID de la clé',
-      secret: (name) => `Clé LiveKit pour ${name}`,
-      secretHint:
-        'Copiez ces lignes maintenant dans les variables d’environnement de votre application. Le secret ne sera plus affiché.',
-      revokeQuestion: (name) =>
-        `Les jetons de ${name} cesseront immédiatement de fonctionner et ses clients seront déconnectés sous cinq minutes.`,
-    },
+    title: 'Clés API',
   },
   myAccount: {
     title: 'Mon compte',
@@ -2085,6 +2062,7 @@ export const portal: PortalTexts = {
     retry: 'Réessayer',
     retryAll: 'Envoyer les e-mails en attente',
     sending: (count) => `Envoi de ${counted(count, 'e-mail')}…`,
+    title: 'Boîte d’envoi',
   },
   personalRoom: {
     title: 'Votre salle personnelle',
@@ -2110,6 +2088,8 @@ export const portal: PortalTexts = {
     copyYourself: 'Copiez ce texte',
     showTable: 'Afficher en tableau',
     noValue: '–',
+    preparing: 'Préparation…',
+    downloadCsv: 'Télécharger le CSV',
   },
   quality: {
     title: 'Qualité de l’appel',
@@ -2180,7 +2160,6 @@ export const portal: PortalTexts = {
     sections: 'Sections du récapitulatif',
     tabs: {
       overview: 'Vue d’ensemble',
-      attendance: 'Présences',
       chat: 'Chat',
       files: 'Fichiers',
       polls: 'Sondages',
@@ -2196,8 +2175,6 @@ export const portal: PortalTexts = {
       'Les enregistrements, le chat, les fichiers, les sondages et les tableaux blancs de la réunion s’affichent ici, s’il y en a et que vous y avez accès.',
     restricted:
       'Le chat, les fichiers, les sondages et les tableaux blancs sont réservés aux participants de la dernière réunion de cette série.',
-    preparing: 'Préparation…',
-    downloadCsv: 'Télécharger le CSV',
     downloadText: 'Télécharger le texte',
     figures: {
       duration: 'Durée',
@@ -2219,20 +2196,6 @@ export const portal: PortalTexts = {
       engagementHint: 'Selon le temps de présence, l’utilisation de la caméra et du micro, et les contributions.',
       level: 'Niveau',
       levels: { high: 'Élevé', medium: 'Moyen', low: 'Faible' },
-    },
-    attendance: {
-      attended: (count) => `Présents (${number(count)})`,
-      absent: (count) => `Conviés mais absents (${number(count)})`,
-      zone: (zone) => `Fuseau horaire\u00a0: ${zone.replaceAll('_', ' ')}`,
-      unlisted: (count) => `Hors liste\u00a0: ${people(count)} dont les données ont été effacées ou ont expiré.`,
-      nobody: 'La liste est vide',
-      downloadVisits: 'Télécharger les arrivées et départs',
-      columns: { name: 'Nom', visits: 'Arrivée et départ', total: 'Durée totale', engagement: 'Engagement' },
-      roles: { host: 'Hôte', co_host: 'Co-hôte', presenter: 'Présentateur' },
-      guest: 'Invité',
-      share: (share) => percent(share),
-      score: (points) => `${number(points)} sur 100`,
-      moreVisits: (count) => `${number(count)} de plus`,
     },
     files: { from: (name, when) => `${name}, ${when}` },
     polls: { notShared: 'L’hôte n’a pas partagé les résultats.' },
@@ -2320,6 +2283,7 @@ export const portal: PortalTexts = {
     oldestOccurrence: 'Occurrence la plus ancienne',
     deletedOn: 'Suppression prévue',
     oldest: (count) => `Voici les ${number(count)}\u00a0éléments les plus anciens.`,
+    title: 'Conservation',
   },
   scheduling: {
     rules: {
@@ -2551,54 +2515,6 @@ export const portal: PortalTexts = {
       },
     },
   },
-  sharing: {
-    share: 'Partager',
-    shared: 'Partagé',
-    title: 'Partager l’enregistrement',
-    intro: 'Les personnes présentes peuvent lire cet enregistrement. Les invités partis plus tôt ont besoin d’un lien.',
-    who: 'Qui d’autre peut le lire',
-    audiences: {
-      invitees: {
-        name: 'Personnes conviées',
-        hint: 'Toutes les personnes conviées à la réunion, même absentes. Celles qui n’ont pas de compte devront fournir le lien de leur e-mail d’invitation.',
-      },
-      organisation: {
-        name: 'Votre organisation',
-        hint: 'Toutes les personnes qui se connectent à votre organisation, hors invités sans compte.',
-      },
-      anyone: {
-        name: 'Toute personne ayant le lien',
-        hint: 'Aucune connexion n’est requise et le lien peut être transmis.',
-      },
-    },
-    content:
-      'Ces personnes peuvent lire et télécharger l’enregistrement et sa transcription. Elles n’ont pas accès au chat, aux sondages ni aux présences.',
-    noEmail: 'Le partage n’envoie aucun e-mail. Copiez le lien et envoyez-le vous-même.',
-    expiry: 'Fin de l’accès',
-    inDays: (count) => `Dans ${days(count)}`,
-    never: 'Jamais',
-    save: 'Enregistrer les modifications',
-    newLink: 'Le lien public actuel ne fonctionnera plus.',
-    state: (audience, until) =>
-      until === undefined ? `Partagé\u00a0: ${audience}` : `Partagé\u00a0: ${audience}, jusqu’au ${until}`,
-    link: 'Lien vers l’enregistrement',
-    copy: 'Copier le lien',
-    stop: 'Arrêter le partage',
-    stopped: 'L’enregistrement n’est plus partagé.',
-    tooOld:
-      'Cet enregistrement ne peut pas être partagé, car il a été réalisé avant que les participants soient informés de cette possibilité.',
-    recap: 'Récapitulatif de la réunion',
-    sharedWithYou: 'Partagé avec vous',
-    noRecordings: 'Aucun enregistrement disponible',
-    unavailable: 'Cet enregistrement n’est pas disponible',
-    unavailableHint:
-      'Il a été supprimé, son lien a expiré ou a été retiré, ou il n’est pas partagé avec vous. Adressez-vous à l’hôte.',
-    invitation: {
-      label: 'Vous avez reçu une invitation par e-mail\u202f? Collez son lien',
-      submit: 'Continuer',
-      invalid: 'Ce n’est pas le lien personnel d’une invitation. Copiez le lien complet depuis l’e-mail.',
-    },
-  },
   signIn: {
     title: 'Connexion',
     create: 'Créez votre compte',
@@ -2654,6 +2570,7 @@ export const portal: PortalTexts = {
     organiser: 'Organisateur',
     download: 'Télécharger le CSV',
     files: { periods: 'reunions', organisers: 'organisateurs' },
+    title: 'Statistiques',
   },
   usage: {
     intro:
@@ -2678,6 +2595,7 @@ export const portal: PortalTexts = {
     largestHint: 'Ouvrez une réunion pour la supprimer.',
     meeting: 'Réunion',
     status: 'État',
+    title: 'Utilisation',
   },
   users: {
     title: 'Utilisateurs',
@@ -2837,6 +2755,83 @@ export const portal: PortalTexts = {
       replay: 'Renvoyer',
       replayOf: (event, when) => `Renvoyer\u00a0: ${event}, ${when}`,
       replayAll: (count) => `Renvoyer ${events(count)}`,
+    },
+    title: 'Webhooks',
+  },
+  attendance: {
+    attended: (count) => `Présents (${number(count)})`,
+    absent: (count) => `Conviés mais absents (${number(count)})`,
+    zone: (zone) => `Fuseau horaire\u00a0: ${zone.replaceAll('_', ' ')}`,
+    unlisted: (count) => `Hors liste\u00a0: ${people(count)} dont les données ont été effacées ou ont expiré.`,
+    nobody: 'La liste est vide',
+    downloadVisits: 'Télécharger les arrivées et départs',
+    columns: { name: 'Nom', visits: 'Arrivée et départ', total: 'Durée totale', engagement: 'Engagement' },
+    roles: { host: 'Hôte', co_host: 'Co-hôte', presenter: 'Présentateur' },
+    guest: 'Invité',
+    share: (share) => percent(share),
+    score: (points) => `${number(points)} sur 100`,
+    moreVisits: (count) => `${number(count)} de plus`,
+    title: 'Présences',
+  },
+  livekit: {
+    title: 'Clés LiveKit',
+    intro:
+      'Une clé LiveKit permet à une application conçue avec les SDK de LiveKit de rejoindre et d’administrer toutes les réunions de l’organisation.',
+    none: 'Aucune clé LiveKit pour l’instant',
+    add: 'Nouvelle clé LiveKit',
+    id: 'ID de la clé',
+    secret: (name) => `Clé LiveKit pour ${name}`,
+    secretHint:
+      'Copiez ces lignes maintenant dans les variables d’environnement de votre application. Le secret ne sera plus affiché.',
+    revokeQuestion: (name) =>
+      `Les jetons de ${name} cesseront immédiatement de fonctionner et ses clients seront déconnectés sous cinq minutes.`,
+  },
+  shares: {
+    share: 'Partager',
+    shared: 'Partagé',
+    title: 'Partager l’enregistrement',
+    intro: 'Les personnes présentes peuvent lire cet enregistrement. Les invités partis plus tôt ont besoin d’un lien.',
+    who: 'Qui d’autre peut le lire',
+    audiences: {
+      invitees: {
+        name: 'Personnes conviées',
+        hint: 'Toutes les personnes conviées à la réunion, même absentes. Celles qui n’ont pas de compte devront fournir le lien de leur e-mail d’invitation.',
+      },
+      organisation: {
+        name: 'Votre organisation',
+        hint: 'Toutes les personnes qui se connectent à votre organisation, hors invités sans compte.',
+      },
+      anyone: {
+        name: 'Toute personne ayant le lien',
+        hint: 'Aucune connexion n’est requise et le lien peut être transmis.',
+      },
+    },
+    content:
+      'Ces personnes peuvent lire et télécharger l’enregistrement et sa transcription. Elles n’ont pas accès au chat, aux sondages ni aux présences.',
+    noEmail: 'Le partage n’envoie aucun e-mail. Copiez le lien et envoyez-le vous-même.',
+    expiry: 'Fin de l’accès',
+    inDays: (count) => `Dans ${days(count)}`,
+    never: 'Jamais',
+    save: 'Enregistrer les modifications',
+    newLink: 'Le lien public actuel ne fonctionnera plus.',
+    state: (audience, until) =>
+      until === undefined ? `Partagé\u00a0: ${audience}` : `Partagé\u00a0: ${audience}, jusqu’au ${until}`,
+    link: 'Lien vers l’enregistrement',
+    copy: 'Copier le lien',
+    stop: 'Arrêter le partage',
+    stopped: 'L’enregistrement n’est plus partagé.',
+    tooOld:
+      'Cet enregistrement ne peut pas être partagé, car il a été réalisé avant que les participants soient informés de cette possibilité.',
+    recap: 'Récapitulatif de la réunion',
+    sharedWithYou: 'Partagé avec vous',
+    noRecordings: 'Aucun enregistrement disponible',
+    unavailable: 'Cet enregistrement n’est pas disponible',
+    unavailableHint:
+      'Il a été supprimé, son lien a expiré ou a été retiré, ou il n’est pas partagé avec vous. Adressez-vous à l’hôte.',
+    invitation: {
+      label: 'Vous avez reçu une invitation par e-mail\u202f? Collez son lien',
+      submit: 'Continuer',
+      invalid: 'Ce n’est pas le lien personnel d’une invitation. Copiez le lien complet depuis l’e-mail.',
     },
   },
 };

@@ -258,6 +258,9 @@ export const call: CallTexts = {
     previousPage: '前のページ',
     nextPage: '次のページ',
     page: (page, pages) => `${number(page)} / ${number(pages)}`,
+    cancel: 'キャンセル',
+    dismiss: 'OK',
+    delete: '削除',
   },
   call: {
     participants: '会議の参加者',
@@ -427,7 +430,6 @@ export const call: CallTexts = {
     actions: (name) => `${name}さんのメッセージのオプション`,
     reply: '返信',
     edit: '編集',
-    delete: '削除',
     confirmDelete: '全員のチャットから削除しますか？',
     emojis: '絵文字',
     moreEmojis: 'その他の絵文字',
@@ -455,11 +457,11 @@ export const call: CallTexts = {
     blocked: (count) => `ブロック中（${number(count)}）`,
     unblock: 'ブロックを解除',
     unblockOf: (name) => `${name}さんのブロックを解除`,
+    roles: { host: 'ホスト', co_host: '共同ホスト', presenter: '発表者' },
   },
   menu: {
     of: (name) => `${name}さんのオプション`,
     groups: { view: '表示', devices: '音声とビデオ', role: '名前と役割' },
-    cancel: 'キャンセル',
     rename: '名前を変更',
     newName: (name) => `${name}さんの新しい名前`,
     stop: { microphone: 'ミュート', camera: 'カメラをオフ', screen: '画面共有を停止' },
@@ -1046,6 +1048,7 @@ export const call: CallTexts = {
     nobody: '発言者名なし',
     permit: '字幕の入力を許可',
     forbid: '字幕の入力許可を取り消す',
+    jump: (at) => `${at}から再生`,
   },
   recordings: {
     title: '録画',
@@ -1108,7 +1111,6 @@ export const call: CallTexts = {
     transcript: {
       title: '文字起こし',
       none: '字幕がオフだったため、文字起こしはありません。',
-      jump: (at) => `${at}から再生`,
     },
     chapters: {
       title: 'チャプター',
@@ -1154,7 +1156,6 @@ export const call: CallTexts = {
     },
   },
   roles: {
-    names: { host: 'ホスト', co_host: '共同ホスト', presenter: '発表者' },
     other: {
       host: (name) => `${name}さんがホストになりました。`,
       co_host: (name) => `${name}さんが共同ホストになりました。`,
@@ -1187,7 +1188,6 @@ export const call: CallTexts = {
       screen_audio: 'ホストが画面の共有を求めています。',
     },
     turnOn: { microphone: 'ミュート解除', camera: 'カメラをオン', screen: '画面を共有', screen_audio: '画面を共有' },
-    dismiss: 'OK',
     decline: '今はしない',
   },
   connection: {
@@ -1391,20 +1391,6 @@ export const portal: PortalTexts = {
   administration: {
     title: '管理',
     section: 'セクション',
-    sections: {
-      users: 'ユーザー',
-      invitations: '招待',
-      meetings: '会議',
-      analytics: '分析',
-      usage: '使用量',
-      audit: '監査ログ',
-      retention: '保存期間',
-      outbox: '送信トレイ',
-      keys: 'APIキー',
-      webhooks: 'Webhook',
-      branding: 'ブランド設定',
-      cluster: 'クラスター',
-    },
     noSuchSection: 'このセクションは存在しません。一覧から選択してください。',
     onlyAdministrators: 'このページは管理者専用です',
     onlyAdministratorsHint: (name) =>
@@ -1460,6 +1446,7 @@ export const portal: PortalTexts = {
     deleteQuestion: 'チャット、ファイル、録画とともに削除しますか？この操作は元に戻せません。',
     deleteSeriesQuestion: 'すべての回をチャット、ファイル、録画とともに削除しますか？この操作は元に戻せません。',
     deleteNow: '削除',
+    title: '会議',
   },
   audit: {
     intro: '誰が、いつ、どのIPアドレスから、何を変更したかの記録です。閲覧や拒否されたリクエストは記録されません。',
@@ -1607,6 +1594,7 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': '失われたアーカイブを破棄',
       'cluster.replace_keys': 'クラスターの鍵を交換',
     },
+    title: '監査ログ',
   },
   agenda: {
     greeting: (hour, name) => {
@@ -1760,6 +1748,7 @@ export const portal: PortalTexts = {
     publishers: '送信中の人数',
     roundTrip: '往復時間',
     loss: 'パケットロス',
+    title: 'クラスター',
   },
   invitations: {
     title: '招待',
@@ -1860,16 +1849,7 @@ export const portal: PortalTexts = {
       },
       revokeQuestion: 'この操作は元に戻せません。',
     },
-    livekit: {
-      title: 'LiveKitキー',
-      intro: 'LiveKitキーを使うと、LiveKitのSDKで作られたアプリケーションが組織のすべての会議に参加し、管理できます。',
-      none: 'まだLiveKitキーはありません',
-      add: '新しいLiveKitキー',
-      id: 'キーID',
-      secret: (name) => `${name}のLiveKitキー`,
-      secretHint: 'これらの行を今すぐアプリケーションの環境変数にコピーしてください。シークレットは再表示されません。',
-      revokeQuestion: (name) => `${name}のトークンは直ちに無効になり、クライアントは5分以内に切断されます。`,
-    },
+    title: 'APIキー',
   },
   myAccount: {
     title: 'マイアカウント',
@@ -1936,6 +1916,7 @@ export const portal: PortalTexts = {
     retry: '再試行',
     retryAll: '送信待ちのメールを今すぐ送信',
     sending: (count) => `${number(count)}通のメールを送信しています…`,
+    title: '送信トレイ',
   },
   personalRoom: {
     title: 'パーソナルルーム',
@@ -1961,6 +1942,8 @@ export const portal: PortalTexts = {
     copyYourself: 'このテキストをコピーしてください',
     showTable: '表形式で表示',
     noValue: '–',
+    preparing: '準備しています…',
+    downloadCsv: 'CSVをダウンロード',
   },
   quality: {
     title: '通話品質',
@@ -2032,7 +2015,6 @@ export const portal: PortalTexts = {
     sections: 'まとめの項目',
     tabs: {
       overview: '概要',
-      attendance: '出席状況',
       chat: 'チャット',
       files: 'ファイル',
       polls: 'アンケート',
@@ -2047,8 +2029,6 @@ export const portal: PortalTexts = {
     nothingHint: '閲覧できる録画、チャット、ファイル、アンケート、ホワイトボードがある場合は、ここに表示されます。',
     restricted:
       'チャット、ファイル、アンケート、ホワイトボードは、この定期会議の最新の回に参加した人だけが閲覧できます。',
-    preparing: '準備しています…',
-    downloadCsv: 'CSVをダウンロード',
     downloadText: 'テキストをダウンロード',
     figures: {
       duration: '会議時間',
@@ -2070,20 +2050,6 @@ export const portal: PortalTexts = {
       engagementHint: '参加時間、カメラとマイクの使用状況、投稿などから算出します。',
       level: 'レベル',
       levels: { high: '高', medium: '中', low: '低' },
-    },
-    attendance: {
-      attended: (count) => `出席（${number(count)}）`,
-      absent: (count) => `招待済みで欠席（${number(count)}）`,
-      zone: (zone) => `タイムゾーン：${zone.replaceAll('_', ' ')}`,
-      unlisted: (count) => `データが消去されたか保存期間を過ぎた${people(count)}は表示されません。`,
-      nobody: '表示できる出席者はいません',
-      downloadVisits: '入退室の記録をダウンロード',
-      columns: { name: '名前', visits: '入退室', total: '合計時間', engagement: '参加度' },
-      roles: { host: 'ホスト', co_host: '共同ホスト', presenter: '発表者' },
-      guest: 'ゲスト',
-      share: (share) => `${number(share)}%`,
-      score: (points) => `100点中${number(points)}点`,
-      moreVisits: (count) => `他${number(count)}件`,
     },
     files: { from: (name, at) => `${name}、${at}` },
     polls: { notShared: 'ホストは結果を共有していません。' },
@@ -2164,6 +2130,7 @@ export const portal: PortalTexts = {
     oldestOccurrence: '最も古い回',
     deletedOn: '削除予定日',
     oldest: (count) => `古い順に${number(count)}件を表示しています。`,
+    title: '保存期間',
   },
   scheduling: {
     rules: {
@@ -2392,46 +2359,6 @@ export const portal: PortalTexts = {
       },
     },
   },
-  sharing: {
-    share: '共有',
-    shared: '共有中',
-    title: '録画を共有',
-    intro: '参加した人はこの録画を再生できます。途中で退出したゲストにはリンクが必要です。',
-    who: '他に再生できる人',
-    audiences: {
-      invitees: {
-        name: '招待された人',
-        hint: '欠席者を含め、会議に招待された全員です。アカウントのない人は、招待メールのリンクの入力を求められます。',
-      },
-      organisation: { name: '組織内の全員', hint: '組織にログインできる全員です。ゲストは含まれません。' },
-      anyone: { name: 'リンクを知っている全員', hint: 'ログインは不要で、リンクは他の人に転送できます。' },
-    },
-    content:
-      '共有相手は、録画と文字起こしを再生、ダウンロードできます。チャット、アンケート、出席状況は共有されません。',
-    noEmail: '共有してもメールは送信されません。リンクをコピーして、ご自身で送ってください。',
-    expiry: '共有の期限',
-    inDays: (count) => `${number(count)}日後`,
-    never: '無期限',
-    save: '変更を保存',
-    newLink: '現在の公開リンクは使えなくなります。',
-    state: (audience, until) => (until === undefined ? `共有先：${audience}` : `共有先：${audience}（${until}まで）`),
-    link: '録画のリンク',
-    copy: 'リンクをコピー',
-    stop: '共有を停止',
-    stopped: '録画の共有を停止しました。',
-    tooOld: 'この録画は、ホストが共有できることを参加者に案内する前に作成されたため、共有できません。',
-    recap: '会議のまとめ',
-    sharedWithYou: 'あなたと共有',
-    noRecordings: '視聴できる録画はありません',
-    unavailable: 'この録画は視聴できません',
-    unavailableHint:
-      '録画が削除されたか、リンクが期限切れまたは無効になったか、あなたと共有されていません。ホストにお問い合わせください。',
-    invitation: {
-      label: 'メールで招待された方は、メールのリンクを貼り付けてください',
-      submit: '続行',
-      invalid: '招待メールの専用リンクではありません。メールからリンク全体をコピーしてください。',
-    },
-  },
   signIn: {
     title: 'ログイン',
     create: 'アカウントの作成',
@@ -2485,6 +2412,7 @@ export const portal: PortalTexts = {
     organiser: '主催者',
     download: 'CSVをダウンロード',
     files: { periods: '会議', organisers: '主催者' },
+    title: '分析',
   },
   usage: {
     intro: '組織が保存しているデータ、容量を多く使っているユーザーや会議、利用上限までの余裕を確認できます。',
@@ -2508,6 +2436,7 @@ export const portal: PortalTexts = {
     largestHint: '削除するには会議を開いてください。',
     meeting: '会議',
     status: 'ステータス',
+    title: '使用量',
   },
   users: {
     title: 'ユーザー',
@@ -2663,6 +2592,72 @@ export const portal: PortalTexts = {
       replay: '再送信',
       replayOf: (event, when) => `再送信：${event}、${when}`,
       replayAll: (count) => `${number(count)}件のイベントを再送信`,
+    },
+    title: 'Webhook',
+  },
+  attendance: {
+    attended: (count) => `出席（${number(count)}）`,
+    absent: (count) => `招待済みで欠席（${number(count)}）`,
+    zone: (zone) => `タイムゾーン：${zone.replaceAll('_', ' ')}`,
+    unlisted: (count) => `データが消去されたか保存期間を過ぎた${people(count)}は表示されません。`,
+    nobody: '表示できる出席者はいません',
+    downloadVisits: '入退室の記録をダウンロード',
+    columns: { name: '名前', visits: '入退室', total: '合計時間', engagement: '参加度' },
+    roles: { host: 'ホスト', co_host: '共同ホスト', presenter: '発表者' },
+    guest: 'ゲスト',
+    share: (share) => `${number(share)}%`,
+    score: (points) => `100点中${number(points)}点`,
+    moreVisits: (count) => `他${number(count)}件`,
+    title: '出席状況',
+  },
+  livekit: {
+    title: 'LiveKitキー',
+    intro: 'LiveKitキーを使うと、LiveKitのSDKで作られたアプリケーションが組織のすべての会議に参加し、管理できます。',
+    none: 'まだLiveKitキーはありません',
+    add: '新しいLiveKitキー',
+    id: 'キーID',
+    secret: (name) => `${name}のLiveKitキー`,
+    secretHint: 'これらの行を今すぐアプリケーションの環境変数にコピーしてください。シークレットは再表示されません。',
+    revokeQuestion: (name) => `${name}のトークンは直ちに無効になり、クライアントは5分以内に切断されます。`,
+  },
+  shares: {
+    share: '共有',
+    shared: '共有中',
+    title: '録画を共有',
+    intro: '参加した人はこの録画を再生できます。途中で退出したゲストにはリンクが必要です。',
+    who: '他に再生できる人',
+    audiences: {
+      invitees: {
+        name: '招待された人',
+        hint: '欠席者を含め、会議に招待された全員です。アカウントのない人は、招待メールのリンクの入力を求められます。',
+      },
+      organisation: { name: '組織内の全員', hint: '組織にログインできる全員です。ゲストは含まれません。' },
+      anyone: { name: 'リンクを知っている全員', hint: 'ログインは不要で、リンクは他の人に転送できます。' },
+    },
+    content:
+      '共有相手は、録画と文字起こしを再生、ダウンロードできます。チャット、アンケート、出席状況は共有されません。',
+    noEmail: '共有してもメールは送信されません。リンクをコピーして、ご自身で送ってください。',
+    expiry: '共有の期限',
+    inDays: (count) => `${number(count)}日後`,
+    never: '無期限',
+    save: '変更を保存',
+    newLink: '現在の公開リンクは使えなくなります。',
+    state: (audience, until) => (until === undefined ? `共有先：${audience}` : `共有先：${audience}（${until}まで）`),
+    link: '録画のリンク',
+    copy: 'リンクをコピー',
+    stop: '共有を停止',
+    stopped: '録画の共有を停止しました。',
+    tooOld: 'この録画は、ホストが共有できることを参加者に案内する前に作成されたため、共有できません。',
+    recap: '会議のまとめ',
+    sharedWithYou: 'あなたと共有',
+    noRecordings: '視聴できる録画はありません',
+    unavailable: 'この録画は視聴できません',
+    unavailableHint:
+      '録画が削除されたか、リンクが期限切れまたは無効になったか、あなたと共有されていません。ホストにお問い合わせください。',
+    invitation: {
+      label: 'メールで招待された方は、メールのリンクを貼り付けてください',
+      submit: '続行',
+      invalid: '招待メールの専用リンクではありません。メールからリンク全体をコピーしてください。',
     },
   },
 };

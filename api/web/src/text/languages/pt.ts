@@ -256,6 +256,9 @@ export const call: CallTexts = {
     previousPage: 'Página anterior',
     nextPage: 'Próxima página',
     page: (page, pages) => `${number(page)} / ${number(pages)}`,
+    cancel: 'Cancelar',
+    dismiss: 'OK',
+    delete: 'Excluir',
   },
   call: {
     participants: 'Pessoas na reunião',
@@ -442,7 +445,6 @@ export const call: CallTexts = {
     actions: (name) => `Opções da mensagem de ${name}`,
     reply: 'Responder',
     edit: 'Editar',
-    delete: 'Excluir',
     confirmDelete: 'Excluir para todos?',
     emojis: 'Emojis',
     moreEmojis: 'Mais emojis',
@@ -470,11 +472,11 @@ export const call: CallTexts = {
     blocked: (count) => `Bloqueados (${number(count)})`,
     unblock: 'Desbloquear',
     unblockOf: (name) => `Desbloquear ${name}`,
+    roles: { host: 'Anfitrião', co_host: 'Coanfitrião', presenter: 'Apresentador' },
   },
   menu: {
     of: (name) => `Opções para ${name}`,
     groups: { view: 'Visualização', devices: 'Áudio e vídeo', role: 'Nome e função' },
-    cancel: 'Cancelar',
     rename: 'Renomear',
     newName: (name) => `Novo nome para ${name}`,
     stop: { microphone: 'Silenciar', camera: 'Desativar câmera', screen: 'Parar compartilhamento de tela' },
@@ -1083,6 +1085,7 @@ export const call: CallTexts = {
     nobody: 'Sem nome do orador',
     permit: 'Permitir escrever legendas',
     forbid: 'Não permitir escrever legendas',
+    jump: (at) => `Reproduzir a partir de ${at}`,
   },
   recordings: {
     title: 'Gravações',
@@ -1152,7 +1155,6 @@ export const call: CallTexts = {
     transcript: {
       title: 'Transcrição',
       none: 'Não há transcrição porque as legendas estavam desativadas.',
-      jump: (at) => `Reproduzir a partir de ${at}`,
     },
     chapters: {
       title: 'Capítulos',
@@ -1198,7 +1200,6 @@ export const call: CallTexts = {
     },
   },
   roles: {
-    names: { host: 'Anfitrião', co_host: 'Coanfitrião', presenter: 'Apresentador' },
     other: {
       host: (name) => `${name} agora tem a função de anfitrião.`,
       co_host: (name) => `${name} agora tem a função de coanfitrião.`,
@@ -1237,7 +1238,6 @@ export const call: CallTexts = {
       screen: 'Compartilhar tela',
       screen_audio: 'Compartilhar tela',
     },
-    dismiss: 'OK',
     decline: 'Agora não',
   },
   connection: {
@@ -1476,20 +1476,6 @@ export const portal: PortalTexts = {
   administration: {
     title: 'Administração',
     section: 'Seção',
-    sections: {
-      users: 'Usuários',
-      invitations: 'Convites',
-      meetings: 'Reuniões',
-      analytics: 'Estatísticas',
-      usage: 'Uso',
-      audit: 'Auditoria',
-      retention: 'Retenção',
-      outbox: 'Caixa de saída',
-      keys: 'Chaves de API',
-      webhooks: 'Webhooks',
-      branding: 'Marca',
-      cluster: 'Cluster',
-    },
     noSuchSection: 'Esta seção não existe na administração. Escolha uma da lista.',
     onlyAdministrators: 'Esta página é para administradores',
     onlyAdministratorsHint: (name) =>
@@ -1548,6 +1534,7 @@ export const portal: PortalTexts = {
     deleteSeriesQuestion:
       'Excluir todas as ocorrências com o chat, os arquivos e as gravações? Esta ação não pode ser desfeita.',
     deleteNow: 'Excluir',
+    title: 'Reuniões',
   },
   audit: {
     intro: 'Quem alterou o quê, quando e de qual endereço IP. Consultas e solicitações recusadas não são registradas.',
@@ -1695,6 +1682,7 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'Descartou um histórico arquivado perdido',
       'cluster.replace_keys': 'Substituiu as chaves do cluster',
     },
+    title: 'Auditoria',
   },
   agenda: {
     greeting: (hour, name) => {
@@ -1857,6 +1845,7 @@ export const portal: PortalTexts = {
     publishers: 'Pessoas enviando',
     roundTrip: 'Tempo de ida e volta',
     loss: 'Perda de pacotes',
+    title: 'Cluster',
   },
   invitations: {
     title: 'Convites',
@@ -1959,19 +1948,7 @@ export const portal: PortalTexts = {
       },
       revokeQuestion: 'Isso não pode ser desfeito.',
     },
-    livekit: {
-      title: 'Chaves do LiveKit',
-      intro:
-        'Uma chave do LiveKit permite que um aplicativo criado com os SDKs do LiveKit entre em todas as reuniões da organização e as administre.',
-      none: 'Ainda não há chaves do LiveKit',
-      add: 'Nova chave do LiveKit',
-      id: 'ID da chave',
-      secret: (name) => `Chave do LiveKit para ${name}`,
-      secretHint:
-        'Copie estas linhas agora para as variáveis de ambiente do seu aplicativo. O segredo não será exibido novamente.',
-      revokeQuestion: (name) =>
-        `Os tokens de ${name} deixarão de funcionar imediatamente, e seus clientes serão desconectados em até cinco minutos.`,
-    },
+    title: 'Chaves de API',
   },
   myAccount: {
     title: 'Minha conta',
@@ -2040,6 +2017,7 @@ export const portal: PortalTexts = {
     retry: 'Tentar novamente',
     retryAll: 'Enviar agora os pendentes',
     sending: (count) => `Enviando ${counted(count, 'e-mail')}…`,
+    title: 'Caixa de saída',
   },
   personalRoom: {
     title: 'Sua sala pessoal',
@@ -2065,6 +2043,8 @@ export const portal: PortalTexts = {
     copyYourself: 'Copie este texto',
     showTable: 'Mostrar como tabela',
     noValue: '–',
+    preparing: 'Preparando…',
+    downloadCsv: 'Baixar CSV',
   },
   quality: {
     title: 'Qualidade da chamada',
@@ -2135,7 +2115,6 @@ export const portal: PortalTexts = {
     sections: 'Partes do resumo',
     tabs: {
       overview: 'Visão geral',
-      attendance: 'Presença',
       chat: 'Chat',
       files: 'Arquivos',
       polls: 'Votações',
@@ -2151,8 +2130,6 @@ export const portal: PortalTexts = {
       'Gravações, chat, arquivos, votações e quadros brancos aparecem aqui, se existirem e você tiver permissão para vê-los.',
     restricted:
       'O chat, os arquivos, as votações e os quadros brancos só estão disponíveis para quem participou da reunião mais recente desta série.',
-    preparing: 'Preparando…',
-    downloadCsv: 'Baixar CSV',
     downloadText: 'Baixar texto',
     figures: {
       duration: 'Duração',
@@ -2174,20 +2151,6 @@ export const portal: PortalTexts = {
       engagementHint: 'Com base no tempo de presença, no uso da câmera e do microfone e nas contribuições.',
       level: 'Nível',
       levels: { high: 'Alto', medium: 'Médio', low: 'Baixo' },
-    },
-    attendance: {
-      attended: (count) => `Presentes (${number(count)})`,
-      absent: (count) => `Convidados ausentes (${number(count)})`,
-      zone: (zone) => `Fuso horário: ${zone.replaceAll('_', ' ')}`,
-      unlisted: (count) => `Fora da lista: ${people(count)} cujos dados foram apagados ou expiraram.`,
-      nobody: 'Não há ninguém na lista',
-      downloadVisits: 'Baixar entradas e saídas',
-      columns: { name: 'Nome', visits: 'Entrada e saída', total: 'Tempo total', engagement: 'Envolvimento' },
-      roles: { host: 'Anfitrião', co_host: 'Coanfitrião', presenter: 'Apresentador' },
-      guest: 'Visitante',
-      share: (share) => `${number(share)}%`,
-      score: (points) => `${number(points)} de 100`,
-      moreVisits: (count) => `mais ${number(count)}`,
     },
     files: { from: (name, when) => `${name}, ${when}` },
     polls: { notShared: 'O anfitrião não divulgou os resultados.' },
@@ -2270,6 +2233,7 @@ export const portal: PortalTexts = {
     oldestOccurrence: 'Ocorrência mais antiga',
     deletedOn: 'Será excluída em',
     oldest: (count) => (count === 1 ? 'Esta é a mais antiga.' : `Estas são as ${number(count)} mais antigas.`),
+    title: 'Retenção',
   },
   scheduling: {
     rules: {
@@ -2497,51 +2461,6 @@ export const portal: PortalTexts = {
       },
     },
   },
-  sharing: {
-    share: 'Compartilhar',
-    shared: 'Compartilhada',
-    title: 'Compartilhar gravação',
-    intro: 'Quem participou pode reproduzir esta gravação. Visitantes que saíram antes precisam de um link.',
-    who: 'Quem mais pode reproduzi-la',
-    audiences: {
-      invitees: {
-        name: 'Convidados',
-        hint: 'Todos os convidados da reunião, mesmo os ausentes. Quem não tem conta precisa do link do e-mail de convite.',
-      },
-      organisation: {
-        name: 'Sua organização',
-        hint: 'Todos os que fazem login na sua organização. Não inclui visitantes.',
-      },
-      anyone: { name: 'Qualquer pessoa com o link', hint: 'Não é preciso fazer login, e o link pode ser encaminhado.' },
-    },
-    content:
-      'Essas pessoas podem reproduzir e baixar a gravação e a transcrição, mas não veem o chat, as votações nem a lista de presença.',
-    noEmail: 'Nenhum e-mail é enviado ao compartilhar. Copie o link e envie-o.',
-    expiry: 'O acesso expira',
-    inDays: (count) => `Em ${days(count)}`,
-    never: 'Nunca',
-    save: 'Salvar alterações',
-    newLink: 'O link atual, aberto a qualquer pessoa, deixará de funcionar.',
-    state: (audience, until) =>
-      until === undefined ? `Compartilhada: ${audience}` : `Compartilhada: ${audience}, até ${until}`,
-    link: 'Link da gravação',
-    copy: 'Copiar link',
-    stop: 'Parar de compartilhar',
-    stopped: 'A gravação não está mais compartilhada.',
-    tooOld:
-      'Esta gravação não pode ser compartilhada, porque foi feita antes de os participantes serem avisados de que os anfitriões podem fazer isso.',
-    recap: 'Resumo da reunião',
-    sharedWithYou: 'Compartilhada com você',
-    noRecordings: 'Não há gravações disponíveis',
-    unavailable: 'Esta gravação não está disponível',
-    unavailableHint:
-      'Ela foi excluída, não foi compartilhada com você, ou o link expirou ou foi revogado. Fale com o anfitrião.',
-    invitation: {
-      label: 'Recebeu um convite por e-mail? Cole o link desse e-mail',
-      submit: 'Continuar',
-      invalid: 'Este não é o link pessoal de um convite. Copie o link completo do e-mail.',
-    },
-  },
   signIn: {
     title: 'Fazer login',
     create: 'Crie sua conta',
@@ -2597,6 +2516,7 @@ export const portal: PortalTexts = {
     organiser: 'Organizador',
     download: 'Baixar CSV',
     files: { periods: 'reunioes', organisers: 'organizadores' },
+    title: 'Estatísticas',
   },
   usage: {
     intro: 'O que sua organização armazena, quem e o que ocupa mais espaço e quanto falta para atingir as cotas.',
@@ -2620,6 +2540,7 @@ export const portal: PortalTexts = {
     largestHint: 'Abra uma reunião para excluí-la.',
     meeting: 'Reunião',
     status: 'Status',
+    title: 'Uso',
   },
   users: {
     title: 'Usuários',
@@ -2776,6 +2697,80 @@ export const portal: PortalTexts = {
       replay: 'Reenviar',
       replayOf: (event, when) => `Reenviar: ${event}, ${when}`,
       replayAll: (count) => `Reenviar ${counted(count, 'evento')}`,
+    },
+    title: 'Webhooks',
+  },
+  attendance: {
+    attended: (count) => `Presentes (${number(count)})`,
+    absent: (count) => `Convidados ausentes (${number(count)})`,
+    zone: (zone) => `Fuso horário: ${zone.replaceAll('_', ' ')}`,
+    unlisted: (count) => `Fora da lista: ${people(count)} cujos dados foram apagados ou expiraram.`,
+    nobody: 'Não há ninguém na lista',
+    downloadVisits: 'Baixar entradas e saídas',
+    columns: { name: 'Nome', visits: 'Entrada e saída', total: 'Tempo total', engagement: 'Envolvimento' },
+    roles: { host: 'Anfitrião', co_host: 'Coanfitrião', presenter: 'Apresentador' },
+    guest: 'Visitante',
+    share: (share) => `${number(share)}%`,
+    score: (points) => `${number(points)} de 100`,
+    moreVisits: (count) => `mais ${number(count)}`,
+    title: 'Presença',
+  },
+  livekit: {
+    title: 'Chaves do LiveKit',
+    intro:
+      'Uma chave do LiveKit permite que um aplicativo criado com os SDKs do LiveKit entre em todas as reuniões da organização e as administre.',
+    none: 'Ainda não há chaves do LiveKit',
+    add: 'Nova chave do LiveKit',
+    id: 'ID da chave',
+    secret: (name) => `Chave do LiveKit para ${name}`,
+    secretHint:
+      'Copie estas linhas agora para as variáveis de ambiente do seu aplicativo. O segredo não será exibido novamente.',
+    revokeQuestion: (name) =>
+      `Os tokens de ${name} deixarão de funcionar imediatamente, e seus clientes serão desconectados em até cinco minutos.`,
+  },
+  shares: {
+    share: 'Compartilhar',
+    shared: 'Compartilhada',
+    title: 'Compartilhar gravação',
+    intro: 'Quem participou pode reproduzir esta gravação. Visitantes que saíram antes precisam de um link.',
+    who: 'Quem mais pode reproduzi-la',
+    audiences: {
+      invitees: {
+        name: 'Convidados',
+        hint: 'Todos os convidados da reunião, mesmo os ausentes. Quem não tem conta precisa do link do e-mail de convite.',
+      },
+      organisation: {
+        name: 'Sua organização',
+        hint: 'Todos os que fazem login na sua organização. Não inclui visitantes.',
+      },
+      anyone: { name: 'Qualquer pessoa com o link', hint: 'Não é preciso fazer login, e o link pode ser encaminhado.' },
+    },
+    content:
+      'Essas pessoas podem reproduzir e baixar a gravação e a transcrição, mas não veem o chat, as votações nem a lista de presença.',
+    noEmail: 'Nenhum e-mail é enviado ao compartilhar. Copie o link e envie-o.',
+    expiry: 'O acesso expira',
+    inDays: (count) => `Em ${days(count)}`,
+    never: 'Nunca',
+    save: 'Salvar alterações',
+    newLink: 'O link atual, aberto a qualquer pessoa, deixará de funcionar.',
+    state: (audience, until) =>
+      until === undefined ? `Compartilhada: ${audience}` : `Compartilhada: ${audience}, até ${until}`,
+    link: 'Link da gravação',
+    copy: 'Copiar link',
+    stop: 'Parar de compartilhar',
+    stopped: 'A gravação não está mais compartilhada.',
+    tooOld:
+      'Esta gravação não pode ser compartilhada, porque foi feita antes de os participantes serem avisados de que os anfitriões podem fazer isso.',
+    recap: 'Resumo da reunião',
+    sharedWithYou: 'Compartilhada com você',
+    noRecordings: 'Não há gravações disponíveis',
+    unavailable: 'Esta gravação não está disponível',
+    unavailableHint:
+      'Ela foi excluída, não foi compartilhada com você, ou o link expirou ou foi revogado. Fale com o anfitrião.',
+    invitation: {
+      label: 'Recebeu um convite por e-mail? Cole o link desse e-mail',
+      submit: 'Continuar',
+      invalid: 'Este não é o link pessoal de um convite. Copie o link completo do e-mail.',
     },
   },
 };

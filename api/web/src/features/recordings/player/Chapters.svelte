@@ -1,7 +1,7 @@
 <script lang="ts">
   // The chapters: speakers, screen shares, whiteboards and gaps. A click plays from that point.
-  import { text } from '../../../text';
   import Icon from '../../../ui/Icon.svelte';
+  import { recordingsText } from '../en';
   import type { Chapter } from './media';
   import { timecode } from './timecode';
   import { titleOfChapter } from './titles';
@@ -15,7 +15,7 @@
 
   let { chapters, position, onselect }: Props = $props();
 
-  const words = text.recordings.chapters;
+  const words = recordingsText.chapters;
 </script>
 
 {#if chapters.length === 0}<p>{words.none}</p>{/if}

@@ -1,8 +1,8 @@
 <script lang="ts">
   // The controls of a player.
-  import { text } from '../../../text';
   import Icon from '../../../ui/Icon.svelte';
   import type { IconName } from '../../../ui/icons';
+  import { recordingsText } from '../en';
   import { COMPOSITE, type Chapter } from './media';
   import type { Playback } from './playback.svelte';
   import SeekBar from './SeekBar.svelte';
@@ -24,7 +24,7 @@
 
   let { playback, chapters, hasCaptions, step, onjump, onsound, oncaptions, onfullscreen }: Props = $props();
 
-  const words = text.recordings.player;
+  const words = recordingsText.player;
   const SPEEDS = [0.75, 1, 1.25, 1.5, 1.75, 2];
   const AUTOMATIC = '';
 

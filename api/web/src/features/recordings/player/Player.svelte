@@ -2,13 +2,12 @@
   // Plays a recording: one video or whiteboard, everyone's audio, captions and the controls.
   import { onMount } from 'svelte';
 
-  import { useShortcuts } from '../../../call/bar/shortcuts';
-  import { loadPrefs, savePrefs } from '../../../devices/prefs';
-  import { text } from '../../../text';
+  import { type CaptionSize, loadPrefs, savePrefs } from '../../../storage/prefs';
   import Avatar from '../../../ui/Avatar.svelte';
   import Icon from '../../../ui/Icon.svelte';
+  import { useShortcuts } from '../../../ui/shortcuts';
   import CaptionLines from '../../captions/CaptionLines.svelte';
-  import type { CaptionSize } from '../../captions/captions.svelte';
+  import { recordingsText } from '../en';
   import Controls from './Controls.svelte';
   import { ELEMENTS } from './element-pool.svelte';
   import { speakerAt, type Chapter } from './media';
@@ -25,7 +24,7 @@
 
   let { playback, chapters, lines }: Props = $props();
 
-  const words = text.recordings.player;
+  const words = recordingsText.player;
   /** How far the keys and buttons jump. */
   const STEP_MS = 10_000;
 

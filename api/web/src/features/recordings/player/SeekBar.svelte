@@ -1,8 +1,8 @@
 <script lang="ts">
   // The seek bar of a recording. Speakers are marked above it, screen shares and whiteboards below it; gaps are
   // hatched.
-  import { text } from '../../../text';
   import { AVATAR_COLOURS, colourIndex } from '../../../ui/avatars';
+  import { recordingsText } from '../en';
   import type { Chapter } from './media';
   import type { Playback } from './playback.svelte';
   import { timecode } from './timecode';
@@ -10,7 +10,7 @@
 
   let { playback, chapters }: { playback: Playback; chapters: readonly Chapter[] } = $props();
 
-  const words = text.recordings.player;
+  const words = recordingsText.player;
   const end = $derived(playback.recording.end_ms);
   const share = (ms: number): string => `${String((100 * ms) / Math.max(1, end))}%`;
   const colourOf = (participant: string): string | undefined =>

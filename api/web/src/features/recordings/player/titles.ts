@@ -1,11 +1,11 @@
 // The names under which the player offers a recording's videos and chapters.
 import type { RecordingDetails } from '@plenary/client';
 
-import { text } from '../../../text';
+import { recordingsText } from '../en';
 import type { Chapter, Medium } from './media';
 
 export function titleOfMedium({ tracks, whiteboards }: RecordingDetails, { name, kind }: Medium): string {
-  const words = text.recordings.player;
+  const words = recordingsText.player;
   if (kind === 'composite') return words.composite;
   if (kind === 'whiteboard')
     return words.whiteboard(whiteboards.find((one) => one.name === name)?.whiteboard_name ?? null);
@@ -14,8 +14,8 @@ export function titleOfMedium({ tracks, whiteboards }: RecordingDetails, { name,
 }
 
 export function titleOfChapter({ kind, name, missing }: Chapter): string {
-  const words = text.recordings.player;
-  if (kind === 'gap') return text.recordings.chapters.gaps[missing ?? 'none'];
+  const words = recordingsText.player;
+  if (kind === 'gap') return recordingsText.chapters.gaps[missing ?? 'none'];
   if (kind === 'whiteboard') return words.whiteboard(name);
   return kind === 'screen' ? words.screen(name ?? words.unknown) : (name ?? words.unknown);
 }

@@ -15,9 +15,9 @@ import type { OpenWhiteboard } from '@plenary/client';
 import { createElement } from 'react';
 import { createRoot, type Root } from 'react-dom/client';
 
-import type { Rect } from '../../../call/stage/layout';
 import { language } from '../../../text';
 import { localeOf } from '../../../text/locale';
+import type { Rect } from '../../../ui/rect';
 import type { Pen } from '../pen';
 import type { DrawnElement, WhiteboardView } from '../whiteboards.svelte';
 import { Cursors } from './cursors';

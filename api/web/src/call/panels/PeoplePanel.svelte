@@ -1,0 +1,104 @@
+<script lang="ts">
+  // The participant list and, for hosts, the waiting room and the blocked people.
+  import { canModerate, raisedHands, type Member } from '@plenary/client';
+  import type { Snippet } from 'svelte';
+
+  import CopyLink from '../../features/meetings/CopyLink.svelte';
+  import BlockedPeople from '../../features/moderation/BlockedPeople.svelte';
+  import type { Moderation } from '../../features/moderation/moderation.svelte';
+  import type { Permissions } from '../../features/moderation/permissions.svelte';
+  import WaitingRoom from '../../features/moderation/WaitingRoom.svelte';
+  import { peopleText } from '../../features/participants/en';
+  import { peopleOf } from '../../features/participants/people';
+  import type { Roster } from '../../features/participants/roster.svelte';
+  import { handsText } from '../../features/reactions/en';
+  import { Requests } from '../../rest/requests.svelte';
+  import { text } from '../../text';
+  import Section from '../../ui/Section.svelte';
+  import VirtualList from '../../ui/VirtualList.svelte';
+  import PersonRow from './PersonRow.svelte';
+
+  interface Props {
+    moderation: Moderation;
+    roster: Roster;
+    permissions: Permissions;
+    link: string;
+    /** Renders the menu of a participant. */
+    menu: Snippet<[Member]>;
+  }
+
+  let { moderation, roster, permissions, link, menu }: Props = $props();
+
+  /** The height of a row, in rem. */
+  const ROW_HEIGHT = 3.25;
+
+  let search = $state('');
+  const requests = new Requests();
+  const people = $derived(peopleOf(roster.participants, (member) => roster.nameOf(member), search));
+  const places = $derived(new Map(raisedHands(roster.participants).map(({ id }, index) => [id, index + 1])));
+  const isHost = $derived(canModerate(roster.self));
+  const hasWaitingRoom = $derived(
+    permissions.settings.waiting_room || moderation.waiting > 0 || moderation.message !== undefined,
+  );
+  const key = ({ id }: Member): string => id;
+</script>
+
+<div>
+  <div class="tools button-row">
+    <input
+      type="search"
+      class="text-input"
+      bind:value={search}
+      placeholder={peopleText.search}
+      aria-label={peopleText.search}
+      data-testid="search-people"
+    />
+    <CopyLink {link} />
+  </div>
+  {#if isHost && hasWaitingRoom}<WaitingRoom {moderation} {roster} />{/if}
+  {#if people.hands.length > 0}
+    <Section title={handsText.count(places.size)} testid="raised-hands">
+      <VirtualList items={people.hands} {key} rowHeight={ROW_HEIGHT} label={handsText.title} testid="hands">
+        {#snippet row(member)}<PersonRow {roster} {member} {menu} handPlace={places.get(member.id) ?? 0} />{/snippet}
+      </VirtualList>
+      {#if isHost}
+        <button
+          type="button"
+          class="button plain small lower"
+          data-testid="lower-all"
+          onclick={() => void requests.run(moderation.hostControls.lowerAllHands())}
+        >
+          {handsText.lowerAll}
+        </button>
+      {/if}
+      {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+    </Section>
+  {/if}
+  <Section title={text.call.count(roster.participants.size, roster.audience)} testid="in-the-meeting">
+    <VirtualList items={people.all} {key} rowHeight={ROW_HEIGHT} label={text.call.participants} testid="people-list">
+      {#snippet row(member)}<PersonRow {roster} {member} {menu} />{/snippet}
+    </VirtualList>
+    {#if people.all.length === 0}<p role="status">{peopleText.nobodyFound}</p>{/if}
+  </Section>
+  {#if isHost && moderation.blocked.length > 0}<BlockedPeople {moderation} {roster} />{/if}
+</div>
+
+<style>
+  .tools {
+    padding: 0.7rem 1rem;
+  }
+
+  input {
+    flex: 1 1 9rem;
+    min-width: 0;
+  }
+
+  .lower {
+    margin: 0.3rem 1rem 0.6rem;
+  }
+
+  p {
+    padding: 0.3rem 1rem 0.8rem;
+    color: var(--quiet);
+  }
+</style>

@@ -1,0 +1,88 @@
+<script lang="ts">
+  // A participant in the list of people: their name, role and state, and their menu.
+  import { isMuted, type Member } from '@plenary/client';
+  import type { Snippet } from 'svelte';
+
+  import { peopleText } from '../../features/participants/en';
+  import PersonName from '../../features/participants/PersonName.svelte';
+  import type { Roster } from '../../features/participants/roster.svelte';
+  import QualityIndicator from '../../features/quality/QualityIndicator.svelte';
+  import { handsText } from '../../features/reactions/en';
+  import Icon from '../../ui/Icon.svelte';
+  import type { IconName } from '../../ui/icons';
+
+  interface Props {
+    roster: Roster;
+    member: Member;
+    menu: Snippet<[Member]>;
+    /** The position in the queue of raised hands, starting at 1; 0 if the hand is not raised. */
+    handPlace?: number;
+  }
+
+  let { roster, member, menu, handPlace = 0 }: Props = $props();
+
+  const hasCamera = $derived(member.tracks.some((track) => track.source === 'camera' && track.muted !== true));
+  const sharesScreen = $derived(member.tracks.some((track) => track.source === 'screen' && track.muted !== true));
+  const muted = $derived(isMuted(member));
+</script>
+
+{#snippet state(icon: IconName, label: string, off = false)}
+  <span class="state" class:off class:raised={icon === 'hand'} role="img" aria-label={label} title={label}>
+    <Icon name={icon} size={18} />
+  </span>
+{/snippet}
+
+<div class="person" data-participant={member.id}>
+  <PersonName {roster} {member} />
+  <QualityIndicator {roster} participant={member.id} />
+  {#if handPlace > 0}
+    <span class="state raised" title={handsText.place(handPlace)} aria-label={handsText.place(handPlace)} role="img">
+      <Icon name="hand" size={18} />{handPlace}
+    </span>
+  {:else if member.hand_raised_at !== undefined}{@render state('hand', peopleText.handRaised)}{/if}
+  {#if sharesScreen}{@render state('screen', peopleText.sharesScreen)}{/if}
+  {@render state(muted ? 'mic-off' : 'mic', muted ? peopleText.muted : peopleText.unmuted, muted)}
+  {@render state(
+    hasCamera ? 'camera' : 'camera-off',
+    hasCamera ? peopleText.cameraOn : peopleText.cameraOff,
+    !hasCamera,
+  )}
+  {@render menu(member)}
+</div>
+
+<style>
+  .person {
+    display: flex;
+    align-items: center;
+    gap: 0.5rem;
+    height: 100%;
+    padding-inline: 1rem 0.4rem;
+  }
+
+  /* With large text on a phone, the avatar is hidden to make room for the name. */
+  @media (max-width: 20rem), (max-height: 14rem) {
+    .person > :global(.initials) {
+      display: none;
+    }
+  }
+
+  .person:hover {
+    background: var(--sunken);
+  }
+
+  .state {
+    display: flex;
+    flex: none;
+    align-items: center;
+    gap: 0.2rem;
+  }
+
+  .off {
+    color: var(--quiet);
+  }
+
+  .raised {
+    color: var(--accent);
+    font-weight: 600;
+  }
+</style>

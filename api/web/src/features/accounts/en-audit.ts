@@ -1,0 +1,16 @@
+// English labels for the audit trail.
+export const groups = { 'account.': 'Accounts' };
+export const actions = {
+  'account.invite': 'Invited a user',
+  'account.import': 'Imported users',
+  'account.revoke_invitation': 'Revoked an invitation',
+  'account.create': 'Created an account',
+  'account.sign_in': 'Signed in through an identity provider',
+  'account.update': 'Changed their account',
+  'account.set_user_type': "Changed a user's role",
+  'account.create_reset_link': 'Created a link to reset a password',
+  'account.set_password': 'Changed a password',
+  'account.disable': 'Disabled an account',
+  'account.enable': 'Enabled an account',
+  'account.remove': 'Removed an account',
+};

@@ -1,0 +1,9 @@
+/** English messages, by the server's error code. */
+export const errors = {
+  ACCOUNT_NOT_FOUND: 'This account no longer exists. Reload the page.',
+  EMAIL_TAKEN: 'This email already has an account. Sign in instead.',
+  ACCOUNT_DISABLED: 'Your account is disabled. Contact your administrator.',
+  INVALID_CREDENTIALS: 'Wrong email or password. Try again.',
+  INVITATION_NOT_FOUND:
+    'This invitation has expired or was already used. Sign in if you have an account, or ask for a new one.',
+};

@@ -1,0 +1,158 @@
+<script lang="ts">
+  // Who attended an occurrence and when, and which invitees were absent.
+  import type { AttendanceList, HeldOccurrence, PersonAttendance, Recap, Visit } from '@plenary/client';
+
+  import Card from '../../portal/Card.svelte';
+  import DownloadButton from '../../portal/DownloadButton.svelte';
+  import type { Save } from '../../portal/downloads';
+  import Empty from '../../portal/Empty.svelte';
+  import { Paged } from '../../portal/paged.svelte';
+  import PagedView from '../../portal/PagedView.svelte';
+  import Table from '../../portal/Table.svelte';
+  import { portalText } from '../../text/portal';
+  import { duration, time, zone } from '../../text/time';
+  import Avatar from '../../ui/Avatar.svelte';
+  import { attendanceText as words } from './en-portal';
+  import { secondsOf } from './selection';
+
+  let { recap, occurrence, save }: { recap: Recap; occurrence: HeldOccurrence; save: Save } = $props();
+
+  const PAGE = 100;
+  /** Further visits of a person are shown on request. */
+  const VISITS_SHOWN = 3;
+
+  const { columns } = words;
+  let totals = $state.raw<AttendanceList | undefined>();
+
+  const listOf = (status: 'attended' | 'absent'): Paged<PersonAttendance> =>
+    new Paged(async (cursor) => {
+      const page = await recap.attendance(occurrence, { status, cursor, limit: PAGE });
+      totals = page;
+      return { items: page.people, next: page.next };
+    });
+  const [attended, absent] = [listOf('attended'), listOf('absent')];
+
+  const download = (name: string, rows: 'people' | 'visits'): Promise<void> =>
+    save(name, (options) => recap.exportAttendance(occurrence, { ...options, rows }));
+  const percentOf = (seconds: number): number =>
+    Math.min(100, Math.round((100 * seconds) / Math.max(1, secondsOf(occurrence))));
+</script>
+
+{#snippet person(one: PersonAttendance)}
+  <div class="person">
+    <Avatar participant={one.participant_id ?? one.name} name={one.name} />
+    <div>
+      <bdi>{one.name}</bdi>
+      {#if one.role !== 'attendee'}<span class="badge">{words.roles[one.role]}</span>{/if}
+      {#if one.user_id === null && one.email === null}<span class="badge">{words.guest}</span>{/if}
+      {#if one.email !== null && one.email !== one.name}<small class="quiet">{one.email}</small>{/if}
+    </div>
+  </div>
+{/snippet}
+
+{#snippet times(visits: readonly Visit[])}
+  {#each visits as visit, index (index)}
+    <div class="visit">{time(visit.joined_at)} – {time(visit.left_at)}</div>
+  {/each}
+{/snippet}
+
+<Card
+  title={words.attended(totals?.total_attended ?? occurrence.people ?? 0)}
+  description={words.zone(zone())}
+  testid="attendance"
+>
+  {#snippet actions()}
+    <DownloadButton
+      label={portalText.portal.downloadCsv}
+      testid="download-attendance"
+      isPrimary
+      save={() => download('attendance.csv', 'people')}
+    />
+    <DownloadButton
+      label={words.downloadVisits}
+      testid="download-visits"
+      save={() => download('joins.csv', 'visits')}
+    />
+  {/snippet}
+  <PagedView list={attended}>
+    {#snippet empty()}<Empty icon="people" title={words.nobody} />{/snippet}
+    {#snippet children(rows)}
+      <Table
+        label={words.title}
+        columns={[columns.name, columns.visits, columns.total, columns.engagement]}
+        {rows}
+        testid="attended"
+      >
+        {#snippet row(one)}
+          <td>{@render person(one)}</td>
+          <td>
+            <div>
+              {@render times(one.visits.slice(0, VISITS_SHOWN))}
+              {#if one.visits.length > VISITS_SHOWN}
+                <details>
+                  <summary>{words.moreVisits(one.visits.length - VISITS_SHOWN)}</summary>
+                  {@render times(one.visits.slice(VISITS_SHOWN))}
+                </details>
+              {/if}
+            </div>
+          </td>
+          <td>
+            <span>
+              {duration(one.attended_seconds)}
+              <span class="quiet">({words.share(percentOf(one.attended_seconds))})</span>
+            </span>
+          </td>
+          <td>{one.engagement === null ? portalText.portal.noValue : words.score(one.engagement)}</td>
+        {/snippet}
+      </Table>
+    {/snippet}
+  </PagedView>
+  {#if totals !== undefined && totals.total_unlisted > 0}
+    <p class="quiet">{words.unlisted(totals.total_unlisted)}</p>
+  {/if}
+</Card>
+
+{#if totals !== undefined && totals.total_absent > 0}
+  <Card title={words.absent(totals.total_absent)} testid="absent">
+    <PagedView list={absent}>
+      {#snippet empty()}<Empty icon="people" title={words.nobody} />{/snippet}
+      {#snippet children(people)}
+        <ul class="bare-list">
+          {#each people as one, index (index)}
+            <li>{@render person(one)}</li>
+          {/each}
+        </ul>
+      {/snippet}
+    </PagedView>
+  </Card>
+{/if}
+
+<style>
+  .person {
+    display: flex;
+    align-items: center;
+    gap: 0.7rem;
+    overflow-wrap: anywhere;
+  }
+
+  small {
+    display: block;
+  }
+
+  .visit {
+    font-variant-numeric: tabular-nums;
+    white-space: nowrap;
+  }
+
+  summary {
+    min-height: 24px;
+    color: var(--quiet);
+    cursor: pointer;
+  }
+
+  ul {
+    display: grid;
+    grid-template-columns: repeat(auto-fill, minmax(min(17rem, 100%), 1fr));
+    gap: 0.8rem;
+  }
+</style>

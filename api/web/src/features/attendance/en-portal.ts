@@ -1,0 +1,24 @@
+// English texts for the attendance of a meeting.
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
+
+const { number, plural } = formatterFor('en');
+
+const people = (count: number): string =>
+  plural(count, { one: `${number(count)} person`, other: `${number(count)} people` });
+
+export const attendanceText = translated('attendance', {
+  title: 'Attendance',
+  attended: (count: number) => `Attended (${number(count)})`,
+  absent: (count: number) => `Invited but absent (${number(count)})`,
+  zone: (zone: string) => `Time zone: ${zone.replaceAll('_', ' ')}`,
+  unlisted: (count: number) => `Not listed: ${people(count)} whose data was erased or has expired.`,
+  nobody: 'Nobody is listed',
+  downloadVisits: 'Download joins and leaves',
+  columns: { name: 'Name', visits: 'Joined and left', total: 'Total time', engagement: 'Engagement' },
+  roles: { host: 'Host', co_host: 'Co-host', presenter: 'Presenter' },
+  guest: 'Guest',
+  share: (percent: number) => `${number(percent)}%`,
+  score: (points: number) => `${number(points)} of 100`,
+  moreVisits: (count: number) => `${number(count)} more`,
+});

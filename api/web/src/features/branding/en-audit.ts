@@ -1,0 +1,3 @@
+// English labels for the audit trail.
+export const groups = { 'branding.': 'Branding' };
+export const actions = { 'branding.update': 'Changed the branding' };

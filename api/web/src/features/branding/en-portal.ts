@@ -1,0 +1,32 @@
+// The texts of the branding settings.
+import { translated } from '../../text/translation';
+
+export const brandingText = translated('branding', {
+  title: 'Branding',
+  description: 'People see this on all your pages, also when they join as guests.',
+  appearance: 'Name, logo and colour',
+  name: 'Name',
+  logo: 'Logo',
+  chooseLogo: 'Choose a file',
+  removeLogo: 'Remove logo',
+  logoHint: 'PNG, JPEG, WebP or SVG, made for a light background. A large file is scaled down.',
+  logoUnreadable: "This file can't be read as an image. Choose a PNG, JPEG, WebP or SVG file.",
+  colour: 'Colour',
+  pickColour: 'Pick a colour',
+  colourFormat: 'A hex colour with six digits, such as #2f5bd3',
+  colourHint: 'Six digits, such as #2f5bd3. The colour is darkened or lightened where text would be hard to read.',
+  links: 'Legal pages',
+  linksHint: 'Up to five links at the bottom of each page, such as your privacy policy.',
+  linkLabel: (number: number) => `Text of link ${number}`,
+  linkLabelExample: 'Privacy policy',
+  linkUrl: (number: number) => `Address of link ${number}`,
+  linkUrlExample: 'https://example.org/privacy',
+  linkUrlHint: 'An address that begins with https:// or http://',
+  addLink: 'Add a link',
+  removeLink: (number: number) => `Remove link ${number}`,
+  preview: 'Preview',
+  themes: { light: 'Light theme', dark: 'Dark theme' },
+  sample: { title: 'Weekly class', link: 'Recap of last time', button: 'Join' },
+  save: 'Save',
+  saved: 'Saved.',
+});

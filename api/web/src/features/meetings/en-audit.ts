@@ -1,0 +1,16 @@
+// English labels for the audit trail.
+export const groups = { 'meeting.': 'Meetings' };
+export const actions = {
+  'meeting.create': 'Created a meeting',
+  'meeting.update': "Changed a meeting's settings",
+  'meeting.start': 'Started a meeting',
+  'meeting.pause': 'Paused a meeting',
+  'meeting.resume': 'Resumed a meeting',
+  'meeting.end': 'Ended a meeting',
+  'meeting.reopen': 'Reopened a meeting',
+  'meeting.delete': 'Deleted a meeting',
+  'meeting.join': 'Joined a meeting',
+  'meeting.leave': 'Left a meeting',
+  'meeting.expire_occurrences': 'Deleted old occurrences',
+  'meeting.give_up_archive': 'Gave up a lost archive',
+};

@@ -1,0 +1,8 @@
+// English labels for the audit trail.
+export const groups = { 'node.': 'Nodes', 'cluster.': 'Cluster' };
+export const actions = {
+  'node.drain': 'Drained a node',
+  'node.undrain': 'Stopped draining a node',
+  'cluster.confirm_time': "Confirmed the cluster's time",
+  'cluster.replace_keys': "Replaced the cluster's keys",
+};

@@ -1,0 +1,101 @@
+<script lang="ts">
+  // The user's name, language and time zone.
+  import { updateProfile } from '@plenary/client';
+  import { untrack } from 'svelte';
+
+  import Card from '../../portal/Card.svelte';
+  import { nameOf, rememberUser, type Session } from '../../portal/session';
+  import { Requests } from '../../rest/requests.svelte';
+  import { savePrefs } from '../../storage/prefs';
+  import { text } from '../../text';
+  import { zoneChoices, zoneName } from '../../text/time';
+  import { chosenLanguage } from '../../text/translation';
+  import LanguageSelect from '../../ui/LanguageSelect.svelte';
+  import { failureMessage } from '../accounts/entering';
+  import { myAccountText as words } from './en-portal';
+
+  let { session }: { session: Session } = $props();
+
+  const { api, me } = untrack(() => session);
+  const requests = new Requests(failureMessage);
+  const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const zones = zoneChoices(me.timezone ?? 'UTC');
+  const shownLanguage = chosenLanguage(me.language ?? '');
+
+  let name = $state(nameOf(me));
+  let language = $state(shownLanguage);
+  let timezone = $state(me.timezone ?? '');
+  // The state of the history entry carries the confirmation across a reload.
+  let isSaved = $state(history.state === 'saved');
+  history.replaceState(null, '');
+
+  function submit(event: SubmitEvent): void {
+    event.preventDefault();
+    void requests.create(async () => {
+      const change = { ...(me.has_password && { name }), language: language || null, timezone: timezone || null };
+      const saved = await updateProfile(api, change);
+      rememberUser(saved);
+      savePrefs({ chosenLanguage: language });
+      if (saved.name !== me.name) savePrefs({ name: nameOf(saved) });
+      isSaved = true;
+      // The header has the name, and a page chooses its language when it loads.
+      if (saved.name === me.name && language === shownLanguage) return;
+      history.replaceState('saved', '');
+      location.reload();
+    });
+  }
+</script>
+
+<Card title={words.profile} {...me.has_password ? {} : { description: words.fromProvider }} testid="profile">
+  <form class="stack" onsubmit={submit} oninput={() => (isSaved = false)}>
+    <div class="pair">
+      <label class="field">
+        <span>{words.name}</span>
+        <input
+          bind:value={name}
+          autocomplete="name"
+          required
+          maxlength="100"
+          readonly={!me.has_password}
+          data-testid="profile-name"
+        />
+      </label>
+      {#if me.email !== null}
+        <label class="field"><span>{words.email}</span><input value={me.email} readonly /></label>
+      {/if}
+    </div>
+    <div class="pair">
+      <LanguageSelect bind:value={language} testid="language" />
+      <label class="field">
+        <span>{words.timeZone}</span>
+        <select bind:value={timezone} data-testid="time-zone">
+          <option value="">{text.appearance.sameAsBrowser(zoneName(browserZone))}</option>
+          {#each zones as zone (zone)}<option value={zone}>{zoneName(zone)}</option>{/each}
+        </select>
+      </label>
+    </div>
+    <div class="button-row">
+      <button class="button small" data-testid="save-profile">{words.save}</button>
+      <p role="status" data-testid="profile-saved">{isSaved ? words.saved : ''}</p>
+    </div>
+    {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
+  </form>
+</Card>
+
+<style>
+  .pair {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(min(18rem, 100%), 1fr));
+    gap: 1rem 0.75rem;
+  }
+
+  input:read-only {
+    background: var(--sunken);
+    text-overflow: ellipsis;
+  }
+
+  .button-row {
+    gap: 0.8rem;
+    align-items: center;
+  }
+</style>

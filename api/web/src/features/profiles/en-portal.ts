@@ -1,0 +1,64 @@
+// English texts for resetting a password, and for the user's own account.
+import { formatterFor } from '../../text/format';
+import { translated } from '../../text/translation';
+
+const { anyOf, number } = formatterFor('en');
+
+export const resetText = translated('reset', {
+  title: 'Reset your password',
+  explanation: "Enter the email of your account. We'll send you a link to choose a new password.",
+  atProvider: (providers: string[]) => `If you sign in with ${anyOf(providers)}, reset your password there instead.`,
+  send: 'Send link',
+  sentTitle: 'Check your email',
+  sent: (email: string) => `If ${email} has an account, a link is on its way. It works once and expires after an hour.`,
+  notArrived: 'No email after a few minutes? Check your spam folder, or ask your administrator for a link.',
+  otherEmail: 'Try another email',
+  noMail:
+    "This server doesn't send email. Ask your administrator to create a password reset link for you, under Admin › Users.",
+  back: 'Back to sign-in',
+  chooseTitle: 'Choose a new password',
+  chooseFor: (email: string) =>
+    `For ${email}. You'll be signed out on your other devices, and your calendar feed will be turned off.`,
+  save: 'Save and sign in',
+  deadTitle: "This link doesn't work",
+  requestAgain: 'Request a new link',
+});
+
+export const myAccountText = translated('myAccount', {
+  title: 'My account',
+  profile: 'Profile',
+  name: 'Name',
+  email: 'Email',
+  fromProvider: 'Your name, email and password come from your identity provider. Change them there.',
+  timeZone: 'Time zone',
+  appearance: 'Appearance',
+  appearanceHint: 'This applies only to this browser.',
+  save: 'Save',
+  saved: 'Saved.',
+  password: 'Password',
+  passwordHint: "When you change it, you're signed out on your other devices, and your calendar feed is turned off.",
+  currentPassword: 'Current password',
+  newPassword: (minLength: number) => `New password (at least ${number(minLength)} characters)`,
+  changePassword: 'Change password',
+  passwordChanged: 'Password changed.',
+  wrongPassword: 'Your current password is wrong. Try again.',
+  download: 'Download your data',
+  downloadHint: 'One JSON file with everything stored about you: meetings, attendance, messages, votes and more.',
+  downloadButton: 'Download',
+  preparing: 'Preparing…',
+  erase: 'Delete your account',
+  eraseHint: 'Deletes your account and your personal data for good.',
+  eraseButton: 'Delete account…',
+  eraseQuestion: 'Delete your account?',
+  eraseEffects: [
+    'Your messages, files, drawings and questions are deleted.',
+    'You are removed from recordings, unless an administrator has placed one on hold.',
+    'Meetings that only you could start are deleted. Attendance lists show you as “Somebody”.',
+  ],
+  eraseAdministrator:
+    'You are an administrator: your API keys and open invitations are revoked, and your webhooks are disabled. Make sure that someone else is an administrator, too.',
+  eraseAtProvider: 'Your account at your identity provider stays. If you sign in again, you start as a new user.',
+  eraseUnderstood: "I understand that this can't be undone",
+  eraseConfirm: 'Delete account',
+  cancel: 'Cancel',
+});

@@ -1,0 +1,91 @@
+<script lang="ts">
+  // Links to the players of some recordings.
+  import type { Api, StoredRecording } from '@plenary/client';
+
+  import { recordingsText } from '../../features/recordings/en';
+  import ShareButton from '../../features/recordings/ShareButton.svelte';
+  import Card from '../../portal/Card.svelte';
+  import { linkTo } from '../../rest/link';
+  import { dateTime, duration } from '../../text/time';
+  import Icon from '../../ui/Icon.svelte';
+  import { recapText } from './en-portal';
+
+  interface Props {
+    api: Api;
+    meeting: string;
+    recordings: readonly StoredRecording[];
+  }
+
+  let { api, meeting, recordings }: Props = $props();
+
+  function detailsOf({ status, duration_seconds: seconds, room_name: room, type }: StoredRecording): string {
+    const state = status === 'ready' ? duration(seconds) : recordingsText.status[status];
+    return [state, room, status === 'ready' && type === 'audio' && recordingsText.audioOnly]
+      .filter(Boolean)
+      .join(' · ');
+  }
+</script>
+
+<Card title={recapText.recordings} testid="recap-recordings">
+  <ul class="bare-list">
+    {#each recordings as recording (recording.id)}
+      <li>
+        <a
+          href="{linkTo(location.origin, meeting)}/recordings/{recording.id}"
+          data-testid="recording"
+          data-status={recording.status}
+        >
+          <span class="icon">
+            <Icon name={recording.status === 'ready' ? 'play' : recording.status === 'failed' ? 'warning' : 'clock'} />
+          </span>
+          <span>
+            <strong>{dateTime(recording.started_at)}</strong>
+            <small class="quiet">{detailsOf(recording)}</small>
+          </span>
+        </a>
+        <ShareButton {api} {meeting} {recording} />
+      </li>
+    {/each}
+  </ul>
+</Card>
+
+<style>
+  li {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 0.3rem 1rem;
+  }
+
+  a {
+    display: flex;
+    flex: 1 1 14rem;
+    align-items: center;
+    gap: 0.9rem;
+    margin-inline: -0.5rem;
+    padding: 0.5rem;
+    border-radius: var(--radius-s);
+    color: var(--text);
+    text-decoration: none;
+    overflow-wrap: anywhere;
+  }
+
+  a:hover {
+    background: var(--sunken);
+  }
+
+  .icon {
+    display: grid;
+    flex: none;
+    place-items: center;
+    width: 44px;
+    height: 44px;
+    border-radius: 50%;
+    background: var(--accent);
+    color: var(--on-accent);
+  }
+
+  small {
+    display: block;
+  }
+</style>

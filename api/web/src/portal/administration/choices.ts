@@ -1,0 +1,27 @@
+// Finds the people and meetings that an administrator can choose from.
+import { type Api, TenantMeetings, Users } from '@plenary/client';
+
+import { dateTime } from '../../text/time';
+
+export interface Choice {
+  id: string;
+  name: string;
+  /** Tells apart choices with the same name. */
+  detail: string;
+}
+
+const MAX_CHOICES = 6;
+
+export async function findPeople(api: Api, text: string): Promise<Choice[]> {
+  const { users } = await new Users(api).list(text);
+  return users.slice(0, MAX_CHOICES).map(({ user_id: id, name, email }) => ({
+    id,
+    name: name || (email ?? id),
+    detail: email ?? '',
+  }));
+}
+
+export async function findMeetings(api: Api, text: string): Promise<Choice[]> {
+  const { items } = await new TenantMeetings(api).list({ q: text, limit: MAX_CHOICES });
+  return items.map(({ id, meeting_name: name, meeting_start_time: start }) => ({ id, name, detail: dateTime(start) }));
+}
