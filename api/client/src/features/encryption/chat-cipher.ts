@@ -1,4 +1,4 @@
-// Encrypts the text of chat messages with AES-256-GCM.
+// Encrypts the text of chat messages with AES-256-GCM. The format is described in `api/adr/0013-encrypted-frames.md`.
 import { ApiError } from '../../errors';
 import { concat, fromBase64Url, labelled, randomBytes, toBase64Url, utf8, type Bytes } from './bytes';
 import type { MeetingKeys } from './meeting-keys';

@@ -1,5 +1,6 @@
 // The wire format of key messages: `MAC.JSON`. The MAC shows that the sender has the meeting's secret. A media key in
 // the JSON is also sealed for its receiver, with HPKE (RFC 9180) in the mode auth_psk.
+// The format is described in `api/adr/0012-key-exchange.md`.
 import { Aes128Gcm, CipherSuite, DhkemP256HkdfSha256, HkdfSha256 } from '@hpke/core';
 
 import { fromBase64Url, labelled, toBase64Url, type Bytes } from './bytes';

@@ -1,5 +1,5 @@
 // An encrypted frame is a clear prefix followed by an SFrame ciphertext, whose metadata is that prefix. The prefix is
-// what the nodes parse in order to forward a frame.
+// what the nodes parse in order to forward a frame. The format is described in `api/adr/0013-encrypted-frames.md`.
 import type { SlotKind } from '../../media/slots';
 import type { Bytes } from './bytes';
 

@@ -1,5 +1,5 @@
 // Decides who gets our media keys and when they are replaced, and which keys of others we accept. Pure: messages are
-// authenticated and sealed in `envelopes.ts`. The protocol is described in `api/adr/0008-end-to-end-encryption.md`.
+// authenticated and sealed in `envelopes.ts`. The protocol is described in `api/adr/0012-key-exchange.md`.
 //
 // A node can lose, repeat and reorder messages. So a hello counts only if it answers our current challenge, a key counts
 // only if its epoch is higher than the last one, and both are repeated until they have had their effect.

@@ -1,4 +1,4 @@
-// Derives a meeting's long-lived keys from its secret.
+// Derives a meeting's long-lived keys from its secret, as described in `api/adr/0012-key-exchange.md`.
 import { PlenaryError } from '../../errors';
 import { fromBase64Url, labelled, utf8, type Bytes } from './bytes';
 import type { MeetingSecret } from './secret';
