@@ -24,7 +24,14 @@ const htmlMessages: Plugin = {
 /** Small modules that the call shares with other pages. As files of their own, they would hardly compress. */
 const smallParts: Rolldown.CodeSplittingGroup = {
   name: 'small-parts',
-  test: /\/(?:Avatar|EncryptionNote|Section|copier|folding|keep-focus|save-file|table-options|words)\.(?:svelte|ts)/u,
+  test: /\/(?:Avatar|CaptionLines|EncryptionNote|IconButton|Section|copier|folding|keep-focus|save-file|table-options|tones|words)\.(?:svelte|ts)/u,
+  includeDependenciesRecursively: false,
+};
+
+/** Most pages of the portal use the texts of several features. */
+const portalTexts: Rolldown.CodeSplittingGroup = {
+  name: 'portal-texts',
+  test: /\/en-portal\.ts$/u,
   includeDependenciesRecursively: false,
 };
 
@@ -68,7 +75,7 @@ export default defineConfig({
     chunkSizeWarningLimit: 1_200,
     rollupOptions: {
       input: ['index.html', 'docs.html'],
-      output: { codeSplitting: { groups: [firstLoad, smallParts] } },
+      output: { codeSplitting: { groups: [firstLoad, smallParts, portalTexts] } },
     },
   },
   test: {

@@ -7,6 +7,7 @@ import { language } from './text';
 import { directionOf } from './text/locale';
 import './styles/tokens.css';
 import './styles/base.css';
+import './styles/blocks.css';
 
 const target = document.getElementById('app');
 if (target === null) throw new Error('index.html has no #app');

@@ -15,20 +15,20 @@
   const count = $derived(text.call.count(roster.participants.size, roster.audience));
 </script>
 
-<header data-region>
+<header class="flex-row" data-region>
   {#if recordings.current}
     <div class="recording">
       <RecordingIndicator {recordings} onopen={() => (call.openDialog = 'recording')} bind:width={indicatorWidth} />
     </div>
   {/if}
-  <div class="name">
+  <div class="name flex-row">
     <span class="mark"><Logo isLink={false} /></span>
     <h1 class="truncate" dir="auto">{call.meetingName}</h1>
   </div>
   <EncryptionBadge encryption={call.encryption} onopen={() => (call.openDialog = 'encryption')} />
   <button
     type="button"
-    class="people"
+    class="people bare-button quiet hover-fill"
     aria-label={count}
     aria-expanded={call.openPanel === 'people'}
     title={count}
@@ -43,17 +43,13 @@
 
 <style>
   header {
-    display: flex;
-    align-items: center;
     gap: 0 0.6rem;
     padding: 0.65rem clamp(0.6rem, 1.4vw, 1.2rem);
     container-type: inline-size;
   }
 
   .name {
-    display: flex;
     flex: 1 1 0;
-    align-items: center;
     gap: 0.6rem;
     min-width: 0;
     padding-inline-start: 0.25rem;
@@ -81,19 +77,12 @@
     gap: 0.4rem;
     min-height: 40px;
     padding: 0 0.6rem;
-    border: 0;
     border-radius: var(--radius-s);
-    background: none;
-    color: var(--quiet);
     font-variant-numeric: tabular-nums;
   }
 
   .people::after {
     content: attr(data-count);
-  }
-
-  .people:hover {
-    background: var(--sunken);
   }
 
   /* Hide the count when space is tight, as with large text on a phone. The people panel shows it too. */

@@ -26,14 +26,14 @@
 
 <div class="notices" class:beside={start > 0} style:--start="{start}px" role="status" data-region data-testid="notices">
   {#each shown as notice (notice.key)}
-    <div class="notice outlined">
-      <button type="button" class="body" onclick={() => open(notice)}>
+    <div class="notice outlined flex-row">
+      <button type="button" class="body bare-button grows" onclick={() => open(notice)}>
         <span><strong>{notice.title}</strong> {notice.text}</span>
       </button>
-      {#if covered > 0}<small>{text.controls.moreNotices(covered)}</small>{/if}
+      {#if covered > 0}<small class="quiet">{text.controls.moreNotices(covered)}</small>{/if}
       <button
         type="button"
-        class="dismiss"
+        class="dismiss bare-button centres"
         aria-label={text.controls.dismissNotice}
         onclick={() => notices.dismiss(notice.key)}
       >
@@ -73,8 +73,6 @@
   }
 
   .notice {
-    display: flex;
-    align-items: center;
     min-height: 44px;
     box-shadow: var(--lift);
   }
@@ -84,16 +82,12 @@
   }
 
   button {
-    border: 0;
-    background: none;
     text-align: start;
   }
 
   .body {
     display: grid;
-    flex: 1;
     align-content: center;
-    min-width: 0;
     min-height: 42px;
     padding-block: 0.4rem;
     padding-inline: 0.9rem 0;
@@ -111,15 +105,12 @@
   }
 
   small {
-    color: var(--quiet);
     flex: none;
     padding-inline-start: 0.6rem;
   }
 
   .dismiss {
-    display: grid;
     flex: none;
-    place-items: center;
     width: 44px;
     height: 44px;
     padding: 0;

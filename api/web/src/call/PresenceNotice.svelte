@@ -36,7 +36,7 @@
   });
 </script>
 
-<div role="status" data-testid="presence">
+<div class="flex-row" role="status" data-testid="presence">
   {#each sentences as sentence (sentence)}<p class="truncate">{sentence}</p>{/each}
 </div>
 
@@ -45,9 +45,7 @@
     position: absolute;
     z-index: 10;
     inset: 8px 8px auto;
-    display: flex;
     flex-direction: column;
-    align-items: center;
     gap: 4px;
     pointer-events: none;
   }

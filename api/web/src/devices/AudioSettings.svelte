@@ -45,7 +45,7 @@
       {#each LEVELS as value (value)}<option {value}>{words.levels[value]}</option>{/each}
     </select>
   </label>
-  <p id="noise-hint">{words.hints[level]}</p>
+  <p class="quiet" id="noise-hint">{words.hints[level]}</p>
   {#if failure}<DeviceErrorNotice error={{ cause: words.failures[failure], fix: words.fellBack }} />{/if}
   <Switch
     label={words.echoCancellation}
@@ -56,7 +56,7 @@
 </fieldset>
 <div class="music">
   <Switch label={words.music} on={settings.music} testid="music-mode" onchange={(music) => choose({ music })} />
-  <p>{words.musicHint}</p>
+  <p class="quiet">{words.musicHint}</p>
 </div>
 
 <style>
@@ -84,7 +84,6 @@
   }
 
   p {
-    color: var(--quiet);
     font-size: 0.85rem;
     line-height: 1.4;
   }

@@ -18,6 +18,7 @@
 </script>
 
 <video
+  class="covers"
   bind:this={video}
   autoplay
   playsinline
@@ -29,8 +30,6 @@
 
 <style>
   video {
-    position: absolute;
-    inset: 0;
     width: 100%;
     height: 100%;
     object-fit: cover;

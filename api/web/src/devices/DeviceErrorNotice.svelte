@@ -6,7 +6,7 @@
   let { error, onretry }: { error: DeviceError; onretry?: () => void } = $props();
 </script>
 
-<div class="note" role="status">
+<div class="note warn-colours" role="status">
   <Icon name="warning" size={20} />
   <p><strong>{error.cause}</strong> {error.fix}</p>
   {#if onretry}
@@ -27,8 +27,6 @@
     gap: 0.65rem;
     padding: 0.7rem 0.9rem;
     border-radius: var(--radius-m);
-    background: var(--warn-soft);
-    color: var(--warn-text);
     font-size: 0.92rem;
   }
 

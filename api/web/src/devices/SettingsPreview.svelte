@@ -7,7 +7,7 @@
   let { media }: { media: LocalMedia } = $props();
 </script>
 
-<div data-testid="settings-preview">
+<div class="centres" data-testid="settings-preview">
   {#if media.camera}
     <CameraView track={media.camera} />
   {:else if media.isOn('camera')}
@@ -20,8 +20,6 @@
 <style>
   div {
     position: relative;
-    display: grid;
-    place-items: center;
     justify-self: center;
     width: min(100%, 24rem);
     aspect-ratio: 16 / 9;

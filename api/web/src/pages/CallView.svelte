@@ -99,7 +99,7 @@
 <div bind:this={container}>
   <div
     bind:this={view}
-    class="call"
+    class="call flex-column"
     class:typing={visible !== undefined}
     class:maximized={isMaximized}
     style:top={visible && `${visible.top}px`}
@@ -110,7 +110,7 @@
     {#if hasHeader}<CallHeader {call} bind:indicatorWidth />{/if}
     <Notices {notices} bind:openPanel={call.openPanel} start={recordings.current === undefined ? 0 : indicatorWidth} />
     <div class="middle" class:sheet={SHEET.current}>
-      <main bind:this={main} tabindex="-1" aria-label={text.call.participants} data-region>
+      <main class="flex-column grows" bind:this={main} tabindex="-1" aria-label={text.call.participants} data-region>
         {#if !hasHeader}<h1 class="visually-hidden">{call.meetingName}</h1>{/if}
         <div class="banners"><CallBanners {call} /></div>
         <div class="tiles">
@@ -160,8 +160,6 @@
 <style>
   .call {
     position: relative;
-    display: flex;
-    flex-direction: column;
     height: 100dvh;
   }
 
@@ -191,10 +189,6 @@
   }
 
   main {
-    display: flex;
-    flex: 1;
-    flex-direction: column;
-    min-width: 0;
     min-height: 0;
     margin: 0 clamp(0.6rem, 1.4vw, 1.2rem);
     border-radius: var(--radius-m);

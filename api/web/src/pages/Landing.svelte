@@ -64,25 +64,25 @@
 
 <svelte:head><title>{brand.name}</title></svelte:head>
 
-<div class="page">
-  <header>
+<div class="page page-frame">
+  <header class="flex-row">
     <Logo />
     {#if guestsCanStart}<a class="button plain small" href="{ROOT}login" data-testid="sign-in">{words.signIn}</a>{/if}
   </header>
   <main>
     <div class="intro">
       <h1>{words.title}</h1>
-      <p>{guestsCanStart ? words.subtitle : words.subtitleWithAccounts}</p>
+      <p class="quiet">{guestsCanStart ? words.subtitle : words.subtitleWithAccounts}</p>
     </div>
     <div class="cards">
-      <div class="card">
+      <div class="card loose-stack">
         <h2>{words.join}</h2>
         <JoinField />
       </div>
       {#if guestsCanStart}
-        <div class="card">
+        <div class="card loose-stack">
           <h2>{words.start}</h2>
-          <form onsubmit={submit}>
+          <form class="loose-stack" onsubmit={submit}>
             <label class="field">
               <span>{text.profile.name}</span>
               <input
@@ -99,10 +99,10 @@
             </button>
           </form>
           <NewSecretButton isBusy={busy} onchoose={(secret) => void create(secret)} />
-          {#if error !== ''}<p class="error" role="alert">{error}</p>{/if}
+          {#if error !== ''}<p class="error error-text" role="alert">{error}</p>{/if}
         </div>
       {:else}
-        <div class="card">
+        <div class="card loose-stack">
           <h2>{words.start}</h2>
           <p>{words.signInHint}</p>
           <a class="button" href="{ROOT}login" data-testid="sign-in">{words.signIn}</a>
@@ -119,14 +119,6 @@
 </div>
 
 <style>
-  .page {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
-    grid-template-rows: auto 1fr;
-    min-height: 100%;
-    padding: 1.5rem clamp(1.25rem, 4vw, 3rem) 2rem;
-  }
-
   aside {
     display: grid;
     grid-template-columns: repeat(auto-fit, minmax(min(14rem, 100%), 18rem));
@@ -142,8 +134,6 @@
   }
 
   header {
-    display: flex;
-    align-items: center;
     justify-content: space-between;
     gap: 0.75rem;
   }
@@ -164,7 +154,6 @@
   }
 
   .intro p {
-    color: var(--quiet);
     font-size: 1.1rem;
   }
 
@@ -175,19 +164,12 @@
   }
 
   .card {
-    display: grid;
     align-content: start;
-    gap: 1rem;
     padding: 1.6rem;
     border: 1px solid var(--line);
     border-radius: var(--radius-l);
     background: var(--surface);
     box-shadow: var(--lift);
-  }
-
-  form {
-    display: grid;
-    gap: 1rem;
   }
 
   h2 {
@@ -200,7 +182,6 @@
   }
 
   .error {
-    color: var(--danger);
     font-size: 0.92rem;
   }
 </style>

@@ -195,7 +195,7 @@
       />
     {/if}
     {@render waysOn(call, call.close?.code === 'meeting_ended')}
-    {#if requests.error !== ''}<p class="failure" role="alert">{requests.error}</p>{/if}
+    {#if requests.error !== ''}<p class="failure error-text" role="alert">{requests.error}</p>{/if}
   </Message>
 {:else if entry.step === 'missing'}
   <Message title={text.errors.MEETING_NOT_FOUND}><a class="button" href={ROOT}>{text.app.home}</a></Message>
@@ -233,6 +233,5 @@
 <style>
   .failure {
     flex-basis: 100%;
-    color: var(--danger);
   }
 </style>

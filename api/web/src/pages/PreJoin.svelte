@@ -146,7 +146,7 @@
 
 <svelte:head><title>{brand.title(preview?.name)}</title></svelte:head>
 
-<div class="page">
+<div class="page page-frame">
   <header><Logo isLink={!joining} /></header>
   <main>
     <section class="preview" aria-label={text.prejoin.preview}>
@@ -164,9 +164,9 @@
         <DeviceErrorNotice error={media.microphoneError} onretry={() => void media.setMic(true)} />
       {/if}
     </section>
-    <section class="devices" aria-label={text.prejoin.devices}>
+    <section class="devices loose-stack" aria-label={text.prejoin.devices}>
       <DeviceSelect {media} kind="camera" />
-      <div class="microphone">
+      <div class="microphone small-stack">
         <DeviceSelect {media} kind="microphone" />
         {#if media.microphone}
           <LevelMeter track={media.microphone} onsilence={(now) => (silent = now)} />
@@ -228,7 +228,7 @@
         {#if call.waiting?.message}
           <figure class="outlined" role="status" data-testid="waiting-message">
             <blockquote>{call.waiting.message.text}</blockquote>
-            <figcaption>{call.waiting.message.name}</figcaption>
+            <figcaption class="panel-hint">{call.waiting.message.name}</figcaption>
           </figure>
         {/if}
         {#if call.canStart}
@@ -243,7 +243,7 @@
       <button bind:this={joinButton} class="button" hidden={isWaiting} disabled={joining} data-testid="join">
         {joining ? text.prejoin.joining : listenOnly ? text.prejoin.joinToListen : text.prejoin.join}
       </button>
-      {#if error !== ''}<p class="error" role="alert" data-testid="error">{error}</p>{/if}
+      {#if error !== ''}<p class="error-text" role="alert" data-testid="error">{error}</p>{/if}
     </form>
   </main>
   <LegalLinks />
@@ -251,14 +251,6 @@
 </div>
 
 <style>
-  .page {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
-    grid-template-rows: auto 1fr;
-    min-height: 100%;
-    padding: 1.5rem clamp(1.25rem, 4vw, 3rem) 2rem;
-  }
-
   main {
     display: grid;
     grid-template-columns: minmax(0, 1.55fr) minmax(17rem, 1fr);
@@ -290,15 +282,11 @@
 
   .devices {
     grid-area: devices;
-    display: grid;
     grid-template-columns: 1fr 1fr;
     align-items: start;
-    gap: 1rem;
   }
 
   .microphone {
-    display: grid;
-    gap: 0.6rem;
     min-width: 0;
   }
 
@@ -317,15 +305,14 @@
   }
 
   .hint {
-    min-height: 1.4em;
     color: var(--quiet);
+    min-height: 1.4em;
     font-size: 0.85rem;
     line-height: 1.4;
   }
 
   .quiet {
     margin-top: 0.5rem;
-    color: var(--quiet);
   }
 
   figure {
@@ -341,12 +328,6 @@
 
   figcaption {
     margin-top: 0.3rem;
-    color: var(--quiet);
-    font-size: 0.86rem;
-  }
-
-  .error {
-    color: var(--danger);
   }
 
   @media (max-width: 820px) {

@@ -29,6 +29,7 @@
 <div>
   <button
     type="button"
+    class="bare-button flex-row hover-fill"
     aria-haspopup="menu"
     aria-expanded={isOpen}
     data-testid="account"
@@ -43,21 +44,13 @@
 
 <style>
   button {
-    display: flex;
-    align-items: center;
     gap: 0.5rem;
     max-width: min(14rem, 45vw);
     min-height: 44px;
     margin-inline-end: -0.5rem;
     padding: 0 0.5rem;
-    border: 0;
     border-radius: var(--radius-s);
-    background: none;
     font-size: 0.92rem;
     font-weight: 550;
-  }
-
-  button:hover {
-    background: var(--sunken);
   }
 </style>

@@ -16,7 +16,7 @@
 
 <section class="outlined stack" data-testid={testid}>
   {#if title !== undefined}
-    <div class="header">
+    <div class="header wrap-row">
       <div class="text">
         <h2>{title}</h2>
         {#if description}<p class="quiet">{description}</p>{/if}
@@ -33,9 +33,6 @@
   }
 
   .header {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.5rem 1rem;
   }
 

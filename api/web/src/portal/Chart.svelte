@@ -39,7 +39,7 @@
     [labels[index], ...series.map(({ name, values }) => `${name}: ${shown(values[index])}`)].join('\n');
 </script>
 
-<figure>
+<figure class="one-column">
   <figcaption>
     <span class="title">{title}</span>
     {#if series.length > 1}
@@ -91,8 +91,6 @@
 
 <style>
   figure {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     align-content: start;
     gap: 0.4rem;
     margin: 0;

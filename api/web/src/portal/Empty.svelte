@@ -9,7 +9,7 @@
 </script>
 
 <div class="empty" data-testid="empty">
-  <span class="icon"><Icon name={icon} /></span>
+  <span class="icon centres"><Icon name={icon} /></span>
   <p class="title">{title}</p>
   {#if hint}<p class="quiet">{hint}</p>{/if}
   {#if children}<div class="button-row">{@render children()}</div>{/if}
@@ -26,8 +26,6 @@
   }
 
   .icon {
-    display: grid;
-    place-items: center;
     width: 52px;
     height: 52px;
     margin-bottom: 0.4rem;

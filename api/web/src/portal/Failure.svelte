@@ -7,7 +7,7 @@
   let { error, onretry }: { error: unknown; onretry: () => void } = $props();
 </script>
 
-<div data-testid="failure">
+<div class="wrap-row" data-testid="failure">
   <Icon name="warning" size={20} />
   <p class="wrap-text" role="alert">{errorMessage(error)}</p>
   <button type="button" class="button plain small" onclick={onretry}>{portalText.portal.tryAgain}</button>
@@ -15,9 +15,6 @@
 
 <style>
   div {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.5rem 0.75rem;
     padding: 0.6rem 0.9rem;
     border-radius: var(--radius-m);

@@ -40,11 +40,11 @@
 
 <svelte:head><title>{brand.title(title)}</title></svelte:head>
 
-<div class="portal">
-  <header>
+<div class="portal flex-column">
+  <header class="wrap-row">
     <!-- A button, because a link would replace a secret in the URL's fragment. -->
     <button type="button" class="button skip" onclick={() => main?.focus()}>{words.skip}</button>
-    <div class="brand"><Logo /></div>
+    <div class="brand flex-row"><Logo /></div>
     {#if me}
       <div class="sections"><Tabs label={words.navigation} {tabs} /></div>
       <AccountMenu {me} />
@@ -60,15 +60,10 @@
 
 <style>
   .portal {
-    display: flex;
-    flex-direction: column;
     min-height: 100%;
   }
 
   header {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0 2rem;
     padding: 0 clamp(1rem, 3vw, 2rem);
     border-bottom: 1px solid var(--line);
@@ -85,9 +80,7 @@
   }
 
   .brand {
-    display: flex;
     flex: 1 1 0;
-    align-items: center;
     min-width: 0;
     min-height: 60px;
   }

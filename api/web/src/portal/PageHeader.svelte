@@ -5,7 +5,7 @@
   let { title, description, children }: { title: string; description?: string; children?: Snippet } = $props();
 </script>
 
-<div class="header">
+<div class="header wrap-row">
   <div class="text">
     <h1><bdi>{title}</bdi></h1>
     {#if description}<p class="quiet">{description}</p>{/if}
@@ -15,9 +15,6 @@
 
 <style>
   .header {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.75rem 1.5rem;
   }
 

@@ -26,7 +26,7 @@
     <thead>
       <tr>
         {#each columns as column, index (index)}
-          {#if column === ''}<td></td>{:else}<th scope="col">{column}</th>{/if}
+          {#if column === ''}<td></td>{:else}<th class="quiet" scope="col">{column}</th>{/if}
         {/each}
       </tr>
     </thead>
@@ -51,7 +51,6 @@
   }
 
   th {
-    color: var(--quiet);
     font-size: 0.84rem;
     font-weight: 600;
     text-align: start;

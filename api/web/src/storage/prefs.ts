@@ -1,6 +1,8 @@
 // The user's preferences, kept in the browser's storage.
 import type { CameraQuality, MicrophoneSettings } from '@plenary/client';
 
+import { inBrowser, inTab } from './store';
+
 export type LayoutName = 'auto' | 'speaker' | 'side' | 'grid';
 /** The stage's divider between screens and the grid, between screens and large tiles, or between large and small tiles. */
 export type DividerName = 'screens' | 'side' | 'large';
@@ -70,19 +72,11 @@ const DEFAULTS: Prefs = {
 };
 
 export function loadPrefs(): Prefs {
-  try {
-    return { ...DEFAULTS, ...(JSON.parse(localStorage.getItem(KEY) ?? '{}') as Partial<Prefs>) };
-  } catch {
-    return { ...DEFAULTS };
-  }
+  return { ...DEFAULTS, ...(inBrowser.getJson(KEY) as Partial<Prefs> | undefined) };
 }
 
 export function savePrefs(change: Partial<Prefs>): void {
-  try {
-    localStorage.setItem(KEY, JSON.stringify({ ...loadPrefs(), ...change }));
-  } catch {
-    // Storage is disabled: the next visit starts from the defaults.
-  }
+  inBrowser.setJson(KEY, { ...loadPrefs(), ...change });
 }
 
 const TOKEN = 'plenary.user';
@@ -91,31 +85,17 @@ const SECRETS = { invitation: 'plenary.invitation.', token: 'plenary.token.', ro
 
 /** The user token is in session storage, so that a meeting's creator joins it as host. */
 export function loadUserToken(): string | undefined {
-  try {
-    return sessionStorage.getItem(TOKEN) ?? undefined;
-  } catch {
-    return undefined;
-  }
+  return inTab.get(TOKEN);
 }
 
 export function saveUserToken(token: string | undefined): void {
-  try {
-    if (token === undefined) sessionStorage.removeItem(TOKEN);
-    else sessionStorage.setItem(TOKEN, token);
-  } catch {
-    // Storage is disabled: the host joins as a guest.
-  }
+  inTab.set(TOKEN, token);
 }
 
 /** Forgets a user token that the server no longer accepts, wherever it came from. */
 export function forgetUserToken(token: string): void {
   if (loadPrefs().developmentToken === token) savePrefs({ developmentToken: '' });
-  try {
-    const keys = Object.keys(sessionStorage).filter((key) => sessionStorage.getItem(key) === token);
-    for (const key of keys) sessionStorage.removeItem(key);
-  } catch {
-    // Storage is disabled: there is nothing to forget.
-  }
+  inTab.removeIf((key) => inTab.get(key) === token);
 }
 
 /**
@@ -128,61 +108,37 @@ export function rememberSecret(
   latest: string | undefined,
 ): string | undefined {
   const key = SECRETS[kind] + meeting;
-  try {
-    if (latest !== undefined) sessionStorage.setItem(key, latest);
-    return sessionStorage.getItem(key) ?? undefined;
-  } catch {
-    return latest;
-  }
+  if (latest !== undefined) inTab.set(key, latest);
+  return latest ?? inTab.get(key);
 }
 
 const CONSENT = 'plenary.consent.';
 
 /** The recording consent given on the pre-join page in this tab, which is preselected after a reload. */
 export function loadConsent(meeting: string): boolean | undefined {
-  try {
-    const answer = sessionStorage.getItem(CONSENT + meeting);
-    return answer === null ? undefined : answer === 'yes';
-  } catch {
-    return undefined;
-  }
+  const answer = inTab.get(CONSENT + meeting);
+  return answer === undefined ? undefined : answer === 'yes';
 }
 
 export function saveConsent(meeting: string, agrees: boolean): void {
-  try {
-    sessionStorage.setItem(CONSENT + meeting, agrees ? 'yes' : 'no');
-  } catch {
-    // Storage is disabled: the user is asked again.
-  }
+  inTab.set(CONSENT + meeting, agrees ? 'yes' : 'no');
 }
 
 /** Clears this tab's secrets and recording consent for a meeting. */
 export function forgetMeeting(meeting: string): void {
-  try {
-    for (const prefix of [...Object.values(SECRETS), CONSENT]) sessionStorage.removeItem(prefix + meeting);
-  } catch {
-    // Storage is disabled: there is nothing to forget.
-  }
+  for (const prefix of [...Object.values(SECRETS), CONSENT]) inTab.set(prefix + meeting, undefined);
 }
 
 const RETURN = 'plenary.return';
 
 /** Stores the path to return to after signing in. */
 export function saveReturnPath(path: string): void {
-  try {
-    sessionStorage.setItem(RETURN, path);
-  } catch {
-    // Storage is disabled: sign-in leads to the home page.
-  }
+  inTab.set(RETURN, path);
 }
 
 /** Returns and clears the saved path. */
 export function takeReturnPath(): string | undefined {
-  try {
-    const path = sessionStorage.getItem(RETURN) ?? undefined;
-    sessionStorage.removeItem(RETURN);
-    return path;
-  } catch {
-    return undefined;
-  }
+  const path = inTab.get(RETURN);
+  inTab.set(RETURN, undefined);
+  return path;
 }

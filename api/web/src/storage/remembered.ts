@@ -1,5 +1,6 @@
 // Remembers the people who joined each meeting from this browser, and each tab's identity. Does nothing without
 // storage.
+import { attempt, inBrowser, inTab } from './store';
 
 export interface Person {
   participant: string;
@@ -27,20 +28,12 @@ const KEPT_MS = 30 * 24 * 3600 * 1000;
 const [MAX_IN_MEETING, MAX_IN_ALL] = [8, 500];
 
 function load(): Remembered[] {
-  try {
-    const all = JSON.parse(localStorage.getItem(PEOPLE) ?? '[]') as Remembered[];
-    return all.filter(({ savedAt }) => Date.now() - savedAt < KEPT_MS);
-  } catch {
-    return [];
-  }
+  const all = inBrowser.getJson(PEOPLE) as Remembered[] | undefined;
+  return attempt(() => all?.filter(({ savedAt }) => Date.now() - savedAt < KEPT_MS)) ?? [];
 }
 
 function save(all: Remembered[]): void {
-  try {
-    localStorage.setItem(PEOPLE, JSON.stringify(all.slice(0, MAX_IN_ALL)));
-  } catch {
-    // Storage is disabled or full: a new tab is a new participant.
-  }
+  inBrowser.setJson(PEOPLE, all.slice(0, MAX_IN_ALL));
 }
 
 /** The people remembered for a meeting, most recent first. */
@@ -72,28 +65,14 @@ export function forgetPeople(matches: (person: Person & { meeting: string }) => 
 }
 
 export function loadChoice(meeting: string): Choice {
-  try {
-    const stored = sessionStorage.getItem(CHOICE + meeting);
-    return stored === null ? undefined : (JSON.parse(stored) as Person | null);
-  } catch {
-    return undefined;
-  }
+  return inTab.getJson(CHOICE + meeting) as Choice;
 }
 
 export function saveChoice(meeting: string, choice: Person | null): void {
-  try {
-    sessionStorage.setItem(CHOICE + meeting, JSON.stringify(choice));
-  } catch {
-    // Storage is disabled: the choice lasts until the page is reloaded.
-  }
+  inTab.setJson(CHOICE + meeting, choice);
 }
 
 /** Clears this tab's identity in every meeting, so that the user is asked again. */
 export function forgetChoices(): void {
-  try {
-    for (const key of Object.keys(sessionStorage).filter((key) => key.startsWith(CHOICE)))
-      sessionStorage.removeItem(key);
-  } catch {
-    // Storage is disabled: there is nothing to forget.
-  }
+  inTab.removeIf((key) => key.startsWith(CHOICE));
 }

@@ -1,6 +1,8 @@
 // Keeps the secrets of encrypted meetings in this browser. They are never sent to the server.
 import type { MeetingSecret } from '@plenary/client';
 
+import { inBrowser } from './store';
+
 const STORAGE = 'plenary.secrets';
 /** The oldest entries are dropped first. There is no time limit, because a meeting can be planned far ahead. */
 const MAX_SECRETS = 500;
@@ -20,19 +22,11 @@ const inPage = new Map<string, MeetingSecret>();
 const codeInPage = new Map<string, string>();
 
 function load(): Stored[] {
-  try {
-    return JSON.parse(localStorage.getItem(STORAGE) ?? '[]') as Stored[];
-  } catch {
-    return [];
-  }
+  return (inBrowser.getJson(STORAGE) ?? []) as Stored[];
 }
 
 function save(all: Stored[]): void {
-  try {
-    localStorage.setItem(STORAGE, JSON.stringify(all.slice(0, MAX_SECRETS)));
-  } catch {
-    // Storage is disabled or full: the user is asked again after a reload.
-  }
+  inBrowser.setJson(STORAGE, all.slice(0, MAX_SECRETS));
 }
 
 function find(meeting: string): Stored | undefined {

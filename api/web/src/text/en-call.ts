@@ -1,7 +1,5 @@
 // English texts for the call page.
-import { formatterFor } from './format.ts';
-
-const { number, list, plural, time } = formatterFor('en');
+import { counted, list, number, time } from './english.ts';
 
 export const enCall = {
   controls: {
@@ -58,10 +56,7 @@ export const enCall = {
     participants: 'People in the meeting',
     /** The numbers of participants and viewers. */
     count: (people: number, viewers: number) => {
-      const here = plural(people, {
-        one: `${number(people)} person in the meeting`,
-        other: `${number(people)} people in the meeting`,
-      });
+      const here = counted(people, 'person in the meeting', 'people in the meeting');
       return viewers === 0 ? here : list([here, `${number(viewers)} watching`]);
     },
     /** The short form, shown beside an icon. */

@@ -1,7 +1,5 @@
 // English texts for camera, microphone and screen sharing.
-import { formatterFor } from './format.ts';
-
-const { number } = formatterFor('en');
+import { number } from './english.ts';
 
 type Device = 'camera' | 'microphone';
 

@@ -4,9 +4,7 @@
 import { enCall } from './en-call.ts';
 import { enDevices } from './en-devices.ts';
 import { enErrors } from './en-errors.ts';
-import { formatterFor } from './format.ts';
-
-const { number, list } = formatterFor('en');
+import { list, number } from './english.ts';
 
 /** Inserted into `index.html` and `docs.html` at build time, and therefore not translated. */
 export const html = {

@@ -56,7 +56,7 @@ function visibleTexts(node: unknown, attribute?: string): string[] {
     case 'Attribute':
     case 'StyleDirective':
       return visibleTexts(rest['value'], rest['name'] as string);
-    case 'TSTemplateLiteralType':
+    case 'TSLiteralType':
     case 'StyleSheet':
     case 'Comment':
       return [];

@@ -64,11 +64,6 @@
     flex: none;
   }
 
-  button {
-    width: 40px;
-    height: 40px;
-  }
-
   button:hover,
   button[aria-expanded='true'] {
     background: rgb(128 128 128 / 30%);

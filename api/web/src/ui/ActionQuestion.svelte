@@ -30,11 +30,11 @@
 </script>
 
 <form bind:this={form} onsubmit={submit}>
-  <label>
+  <label class="tight-stack">
     <span>{item.question}</span>
     {#if hasField}<input class="text-input" bind:value maxlength="100" autocomplete="off" data-testid="answer" />{/if}
   </label>
-  {#if item.hint}<p>{item.hint}</p>{/if}
+  {#if item.hint}<p class="panel-hint">{item.hint}</p>{/if}
   <div class="button-row">
     <button type="submit" class="button small" class:danger={item.isSevere} data-testid="confirm">{item.label}</button>
     <button type="button" class="button plain small" onclick={oncancel}>{text.controls.cancel}</button>
@@ -50,14 +50,7 @@
   }
 
   label {
-    display: grid;
-    gap: 0.4rem;
     font-weight: 600;
     overflow-wrap: anywhere;
-  }
-
-  p {
-    color: var(--quiet);
-    font-size: 0.86rem;
   }
 </style>

@@ -10,7 +10,7 @@
 </script>
 
 <span
-  class="initials"
+  class="initials centres"
   aria-hidden="true"
   style:background={colour?.background}
   style:color={colour?.text}
@@ -22,9 +22,7 @@
 
 <style>
   .initials {
-    display: grid;
     flex: none;
-    place-items: center;
     aspect-ratio: 1;
     border-radius: 50%;
     font-weight: 600;

@@ -22,7 +22,7 @@
   onMount(() => first?.focus());
 </script>
 
-<div>
+<div class="wrap-row">
   <span id="question-{id}">{question}</span>
   <button
     type="button"
@@ -39,9 +39,6 @@
 
 <style>
   div {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.4rem;
   }
 </style>

@@ -3,7 +3,7 @@
   import { untrack, type Snippet } from 'svelte';
 
   import { text } from '../text';
-  import Icon from './Icon.svelte';
+  import IconButton from './IconButton.svelte';
   import { returnFocus } from './keep-focus';
 
   interface Props {
@@ -52,18 +52,15 @@
   <!-- `announceInDialog` writes here. -->
   <p class="visually-hidden" aria-live="polite"></p>
   <div class="content">
-    <header>
+    <header class="flex-row">
       <h2 id="{name}-title" tabindex="-1">{title}</h2>
-      <button
-        type="button"
-        class="icon-button"
-        aria-label={text.controls.closeDialog}
-        title={text.controls.closeDialog}
-        data-testid="close-{name}"
+      <IconButton
+        icon="close"
+        label={text.controls.closeDialog}
+        look="hover-fill large at-end"
+        testid="close-{name}"
         onclick={() => dialog?.close()}
-      >
-        <Icon name="close" size={20} />
-      </button>
+      />
     </header>
     {@render children()}
   </div>
@@ -94,8 +91,6 @@
   }
 
   header {
-    display: flex;
-    align-items: center;
     justify-content: space-between;
     margin-bottom: 0.6rem;
   }
@@ -103,16 +98,5 @@
   h2 {
     font-size: 1.15rem;
     outline: none;
-  }
-
-  header button {
-    flex: none;
-    width: 44px;
-    height: 44px;
-    margin-inline-end: -10px;
-  }
-
-  header button:hover {
-    background: var(--sunken);
   }
 </style>

@@ -39,9 +39,9 @@
   }
 </script>
 
-<div class="choice">
+<div class="choice small-stack">
   <LanguageSelect bind:value={() => chosen, choose} testid="language-choice" />
-  <p role="status" class:visually-hidden={!needsReload}>
+  <p class="quiet" role="status" class:visually-hidden={!needsReload}>
     {#if needsReload}{mayBeInCall ? words.afterRejoin : words.afterReload}{/if}
   </p>
   {#if needsReload}
@@ -54,23 +54,16 @@
       {words.reload}
     </button>
   {/if}
-  {#if error !== ''}<p class="error" role="alert">{error}</p>{/if}
+  {#if error !== ''}<p class="quiet error-text" role="alert">{error}</p>{/if}
 </div>
 
 <style>
   .choice {
-    display: grid;
-    gap: 0.6rem;
     min-width: 0;
   }
 
   p {
-    color: var(--quiet);
     font-size: 0.92rem;
-  }
-
-  .error {
-    color: var(--danger);
   }
 
   button {

@@ -82,6 +82,7 @@
   {@const checked = item.checked ?? item.isChecked}
   <button
     type="button"
+    class="flex-row inset-focus"
     role={checked === undefined ? 'menuitem' : item.checked === undefined ? 'menuitemcheckbox' : 'menuitemradio'}
     aria-checked={checked}
     aria-keyshortcuts={item.shortcut}
@@ -96,13 +97,13 @@
     <Icon name={item.icon} size={20} />
     <span class="label">
       {item.label}
-      {#if item.details}<small>{item.details}</small>{/if}
+      {#if item.details}<small class="small-print">{item.details}</small>{/if}
     </span>
     {#if item.badge}<span class="badge">{text.controls.badge(item.badge)}</span>{/if}
     {#if checked}
       <Icon name="check" size={18} />
     {:else if item.shortcut}
-      <kbd aria-hidden="true" data-key={item.shortcut}></kbd>
+      <kbd class="quiet" aria-hidden="true" data-key={item.shortcut}></kbd>
     {/if}
   </button>
 {/snippet}
@@ -128,7 +129,9 @@
     {@render top?.()}
     {#each groupsOf(items) as group, index (index)}
       <div class="group" role={group.name === undefined ? undefined : 'group'} aria-label={group.name}>
-        {#if headings && group.name !== undefined}<div class="heading" aria-hidden="true">{group.name}</div>{/if}
+        {#if headings && group.name !== undefined}<div class="heading small-print" aria-hidden="true">
+            {group.name}
+          </div>{/if}
         {#each group.items as item (item.name)}{@render entry(item)}{/each}
       </div>
     {/each}
@@ -153,8 +156,6 @@
   }
 
   button {
-    display: flex;
-    align-items: center;
     gap: 0.75rem;
     min-height: 44px;
     padding: 0 0.75rem;
@@ -167,10 +168,6 @@
   button:hover,
   button:focus-visible {
     background: var(--sunken);
-  }
-
-  button:focus-visible {
-    outline-offset: -3px;
   }
 
   /* A mouse needs less room than a finger. */
@@ -188,12 +185,6 @@
     margin-top: 0.3rem;
     padding-top: 0.3rem;
     border-top: 1px solid var(--line);
-  }
-
-  .heading,
-  small {
-    color: var(--quiet);
-    font-size: 0.8rem;
   }
 
   .heading {
@@ -234,7 +225,6 @@
 
   kbd {
     margin-inline-start: 0.75rem;
-    color: var(--quiet);
     font: inherit;
     font-size: 0.86rem;
   }

@@ -15,11 +15,11 @@
 
 <svelte:head><title>{brand.title(title)}</title></svelte:head>
 
-<div class="page">
+<div class="page one-column">
   <header><Logo /></header>
   <main>
     <h1 bind:this={heading} tabindex="-1">{title}</h1>
-    {#if details !== ''}<p>{details}</p>{/if}
+    {#if details !== ''}<p class="quiet">{details}</p>{/if}
     <div class="actions">{@render children?.()}</div>
   </main>
   <LegalLinks />
@@ -27,8 +27,6 @@
 
 <style>
   .page {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     grid-template-rows: auto 1fr auto;
     min-height: 100%;
     padding: 1.5rem clamp(1.25rem, 4vw, 3rem);
@@ -50,7 +48,6 @@
 
   p {
     max-width: 34rem;
-    color: var(--quiet);
   }
 
   .actions {

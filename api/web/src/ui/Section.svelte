@@ -16,7 +16,7 @@
 
 <details {open} data-testid={testid}>
   <!-- prettier-ignore -->
-  <summary><h3>{title}</h3><Icon name="next" size={18} /></summary>
+  <summary class="flex-row quiet hover-fill"><h3>{title}</h3><Icon name="next" size={18} /></summary>
   {@render children()}
 </details>
 
@@ -26,22 +26,15 @@
   }
 
   summary {
-    display: flex;
-    align-items: center;
     justify-content: space-between;
     min-height: 44px;
     padding: 0 1rem;
-    color: var(--quiet);
     cursor: pointer;
     list-style: none;
   }
 
   summary::-webkit-details-marker {
     display: none;
-  }
-
-  summary:hover {
-    background: var(--sunken);
   }
 
   h3 {

@@ -22,10 +22,10 @@
   }
 </script>
 
-<label>
+<label class="flex-row">
   <span>
     <span id="label-{id}">{label}</span>
-    {#if hint !== undefined}<small id="hint-{id}">{hint}</small>{/if}
+    {#if hint !== undefined}<small class="quiet" id="hint-{id}">{hint}</small>{/if}
   </span>
   <input
     type="checkbox"
@@ -41,8 +41,6 @@
 
 <style>
   label {
-    display: flex;
-    align-items: center;
     justify-content: space-between;
     gap: 0.8rem;
     min-height: 40px;
@@ -52,7 +50,6 @@
   small {
     display: block;
     padding-bottom: 0.5rem;
-    color: var(--quiet);
     font-size: 0.82rem;
     line-height: 1.35;
   }

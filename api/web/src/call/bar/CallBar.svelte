@@ -47,12 +47,12 @@
 
 <footer class:wide={isWide} aria-label={text.controls.toolbar} data-region bind:clientWidth={null, setWidth}>
   {#if isWide || pages > 1}
-    <div class="start">
+    <div class="start flex-row">
       {#if isWide}<Clock />{/if}
       {#if pages > 1}<Pager {page} {pages} onpage={(next) => (call.view.page = next)} />{/if}
     </div>
   {/if}
-  <div class="middle">
+  <div class="middle flex-row">
     <DeviceButtons {call} {hasArrows} />
     {#if isWide}<span class="line"></span>{/if}
     {#each middle as item (item.name)}{@render control(item, 'plain')}{/each}
@@ -61,7 +61,7 @@
     <LeaveButton {call} />
   </div>
   {#if isWide}
-    <div class="end">
+    <div class="end flex-row">
       {#each side as item (item.name)}{@render control(item, 'flat')}{/each}
     </div>
   {/if}
@@ -80,8 +80,6 @@
   }
 
   div {
-    display: flex;
-    align-items: center;
     gap: 6px;
   }
 

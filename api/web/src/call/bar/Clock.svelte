@@ -11,12 +11,11 @@
   });
 </script>
 
-<time data-testid="clock">{text.call.clock(new Date(now))}</time>
+<time class="quiet" data-testid="clock">{text.call.clock(new Date(now))}</time>
 
 <style>
   time {
     padding-inline: 0.4rem;
-    color: var(--quiet);
     font-variant-numeric: tabular-nums;
     white-space: nowrap;
   }

@@ -11,14 +11,14 @@
   <div class="groups">
     {#each groups as { title, shortcuts } (title)}
       <section>
-        <h3>{title}</h3>
+        <h3 class="panel-hint">{title}</h3>
         <dl>
           {#each shortcuts as { keys, label } (label)}
-            <div>
+            <div class="wrap-row">
               <dt>{label}</dt>
-              <dd>
+              <dd class="flex-row">
                 {#each keys as key, index (key)}
-                  {#if index > 0}<small>{text.shortcuts.or}</small>{/if}<kbd dir="ltr">
+                  {#if index > 0}<small class="quiet">{text.shortcuts.or}</small>{/if}<kbd dir="ltr">
                     {text.shortcuts.key(key, isMac())}
                   </kbd>
                 {/each}
@@ -34,8 +34,6 @@
 <style>
   h3 {
     margin: 0 0 0.3rem;
-    color: var(--quiet);
-    font-size: 0.86rem;
     font-weight: 600;
   }
 
@@ -52,9 +50,6 @@
   }
 
   dl div {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     justify-content: space-between;
     gap: 0 1rem;
     min-height: 2.3rem;
@@ -66,14 +61,8 @@
   }
 
   dd {
-    display: flex;
-    align-items: center;
     gap: 0.4rem;
     margin: 0;
-  }
-
-  small {
-    color: var(--quiet);
   }
 
   kbd {

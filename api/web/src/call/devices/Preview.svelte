@@ -33,8 +33,8 @@
   {#if media.camera}
     <CameraView track={media.camera} />
   {:else}
-    <div class="placeholder">
-      {#if name.trim() !== ''}<span class="initials" aria-hidden="true">{initials(name)}</span>{/if}
+    <div class="placeholder covers">
+      {#if name.trim() !== ''}<span class="initials centres" aria-hidden="true">{initials(name)}</span>{/if}
       <p>{note}</p>
     </div>
   {/if}
@@ -96,8 +96,6 @@
   }
 
   .placeholder {
-    position: absolute;
-    inset: 0;
     display: grid;
     place-content: center;
     justify-items: center;
@@ -112,8 +110,6 @@
   }
 
   .initials {
-    display: grid;
-    place-items: center;
     width: 5rem;
     aspect-ratio: 1;
     border-radius: 50%;

@@ -66,11 +66,12 @@
 {/snippet}
 
 <Dialog title={text.settings.title} name="settings" {onclose}>
-  <div class="settings">
+  <div class="settings one-column">
     <div role="tablist" aria-label={text.settings.title}>
       {#each TABS as { name, icon }, index (name)}
         <button
           type="button"
+          class="bare-button quiet"
           role="tab"
           id="settings-{name}"
           aria-selected={name === current}
@@ -85,7 +86,7 @@
         </button>
       {/each}
     </div>
-    <div role="tabpanel" id="settings-panel" aria-labelledby="settings-{current}">
+    <div class="one-column" role="tabpanel" id="settings-panel" aria-labelledby="settings-{current}">
       {@render TABS.find(({ name }) => name === current)?.content()}
     </div>
   </div>
@@ -93,8 +94,6 @@
 
 <style>
   .settings {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     gap: 1.1rem;
     width: 32rem;
     max-width: 100%;
@@ -112,10 +111,7 @@
     justify-items: center;
     gap: 0.15rem;
     padding: 0.4rem 0.25rem 0.6rem;
-    border: 0;
     border-radius: 0;
-    background: none;
-    color: var(--quiet);
     font-size: clamp(0.75rem, 3.2vw, 0.9rem);
     font-weight: 550;
     outline-offset: -3px;
@@ -132,8 +128,6 @@
   }
 
   [role='tabpanel'] {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     align-content: start;
     gap: 1rem;
     /* The same height for all tabs, so that the row of tabs doesn't move under the pointer. */

@@ -19,12 +19,10 @@
   });
 </script>
 
-<video bind:this={video} playsinline muted aria-hidden="true" class:own={own !== undefined}></video>
+<video class="covers" bind:this={video} playsinline muted aria-hidden="true" class:own={own !== undefined}></video>
 
 <style>
   video {
-    position: absolute;
-    inset: 0;
     width: 100%;
     height: 100%;
     object-fit: contain;

@@ -41,7 +41,7 @@
       {:else}
         <Avatar participant={tile.participant} name={tile.name} size="30vmin" />
       {/if}
-      <h1>
+      <h1 class="flex-row over-video">
         {#if tile.muted}<Icon name="mic-off" size={14} />{/if}
         <bdi class="truncate">{call.phase === 'reconnecting' ? text.tiles.reconnecting : call.titleOf(tile)}</bdi>
       </h1>
@@ -85,14 +85,10 @@
     position: absolute;
     inset-block-end: 6px;
     inset-inline-start: 6px;
-    display: flex;
-    align-items: center;
     gap: 0.3rem;
     max-width: calc(100% - 12px);
     padding: 0.2rem 0.5rem;
     border-radius: var(--radius-s);
-    background: var(--shade);
-    color: #fff;
     font-size: 0.8rem;
     font-weight: 500;
     letter-spacing: normal;

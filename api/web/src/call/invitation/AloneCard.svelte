@@ -1,25 +1,22 @@
 <script lang="ts">
   // Offers the invitation to someone who is alone in the meeting.
   import { text } from '../../text';
-  import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import Invitation from './Invitation.svelte';
 
   let { link, meetingName, onclose }: { link: string; meetingName: string; onclose: () => void } = $props();
 </script>
 
 <section class="outlined" aria-labelledby="alone-title" data-testid="alone">
-  <div class="top">
+  <div class="top flex-row">
     <h2 id="alone-title">{text.invitation.alone}</h2>
-    <button
-      type="button"
-      class="icon-button"
-      aria-label={text.invitation.hide}
-      title={text.invitation.hide}
-      data-testid="hide-invitation"
+    <IconButton
+      icon="close"
+      label={text.invitation.hide}
+      look="hover-fill at-end"
+      testid="hide-invitation"
       onclick={onclose}
-    >
-      <Icon name="close" size={20} />
-    </button>
+    />
   </div>
   <Invitation {link} {meetingName} />
 </section>
@@ -42,23 +39,10 @@
   }
 
   .top {
-    display: flex;
-    align-items: center;
     justify-content: space-between;
   }
 
   h2 {
     font-size: 1.05rem;
-  }
-
-  button {
-    flex: none;
-    width: 40px;
-    height: 40px;
-    margin-inline-end: -10px;
-  }
-
-  button:hover {
-    background: var(--sunken);
   }
 </style>

@@ -19,8 +19,8 @@
   }
 </script>
 
-<div class="invitation">
-  <p class="hint">{link.includes('#') ? words.hintWithKey : words.hint}</p>
+<div class="invitation one-column">
+  <p class="quiet">{link.includes('#') ? words.hintWithKey : words.hint}</p>
   <p class="link" dir="ltr" data-testid="invitation-link">{link}</p>
   {#if !link.includes('#')}<EncryptionNote about="passphrase" />{/if}
   <div class="button-row">
@@ -36,7 +36,7 @@
   </div>
   {#if code !== undefined}
     <dl>
-      <dt>{words.code}</dt>
+      <dt class="quiet">{words.code}</dt>
       <dd dir="ltr" data-testid="invitation-code">{code}</dd>
     </dl>
   {/if}
@@ -45,15 +45,8 @@
 <style>
   .invitation {
     --note-margin: 0;
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     gap: 0.7rem;
     font-size: 0.92rem;
-  }
-
-  .hint,
-  dt {
-    color: var(--quiet);
   }
 
   .link {

@@ -69,11 +69,11 @@
       {onkeydown}
     >
       {text.activities.tabs[tab]}
-      {#if news[tab] > 0}<span class="new">{text.activities.news[tab](news[tab])}</span>{/if}
+      {#if news[tab] > 0}<span class="new accent-colours">{text.activities.news[tab](news[tab])}</span>{/if}
     </button>
   {/each}
 </div>
-<div class="tab" bind:this={content} role="tabpanel" id="activities" aria-labelledby="tab-{current}">
+<div class="tab one-column" bind:this={content} role="tabpanel" id="activities" aria-labelledby="tab-{current}">
   {#if current === 'polls'}<PollsTab {polls} {roster} {permissions} />{:else}<QuestionsTab {questions} {roster} />{/if}
 </div>
 
@@ -111,14 +111,10 @@
     margin-inline-start: 0.3rem;
     padding: 0.1rem 0.45rem;
     border-radius: 10px;
-    background: var(--accent);
-    color: var(--on-accent);
     font-size: 0.75rem;
   }
 
   .tab {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     gap: 0.8rem;
     padding: 0.9rem;
   }

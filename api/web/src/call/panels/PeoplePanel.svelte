@@ -71,14 +71,14 @@
           {handsText.lowerAll}
         </button>
       {/if}
-      {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+      {#if requests.error !== ''}<p class="quiet" role="alert">{requests.error}</p>{/if}
     </Section>
   {/if}
   <Section title={text.call.count(roster.participants.size, roster.audience)} testid="in-the-meeting">
     <VirtualList items={people.all} {key} rowHeight={ROW_HEIGHT} label={text.call.participants} testid="people-list">
       {#snippet row(member)}<PersonRow {roster} {member} {menu} />{/snippet}
     </VirtualList>
-    {#if people.all.length === 0}<p role="status">{peopleText.nobodyFound}</p>{/if}
+    {#if people.all.length === 0}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
   </Section>
   {#if isHost && moderation.blocked.length > 0}<BlockedPeople {moderation} {roster} />{/if}
 </div>
@@ -99,6 +99,5 @@
 
   p {
     padding: 0.3rem 1rem 0.8rem;
-    color: var(--quiet);
   }
 </style>

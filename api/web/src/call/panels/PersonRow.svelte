@@ -32,7 +32,7 @@
   </span>
 {/snippet}
 
-<div class="person" data-participant={member.id}>
+<div class="person flex-row hover-fill" data-participant={member.id}>
   <PersonName {roster} {member} />
   <QualityIndicator {roster} participant={member.id} />
   {#if handPlace > 0}
@@ -52,8 +52,6 @@
 
 <style>
   .person {
-    display: flex;
-    align-items: center;
     gap: 0.5rem;
     height: 100%;
     padding-inline: 1rem 0.4rem;
@@ -64,10 +62,6 @@
     .person > :global(.initials) {
       display: none;
     }
-  }
-
-  .person:hover {
-    background: var(--sunken);
   }
 
   .state {

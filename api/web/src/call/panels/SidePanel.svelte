@@ -6,7 +6,7 @@
   import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import { isComposing } from '../../ui/composing';
-  import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import { keepFocus } from '../../ui/keep-focus';
   import { providePanelMenu, type PanelActions } from '../../ui/panel-menu';
   import type { Panel } from './panels';
@@ -103,7 +103,7 @@
 <svelte:window {onkeydown} />
 
 <aside
-  class="outlined"
+  class="outlined flex-column"
   aria-label={panel.title}
   data-testid="panel-{panel.name}"
   class:sheet={SHEET.current}
@@ -120,28 +120,25 @@
       {#if SHEET.current}
         <button
           type="button"
-          class="handle"
+          class="handle bare-button"
           aria-label={height > HALF ? text.controls.shrinkPanel : text.controls.enlargePanel}
           data-testid="resize-panel"
           onclick={() => (height = height > HALF ? HALF : FULL)}
         ></button>
       {/if}
-      <h2 tabindex="-1" bind:this={heading}>{panel.title}</h2>
+      <h2 class="grows" tabindex="-1" bind:this={heading}>{panel.title}</h2>
       <ActionMenu
         label={text.controls.panelOptions(panel.title)}
         actions={actions?.() ?? []}
         testids={{ button: 'panel-menu', menu: 'panel-actions' }}
       />
-      <button
-        type="button"
-        class="close"
-        aria-label={text.controls.closePanel}
-        title={text.controls.closePanel}
-        data-testid="close-panel"
+      <IconButton
+        icon="close"
+        label={text.controls.closePanel}
+        look="hover-fill large"
+        testid="close-panel"
         onclick={onclose}
-      >
-        <Icon name="close" size={20} />
-      </button>
+      />
     </header>
     <EncryptionNote about={panel.name} />
   {/if}
@@ -152,9 +149,7 @@
 
 <style>
   aside {
-    display: flex;
     flex: none;
-    flex-direction: column;
     width: clamp(min(18rem, 50vw), 36vw, 23rem);
     min-height: 0;
     margin-inline-end: clamp(0.6rem, 1.4vw, 1.2rem);
@@ -177,29 +172,12 @@
   }
 
   h2 {
-    flex: 1;
-    min-width: 0;
     font-size: 1rem;
     outline: none;
   }
 
   button {
     padding: 0;
-    border: 0;
-    background: none;
-  }
-
-  .close {
-    display: grid;
-    flex: none;
-    place-items: center;
-    width: 44px;
-    height: 44px;
-    border-radius: var(--radius-s);
-  }
-
-  .close:hover {
-    background: var(--sunken);
   }
 
   .content {

@@ -40,7 +40,7 @@
 </script>
 
 <div
-  class="divider"
+  class="divider centres"
   class:flat={isFlat}
   class:dragged
   role="slider"
@@ -68,8 +68,6 @@
   .divider {
     position: absolute;
     z-index: 5;
-    display: grid;
-    place-items: center;
     cursor: col-resize;
     touch-action: none;
   }

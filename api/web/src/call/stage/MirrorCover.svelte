@@ -5,7 +5,7 @@
   let { onshow }: { onshow: () => void } = $props();
 </script>
 
-<div data-testid="mirror-cover">
+<div class="covers" data-testid="mirror-cover">
   <p><strong>{text.tiles.entireScreen}</strong></p>
   <p class="quiet">{text.tiles.mirror}</p>
   <button type="button" class="button plain small" data-testid="show-own-screen" onclick={onshow}>
@@ -15,8 +15,6 @@
 
 <style>
   div {
-    position: absolute;
-    inset: 0;
     display: grid;
     place-content: safe center;
     justify-items: center;
@@ -29,7 +27,6 @@
   .quiet {
     max-width: 28rem;
     margin-bottom: 0.4rem;
-    color: var(--quiet);
     font-size: 0.92rem;
   }
 </style>

@@ -20,9 +20,10 @@
   }
 </script>
 
-<nav aria-label={text.controls.pages}>
+<nav class="flex-row quiet" aria-label={text.controls.pages}>
   <button
     type="button"
+    class="icon-button"
     aria-label={text.controls.previousPage}
     disabled={page === 0}
     data-testid="page-back"
@@ -34,6 +35,7 @@
   <span role="status">{text.controls.page(page + 1, pages)}</span>
   <button
     type="button"
+    class="icon-button"
     aria-label={text.controls.nextPage}
     disabled={page === pages - 1}
     data-testid="page-next"
@@ -48,23 +50,14 @@
 
 <style>
   nav {
-    display: flex;
-    align-items: center;
     gap: 0.3rem;
-    color: var(--quiet);
     font-variant-numeric: tabular-nums;
     white-space: nowrap;
   }
 
   button {
-    display: grid;
-    place-items: center;
-    width: 40px;
-    height: 40px;
-    padding: 0;
-    border: 0;
+    flex: initial;
     border-radius: 50%;
-    background: none;
   }
 
   button:hover:enabled {

@@ -70,7 +70,7 @@
 <!-- A click focuses the picture, so that the keys work. Keyboard users reach the same keys through the buttons. -->
 <!-- svelte-ignore a11y_no_static_element_interactions -->
 <div
-  class="surface"
+  class="surface covers"
   tabindex="-1"
   onkeydown={(event) => !isOwn && event.target === event.currentTarget && onkeydown(event)}
   class:zoomable={!isOwn}
@@ -89,7 +89,7 @@
   />
 </div>
 {#if !isOwn}
-  <div class="buttons" role="group" aria-label={words.title} aria-describedby={id}>
+  <div class="buttons over-video" role="group" aria-label={words.title} aria-describedby={id}>
     <span {id} hidden>{words.keys}</span>
     {#if rect.width >= BUTTONS_PX}
       {@render button('zoom-out', 'minus', words.out, () => zoomBy(1 / STEP), zoom.scale === 1)}
@@ -109,8 +109,6 @@
 
 <style>
   .surface {
-    position: absolute;
-    inset: 0;
     /* Unlike `hidden`, `clip` keeps the browser from scrolling to a focused element. */
     overflow: hidden;
     overflow: clip;
@@ -134,8 +132,6 @@
     inset-inline-end: 6px;
     display: flex;
     border-radius: var(--radius-s);
-    background: var(--shade);
-    color: #fff;
     transition: opacity 120ms ease;
   }
 

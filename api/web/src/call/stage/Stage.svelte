@@ -88,7 +88,7 @@
   const slots = $derived(new Map(call.slots.map((slot) => [slot.key, slot])));
 </script>
 
-<div class="stage" bind:this={stage} data-testid="stage">
+<div class="stage grows" bind:this={stage} data-testid="stage">
   {#each tiles as tile, index (tile.key)}
     {@const rect = rects[index]}
     {#if rect && !tile.whiteboard}
@@ -160,8 +160,6 @@
 <style>
   .stage {
     position: relative;
-    flex: 1;
-    min-width: 0;
     min-height: 0;
     overflow: hidden;
     /* Allow only pinch zoom, so that swipes reach our handler instead of the browser. */

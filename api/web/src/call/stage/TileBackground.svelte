@@ -24,7 +24,7 @@
 </script>
 
 <div
-  class="tile"
+  class="tile centres"
   class:raised
   style:inset-inline-start="{rect.left}px"
   style:top="{rect.top}px"
@@ -43,8 +43,6 @@
 <style>
   .tile {
     position: absolute;
-    display: grid;
-    place-items: center;
     overflow: hidden;
     border-radius: var(--radius-m);
     background: var(--tile);

@@ -85,17 +85,17 @@
   style:height="{rect.height}px"
 >
   {@render layer?.()}
-  {#if videoNotice}<span class="notice">{videoNotice}</span>{/if}
-  {#if audioNotice}<span class="notice audio">{audioNotice}</span>{/if}
-  {#if away}<span class="away">
+  {#if videoNotice}<span class="notice centres covers over-video">{videoNotice}</span>{/if}
+  {#if audioNotice}<span class="notice audio centres covers over-video">{audioNotice}</span>{/if}
+  {#if away}<span class="away flex-row">
       <Icon name="clock" size={18} /><span class="truncate">{text.tiles.away}</span>
     </span>{/if}
   <div class="corner">
-    <div class="menu" class:touched>{@render children()}</div>
+    <div class="menu over-video" class:touched>{@render children()}</div>
     {@render marks()}
     {#if handPlace > 0}
       <span
-        class="hand"
+        class="hand flex-row accent-colours"
         role="img"
         data-testid="hand-badge"
         title={handsText.place(handPlace)}
@@ -105,13 +105,13 @@
       </span>
     {/if}
   </div>
-  <div class="bottom" style:inset-inline-end="{covered + 6}px">
-    <span class="label" data-testid="label">
+  <div class="bottom wrap-row" style:inset-inline-end="{covered + 6}px">
+    <span class="label flex-row over-video" data-testid="label">
       {#if tile.muted && tile.source === 'camera'}<Icon name="mic-off" size={16} />{/if}
       {#if pinned}<Icon name="pin" size={16} />{:else if spotlighted}<Icon name="spotlight" size={16} />{/if}
       <span class="truncate" dir="auto">{title}</span>
     </span>
-    {#if shownRole && !raised}<span class="role" data-testid="role">{shownRole}</span>{/if}
+    {#if shownRole && !raised}<span class="role over-video" data-testid="role">{shownRole}</span>{/if}
   </div>
 </div>
 
@@ -156,9 +156,6 @@
     position: absolute;
     bottom: 6px;
     inset-inline-start: 6px;
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     justify-content: space-between;
     gap: 6px;
     /* The name has priority: a role that doesn't fit wraps to a second line, which is clipped. */
@@ -168,16 +165,12 @@
   }
 
   .label {
-    display: flex;
-    align-items: center;
     gap: 0.35rem;
     min-width: 0;
     max-width: 100%;
     height: 1.6rem;
     padding: 0 0.6rem;
     border-radius: 8px;
-    background: var(--shade);
-    color: #fff;
     font-size: 0.86rem;
   }
 
@@ -185,8 +178,6 @@
     flex: none;
     padding: 0.15rem 0.5rem;
     border-radius: 8px;
-    background: var(--shade);
-    color: #fff;
     font-size: 0.78rem;
   }
 
@@ -203,8 +194,6 @@
   /* The menu must not be clickable while it is invisible. */
   .menu {
     border-radius: var(--radius-s);
-    background: var(--shade);
-    color: #fff;
     opacity: 0;
     pointer-events: none;
     transition: opacity 120ms ease;
@@ -226,13 +215,9 @@
   }
 
   .hand {
-    display: flex;
-    align-items: center;
     gap: 0.2rem;
     padding: 0.15rem 0.5rem;
     border-radius: 8px;
-    background: var(--accent);
-    color: var(--on-accent);
     font-weight: 600;
   }
 
@@ -241,9 +226,7 @@
     z-index: 1;
     top: 8px;
     inset-inline-start: 8px;
-    display: flex;
     max-width: calc(100% - 16px);
-    align-items: center;
     gap: 0.3rem;
     padding: 0.15rem 0.5rem;
     border-radius: 8px;
@@ -253,15 +236,9 @@
   }
 
   .notice {
-    position: absolute;
-    inset: 0;
-    display: grid;
-    place-items: center;
     padding: 0.5rem;
     border-radius: inherit;
     text-align: center;
-    background: var(--shade);
-    color: #fff;
   }
 
   /* Keep the audio notice at the top of the tile, so that the video stays visible. */

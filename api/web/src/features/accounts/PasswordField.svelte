@@ -32,15 +32,13 @@
     />
   </label>
   {#if isNew}
-    <label class="show"><input type="checkbox" bind:checked={isShown} />{signInText.showPassword}</label>
+    <label class="show flex-row"><input type="checkbox" bind:checked={isShown} />{signInText.showPassword}</label>
   {/if}
 </div>
 
 <style>
   .show {
-    display: flex;
     gap: 0.5rem;
-    align-items: center;
     width: fit-content;
     min-height: 40px;
     font-size: 0.92rem;

@@ -20,10 +20,10 @@
 
 <svelte:head><title>{brand.title(title)}</title></svelte:head>
 
-<div class="page">
+<div class="page page-frame">
   <header><Logo /></header>
   <main class="stack">
-    <div class="intro" aria-live="polite">
+    <div class="intro small-stack" aria-live="polite">
       <h1>{title}</h1>
       {#if description}<p class="quiet" data-testid="description">{description}</p>{/if}
     </div>
@@ -34,14 +34,6 @@
 </div>
 
 <style>
-  .page {
-    display: grid;
-    grid-template-rows: auto 1fr;
-    grid-template-columns: minmax(0, 1fr);
-    min-height: 100%;
-    padding: 1.5rem clamp(1.25rem, 4vw, 3rem) 2rem;
-  }
-
   main {
     align-self: center;
     width: 100%;
@@ -52,8 +44,6 @@
   }
 
   .intro {
-    display: grid;
-    gap: 0.6rem;
     margin-bottom: 0.6rem;
   }
 

@@ -110,7 +110,7 @@
 <div class="menu-anchor">
   <button
     type="button"
-    class="icon-button"
+    class="icon-button hover-fill"
     aria-haspopup="menu"
     aria-expanded={isOpen}
     aria-label={words.actions(name)}
@@ -151,12 +151,14 @@
     dismiss={words.cancel}
     {onclose}
   >
-    <ul>
+    <ul class="tight-stack">
       {#each words[action].effects as effect (effect)}<li>{effect}</li>{/each}
       {#if action === 'erase' && user.sign_in === 'provider'}<li>{words.erase.returns}</li>{/if}
     </ul>
     {#if action === 'erase'}
-      <label><input type="checkbox" required data-testid="understood" />{words.erase.understood}</label>
+      <label class="check-label">
+        <input type="checkbox" required data-testid="understood" />{words.erase.understood}
+      </label>
     {/if}
   </ActionDialog>
 {/if}
@@ -168,27 +170,12 @@
     margin-inline-start: auto;
   }
 
-  .icon-button {
-    width: 40px;
-    height: 40px;
-  }
-
-  .icon-button:hover {
-    background: var(--sunken);
-  }
-
   ul {
-    display: grid;
-    gap: 0.4rem;
     margin: 0;
     padding-inline-start: 1.2rem;
   }
 
   label {
-    display: flex;
-    align-items: center;
-    gap: 0.6rem;
-    min-height: 40px;
     font-weight: 600;
   }
 

@@ -6,10 +6,9 @@
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
-  import PagedView from '../../portal/PagedView.svelte';
+  import PagedTable from '../../portal/PagedTable.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
-  import Table from '../../portal/Table.svelte';
   import { errorMessage } from '../../rest/errors';
   import { portalText } from '../../text/portal';
   import { usersText as words } from './en-portal';
@@ -70,7 +69,7 @@
     {message || (total > 0 ? words.count(total) : '')}
   </p>
   {#if error !== ''}<p class="error-text" role="alert">{error}</p>{/if}
-  <PagedView {list}>
+  <PagedTable {list} label={words.title} {columns} key={(user) => user.user_id} testid="user-list">
     {#snippet empty()}
       {#if search === ''}
         <Empty icon="people" title={words.none} hint={words.noneHint} />
@@ -78,25 +77,21 @@
         <Empty icon="search" title={words.noMatch} hint={words.noMatchHint} />
       {/if}
     {/snippet}
-    {#snippet children(rows)}
-      <Table label={words.title} {columns} {rows} key={(user) => user.user_id} testid="user-list">
-        {#snippet row(user)}
-          {@const name = user.name || (user.email ?? user.user_id)}
-          <td>
-            <span>
-              <bdi>{name}</bdi>
-              {#if user.user_id === session.me.user_id}<span class="badge">{words.you}</span>{/if}
-              {#if user.is_disabled}<span class="badge danger">{words.disable.badge}</span>{/if}
-            </span>
-          </td>
-          <td>{user.email ?? portalText.portal.noValue}</td>
-          <td><span class="badge" class:warn={user.user_type === ADMIN}>{roleName(user.user_type)}</span></td>
-          <td class:quiet={user.sign_in === 'none'}>{words.signIn[user.sign_in]}</td>
-          <td><UserActions {session} {user} {name} {types} {ondone} {onerror} /></td>
-        {/snippet}
-      </Table>
+    {#snippet row(user)}
+      {@const name = user.name || (user.email ?? user.user_id)}
+      <td>
+        <span>
+          <bdi>{name}</bdi>
+          {#if user.user_id === session.me.user_id}<span class="badge">{words.you}</span>{/if}
+          {#if user.is_disabled}<span class="badge danger">{words.disable.badge}</span>{/if}
+        </span>
+      </td>
+      <td>{user.email ?? portalText.portal.noValue}</td>
+      <td><span class="badge" class:warn={user.user_type === ADMIN}>{roleName(user.user_type)}</span></td>
+      <td class:quiet={user.sign_in === 'none'}>{words.signIn[user.sign_in]}</td>
+      <td><UserActions {session} {user} {name} {types} {ondone} {onerror} /></td>
     {/snippet}
-  </PagedView>
+  </PagedTable>
 </Card>
 
 <style>

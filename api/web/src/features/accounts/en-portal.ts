@@ -1,11 +1,6 @@
 // English texts for signing in, and for managing users and invitations.
-import { formatterFor } from '../../text/format';
+import { list, number, people } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { list, number, plural } = formatterFor('en');
-
-const people = (count: number): string =>
-  plural(count, { one: `${number(count)} person`, other: `${number(count)} people` });
 
 export const signInText = translated('signIn', {
   title: 'Sign in',

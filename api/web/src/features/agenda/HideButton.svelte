@@ -20,3 +20,10 @@
 >
   <Icon name="close" />
 </button>
+
+<style>
+  button {
+    width: auto;
+    height: auto;
+  }
+</style>

@@ -75,7 +75,7 @@
 {#if lists.live.items.length > 0}<LiveNow meetings={lists.live.items} {now} {...hiding} />{/if}
 {#if lists.live.error !== undefined}<Failure error={lists.live.error} onretry={() => void refresh()} />{/if}
 
-<div class="columns" class:wide={showsWeek}>
+<div class="columns one-column" class:wide={showsWeek}>
   <Card title={words.upcoming.title} testid="upcoming">
     {#snippet actions()}
       <div class="views" role="group" aria-label={words.upcoming.views}>
@@ -99,7 +99,7 @@
     />
   </Card>
 
-  <div class="side">
+  <div class="side one-column">
     <PersonalRoom {session} />
     <Card title={words.past.recent} testid="recent-meetings">
       {#snippet actions()}
@@ -150,8 +150,6 @@
 
   .columns,
   .side {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     align-items: start;
     gap: 1.25rem;
   }

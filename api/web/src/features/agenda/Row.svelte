@@ -17,22 +17,20 @@
   let { title, href, facts, testid, lead, children }: Props = $props();
 </script>
 
-<li data-testid={testid}>
+<li class="flex-row" data-testid={testid}>
   {#if lead}<div class="lead">{@render lead()}</div>{/if}
-  <div class="content">
+  <div class="content wrap-row grows">
     <div class="text">
       <a {href} dir="auto" data-testid="open">{title}</a>
       <p class="quiet">{facts.filter(Boolean).join(' · ')}</p>
     </div>
-    <div class="actions">{@render children?.()}</div>
+    <div class="actions flex-row">{@render children?.()}</div>
   </div>
 </li>
 
 <style>
   li {
     position: relative;
-    display: flex;
-    align-items: center;
     gap: 0.9rem;
     margin-inline: -0.6rem;
     padding: 0.55rem 0.6rem;
@@ -48,12 +46,7 @@
   }
 
   .content {
-    display: flex;
-    flex: 1;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.3rem 0.75rem;
-    min-width: 0;
   }
 
   .text {
@@ -84,8 +77,6 @@
 
   .actions {
     position: relative;
-    display: flex;
-    align-items: center;
     gap: 0.5rem;
   }
 

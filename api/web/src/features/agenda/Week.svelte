@@ -60,7 +60,7 @@
 </script>
 
 {#if list.isIncomplete}<p class="error-text" role="status">{agendaText.upcoming.incomplete}</p>{/if}
-<div class="controls">
+<div class="controls wrap-row">
   <h3 aria-live="polite" data-testid="week-name">{name(first)} – {name(addDays(first, 6), 'numeric')}</h3>
   <div class="button-row">
     <button type="button" class="button plain small" onclick={() => show(current)}>{words.current}</button>
@@ -94,9 +94,6 @@
 
 <style>
   .controls {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.4rem;
   }
 

@@ -1,11 +1,8 @@
 // The texts of the home page, and of the lists of past meetings and recordings.
-import { formatterFor } from '../../text/format';
+import { counted, number } from '../../text/english';
 import { translated } from '../../text/translation';
 
-const { number, plural } = formatterFor('en');
-
-const people = (count: number): string =>
-  plural(count, { one: `${number(count)} participant`, other: `${number(count)} participants` });
+const people = (count: number): string => counted(count, 'participant');
 
 export const agendaText = translated('agenda', {
   greeting: (hour: number, name: string) => {

@@ -1,8 +1,6 @@
 // English texts for analytics across meetings.
-import { formatterFor } from '../../text/format';
+import { number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number } = formatterFor('en');
 
 export const trendsText = translated('trends', {
   title: 'Analytics',

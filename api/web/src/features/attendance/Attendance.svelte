@@ -7,8 +7,8 @@
   import type { Save } from '../../portal/downloads';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
+  import PagedTable from '../../portal/PagedTable.svelte';
   import PagedView from '../../portal/PagedView.svelte';
-  import Table from '../../portal/Table.svelte';
   import { portalText } from '../../text/portal';
   import { duration, time, zone } from '../../text/time';
   import Avatar from '../../ui/Avatar.svelte';
@@ -39,7 +39,7 @@
 </script>
 
 {#snippet person(one: PersonAttendance)}
-  <div class="person">
+  <div class="person flex-row">
     <Avatar participant={one.participant_id ?? one.name} name={one.name} />
     <div>
       <bdi>{one.name}</bdi>
@@ -74,39 +74,35 @@
       save={() => download('joins.csv', 'visits')}
     />
   {/snippet}
-  <PagedView list={attended}>
+  <PagedTable
+    list={attended}
+    label={words.title}
+    columns={[columns.name, columns.visits, columns.total, columns.engagement]}
+    testid="attended"
+  >
     {#snippet empty()}<Empty icon="people" title={words.nobody} />{/snippet}
-    {#snippet children(rows)}
-      <Table
-        label={words.title}
-        columns={[columns.name, columns.visits, columns.total, columns.engagement]}
-        {rows}
-        testid="attended"
-      >
-        {#snippet row(one)}
-          <td>{@render person(one)}</td>
-          <td>
-            <div>
-              {@render times(one.visits.slice(0, VISITS_SHOWN))}
-              {#if one.visits.length > VISITS_SHOWN}
-                <details>
-                  <summary>{words.moreVisits(one.visits.length - VISITS_SHOWN)}</summary>
-                  {@render times(one.visits.slice(VISITS_SHOWN))}
-                </details>
-              {/if}
-            </div>
-          </td>
-          <td>
-            <span>
-              {duration(one.attended_seconds)}
-              <span class="quiet">({words.share(percentOf(one.attended_seconds))})</span>
-            </span>
-          </td>
-          <td>{one.engagement === null ? portalText.portal.noValue : words.score(one.engagement)}</td>
-        {/snippet}
-      </Table>
+    {#snippet row(one)}
+      <td>{@render person(one)}</td>
+      <td>
+        <div>
+          {@render times(one.visits.slice(0, VISITS_SHOWN))}
+          {#if one.visits.length > VISITS_SHOWN}
+            <details>
+              <summary class="quiet">{words.moreVisits(one.visits.length - VISITS_SHOWN)}</summary>
+              {@render times(one.visits.slice(VISITS_SHOWN))}
+            </details>
+          {/if}
+        </div>
+      </td>
+      <td>
+        <span>
+          {duration(one.attended_seconds)}
+          <span class="quiet">({words.share(percentOf(one.attended_seconds))})</span>
+        </span>
+      </td>
+      <td>{one.engagement === null ? portalText.portal.noValue : words.score(one.engagement)}</td>
     {/snippet}
-  </PagedView>
+  </PagedTable>
   {#if totals !== undefined && totals.total_unlisted > 0}
     <p class="quiet">{words.unlisted(totals.total_unlisted)}</p>
   {/if}
@@ -129,8 +125,6 @@
 
 <style>
   .person {
-    display: flex;
-    align-items: center;
     gap: 0.7rem;
     overflow-wrap: anywhere;
   }
@@ -146,7 +140,6 @@
 
   summary {
     min-height: 24px;
-    color: var(--quiet);
     cursor: pointer;
   }
 

@@ -1,11 +1,6 @@
 // English texts for the attendance of a meeting.
-import { formatterFor } from '../../text/format';
+import { number, people } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, plural } = formatterFor('en');
-
-const people = (count: number): string =>
-  plural(count, { one: `${number(count)} person`, other: `${number(count)} people` });
 
 export const attendanceText = translated('attendance', {
   title: 'Attendance',

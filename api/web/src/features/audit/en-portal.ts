@@ -1,8 +1,6 @@
 // English texts for the audit trail.
-import { formatterFor } from '../../text/format';
+import { number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number } = formatterFor('en');
 
 /** The exports of a feature's `en-audit.ts`. */
 export interface AuditLabels {

@@ -94,14 +94,14 @@
     onclick={() => choose(choice)}
   >
     {@render content()}
-    {#if backgrounds.choice === choice}<span class="chosen"><Icon name="check" size={14} /></span>{/if}
+    {#if backgrounds.choice === choice}<span class="chosen centres"><Icon name="check" size={14} /></span>{/if}
   </button>
 {/snippet}
 
-<div class="picker" data-testid="background-picker">
+<div class="picker one-column" data-testid="background-picker">
   <BackgroundPreview backgrounds={trial ?? backgrounds} isPrivate={trial !== undefined} />
   {#if !backgrounds.media.cameraOn}
-    <label class="trial">
+    <label class="trial flex-row">
       <input type="checkbox" bind:checked={wantsTrial} data-testid="background-trial" />
       {backgroundsText.showPreview}
     </label>
@@ -123,12 +123,12 @@
     </button>
     <p class="error" class:visually-hidden={error === ''} role="alert" data-testid="background-error">{error}</p>
     {#each own as image, index (image.id)}
-      {#snippet content()}<img alt="" {@attach (element) => show(element, image.file)} />{/snippet}
+      {#snippet content()}<img class="covers" alt="" {@attach (element) => show(element, image.file)} />{/snippet}
       <div class="own">
         {@render option(image.id, backgroundsText.ownImage(index + 1), content, 'own')}
         <button
           type="button"
-          class="remove"
+          class="remove centres"
           aria-label={backgroundsText.removeImage(index + 1)}
           title={backgroundsText.removeImage(index + 1)}
           data-testid="background-remove"
@@ -139,24 +139,20 @@
       </div>
     {/each}
     {#each IMAGES as name (name)}
-      {#snippet content()}<img src={BUILT_IN[name]} alt="" />{/snippet}
+      {#snippet content()}<img class="covers" src={BUILT_IN[name]} alt="" />{/snippet}
       {@render option(name, backgroundsText.choices[name], content)}
     {/each}
   </div>
-  <p class="hint">{backgroundsText.hint}</p>
+  <p class="hint quiet">{backgroundsText.hint}</p>
   <input bind:this={fileField} type="file" accept="image/*" hidden data-testid="background-file" onchange={add} />
 </div>
 
 <style>
   .picker {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     gap: 0.55rem;
   }
 
   .trial {
-    display: flex;
-    align-items: center;
     justify-self: center;
     gap: 0.5rem;
     min-height: 2rem;
@@ -210,8 +206,6 @@
   }
 
   img {
-    position: absolute;
-    inset: 0;
     width: 100%;
     height: 100%;
     object-fit: cover;
@@ -220,8 +214,6 @@
   .chosen,
   .remove {
     position: absolute;
-    display: grid;
-    place-items: center;
     border-radius: 50%;
   }
 
@@ -248,10 +240,6 @@
   .error {
     font-size: 0.85rem;
     line-height: 1.4;
-  }
-
-  .hint {
-    color: var(--quiet);
   }
 
   .error {

@@ -1,8 +1,6 @@
 // Texts for backgrounds.
-import { formatterFor } from '../../text/format';
+import { number, plural } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, plural } = formatterFor('en');
 
 export const backgroundsText = translated('backgrounds', {
   change: 'Change background',

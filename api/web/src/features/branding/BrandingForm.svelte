@@ -92,7 +92,7 @@
   }
 </script>
 
-<form onsubmit={save}>
+<form class="one-column" onsubmit={save}>
   <div class="stack">
     <Card title={words.appearance}>
       <label class="field">
@@ -195,7 +195,7 @@
       />
     {/each}
   </Card>
-  <div class="actions">
+  <div class="actions wrap-row">
     <button class="button" data-testid="save-branding">{words.save}</button>
     <p role="status">{savedDraft === JSON.stringify(draft) ? words.saved : ''}</p>
     {#if error !== ''}<p class="error-text" role="alert">{error}</p>{/if}
@@ -204,8 +204,6 @@
 
 <style>
   form {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     align-items: start;
     gap: 1rem;
   }
@@ -239,6 +237,7 @@
   }
 
   .icon-button {
+    width: auto;
     height: 48px;
   }
 
@@ -247,9 +246,6 @@
   }
 
   .actions {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 1rem;
   }
 </style>

@@ -22,7 +22,7 @@
   let { breakouts, roster, permissions, onentered }: Props = $props();
 </script>
 
-<div role="group" aria-label={breakoutsText.title}>
+<div class="one-column" role="group" aria-label={breakoutsText.title}>
   {#if !canModerate(roster.self)}
     <RoomList {breakouts} {roster} {onentered} />
   {:else if breakouts.rooms.length === 0}
@@ -35,8 +35,6 @@
 
 <style>
   div {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     gap: 0.8rem;
     padding: 0.9rem;
     outline-offset: -3px;

@@ -30,13 +30,14 @@
 </script>
 
 <form
+  class="loose-stack"
   data-testid="new-rooms"
   onsubmit={(event) => {
     event.preventDefault();
     void requests.create(create);
   }}
 >
-  <p>{words.intro}</p>
+  <p class="quiet">{words.intro}</p>
   <label class="field">
     <span>{words.count}</span>
     <input type="number" min="1" max={MAX_ROOMS} required bind:value={count} data-testid="room-count" />
@@ -47,21 +48,6 @@
       {#each HOWS as one (one)}<option value={one}>{words.hows[one]}</option>{/each}
     </select>
   </label>
-  {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="quiet error-text" role="alert">{requests.error}</p>{/if}
   <button class="button" data-testid="create-rooms">{words.create}</button>
 </form>
-
-<style>
-  form {
-    display: grid;
-    gap: 1rem;
-  }
-
-  p {
-    color: var(--quiet);
-  }
-
-  .error {
-    color: var(--danger);
-  }
-</style>

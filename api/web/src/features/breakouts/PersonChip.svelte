@@ -96,6 +96,7 @@
 <div>
   <button
     type="button"
+    class="flex-row"
     class:dragged={shift !== undefined}
     class:asking={member.asked_for_help_at !== undefined}
     aria-haspopup="menu"
@@ -124,8 +125,6 @@
 
 <style>
   button {
-    display: flex;
-    align-items: center;
     gap: 0.4rem;
     max-width: 100%;
     min-height: 36px;

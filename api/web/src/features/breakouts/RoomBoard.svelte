@@ -69,15 +69,15 @@
   }
 </script>
 
-{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
-<div class="board" data-testid="room-board">
+{#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
+<div class="board one-column" data-testid="room-board">
   {#each places as { id, name } (id ?? '')}
     {@const people = breakouts.groups.get(id) ?? []}
     <section class:over={over === (id ?? '')} aria-label={name} data-room={id ?? ''}>
-      <header>
+      <header class="flex-row">
         <div class="wrap-text">
           <h3><bdi>{name}</bdi></h3>
-          <p class="count">{people.length === 0 ? words.empty : breakoutsText.people(people.length)}</p>
+          <p class="panel-hint">{people.length === 0 ? words.empty : breakoutsText.people(people.length)}</p>
         </div>
         {#if breakouts.canEnter(id)}
           <button
@@ -112,15 +112,15 @@
           </li>
         {/each}
       </ul>
-      {#if people.length > MAX_SHOWN}<p class="count">{breakoutsText.more(people.length - MAX_SHOWN)}</p>{/if}
+      {#if people.length > MAX_SHOWN}<p class="panel-hint">{breakoutsText.more(people.length - MAX_SHOWN)}</p>{/if}
     </section>
   {/each}
 </div>
 <p class="visually-hidden" role="status">{announcement}</p>
-<p class="hint">{words.howToMove}</p>
+<p class="panel-hint">{words.howToMove}</p>
 <div class="settings">
   <Section title={breakoutsText.settings.title} testid="room-settings" open={false}>
-    <div class="switches">
+    <div class="switches tight-stack">
       {#each SETTINGS as setting (setting)}
         <Switch
           label={breakoutsText.settings[setting]}
@@ -135,8 +135,6 @@
 
 <style>
   .board {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     gap: 0.5rem;
   }
 
@@ -155,8 +153,6 @@
   }
 
   header {
-    display: flex;
-    align-items: center;
     gap: 0.3rem;
     min-height: 44px;
   }
@@ -183,24 +179,12 @@
     max-width: 100%;
   }
 
-  .hint,
-  .count {
-    color: var(--quiet);
-    font-size: 0.86rem;
-  }
-
   /* The section reaches the edges of the panel. */
   .settings {
     margin: 0 -0.9rem -0.9rem;
   }
 
   .switches {
-    display: grid;
-    gap: 0.4rem;
     padding: 0 1rem 0.9rem;
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

@@ -1,7 +1,7 @@
 <script lang="ts">
   // The hosts' controls to open and close breakout rooms and to broadcast a message, and the menu of the panel.
   import { Requests } from '../../rest/requests.svelte';
-  import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import { inGroup, type MenuAction } from '../../ui/menu-item';
   import { usePanelMenu } from '../../ui/panel-menu';
   import { saveFile } from '../../ui/save-file';
@@ -90,7 +90,7 @@
   }
 </script>
 
-<div class="controls" data-testid="room-controls">
+<div class="controls flex-row" data-testid="room-controls">
   {#if !breakouts.isOpen}
     <select class="text-input" aria-label={words.time} bind:value={minutes} data-testid="room-time">
       {#each TIMES as time (time)}
@@ -111,7 +111,7 @@
   </button>
 </div>
 {#if breakouts.isOpen}
-  <form onsubmit={(event) => void broadcast(event)}>
+  <form class="flex-row" onsubmit={(event) => void broadcast(event)}>
     <input
       class="text-input"
       dir="auto"
@@ -122,25 +122,22 @@
       aria-label={words.broadcast}
       data-testid="broadcast"
     />
-    <button
-      class="icon-button"
-      aria-label={words.send}
-      title={words.send}
+    <IconButton
+      icon="send"
+      label={words.send}
+      look="accent"
       disabled={message.trim() === ''}
-      data-testid="send-broadcast"
-    >
-      <Icon name="send" size={20} />
-    </button>
+      testid="send-broadcast"
+      type="submit"
+    />
   </form>
 {/if}
-{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+{#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 <p class="visually-hidden" role="status">{announcement}</p>
 
 <style>
   .controls,
   form {
-    display: flex;
-    align-items: center;
     gap: 0.5rem;
   }
 
@@ -154,20 +151,5 @@
   .button {
     flex: 1 1 auto;
     min-width: 0;
-  }
-
-  .icon-button {
-    flex: none;
-    width: 40px;
-    height: 40px;
-    color: var(--accent);
-  }
-
-  .icon-button:disabled {
-    color: var(--quiet);
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

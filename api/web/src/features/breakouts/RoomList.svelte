@@ -30,7 +30,7 @@
     {#each places as { id, name } (id ?? '')}
       {@const people = breakouts.isOpen ? (breakouts.groups.get(id) ?? []) : []}
       {@const isHere = breakouts.isOpen && breakouts.current?.id === id}
-      <li data-room={id ?? ''}>
+      <li class="flex-row" data-room={id ?? ''}>
         <div class="wrap-text">
           <strong><bdi>{name}</bdi></strong>
           {#if isHere}
@@ -66,8 +66,6 @@
 
 <style>
   li {
-    display: flex;
-    align-items: center;
     gap: 0.8rem;
     min-height: 3.5rem;
     padding: 0.5rem 0;

@@ -1,15 +1,12 @@
 // English texts for breakout rooms.
-import { formatterFor } from '../../text/format';
+import { counted, list, number, people } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, list, plural } = formatterFor('en');
 
 /** Formats seconds like "4:05". */
 const clock = (seconds: number): string =>
   `${number(Math.floor(seconds / 60))}:${String(seconds % 60).padStart(2, '0')}`;
 
-const minutes = (count: number): string =>
-  plural(count, { one: `${number(count)} minute`, other: `${number(count)} minutes` });
+const minutes = (count: number): string => counted(count, 'minute');
 
 export const breakoutsText = translated('breakouts', {
   title: 'Breakout rooms',
@@ -19,7 +16,7 @@ export const breakoutsText = translated('breakouts', {
   none: 'There are no breakout rooms.',
   notOpen: "The rooms aren't open yet. You'll be moved to your room when the host opens them.",
   you: (name: string) => `${name} (you)`,
-  people: (count: number) => plural(count, { one: `${number(count)} person`, other: `${number(count)} people` }),
+  people: (count: number) => people(count),
   names: (names: readonly string[]) => list(names),
   more: (count: number) => `and ${number(count)} more`,
   join: 'Join',
@@ -41,7 +38,7 @@ export const breakoutsText = translated('breakouts', {
     needsHelp: (name: string, room: string, others: number) =>
       others === 0
         ? `${name} is asking for help in ${room}.`
-        : `${name} is asking for help in ${room} (${plural(others, { one: `${number(others)} more request`, other: `${number(others)} more requests` })}).`,
+        : `${name} is asking for help in ${room} (${counted(others, 'more request')}).`,
     dismiss: 'Dismiss',
     manage: 'Manage rooms',
   },

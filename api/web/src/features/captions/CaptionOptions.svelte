@@ -47,7 +47,7 @@
 <Section title={words.options} testid="caption-options" open={!captions.isAvailable}>
   <div class="options">
     <Switch label={words.overVideo} on={captions.isShown} testid="show-captions" onchange={show} />
-    <label>
+    <label class="flex-row">
       <span>{words.size}</span>
       <select
         value={captions.size}
@@ -59,7 +59,7 @@
     </label>
     {#if isHost && captions.client.canBeLive}
       <Switch label={words.live} on={captions.isLive} testid="live-captions" onchange={setLive} />
-      <label>
+      <label class="flex-row">
         <span>{words.language}</span>
         <select
           value={language}
@@ -70,11 +70,11 @@
           {#each LANGUAGES as { tag, name } (tag)}<option value={tag}>{name}</option>{/each}
         </select>
       </label>
-      <p>{words.liveHint}</p>
+      <p class="panel-hint">{words.liveHint}</p>
     {:else if isHost && !encryption?.isOn}
-      <p>{words.notLive}</p>
+      <p class="panel-hint">{words.notLive}</p>
     {/if}
-    {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+    {#if requests.error !== ''}<p class="panel-hint error-text" role="alert">{requests.error}</p>{/if}
   </div>
 </Section>
 
@@ -84,8 +84,6 @@
   }
 
   label {
-    display: flex;
-    align-items: center;
     justify-content: space-between;
     gap: 0.8rem;
     min-height: 44px;
@@ -99,14 +97,5 @@
     border: 1px solid var(--line);
     border-radius: var(--radius-s);
     background: var(--ground);
-  }
-
-  p {
-    color: var(--quiet);
-    font-size: 0.86rem;
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

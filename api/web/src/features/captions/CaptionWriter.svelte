@@ -1,7 +1,7 @@
 <script lang="ts">
   // The field for typing captions. Others see the line while it is typed; it is stored once complete.
   import { Requests } from '../../rest/requests.svelte';
-  import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import { Throttle } from '../../ui/throttle';
   import { findPeople } from '../participants/people';
   import type { Roster } from '../participants/roster.svelte';
@@ -56,10 +56,10 @@
   }
 </script>
 
-<form onsubmit={send}>
-  <label class="speaker">
+<form class="tight-stack" onsubmit={send}>
+  <label class="speaker flex-row panel-hint">
     <span>{words.speaker}</span>
-    <select bind:value={choice} data-testid="caption-speaker">
+    <select class="bare-button grows" bind:value={choice} data-testid="caption-speaker">
       <option value={ACTIVE_SPEAKER}>{words.activeSpeaker}</option>
       {#each people as member (member.id)}<option value={member.id}>{roster.nameOf(member)}</option>{/each}
       <option value={NOBODY}>{words.nobody}</option>
@@ -67,6 +67,7 @@
   </label>
   <div class="line">
     <input
+      class="framed grows"
       dir="auto"
       bind:value={line}
       {oninput}
@@ -76,30 +77,22 @@
       aria-label={words.write}
       data-testid="caption-field"
     />
-    <button type="submit" class="icon-button" aria-label={words.send} title={words.send} data-testid="send-caption">
-      <Icon name="send" size={20} />
-    </button>
+    <IconButton icon="send" label={words.send} look="hover-fill large accent" type="submit" testid="send-caption" />
   </div>
-  {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="panel-error" role="alert">{requests.error}</p>{/if}
 </form>
 
 <style>
   form {
-    display: grid;
     flex: none;
-    gap: 0.4rem;
     padding-block: 0.6rem 0.8rem;
     padding-inline: 1rem 0.8rem;
     border-top: 1px solid var(--line);
   }
 
   .speaker {
-    display: flex;
-    align-items: center;
     gap: 0.6rem;
     min-width: 0;
-    color: var(--quiet);
-    font-size: 0.86rem;
   }
 
   .speaker span {
@@ -107,11 +100,7 @@
   }
 
   select {
-    flex: 1;
-    min-width: 0;
     min-height: 32px;
-    border: 0;
-    background: none;
     color: var(--text);
   }
 
@@ -121,28 +110,8 @@
   }
 
   input {
-    flex: 1;
-    min-width: 0;
     min-height: 44px;
     padding: 0 0.7rem;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
     background: var(--ground);
-  }
-
-  button {
-    flex: none;
-    width: 44px;
-    height: 44px;
-    color: var(--accent);
-  }
-
-  button:hover {
-    background: var(--sunken);
-  }
-
-  p {
-    color: var(--danger);
-    font-size: 0.86rem;
   }
 </style>

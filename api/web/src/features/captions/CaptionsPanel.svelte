@@ -46,17 +46,15 @@
   }
 </script>
 
-<div class="panel">
+<div class="panel flex-column">
   <CaptionOptions {captions} {roster} {permissions} />
   <Transcript {rows} current={rows.at(-1)?.key} empty={captionsText.empty} />
-  {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   {#if mayWrite}<CaptionWriter {captions} {roster} />{/if}
 </div>
 
 <style>
   .panel {
-    display: flex;
-    flex-direction: column;
     height: 100%;
   }
 
@@ -67,6 +65,5 @@
 
   p {
     padding: 0 1rem 0.5rem;
-    color: var(--danger);
   }
 </style>

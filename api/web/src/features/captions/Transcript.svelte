@@ -59,7 +59,7 @@
 {#snippet said(row: TranscriptRow)}
   {#each piecesOf(row.text, searched) as piece, index (index)}
     {#if piece.isFound}
-      <mark>
+      <mark class="warn-colours">
         {piece.text}
       </mark>
     {:else}
@@ -68,7 +68,7 @@
   {/each}
 {/snippet}
 
-<div class="transcript">
+<div class="transcript flex-column">
   <input
     type="search"
     class="text-input"
@@ -81,7 +81,7 @@
   <!-- Focusable, so that the keyboard can scroll it. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div
-    class="scroller"
+    class="scroll-area inset-focus"
     role="region"
     aria-label={words.transcript}
     tabindex="0"
@@ -89,7 +89,7 @@
     bind:this={scroller}
     {onscroll}
   >
-    {#if found.length === 0}<p class="empty">{rows.length === 0 ? empty : words.noneFound}</p>{/if}
+    {#if found.length === 0}<p class="empty quiet">{rows.length === 0 ? empty : words.noneFound}</p>{/if}
     <ol>
       {#each found as row, index (row.key)}
         <li
@@ -99,7 +99,7 @@
           data-testid="line"
         >
           {#if row.name !== found[index - 1]?.name}<h3><bdi>{row.name}</bdi></h3>{/if}
-          <time>{row.time}</time>
+          <time class="small-print">{row.time}</time>
           {#if onselect}
             <button type="button" dir="auto" title={words.jump(row.time)} onclick={() => onselect(row)}>
               {@render said(row)}
@@ -113,7 +113,7 @@
   </div>
   {#if !follows && search === '' && current !== undefined}
     <div class="over">
-      <button type="button" class="newest" data-testid="to-present-line" onclick={toPresent}>
+      <button type="button" class="newest flex-row" data-testid="to-present-line" onclick={toPresent}>
         <Icon name="down" size={16} />{words.toEnd}
       </button>
     </div>
@@ -122,27 +122,13 @@
 
 <style>
   .transcript {
-    display: flex;
     flex: 1;
-    flex-direction: column;
     min-height: 0;
   }
 
   input {
     flex: none;
     margin: 0.7rem 1rem;
-  }
-
-  .scroller {
-    position: relative;
-    flex: 1;
-    min-height: 0;
-    overflow: auto;
-    overscroll-behavior: contain;
-  }
-
-  .scroller:focus-visible {
-    outline-offset: -3px;
   }
 
   ol {
@@ -175,8 +161,6 @@
   time {
     grid-column: 1;
     padding-top: 0.15rem;
-    color: var(--quiet);
-    font-size: 0.8rem;
     font-variant-numeric: tabular-nums;
   }
 
@@ -211,13 +195,10 @@
 
   mark {
     border-radius: 3px;
-    background: var(--warn-soft);
-    color: var(--warn-text);
   }
 
   .empty {
     padding: 2rem 1rem;
-    color: var(--quiet);
     text-align: center;
   }
 
@@ -230,8 +211,6 @@
 
   .newest {
     z-index: 1;
-    display: flex;
-    align-items: center;
     gap: 0.4rem;
     min-height: 36px;
     margin: 0 auto 6px;

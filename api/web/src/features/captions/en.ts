@@ -1,8 +1,6 @@
 // English texts for captions and the live transcript.
-import { formatterFor } from '../../text/format';
+import { counted, languageName, time } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { languageName, number, plural, time } = formatterFor('en');
 
 export const captionsText = translated('captions', {
   title: 'Captions and transcript',
@@ -31,8 +29,7 @@ export const captionsText = translated('captions', {
   search: 'Search transcript',
   empty: 'The transcript will appear here.',
   noneFound: 'No matches found.',
-  found: (lines: number) =>
-    plural(lines, { one: `${number(lines)} line found`, other: `${number(lines)} lines found` }),
+  found: (lines: number) => counted(lines, 'line found', 'lines found'),
   transcript: 'Transcript',
   toEnd: 'Jump to latest',
 

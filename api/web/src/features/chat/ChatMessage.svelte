@@ -56,6 +56,7 @@
 </script>
 
 <li
+  class="inset-focus"
   class:first={isFirst}
   class:own={isOwn}
   class:private={entry.to !== undefined}
@@ -65,11 +66,11 @@
 >
   {#if isFirst}<MessageHeader sender={isOwn ? text.tiles.you : sender} timestamp={entry.timestamp} {recipient} />{/if}
   {#if entry.deleted_by}
-    <p class="deleted">{chatText.deleted[entry.deleted_by]}</p>
+    <p class="deleted small-print">{chatText.deleted[entry.deleted_by]}</p>
   {:else}
     {#if entry.reply_to}<Quote {chat} id={entry.reply_to} />{/if}
     <div class="body">
-      <div class="text">
+      <div class="text grows">
         {#if entry.message !== ''}<MessageText {roster} {entry} />{/if}
         {#if entry.files.length > 0}<MessageFiles
             files={entry.files}
@@ -78,12 +79,12 @@
             ondelete={may.delete ? (file) => chat.client.files.delete(file) : undefined}
           />{/if}
         <MessageEncryption {entry} />
-        {#if entry.edited_at}<small>({chatText.edited})</small>{/if}
+        {#if entry.edited_at}<small class="small-print">({chatText.edited})</small>{/if}
       </div>
       {#if Object.values(may).includes(true)}
         <button
           type="button"
-          class="more"
+          class="more bare-button centres quiet hover-fill"
           aria-label={chatText.actions(sender)}
           aria-expanded={isOpen}
           data-testid="message-more"
@@ -97,9 +98,10 @@
     {#if entry.reactions.length > 0}
       <ul class="reactions" data-testid="message-reactions">
         {#each entry.reactions as { reaction, count } (reaction)}
-          <li>
+          <li class="inset-focus">
             <button
               type="button"
+              class="bare-button"
               aria-pressed={entry.mine.includes(reaction)}
               disabled={!may.react && !entry.mine.includes(reaction)}
               onclick={() => attempt(chat.client.react(entry.id, reaction, !entry.mine.includes(reaction)))}
@@ -121,10 +123,6 @@
     list-style: none;
   }
 
-  li:focus-visible {
-    outline-offset: -3px;
-  }
-
   .first {
     padding-top: 0.6rem;
   }
@@ -133,12 +131,6 @@
     padding-inline-start: calc(1rem - 3px);
     border-inline-start: 3px solid var(--accent);
     background: color-mix(in srgb, var(--accent) 8%, transparent);
-  }
-
-  small,
-  .deleted {
-    color: var(--quiet);
-    font-size: 0.8rem;
   }
 
   .deleted {
@@ -150,29 +142,12 @@
     align-items: flex-start;
   }
 
-  .text {
-    flex: 1;
-    min-width: 0;
-  }
-
-  button {
-    border: 0;
-    background: none;
-  }
-
   .more {
-    display: grid;
     flex: none;
-    place-items: center;
     width: 32px;
     height: 26px;
     padding: 0;
     border-radius: var(--radius-s);
-    color: var(--quiet);
-  }
-
-  .more:hover {
-    background: var(--sunken);
   }
 
   /* With a mouse, the button appears on hover. */

@@ -128,11 +128,11 @@
 
 <svelte:document onvisibilitychange={() => (isVisible = !document.hidden)} />
 
-<div class="chat">
+<div class="chat flex-column">
   <!-- Focusable, so that the keyboard can scroll it. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div
-    class="scroller"
+    class="scroller scroll-area inset-focus"
     role="region"
     aria-label={chatText.messages}
     tabindex="0"
@@ -143,12 +143,12 @@
   >
     <EncryptionNote about="messages" />
     {#if hasOlder}
-      <button type="button" class="older" data-testid="older" onclick={() => attempt(showOlder())}>
+      <button type="button" class="older flex-row" data-testid="older" onclick={() => attempt(showOlder())}>
         {chatText.loadOlder}
       </button>
     {/if}
     {#if chat.messages.length === 0 && chat.outgoing.length === 0}
-      <p class="empty">
+      <p class="empty quiet">
         {chat.isLoaded ? chatText.empty : chatText.loading}
         {#if denial === undefined}<small>{chatText.formatting}</small>{/if}
       </p>
@@ -156,9 +156,9 @@
     <ol bind:this={list}>
       {#each rows as row (row.key)}
         {#if row.kind === 'day'}
-          <li class="mark">{chatText.day(row.day)}</li>
+          <li class="mark small-print">{chatText.day(row.day)}</li>
         {:else if row.kind === 'unread'}
-          <li class="mark new" data-testid="new-messages">{chatText.newMessages}</li>
+          <li class="mark new small-print" data-testid="new-messages">{chatText.newMessages}</li>
         {:else}
           <ChatMessage {chat} {roster} {permissions} entry={row.entry} isFirst={row.isFirst} {attempt} />
         {/if}
@@ -168,19 +168,19 @@
   </div>
   {#if !isAtEnd && height >= MIN_HEIGHT_PX}
     <div class="over">
-      <button type="button" class="newest" data-testid="newest" onclick={toEnd}>
+      <button type="button" class="newest flex-row" data-testid="newest" onclick={toEnd}>
         <Icon name="down" size={16} />{chatText.toNewest(chat.unread.length)}
       </button>
     </div>
   {/if}
-  <p class="status truncate" data-testid="typing">
+  <p class="status truncate small-print" data-testid="typing">
     {isSaving ? chatText.savingChat : typing.length === 0 ? '' : chatText.typing(typing)}
   </p>
-  {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error panel-error" role="alert">{requests.error}</p>{/if}
   {#if denial === undefined}
     <Composer {chat} {breakouts} {roster} {permissions} {attempt} />
   {:else}
-    <p class="denied" data-testid="chat-denied">
+    <p class="denied quiet" data-testid="chat-denied">
       {denial}
     </p>
   {/if}
@@ -190,17 +190,7 @@
 <style>
   .chat {
     position: relative;
-    display: flex;
-    flex-direction: column;
     height: 100%;
-  }
-
-  .scroller {
-    position: relative;
-    flex: 1;
-    min-height: 0;
-    overflow: auto;
-    overscroll-behavior: contain;
   }
 
   ol {
@@ -210,8 +200,6 @@
 
   .mark {
     padding: 0.6rem 1rem 0.1rem;
-    color: var(--quiet);
-    font-size: 0.8rem;
     list-style: none;
     text-align: center;
   }
@@ -223,7 +211,6 @@
 
   .empty {
     padding: 2rem 1rem;
-    color: var(--quiet);
     text-align: center;
   }
 
@@ -234,8 +221,6 @@
 
   .older,
   .newest {
-    display: flex;
-    align-items: center;
     gap: 0.4rem;
     min-height: 36px;
     margin: 0 auto;
@@ -244,10 +229,6 @@
     border-radius: 18px;
     background: var(--surface);
     font-size: 0.86rem;
-  }
-
-  .scroller:focus-visible {
-    outline-offset: -3px;
   }
 
   /* Zero height, so that a button of any height floats over the last messages. */
@@ -275,19 +256,14 @@
     flex: none;
     height: 1.4rem;
     padding-inline: 1rem;
-    color: var(--quiet);
-    font-size: 0.8rem;
   }
 
   .denied {
     padding: 0.8rem 1rem;
     border-top: 1px solid var(--line);
-    color: var(--quiet);
   }
 
   .error {
     padding: 0 1rem;
-    color: var(--danger);
-    font-size: 0.86rem;
   }
 </style>

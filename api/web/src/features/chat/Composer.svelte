@@ -4,7 +4,7 @@
   import { onMount, tick, untrack } from 'svelte';
 
   import { isComposing } from '../../ui/composing';
-  import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import Option from '../../ui/Option.svelte';
   import type { BreakoutState } from '../breakouts/breakouts.svelte';
   import AttachmentList from '../files/AttachmentList.svelte';
@@ -163,7 +163,7 @@
   }
 </script>
 
-<div class="composer">
+<div class="composer flex-column">
   {#if showsEmojis}<EmojiPicker onpick={insert} onclose={() => ((showsEmojis = false), field?.focus())} />{/if}
   {#if people.length > 0}
     <ul id="mentions" role="listbox" aria-label={chatText.people} data-testid="mentions">
@@ -176,18 +176,16 @@
     </ul>
   {/if}
   {#if chat.editing || chat.replyTo}
-    <div class="about" data-testid="about">
-      <span class="truncate">
+    <div class="about flex-row panel-hint" data-testid="about">
+      <span class="truncate grows">
         {chat.editing ? chatText.editing : chatText.replyingTo(chat.replyTo ? chat.senderOf(chat.replyTo) : '')}
       </span>
-      <button type="button" aria-label={chatText.cancel} title={chatText.cancel} onclick={() => chat.cancel()}>
-        <Icon name="close" size={16} />
-      </button>
+      <IconButton icon="close" size={16} label={chatText.cancel} look="" onclick={() => chat.cancel()} />
     </div>
   {/if}
   {#if !chat.editing}<Recipient {chat} {breakouts} {roster} name={recipient} bind:isOpen={isAddressing} />{/if}
   {#if hasFiles}<AttachmentList attachments={chat.attachments} />{/if}
-  {#if chat.attachmentProblem !== ''}<p role="alert">{chat.attachmentProblem}</p>{/if}
+  {#if chat.attachmentProblem !== ''}<p class="panel-error" role="alert">{chat.attachmentProblem}</p>{/if}
   <form
     class:covered={isAddressing}
     onsubmit={(event) => {
@@ -196,6 +194,7 @@
     }}
   >
     <textarea
+      class="bare-button grows"
       rows={Math.min(MAX_ROWS, chat.draft.split('\n').length)}
       dir="auto"
       enterkeyhint="send"
@@ -215,45 +214,32 @@
       {onpaste}></textarea>
     {#if !chat.editing}
       <input type="file" multiple hidden data-testid="choose-files" bind:this={chooser} onchange={onfiles} />
-      <button
-        type="button"
-        aria-label={filesText.attach}
-        title={filesText.attach}
-        data-testid="attach"
-        onclick={chooseFiles}
-      >
-        <Icon name="attach" size={20} />
-      </button>
+      <IconButton icon="attach" label={filesText.attach} look="" testid="attach" onclick={chooseFiles} />
     {/if}
-    <button
-      type="button"
-      aria-label={chatText.emojis}
-      title={chatText.emojis}
+    <IconButton
+      icon="smile"
+      label={chatText.emojis}
+      look=""
       aria-expanded={showsEmojis}
-      data-testid="emoji"
+      testid="emoji"
       onclick={() => (showsEmojis = !showsEmojis)}
-    >
-      <Icon name="smile" size={20} />
-    </button>
-    <button
-      class="send"
-      aria-label={chat.editing ? chatText.save : chatText.send}
-      title={chat.editing ? chatText.save : chatText.send}
+    />
+    <IconButton
+      icon={chat.editing ? 'check' : 'send'}
+      label={chat.editing ? chatText.save : chatText.send}
+      look=""
       disabled={(chat.draft.trim() === '' && !hasFiles) || isTooLong}
-      data-testid="send"
-    >
-      <Icon name={chat.editing ? 'check' : 'send'} size={20} />
-    </button>
+      testid="send"
+      type="submit"
+    />
   </form>
-  {#if isTooLong}<p role="alert">{chatText.tooLong(MAX_LENGTH)}</p>{/if}
+  {#if isTooLong}<p class="panel-error" role="alert">{chatText.tooLong(MAX_LENGTH)}</p>{/if}
 </div>
 
 <style>
   /* In a short window, the lists shrink to leave room for the field. */
   .composer {
-    display: flex;
     flex: 0 1 auto;
-    flex-direction: column;
     min-height: 0;
     padding: 0.5rem 0.6rem max(0.6rem, env(safe-area-inset-bottom));
     border-top: 1px solid var(--line);
@@ -281,13 +267,9 @@
   }
 
   textarea {
-    flex: 1;
     align-self: stretch;
-    min-width: 0;
     max-height: 9rem;
     padding: 0.55rem 0.7rem;
-    border: 0;
-    background: none;
     color: inherit;
     font: inherit;
     field-sizing: content;
@@ -295,37 +277,21 @@
     resize: none;
   }
 
-  button {
-    display: grid;
-    flex: none;
-    place-items: center;
-    width: 40px;
+  form > :global(.icon-button),
+  .about > :global(.icon-button) {
     height: 42px;
-    padding: 0;
-    border: 0;
-    border-radius: var(--radius-s);
-    background: none;
   }
 
-  .send:not(:disabled) {
+  form > :global([type='submit']:enabled) {
     color: var(--accent);
   }
 
-  .send:disabled {
+  form > :global([type='submit']:disabled) {
     opacity: 0.45;
   }
 
   .about {
-    display: flex;
     flex: none;
-    align-items: center;
-    color: var(--quiet);
-    font-size: 0.86rem;
-  }
-
-  .about span {
-    flex: 1;
-    min-width: 0;
   }
 
   ul {
@@ -340,7 +306,5 @@
 
   p {
     padding: 0.3rem 0.2rem 0;
-    color: var(--danger);
-    font-size: 0.86rem;
   }
 </style>

@@ -39,15 +39,13 @@
 
 <svelte:window {ondragover} {ondrop} />
 
-{#if isOver}<p data-testid="drop-files"><Icon name="attach" />{filesText.drop}</p>{/if}
+{#if isOver}<p class="flex-row" data-testid="drop-files"><Icon name="attach" />{filesText.drop}</p>{/if}
 
 <style>
   p {
     position: fixed;
     z-index: 10;
     inset: 0.8rem;
-    display: flex;
-    align-items: center;
     justify-content: center;
     gap: 0.6rem;
     border: 2px dashed var(--accent);

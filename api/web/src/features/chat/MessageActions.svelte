@@ -5,7 +5,7 @@
 
   import { text } from '../../text';
   import Confirmation from '../../ui/Confirmation.svelte';
-  import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import { reactionsText } from '../reactions/en';
   import { REACTIONS } from '../reactions/reactions.svelte';
   import type { ChatState } from './chat.svelte';
@@ -53,7 +53,7 @@
 </script>
 
 <div
-  class="bar outlined"
+  class="bar outlined wrap-row"
   class:asks={confirms}
   role="toolbar"
   tabindex="-1"
@@ -76,7 +76,7 @@
         {#each REACTIONS as emoji (emoji)}
           <button
             type="button"
-            class="emoji"
+            class="emoji icon-button hover-fill"
             aria-label={reactionsText.names[emoji]}
             title={reactionsText.names[emoji]}
             aria-pressed={entry.mine.includes(emoji)}
@@ -85,50 +85,23 @@
             {emoji}
           </button>
         {/each}
-        <button
-          type="button"
-          aria-label={chatText.moreEmojis}
-          title={chatText.moreEmojis}
+        <IconButton
+          icon="smile"
+          label={chatText.moreEmojis}
           aria-expanded={showsAll}
           onclick={() => (showsAll = !showsAll)}
-        >
-          <Icon name="smile" size={20} />
-        </button>
+        />
       </div>
     {/if}
     <div>
       {#if may.reply}
-        <button
-          type="button"
-          aria-label={chatText.reply}
-          title={chatText.reply}
-          data-testid="reply"
-          onclick={() => write(() => chat.reply(entry))}
-        >
-          <Icon name="reply" size={20} />
-        </button>
+        <IconButton icon="reply" label={chatText.reply} testid="reply" onclick={() => write(() => chat.reply(entry))} />
       {/if}
       {#if may.edit}
-        <button
-          type="button"
-          aria-label={chatText.edit}
-          title={chatText.edit}
-          data-testid="edit"
-          onclick={() => write(() => chat.edit(entry))}
-        >
-          <Icon name="edit" size={20} />
-        </button>
+        <IconButton icon="edit" label={chatText.edit} testid="edit" onclick={() => write(() => chat.edit(entry))} />
       {/if}
       {#if may.delete}
-        <button
-          type="button"
-          aria-label={text.controls.delete}
-          title={text.controls.delete}
-          data-testid="delete"
-          onclick={() => (confirms = true)}
-        >
-          <Icon name="delete" size={20} />
-        </button>
+        <IconButton icon="delete" label={text.controls.delete} testid="delete" onclick={() => (confirms = true)} />
       {/if}
     </div>
   {/if}
@@ -137,9 +110,6 @@
 
 <style>
   .bar {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     margin: 0.2rem 0;
     outline: none;
   }
@@ -154,25 +124,17 @@
     padding-inline: 0.7rem 0.4rem;
   }
 
-  button {
-    display: grid;
-    place-items: center;
-    width: 40px;
-    height: 40px;
-    padding: 0;
-    border: 0;
-    border-radius: var(--radius-s);
-    background: none;
+  .bar :global(.icon-button) {
+    flex: initial;
   }
 
-  button:hover,
   button[aria-pressed='true'] {
     background: var(--sunken);
   }
 
   /* With a mouse, the buttons are small enough to fit in one row. */
   @media (hover: hover) {
-    button {
+    .bar :global(.icon-button) {
       width: 32px;
     }
   }
@@ -182,7 +144,7 @@
   }
 
   @media (hover: none) {
-    button {
+    .bar :global(.icon-button) {
       width: 44px;
       height: 44px;
     }

@@ -15,8 +15,10 @@
 
 <header>
   <strong><bdi>{sender}</bdi></strong>
-  {#if timestamp !== undefined}<time datetime={timestamp}>{chatText.time(new Date(timestamp))}</time>{/if}
-  {#if recipient}<em>{recipient}</em>{/if}
+  {#if timestamp !== undefined}<time class="small-print" datetime={timestamp}>
+      {chatText.time(new Date(timestamp))}
+    </time>{/if}
+  {#if recipient}<em class="small-print error-text">{recipient}</em>{/if}
 </header>
 
 <style>
@@ -28,14 +30,7 @@
     overflow-wrap: anywhere;
   }
 
-  time,
   em {
-    color: var(--quiet);
-    font-size: 0.8rem;
-  }
-
-  em {
-    color: var(--danger);
     font-style: normal;
   }
 </style>

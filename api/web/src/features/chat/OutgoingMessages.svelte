@@ -28,13 +28,13 @@
     {@render header(message.options.to)}
     {#if message.text !== ''}<MessageText entry={{ message: message.text, mentions: [] }} />{/if}
     <AttachmentList attachments={message.attachments} />
-    {#if message.isElsewhere}<small role="alert">{filesText.otherRoom}</small>{/if}
+    {#if message.isElsewhere}<small class="small-print error-text" role="alert">{filesText.otherRoom}</small>{/if}
     {#if message.isElsewhere || message.attachments.hasFailed}
       <button type="button" data-testid="send-again" onclick={() => void chat.uploading.send(message)}>
         {chatText.sendAgain}
       </button>
     {:else}
-      <small>{chatText.sending}</small>
+      <small class="small-print">{chatText.sending}</small>
     {/if}
     <button type="button" data-testid="discard" onclick={() => chat.uploading.discard(message)}>
       {chatText.discard}
@@ -45,13 +45,13 @@
   <li data-testid="outgoing">
     {@render header(to)}
     {#if message !== ''}<MessageText entry={{ message, mentions: [] }} />{/if}
-    {#each files as { id, name } (id)}<p dir="auto">{name}</p>{/each}
+    {#each files as { id, name } (id)}<p class="breaks-words" dir="auto">{name}</p>{/each}
     {#if error}
-      <small role="alert">{chatText.notSent} {chatError(error)}</small>
+      <small class="small-print error-text" role="alert">{chatText.notSent} {chatError(error)}</small>
       <button type="button" data-testid="send-again" onclick={() => retry(key)}>{chatText.sendAgain}</button>
       <button type="button" onclick={() => chat.client.discard(key)}>{chatText.discard}</button>
     {:else}
-      <small>{chatText.sending}</small>
+      <small class="small-print">{chatText.sending}</small>
     {/if}
   </li>
 {/each}
@@ -62,18 +62,8 @@
     list-style: none;
   }
 
-  p {
-    overflow-wrap: anywhere;
-  }
-
-  small {
-    color: var(--quiet);
-    font-size: 0.8rem;
-  }
-
   [role='alert'] {
     display: block;
-    color: var(--danger);
   }
 
   button {

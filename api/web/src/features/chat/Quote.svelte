@@ -14,7 +14,7 @@
 </script>
 
 {#if original !== undefined}
-  <blockquote class="truncate" data-testid="quote">
+  <blockquote class="truncate panel-hint" data-testid="quote">
     {#if original === null || original.deleted_by !== undefined}
       {chatText.originalGone}
     {:else}
@@ -28,7 +28,5 @@
     margin: 0.15rem 0;
     padding-inline-start: 0.5rem;
     border-inline-start: 3px solid var(--line);
-    color: var(--quiet);
-    font-size: 0.86rem;
   }
 </style>

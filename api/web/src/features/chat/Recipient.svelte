@@ -47,10 +47,11 @@
 
 <svelte:window onpointerdown={closeOutside} onfocusin={closeOutside} />
 
-<div class="recipient" bind:this={whole}>
+<div class="recipient flex-column" bind:this={whole}>
   {#if isOpen}<RecipientChoice {chat} {roster} onchoose={choose} oncancel={cancel} />{/if}
   <button
     type="button"
+    class="flex-row"
     class:private={chat.to !== undefined}
     aria-expanded={isOpen}
     disabled={chat.replyTo?.to !== undefined}
@@ -58,7 +59,7 @@
     bind:this={opener}
     onclick={() => (isOpen = !isOpen)}
   >
-    <span>{chatText.to}</span>
+    <span class="quiet">{chatText.to}</span>
     {#if member}<Avatar participant={member.id} name={member.name} size="1.5rem" />{/if}
     <strong class="truncate" dir="auto">{name ?? everyone}</strong>
     <Icon name={isOpen ? 'down' : 'up'} size={16} />
@@ -67,16 +68,12 @@
 
 <style>
   .recipient {
-    display: flex;
-    flex-direction: column;
     align-items: flex-start;
     min-height: 0;
   }
 
   button {
-    display: flex;
     flex: none;
-    align-items: center;
     gap: 0.4rem;
     max-width: 100%;
     min-height: 36px;
@@ -90,10 +87,6 @@
 
   button:hover:not(:disabled) {
     background: var(--sunken);
-  }
-
-  span {
-    color: var(--quiet);
   }
 
   .private {

@@ -70,7 +70,7 @@
   }
 </script>
 
-<div class="choice outlined" data-testid="recipients">
+<div class="choice outlined flex-column" data-testid="recipients">
   <input
     type="search"
     class="text-input"
@@ -103,22 +103,20 @@
           {#if member}
             <PersonName {roster} {member} />
           {:else}
-            <span class="everyone">
+            <span class="everyone centres">
               <Icon name="people" size={20} />
             </span>{chatText.everyone}
           {/if}
         </Option>
       {/each}
     </ul>
-    {#if found.length === 0 && search.trim() !== ''}<p role="status">{peopleText.nobodyFound}</p>{/if}
-    {#if found.length > MAX_SHOWN}<p>{peopleText.moreFound(found.length - MAX_SHOWN)}</p>{/if}
+    {#if found.length === 0 && search.trim() !== ''}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
+    {#if found.length > MAX_SHOWN}<p class="quiet">{peopleText.moreFound(found.length - MAX_SHOWN)}</p>{/if}
   </div>
 </div>
 
 <style>
   .choice {
-    display: flex;
-    flex-direction: column;
     width: 100%;
     min-height: 0;
     margin-bottom: 0.3rem;
@@ -142,14 +140,11 @@
   }
 
   .everyone {
-    display: grid;
-    place-items: center;
     width: 2rem;
   }
 
   p {
     padding: 0.3rem 0.8rem 0.5rem;
-    color: var(--quiet);
     font-size: 0.86rem;
   }
 </style>

@@ -1,8 +1,6 @@
 // English texts for chat.
-import { formatterFor } from '../../text/format';
+import { counted, day, list, number, time } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, list, plural, time, day } = formatterFor('en');
 
 export const chatText = translated('chat', {
   title: 'Chat',
@@ -15,10 +13,7 @@ export const chatText = translated('chat', {
   time,
   day,
   newMessages: 'New messages',
-  toNewest: (unread: number) =>
-    unread === 0
-      ? 'Go to newest message'
-      : plural(unread, { one: `${number(unread)} new message`, other: `${number(unread)} new messages` }),
+  toNewest: (unread: number) => (unread === 0 ? 'Go to newest message' : counted(unread, 'new message')),
   /** The label of a private message. */
   privateTo: (name: string) => `Private message to ${name}`,
   privateToYou: 'Private message to you',

@@ -45,7 +45,7 @@
     />
   </label>
   <button class="button plain" disabled={typed.trim() === ''} data-testid="go">{words.join}</button>
-  <p {id} role="alert">{error}</p>
+  <p class="error-text" {id} role="alert">{error}</p>
 </form>
 
 <style>
@@ -58,7 +58,6 @@
 
   p {
     grid-column: 1 / -1;
-    color: var(--danger);
     font-size: 0.92rem;
   }
 

@@ -24,7 +24,7 @@
   <Loaded promise={request}>
     {#snippet children({ code, meeting_id })}
       {@const link = linkTo(location.origin, code)}
-      <p class="link" dir="ltr">
+      <p class="link breaks-words" dir="ltr">
         <span class="quiet">{link.slice(link.indexOf('//') + 2, -code.length)}</span><strong data-testid="room-code">
           {code}
         </strong>
@@ -46,10 +46,6 @@
 </Card>
 
 <style>
-  .link {
-    overflow-wrap: anywhere;
-  }
-
   strong {
     white-space: nowrap;
   }

@@ -13,6 +13,7 @@
 {#if encryption.isOn}
   <button
     type="button"
+    class="bare-button"
     class:warns
     aria-label={label}
     title={label}
@@ -34,9 +35,7 @@
     min-width: 40px;
     min-height: 40px;
     padding: 0 0.6rem;
-    border: 0;
     border-radius: var(--radius-s);
-    background: none;
     font-size: 0.92rem;
     font-weight: 550;
   }

@@ -24,24 +24,24 @@
 </script>
 
 <Dialog {title} name="encryption" {onclose}>
-  <div class="parts">
+  <div class="parts one-column">
     <p>{words.summary}</p>
     {#if encryption.isOursWrong}<p class="warning">{mismatch.you}</p>{/if}
-    <section>
+    <section class="one-column">
       <h3>{words.code}</h3>
       <p class="code" dir="ltr" data-testid="verification-code">
         {#each encryption.code.split(' ') as group, index (index)}<span>{`${group} `}</span>{/each}
       </p>
-      <p class="hint">{words.codeHint}</p>
+      <p class="field-hint">{words.codeHint}</p>
     </section>
     {#if people.length > 0}
-      <section>
+      <section class="one-column">
         <h3>{words.people}</h3>
         <ul class="bare-list">
           {#each people as { id, name, state } (id)}
-            <li data-testid="encryption-peer" data-state={state}>
+            <li class="flex-row" data-testid="encryption-peer" data-state={state}>
               <bdi class="truncate">{name}</bdi>
-              <span><Icon name={ICONS[state]} size={16} />{words.states[state]}</span>
+              <span class="flex-row field-hint"><Icon name={ICONS[state]} size={16} />{words.states[state]}</span>
             </li>
           {/each}
         </ul>
@@ -53,10 +53,10 @@
         <p class="passphrase" dir="auto" data-testid="passphrase">{secret.passphrase}</p>
       </details>
     {/if}
-    <section>
+    <section class="one-column">
       <h3>{words.limits}</h3>
-      <p class="hint">{words.notEncrypted}</p>
-      {#if encryption.isSetUp}<p class="hint">{words.removal}</p>{/if}
+      <p class="field-hint">{words.notEncrypted}</p>
+      {#if encryption.isSetUp}<p class="field-hint">{words.removal}</p>{/if}
     </section>
     {#if encryption.strangers.length > 0}
       <button type="button" class="button plain small" data-testid="change-secret" onclick={() => encryption.change()}>
@@ -69,8 +69,6 @@
 <style>
   .parts,
   section {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     gap: 0.4rem;
   }
 
@@ -112,16 +110,8 @@
     color: var(--warn-text);
   }
 
-  .hint,
-  li span {
-    color: var(--quiet);
-    font-size: 0.875rem;
-  }
-
   li,
   li span {
-    display: flex;
-    align-items: center;
     gap: 0.35rem;
   }
 

@@ -11,7 +11,7 @@
 </script>
 
 {#if mark}
-  <small data-testid="message-encryption">
+  <small class="small-print" data-testid="message-encryption">
     <Icon name={entry.encryption === 'unreadable' ? 'warning' : 'unlock'} size={14} />{mark}
   </small>
 {/if}
@@ -21,8 +21,6 @@
     display: grid;
     grid-template-columns: 14px minmax(0, 1fr);
     gap: 0.3rem;
-    color: var(--quiet);
-    font-size: 0.8rem;
     line-height: 1.2;
   }
 </style>

@@ -28,7 +28,7 @@
 </script>
 
 <Dialog title={replaces ? words.newSecret : words.newMeeting} name="new-secret" {onclose}>
-  <form onsubmit={submit}>
+  <form class="loose-stack" onsubmit={submit}>
     {#if replaces || canEncrypt()}
       {#if replaces}<p>{words.newSecretHint}</p>{/if}
       <SecretFields bind:choice />
@@ -42,8 +42,6 @@
 
 <style>
   form {
-    display: grid;
-    gap: 1rem;
     max-width: 28rem;
   }
 </style>

@@ -16,12 +16,12 @@
   const isWeak = $derived(!isStrong(choice.passphrase));
 </script>
 
-<fieldset>
+<fieldset class="bare-fieldset small-stack">
   <legend class="visually-hidden">{words.kind}</legend>
   {#each KINDS as { kind, label, hint } (kind)}
-    <label class="kind">
+    <label class="kind small-stack">
       <input type="radio" name={id} value={kind} bind:group={choice.kind} data-testid="secret-{kind}" />
-      <span>{label}<small>{hint}</small></span>
+      <span>{label}<small class="field-hint">{hint}</small></span>
     </label>
   {/each}
 </fieldset>
@@ -42,31 +42,19 @@
         {@attach (input) => input.setCustomValidity(isWeak ? requirement : '')}
       />
     </label>
-    <small {id} class:weak={isWeak}>{requirement}</small>
+    <small class="field-hint" {id} class:weak={isWeak}>{requirement}</small>
   </div>
 {/if}
-<ul class="bare-list">
-  <li><Icon name="send" size={18} /><strong>{words.sendYourself}</strong></li>
-  <li><Icon name="key" size={18} />{words.keepCopy}</li>
-  <li><Icon name="unlock" size={18} />{words.limits}</li>
+<ul class="bare-list bare-fieldset small-stack field-hint">
+  <li class="small-stack"><Icon name="send" size={18} /><strong>{words.sendYourself}</strong></li>
+  <li class="small-stack"><Icon name="key" size={18} />{words.keepCopy}</li>
+  <li class="small-stack"><Icon name="unlock" size={18} />{words.limits}</li>
 </ul>
 
 <style>
-  fieldset,
-  ul {
-    display: grid;
-    gap: 0.6rem;
-    min-width: 0;
-    margin: 0;
-    padding: 0;
-    border: 0;
-  }
-
   .kind,
   li {
-    display: grid;
     grid-template-columns: 20px minmax(0, 1fr);
-    gap: 0.6rem;
   }
 
   .kind {
@@ -78,12 +66,6 @@
     height: 20px;
     margin: 2px 0 0;
     accent-color: var(--accent);
-  }
-
-  small,
-  ul {
-    color: var(--quiet);
-    font-size: 0.875rem;
   }
 
   small {

@@ -28,7 +28,7 @@
   }
 </script>
 
-<form onsubmit={submit}>
+<form class="button-row" onsubmit={submit}>
   <label class="field">
     <span>{words.field}</span>
     <!-- Some browsers send text to a service for spell checking. -->
@@ -48,15 +48,12 @@
     />
   </label>
   <button class="button" data-testid="enter-secret">{words.submit}</button>
-  <p {id} role="alert" data-testid="secret-problem">{problem ? words.problems[problem] : ''}</p>
+  <p class="error-text" {id} role="alert" data-testid="secret-problem">{problem ? words.problems[problem] : ''}</p>
 </form>
 
 <style>
   form {
-    display: flex;
-    flex-wrap: wrap;
     align-items: end;
-    gap: 0.5rem;
     text-align: start;
   }
 
@@ -70,7 +67,6 @@
 
   p {
     flex-basis: 100%;
-    color: var(--danger);
     font-size: 0.92rem;
   }
 </style>

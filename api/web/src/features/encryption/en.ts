@@ -1,8 +1,6 @@
 // English texts about end-to-end encryption.
-import { formatterFor } from '../../text/format';
+import { list, number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { list, number } = formatterFor('en');
 
 export const encryptionText = translated('encryption', {
   title: 'End-to-end encryption',

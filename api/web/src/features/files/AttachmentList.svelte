@@ -1,6 +1,7 @@
 <script lang="ts">
   // The attachments of an unsent message, with their upload progress.
   import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Attachment, Attachments } from './attachments.svelte';
   import { filesText } from './en';
@@ -20,42 +21,38 @@
 <ul aria-label={filesText.attached} data-testid="attachments">
   {#each attachments.list as attachment (attachment)}
     {@const { file, sent, stored, error } = attachment}
-    <li>
-      <div class="icon">
+    <li class="flex-row">
+      <div class="icon centres">
         {#if hasPicture(attachment)}<Picture {file} alt="" />{:else}<Icon name="file" size={20} />{/if}
       </div>
-      <div class="about">
+      <div class="about flex-column grows">
         <bdi class="truncate">{file.name}</bdi>
         {#if error !== undefined}
-          <small role="alert">{fileError(error)}</small>
+          <small class="small-print error-text" role="alert">{fileError(error)}</small>
         {:else if stored === undefined}
           <progress value={sent} aria-label={filesText.uploading(file.name)}></progress>
         {:else}
-          <small data-testid="uploaded">{filesText.size(file.size)}</small>
+          <small class="small-print" data-testid="uploaded">{filesText.size(file.size)}</small>
         {/if}
       </div>
       {#if error !== undefined}
-        <button
-          type="button"
-          class="icon-button"
-          aria-label={filesText.tryAgain(file.name)}
-          title={filesText.tryAgain(file.name)}
-          data-testid="upload-again"
+        <IconButton
+          icon="again"
+          size={18}
+          label={filesText.tryAgain(file.name)}
+          look="hover-fill quiet"
+          testid="upload-again"
           onclick={() => void attachment.finish()}
-        >
-          <Icon name="again" size={18} />
-        </button>
+        />
       {/if}
-      <button
-        type="button"
-        class="icon-button"
-        aria-label={stored === undefined ? filesText.cancel(file.name) : filesText.remove(file.name)}
-        title={stored === undefined ? filesText.cancel(file.name) : filesText.remove(file.name)}
-        data-testid="remove-attachment"
+      <IconButton
+        icon="close"
+        size={18}
+        label={stored === undefined ? filesText.cancel(file.name) : filesText.remove(file.name)}
+        look="hover-fill quiet"
+        testid="remove-attachment"
         onclick={() => attachments.remove(attachment)}
-      >
-        <Icon name="close" size={18} />
-      </button>
+      />
     </li>
   {/each}
 </ul>
@@ -80,16 +77,12 @@
   }
 
   li {
-    display: flex;
-    align-items: center;
     gap: 0.5rem;
     min-height: 44px;
   }
 
   .icon {
-    display: grid;
     flex: none;
-    place-items: center;
     width: 36px;
     height: 36px;
     overflow: hidden;
@@ -98,10 +91,6 @@
   }
 
   .about {
-    display: flex;
-    flex: 1;
-    flex-direction: column;
-    min-width: 0;
     font-size: 0.86rem;
   }
 
@@ -110,25 +99,5 @@
     height: 6px;
     margin-top: 3px;
     accent-color: var(--accent);
-  }
-
-  small {
-    color: var(--quiet);
-    font-size: 0.8rem;
-  }
-
-  [role='alert'] {
-    color: var(--danger);
-  }
-
-  button {
-    flex: none;
-    width: 40px;
-    height: 40px;
-    color: var(--quiet);
-  }
-
-  button:hover {
-    background: var(--sunken);
   }
 </style>

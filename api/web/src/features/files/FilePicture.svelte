@@ -38,6 +38,7 @@
 {#if !isBroken}
   <button
     type="button"
+    class="framed centres"
     aria-label={filesText.enlarge(file.name)}
     disabled={content === undefined}
     data-testid="picture"
@@ -56,15 +57,11 @@
 <style>
   /* A fixed height, so that the messages don't shift when the image loads. */
   button {
-    display: grid;
-    place-items: center;
     min-width: 9rem;
     max-width: 100%;
     height: 9rem;
     padding: 0;
     overflow: hidden;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
     background: var(--sunken);
     cursor: zoom-in;
   }

@@ -51,10 +51,10 @@
           oncancel={() => (deleting = '')}
         />
       {:else}
-        <div class="file">
+        <div class="file framed">
           <button
             type="button"
-            class="save"
+            class="bare-button flex-row grows hover-fill"
             aria-label={filesText.saveOf(`${file.name} ${filesText.size(file.size)}`)}
             title={filesText.save}
             data-testid="save-file"
@@ -67,7 +67,7 @@
           {#if ondelete}
             <button
               type="button"
-              class="delete"
+              class="delete bare-button flex-row quiet hover-fill"
               aria-label={filesText.deleteOf(file.name)}
               title={filesText.deleteOf(file.name)}
               data-testid="delete-file"
@@ -81,7 +81,7 @@
     </li>
   {/each}
 </ul>
-{#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+{#if requests.error !== ''}<p class="panel-error" role="alert">{requests.error}</p>{/if}
 
 <style>
   ul {
@@ -95,44 +95,23 @@
     align-items: stretch;
     max-width: 24rem;
     margin-block: 0.2rem;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
   }
 
   button {
-    display: flex;
-    align-items: center;
     gap: 0.5rem;
     min-height: 44px;
     padding: 0.3rem 0.6rem;
-    border: 0;
     border-radius: var(--radius-s);
-    background: none;
     text-align: start;
-  }
-
-  button:hover {
-    background: var(--sunken);
-  }
-
-  .save {
-    flex: 1;
-    min-width: 0;
   }
 
   .delete {
     flex: none;
-    color: var(--quiet);
   }
 
   small {
     color: var(--quiet);
     font-size: 0.8rem;
     white-space: nowrap;
-  }
-
-  p {
-    color: var(--danger);
-    font-size: 0.86rem;
   }
 </style>

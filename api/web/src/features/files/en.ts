@@ -1,11 +1,8 @@
 // English texts for files in the chat.
-import { formatterFor } from '../../text/format';
+import { counted, number, size } from '../../text/english';
 import { translated } from '../../text/translation';
 
-const { number, plural, size } = formatterFor('en');
-
-const names = (count: number): string =>
-  plural(count, { one: `${number(count)} file`, other: `${number(count)} files` });
+const names = (count: number): string => counted(count, 'file');
 
 export const filesText = translated('files', {
   attach: 'Attach files',

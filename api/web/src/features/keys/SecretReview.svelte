@@ -10,8 +10,8 @@
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
   import { date } from '../../text/time';
-  import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import { keysText } from './en-portal';
+  import RevokeButton from './RevokeButton.svelte';
 
   let { api, onrevoked }: { api: Api; onrevoked: () => void } = $props();
 
@@ -41,16 +41,13 @@
       {#snippet children(rows)}
         <Table label={words.title} {columns} {rows} key={({ path }) => path} testid="unattributed-secrets">
           {#snippet row(secret)}
-            <td><bdi>{secret.name || portalText.portal.noValue}</bdi></td>
+            <td><bdi class="breaks-words">{secret.name || portalText.portal.noValue}</bdi></td>
             <td>{words.kinds[secret.kind]}</td>
             <td>{date(secret.created_at)}</td>
             <td>
-              <ConfirmButton
-                label={words.revoke}
+              <RevokeButton
+                kind="secret"
                 question={words.revokeQuestion}
-                confirm={words.revoke}
-                testid="revoke-secret"
-                confirmtestid="revoke-secret-now"
                 onconfirm={() => void requests.create(() => revoke(secret))}
               />
             </td>
@@ -60,9 +57,3 @@
     </FirstItems>
   </Card>
 {/if}
-
-<style>
-  bdi {
-    overflow-wrap: anywhere;
-  }
-</style>

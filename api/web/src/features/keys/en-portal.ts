@@ -1,8 +1,6 @@
 // English texts for API keys.
-import { formatterFor } from '../../text/format';
+import { number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number } = formatterFor('en');
 
 export const keysText = translated('keys', {
   title: 'API keys',

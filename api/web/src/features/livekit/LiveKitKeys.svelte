@@ -2,19 +2,17 @@
   // The card where administrators create and revoke the keys for LiveKit's SDKs.
   import { type Api, type CreatedLiveKitKey, type LiveKitKey, LiveKitKeys } from '@plenary/client';
 
-  import { administrationError } from '../../portal/administration/errors';
   import NewSecret from '../../portal/administration/NewSecret.svelte';
   import Card from '../../portal/Card.svelte';
   import { Paged } from '../../portal/paged.svelte';
-  import PagedView from '../../portal/PagedView.svelte';
-  import Table from '../../portal/Table.svelte';
+  import PagedTable from '../../portal/PagedTable.svelte';
   import { ROOT } from '../../rest/link';
-  import { Requests } from '../../rest/requests.svelte';
-  import { portalText } from '../../text/portal';
   import { date } from '../../text/time';
-  import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { keysText } from '../keys/en-portal';
+  import { KeyList } from '../keys/key-list.svelte';
+  import KeyForm from '../keys/KeyForm.svelte';
+  import RevokeButton from '../keys/RevokeButton.svelte';
   import { livekitText } from './en-portal';
   import { environmentOf } from './environment';
 
@@ -22,40 +20,8 @@
 
   const words = { ...keysText, ...livekitText };
   const columns = [words.name, words.id, words.created, ''];
-  const keys = $derived(new LiveKitKeys(api));
-  const list = $derived(new Paged(() => keys.list()));
-  const requests = new Requests(administrationError);
-
-  let isAdding = $state(false);
-  let name = $state('');
-  let created = $state.raw<CreatedLiveKitKey | undefined>();
-  let addButton: HTMLButtonElement | undefined = $state();
-
-  function onsubmit(event: SubmitEvent): void {
-    event.preventDefault();
-    void requests.create(async () => {
-      created = await keys.create(name);
-      [isAdding, name] = [false, ''];
-      await list.reload();
-    });
-  }
-
-  async function revoke({ id }: LiveKitKey): Promise<void> {
-    await keys.revoke(id);
-    if (created?.id === id) created = undefined;
-    await list.reload();
-    addButton?.focus();
-  }
-
-  function cancel(): void {
-    [isAdding, name, requests.error] = [false, '', ''];
-    addButton?.focus();
-  }
-
-  function hideSecret(): void {
-    created = undefined;
-    addButton?.focus();
-  }
+  const client = $derived(new LiveKitKeys(api));
+  const keys = $derived(new KeyList<LiveKitKey, CreatedLiveKitKey>(new Paged(() => client.list()), client));
 </script>
 
 <Card title={words.title} description={words.intro} testid="livekit">
@@ -64,69 +30,39 @@
       type="button"
       class="button plain small"
       data-testid="add-livekit-key"
-      bind:this={addButton}
-      onclick={() => (isAdding = true)}
+      bind:this={keys.addButton}
+      onclick={() => (keys.isAdding = true)}
     >
       <Icon name="plus" size={18} />{words.add}
     </button>
   {/snippet}
-  {#if created}
-    {#key created}
+  {#if keys.created}
+    {#key keys.created}
       <NewSecret
-        label={words.secret(created.name)}
+        label={words.secret(keys.created.name)}
         hint={words.secretHint}
-        secret={environmentOf(created, location.origin + ROOT)}
-        ondone={hideSecret}
+        secret={environmentOf(keys.created, location.origin + ROOT)}
+        ondone={() => keys.close({ form: false })}
       />
     {/key}
   {/if}
-  {#if isAdding}
-    <form class="stack" {onsubmit}>
-      <label class="field">
-        <span>{words.name}</span>
-        <input
-          required
-          maxlength="100"
-          pattern=".*\S.*"
-          placeholder={words.namePlaceholder}
-          data-testid="livekit-key-name"
-          bind:value={name}
-          {@attach (field) => field.focus()}
-        />
-      </label>
-      <div class="button-row">
-        <button type="submit" class="button small">{words.create}</button>
-        <button type="button" class="button plain small" onclick={cancel}>{portalText.administration.cancel}</button>
-      </div>
-    </form>
+  {#if keys.isAdding}
+    <KeyForm
+      kind="livekit-key"
+      onsave={(name) => keys.add(client.create(name))}
+      oncancel={() => keys.close({ secret: false })}
+    />
   {/if}
-  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-  <PagedView {list}>
+  {#if keys.requests.error !== ''}<p class="error-text" role="alert">{keys.requests.error}</p>{/if}
+  <PagedTable list={keys.list} label={words.title} {columns} key={({ id }) => id} testid="livekit-keys">
     {#snippet empty()}<p class="quiet">{words.none}</p>{/snippet}
-    {#snippet children(rows)}
-      <Table label={words.title} {columns} {rows} key={({ id }) => id} testid="livekit-keys">
-        {#snippet row(key)}
-          <td>{key.name}</td>
-          <td><code>{key.id}</code></td>
-          <td>{date(key.created_at)}</td>
-          <td>
-            <ConfirmButton
-              label={words.revoke}
-              question={words.revokeQuestion(key.name)}
-              confirm={words.revoke}
-              testid="revoke-livekit-key"
-              confirmtestid="revoke-livekit-key-now"
-              onconfirm={() => void requests.create(() => revoke(key))}
-            />
-          </td>
-        {/snippet}
-      </Table>
+    {#snippet row(key)}
+      <td>{key.name}</td>
+      <td><code class="breaks-words">{key.id}</code></td>
+      <td>{date(key.created_at)}</td>
+      <td>
+        <RevokeButton kind="livekit-key" question={words.revokeQuestion(key.name)} onconfirm={() => keys.revoke(key)} />
+      </td>
     {/snippet}
-  </PagedView>
+  </PagedTable>
 </Card>
-
-<style>
-  code {
-    overflow-wrap: anywhere;
-  }
-</style>

@@ -7,11 +7,10 @@
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
-  import PagedView from '../../portal/PagedView.svelte';
+  import PagedTable from '../../portal/PagedTable.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import { Query } from '../../portal/query.svelte';
   import type { Session } from '../../portal/session';
-  import Table from '../../portal/Table.svelte';
   import Tabs from '../../portal/Tabs.svelte';
   import { Requests } from '../../rest/requests.svelte';
   import { formatted } from '../../text/time';
@@ -58,67 +57,58 @@
     </button>
   {/if}
 </PageHeader>
-{#if !sendsMail}<p class="warning" data-testid="no-mail-server">{words.noServer}</p>{/if}
+{#if !sendsMail}<p class="warning warn-colours" data-testid="no-mail-server">{words.noServer}</p>{/if}
 {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 <Card>
   <div>
     <Tabs label={words.status} {tabs} />
     <p class="notice" role="status">{notice}</p>
   </div>
-  <PagedView {list}>
+  <PagedTable {list} label={title} {columns} key={({ id }) => id} testid="outbox">
     {#snippet empty()}
       <Empty icon="mail" title={words.none[status ?? 'all']} hint={status === undefined ? words.noneHint : ''} />
     {/snippet}
-    {#snippet children(rows)}
-      <Table label={title} {columns} {rows} key={({ id }) => id} testid="outbox">
-        {#snippet row(one)}
-          <td>
-            {one.mail?.subject ?? words.withoutContent}
-            {#if one.mail}<small class="quiet">{words.to(one.mail.to)}</small>{/if}
-          </td>
-          <td>{when(one.created_at)}</td>
-          <td>
-            <span
-              class="badge"
-              class:good={one.status === 'sent'}
-              class:warn={one.status === 'waiting'}
-              class:danger={one.status === 'failed'}
+    {#snippet row(one)}
+      <td>
+        {one.mail?.subject ?? words.withoutContent}
+        {#if one.mail}<small class="quiet">{words.to(one.mail.to)}</small>{/if}
+      </td>
+      <td>{when(one.created_at)}</td>
+      <td>
+        <span
+          class="badge"
+          class:good={one.status === 'sent'}
+          class:warn={one.status === 'waiting'}
+          class:danger={one.status === 'failed'}
+        >
+          {words.statuses[one.status]}
+        </span>
+        {#if one.status !== 'sent' && one.error !== null}
+          <small class="quiet">{words.reason(one.error)}</small>
+          {#if one.next_attempt_at}<small class="quiet">{words.next(when(one.next_attempt_at))}</small>{/if}
+        {/if}
+      </td>
+      <td>
+        <div class="actions">
+          {#if sendsMail && one.status !== 'sent'}
+            <button
+              type="button"
+              class="button plain small"
+              data-testid="retry-email"
+              onclick={() => void requests.create(() => retry([one.id]))}
             >
-              {words.statuses[one.status]}
-            </span>
-            {#if one.status !== 'sent' && one.error !== null}
-              <small class="quiet">{words.reason(one.error)}</small>
-              {#if one.next_attempt_at}<small class="quiet">{words.next(when(one.next_attempt_at))}</small>{/if}
-            {/if}
-          </td>
-          <td>
-            <div class="actions">
-              {#if sendsMail && one.status !== 'sent'}
-                <button
-                  type="button"
-                  class="button plain small"
-                  data-testid="retry-email"
-                  onclick={() => void requests.create(() => retry([one.id]))}
-                >
-                  {words.retry}
-                </button>
-              {/if}
-              {#if one.mail}
-                <button
-                  type="button"
-                  class="button plain small"
-                  data-testid="open-email"
-                  onclick={() => (opened = one)}
-                >
-                  {words.open}
-                </button>
-              {/if}
-            </div>
-          </td>
-        {/snippet}
-      </Table>
+              {words.retry}
+            </button>
+          {/if}
+          {#if one.mail}
+            <button type="button" class="button plain small" data-testid="open-email" onclick={() => (opened = one)}>
+              {words.open}
+            </button>
+          {/if}
+        </div>
+      </td>
     {/snippet}
-  </PagedView>
+  </PagedTable>
 </Card>
 {#if opened?.mail}<EmailDialog email={opened.mail} onclose={() => (opened = undefined)} />{/if}
 
@@ -142,7 +132,5 @@
   .warning {
     padding: 0.75rem 1rem;
     border-radius: var(--radius-m);
-    background: var(--warn-soft);
-    color: var(--warn-text);
   }
 </style>

@@ -1,8 +1,6 @@
 // English texts for the outbox.
-import { formatterFor } from '../../text/format';
+import { number, plural } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, plural } = formatterFor('en');
 
 export const outboxText = translated('outbox', {
   title: 'Outbox',

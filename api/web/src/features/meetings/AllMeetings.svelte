@@ -6,12 +6,11 @@
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import { Paged } from '../../portal/paged.svelte';
-  import PagedView from '../../portal/PagedView.svelte';
+  import PagedTable from '../../portal/PagedTable.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import { Query } from '../../portal/query.svelte';
   import SearchField from '../../portal/SearchField.svelte';
   import type { Session } from '../../portal/session';
-  import Table from '../../portal/Table.svelte';
   import { dateTime } from '../../text/time';
   import { allMeetingsText as words } from './en-portal';
   import LiveMeetings from './LiveMeetings.svelte';
@@ -35,6 +34,8 @@
       return meetings.list({ ...(id === undefined ? { q } : { meeting_id: id }), status: only, cursor, limit: 25 });
     };
   }
+
+  const columns = [words.meeting, words.organiser, words.start, words.status];
 </script>
 
 {#if meeting !== ''}
@@ -53,7 +54,7 @@
         </select>
       </label>
     </div>
-    <PagedView {list}>
+    <PagedTable {list} label={words.all} {columns} testid="all-meetings">
       {#snippet empty()}
         {#if text === '' && status === undefined}
           <Empty icon="calendar" title={words.none} hint={words.noneHint} />
@@ -61,18 +62,13 @@
           <Empty icon="search" title={words.noMatch} hint={words.noMatchHint} />
         {/if}
       {/snippet}
-      {#snippet children(rows)}
-        {@const columns = [words.meeting, words.organiser, words.start, words.status]}
-        <Table label={words.all} {columns} {rows} testid="all-meetings">
-          {#snippet row(one)}
-            {@const start = dateTime(one.started_at ?? one.meeting_start_time)}
-            <td><a href={meetingLink(one.id)}>{one.meeting_name}</a></td>
-            <td>{one.creator_name ?? words.unknownOrganiser}</td>
-            <td>{one.status === 'scheduled' && one.started_at !== null ? words.lastHeld(start) : start}</td>
-            <td><MeetingStatus status={one.status} /></td>
-          {/snippet}
-        </Table>
+      {#snippet row(one)}
+        {@const start = dateTime(one.started_at ?? one.meeting_start_time)}
+        <td><a href={meetingLink(one.id)}>{one.meeting_name}</a></td>
+        <td>{one.creator_name ?? words.unknownOrganiser}</td>
+        <td>{one.status === 'scheduled' && one.started_at !== null ? words.lastHeld(start) : start}</td>
+        <td><MeetingStatus status={one.status} /></td>
       {/snippet}
-    </PagedView>
+    </PagedTable>
   </Card>
 {/if}

@@ -10,7 +10,7 @@
   const label = $derived(copier.isCopied ? text.call.linkCopied : text.call.copyLink);
 </script>
 
-<button type="button" data-testid="copy-link" aria-label={label} onclick={() => void copier.copy(link)}>
+<button type="button" class="framed" data-testid="copy-link" aria-label={label} onclick={() => void copier.copy(link)}>
   <Icon name={copier.isCopied ? 'check' : 'link'} size={20} /><span>{label}</span>
 </button>
 
@@ -24,8 +24,6 @@
     min-width: 40px;
     min-height: 40px;
     padding: 0 0.85rem;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
     background: var(--surface);
     font-size: 0.92rem;
     font-weight: 550;

@@ -25,7 +25,7 @@
   });
 </script>
 
-<div class="facts">
+<div class="facts tight-stack">
   {#if preview.isLive}
     <p><Icon name="clock" size={20} />{words.inProgress}</p>
   {:else if preview.startTime !== undefined}
@@ -46,8 +46,6 @@
 
 <style>
   .facts {
-    display: grid;
-    gap: 0.4rem;
     margin-top: 0.75rem;
   }
 

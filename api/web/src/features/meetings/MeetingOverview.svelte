@@ -33,7 +33,7 @@
   }
 </script>
 
-<a class="back" href={sectionLink('meetings')}><Icon name="back" size={18} />{words.all}</a>
+<a class="back flex-row" href={sectionLink('meetings')}><Icon name="back" size={18} />{words.all}</a>
 <Refreshed read={() => meetings.find(meeting)} everyMs={5000} bind:this={view}>
   {#snippet children(one)}
     {#if one === undefined}
@@ -82,8 +82,6 @@
 
 <style>
   .back {
-    display: flex;
-    align-items: center;
     justify-self: start;
     gap: 0.3rem;
     min-height: 28px;

@@ -27,10 +27,10 @@
     <h2 id="recent">{words.recent}</h2>
     <ul class="bare-list outlined">
       {#each meetings.slice(0, SHOWN) as { id, title, joinedAt } (id)}
-        <li data-testid="recent-meeting">
+        <li class="wrap-row" data-testid="recent-meeting">
           <div class="wrap-text">
             <a href="{ROOT}m/{id}">{title || words.meetingName('')}</a>
-            <p>{date(joinedAt)}</p>
+            <p class="field-hint">{date(joinedAt)}</p>
           </div>
           <ConfirmButton
             label={words.forget}
@@ -54,9 +54,6 @@
   }
 
   li {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.5rem 1rem;
     padding: 0.75rem 1.1rem;
   }
@@ -71,10 +68,5 @@
 
   a {
     font-weight: 600;
-  }
-
-  p {
-    color: var(--quiet);
-    font-size: 0.875rem;
   }
 </style>

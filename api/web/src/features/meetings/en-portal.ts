@@ -1,8 +1,6 @@
 // English texts for the administration's view of meetings.
-import { formatterFor } from '../../text/format';
+import { number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number } = formatterFor('en');
 
 export const allMeetingsText = translated('allMeetings', {
   title: 'Meetings',

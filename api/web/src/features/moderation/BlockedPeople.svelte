@@ -14,7 +14,7 @@
 <Section title={peopleText.blocked(moderation.blocked.length)} testid="blocked" open={false}>
   <ul>
     {#each moderation.blocked as person (person.id)}
-      <li>
+      <li class="wrap-row">
         <span><bdi>{roster.nameOf(person)}</bdi></span>
         <button
           type="button"
@@ -27,7 +27,7 @@
       </li>
     {/each}
   </ul>
-  {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 </Section>
 
 <style>
@@ -38,9 +38,6 @@
   }
 
   li {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     justify-content: space-between;
     gap: 0.2rem 0.6rem;
     padding: 0.2rem 1rem;
@@ -53,6 +50,5 @@
 
   p {
     padding: 0 1rem 0.6rem;
-    color: var(--danger);
   }
 </style>

@@ -35,9 +35,9 @@
   }
 </script>
 
-{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+{#if requests.error !== ''}<p class="error quiet" role="alert">{requests.error}</p>{/if}
 <section>
-  <h3>{words.audio}</h3>
+  <h3 class="panel-hint">{words.audio}</h3>
   <div class="button-row">
     <button
       type="button"
@@ -56,10 +56,10 @@
       {words.askToUnmute}
     </button>
   </div>
-  <p role="status" class:visually-hidden={confirmation === ''}>{confirmation}</p>
+  <p class="quiet" role="status" class:visually-hidden={confirmation === ''}>{confirmation}</p>
 </section>
 <section role="group" aria-labelledby="host-access">
-  <h3 id="host-access">{words.access}</h3>
+  <h3 class="panel-hint" id="host-access">{words.access}</h3>
   <Switch
     label={words.lock}
     hint={words.lockHint}
@@ -78,7 +78,7 @@
   <Switch label={words.sound} on={moderation.sound} testid="knock-sound" onchange={playSound} />
 </section>
 <section role="group" aria-labelledby="host-permissions">
-  <h3 id="host-permissions">{words.attendeesCan}</h3>
+  <h3 class="panel-hint" id="host-permissions">{words.attendeesCan}</h3>
   {#each available as permission (permission)}
     <Switch
       label={permissionsText.names[permission]}
@@ -87,7 +87,7 @@
       onchange={(on) => run(hostControls.permit(permission, on))}
     />
   {/each}
-  <p>{words.exceptions}</p>
+  <p class="quiet">{words.exceptions}</p>
 </section>
 
 <style>
@@ -101,8 +101,6 @@
 
   h3 {
     margin: 0 0 0.4rem;
-    color: var(--quiet);
-    font-size: 0.86rem;
     font-weight: 600;
   }
 
@@ -112,7 +110,6 @@
 
   p {
     margin-top: 0.4rem;
-    color: var(--quiet);
     font-size: 0.82rem;
   }
 

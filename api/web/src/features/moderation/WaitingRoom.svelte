@@ -1,7 +1,7 @@
 <script lang="ts">
   // The people in the waiting room. Hosts can admit them, deny them entry or send them a message.
   import { Requests } from '../../rest/requests.svelte';
-  import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import Section from '../../ui/Section.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { hostsText, waitingText } from './en';
@@ -25,10 +25,10 @@
 </script>
 
 <Section title={waitingText.title(moderation.waiting)} testid="waiting-room">
-  <ul class="bare-list" aria-label={waitingText.title(moderation.waiting)}>
+  <ul class="bare-list inset-focus" aria-label={waitingText.title(moderation.waiting)}>
     {#each moderation.waitingRoom as person (person.id)}
       {@const name = roster.nameOf(person)}
-      <li data-participant={person.id}>
+      <li class="flex-row" data-participant={person.id}>
         <span class="name wrap-text"><bdi>{name}</bdi></span>
         <button
           type="button"
@@ -49,7 +49,7 @@
       </li>
     {/each}
   </ul>
-  {#if moderation.moreWaiting > 0}<p>{waitingText.more(moderation.moreWaiting)}</p>{/if}
+  {#if moderation.moreWaiting > 0}<p class="panel-hint">{waitingText.more(moderation.moreWaiting)}</p>{/if}
   {#if moderation.waiting > 1}
     <button
       type="button"
@@ -61,22 +61,20 @@
     </button>
   {/if}
   {#if moderation.message}
-    <p class="message" data-testid="waiting-message">
+    <p class="message flex-row panel-hint" data-testid="waiting-message">
       <span class="wrap-text">{waitingText.theyRead(moderation.message.text)}</span>
-      <button
-        type="button"
-        class="icon"
-        aria-label={waitingText.removeMessage}
-        title={waitingText.removeMessage}
+      <IconButton
+        icon="close"
+        size={18}
+        label={waitingText.removeMessage}
+        look="framed"
         onclick={() => void run(hostControls.writeToWaitingRoom(''))}
-      >
-        <Icon name="close" size={18} />
-      </button>
+      />
     </p>
   {/if}
-  <form onsubmit={write}>
+  <form class="flex-row" onsubmit={write}>
     <input
-      class="text-input"
+      class="text-input grows"
       dir="auto"
       bind:this={field}
       bind:value={message}
@@ -85,25 +83,15 @@
       aria-label={waitingText.write}
       data-testid="write-to-waiting"
     />
-    <button
-      type="submit"
-      class="icon"
-      disabled={message.trim() === ''}
-      aria-label={waitingText.send}
-      title={waitingText.send}
-    >
-      <Icon name="send" size={20} />
-    </button>
+    <IconButton icon="send" label={waitingText.send} look="framed" type="submit" disabled={message.trim() === ''} />
   </form>
-  {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="panel-hint" role="alert">{requests.error}</p>{/if}
 </Section>
 
 <style>
   li,
   form,
   .message {
-    display: flex;
-    align-items: center;
     gap: 0.4rem;
     padding: 0.2rem 1rem;
   }
@@ -112,31 +100,8 @@
     padding-bottom: 0.7rem;
   }
 
-  ul:focus-visible {
-    outline-offset: -3px;
-  }
-
   p {
     padding: 0.2rem 1rem;
-    color: var(--quiet);
-    font-size: 0.86rem;
-  }
-
-  input {
-    flex: 1;
-    min-width: 0;
-  }
-
-  .icon {
-    display: grid;
-    flex: none;
-    place-items: center;
-    width: 40px;
-    height: 40px;
-    padding: 0;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
-    background: none;
   }
 
   .name {

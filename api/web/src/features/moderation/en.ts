@@ -1,10 +1,8 @@
 // English texts for hosts, permissions and the waiting room.
 import type { SourceName } from '@plenary/client';
 
-import { formatterFor } from '../../text/format';
+import { counted, number, plural } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, plural } = formatterFor('en');
 
 /** The entries of a participant's menu. */
 export const menuText = translated('menu', {
@@ -113,9 +111,7 @@ export const rolesText = translated('roles', {
 export const hostsText = translated('hosts', {
   paused: "The host paused the meeting. Participants can't see or hear each other.",
   wantsToJoin: (name: string, others: number) =>
-    others === 0
-      ? `${name} wants to join.`
-      : `${name} and ${plural(others, { one: `${number(others)} other`, other: `${number(others)} others` })} want to join.`,
+    others === 0 ? `${name} wants to join.` : `${name} and ${counted(others, 'other')} want to join.`,
   admit: (people: number) => (people === 1 ? 'Admit' : 'Admit all'),
   showAll: 'Show all',
   deny: (name: string, people: number) => (people === 1 ? 'Deny' : `Deny ${name}`),

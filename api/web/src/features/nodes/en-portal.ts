@@ -1,10 +1,7 @@
 // English texts for the nodes of the cluster.
-import { formatterFor } from '../../text/format';
+import { number, people } from '../../text/english';
 import { translated } from '../../text/translation';
 
-const { number, plural } = formatterFor('en');
-
-const people = (count: number): string => `${number(count)} ${plural(count, { one: 'person', other: 'people' })}`;
 const tenths = (value: number): string => number(Math.round(value * 10) / 10);
 
 export const clusterText = translated('cluster', {

@@ -22,21 +22,14 @@
 </script>
 
 <Avatar participant={member.id} name={member.name} />
-<span class="who">
+<span class="who grows">
   <span class="name truncate" title={name} data-testid="person-name"><bdi>{name}</bdi></span>
-  {#if details.length > 0}<span class="details truncate">{peopleText.details(details)}</span>{/if}
+  {#if details.length > 0}<span class="truncate small-print">{peopleText.details(details)}</span>{/if}
 </span>
 
 <style>
   .who {
     display: grid;
-    flex: 1;
-    min-width: 0;
     line-height: 1.3;
-  }
-
-  .details {
-    color: var(--quiet);
-    font-size: 0.8rem;
   }
 </style>

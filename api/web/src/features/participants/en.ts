@@ -1,8 +1,6 @@
 // English texts for the participant list and returning participants.
-import { formatterFor } from '../../text/format';
+import { list, number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, list } = formatterFor('en');
 
 /** The list of people. */
 export const peopleText = translated('people', {

@@ -28,6 +28,7 @@
 
 <button
   type="button"
+  class="icon-button framed"
   aria-label={text.activities.moveUp(name)}
   disabled={index === 0}
   bind:this={up}
@@ -37,6 +38,7 @@
 </button>
 <button
   type="button"
+  class="icon-button framed"
   aria-label={text.activities.moveDown(name)}
   disabled={index === count - 1}
   bind:this={down}
@@ -47,14 +49,6 @@
 
 <style>
   button {
-    display: grid;
-    flex: none;
-    place-items: center;
-    width: 40px;
-    height: 40px;
-    padding: 0;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
     background: var(--surface);
   }
 

@@ -105,7 +105,7 @@
   <header>
     <div class="wrap-text">
       <h3 id="poll-{poll.id}" dir="auto">{poll.question}</h3>
-      <p class="marks">
+      <p class="marks small-print">
         <strong>{words.status[poll.status]}</strong>
         {#if poll.earlier}<span>{words.earlier}</span>{/if}
         {#if isQuiz}<span>{words.quiz}</span>{/if}
@@ -160,7 +160,7 @@
       </button>
     {/key}
   {/if}
-  {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 </article>
 
 <style>
@@ -209,16 +209,10 @@
     display: flex;
     flex-wrap: wrap;
     gap: 0 0.4rem;
-    color: var(--quiet);
-    font-size: 0.8rem;
   }
 
   .marks span::before {
     margin-inline-end: 0.4rem;
     content: '·';
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

@@ -66,6 +66,7 @@
 </script>
 
 <form
+  class="bare-fieldset one-column"
   bind:this={form}
   data-testid="poll-form"
   onsubmit={(event) => {
@@ -87,10 +88,10 @@
       {/each}
     </select>
   </label>
-  <fieldset>
-    <legend>{words.options}</legend>
+  <fieldset class="bare-fieldset one-column">
+    <legend class="field-hint">{words.options}</legend>
     {#each poll.options as one, index (one.id)}
-      <div class="option">
+      <div class="option flex-row">
         {#if poll.hasAnswers}
           <input
             type="checkbox"
@@ -100,7 +101,7 @@
           />
         {/if}
         <input
-          class="text"
+          class="text framed"
           dir="auto"
           bind:value={one.text}
           maxlength="200"
@@ -118,7 +119,7 @@
         />
         <button
           type="button"
-          class="remove"
+          class="remove bare-button centres"
           aria-label={words.remove(nameOf(one, index))}
           disabled={poll.options.length <= 2}
           onclick={() => void remove(index)}
@@ -139,11 +140,11 @@
     <p class="visually-hidden" role="status">{announcement}</p>
   </fieldset>
   {#if poll.kind !== 'ranking'}
-    <label class="check">
+    <label class="check-label">
       <input type="checkbox" bind:checked={poll.isQuiz} data-testid="poll-quiz" />{words.quiz}
     </label>
   {/if}
-  <label class="check">
+  <label class="check-label">
     <input type="checkbox" bind:checked={poll.anonymous} data-testid="poll-anonymous" />{words.anonymous}
   </label>
   <label class="field">
@@ -156,8 +157,8 @@
       {/each}
     </select>
   </label>
-  {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
-  <div class="actions">
+  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
+  <div class="actions flex-row">
     <button class="button small" data-testid="save-poll">{pollsText.start}</button>
     <button type="button" class="button plain small" data-testid="save-draft" onclick={() => void save(true)}>
       {pollsText.saveDraft}
@@ -169,13 +170,7 @@
 <style>
   form,
   fieldset {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     gap: 0.7rem;
-    min-width: 0;
-    margin: 0;
-    padding: 0;
-    border: 0;
   }
 
   fieldset {
@@ -184,15 +179,11 @@
 
   legend {
     padding: 0 0 0.4rem;
-    color: var(--quiet);
-    font-size: 0.875rem;
     font-weight: 550;
   }
 
   .option,
   .actions {
-    display: flex;
-    align-items: center;
     gap: 0.3rem;
   }
 
@@ -212,8 +203,6 @@
     min-width: 0;
     min-height: 40px;
     padding: 0 0.6rem;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
     background: var(--surface);
   }
 
@@ -225,29 +214,14 @@
     accent-color: var(--accent);
   }
 
-  .check {
-    display: flex;
-    align-items: center;
-    gap: 0.6rem;
-    min-height: 40px;
-  }
-
   .remove {
-    display: grid;
     flex: none;
-    place-items: center;
     width: 32px;
     height: 40px;
     padding: 0;
-    border: 0;
-    background: none;
   }
 
   .remove:disabled {
     opacity: 0.35;
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

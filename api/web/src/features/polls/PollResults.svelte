@@ -16,9 +16,9 @@
 </script>
 
 {#if isWithheld}
-  <p data-testid="withheld">{pollsText.withheld}</p>
+  <p class="quiet" data-testid="withheld">{pollsText.withheld}</p>
 {:else}
-  <ul class="bare-list" data-testid="results">
+  <ul class="bare-list small-stack" data-testid="results">
     {#each results as option, index (index)}
       <li>
         <div class="option">
@@ -29,7 +29,7 @@
         <div class="bar" aria-hidden="true">
           <div class:correct={option.correct} style:width="{option.percent}%"></div>
         </div>
-        <span class="number" data-testid="result">
+        <span class="number quiet" data-testid="result">
           {poll.kind === 'ranking'
             ? voters > 0
               ? pollsText.place(option.value)
@@ -40,16 +40,11 @@
     {/each}
   </ul>
 {/if}
-<p data-testid="voters">
+<p class="quiet" data-testid="voters">
   {pollsText.voters(voters)}{correct === undefined ? '' : ` · ${pollsText.correctVoters(correct)}`}
 </p>
 
 <style>
-  ul {
-    display: grid;
-    gap: 0.6rem;
-  }
-
   .option {
     display: flex;
     flex-wrap: wrap;
@@ -96,7 +91,6 @@
 
   .number,
   p {
-    color: var(--quiet);
     font-size: 0.88rem;
     font-variant-numeric: tabular-nums;
   }

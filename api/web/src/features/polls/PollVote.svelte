@@ -40,13 +40,13 @@
   }
 </script>
 
-<form onsubmit={submit} data-testid="vote">
-  <fieldset>
-    <legend>{pollsText.how[poll.kind]}</legend>
+<form class="bare-fieldset tight-stack" onsubmit={submit} data-testid="vote">
+  <fieldset class="bare-fieldset tight-stack">
+    <legend class="quiet">{pollsText.how[poll.kind]}</legend>
     {#if isRanking}
-      <ol class="bare-list">
+      <ol class="bare-list tight-stack">
         {#each chosen as option, place (option)}
-          <li>
+          <li class="check-label framed">
             <span class="wrap-text"><bdi>{nameOf(option)}</bdi></span>
             <MoveButtons
               name={nameOf(option)}
@@ -60,7 +60,7 @@
       <p class="visually-hidden" role="status">{announcement}</p>
     {:else}
       {#each poll.options as option, index (index)}
-        <label>
+        <label class="check-label framed">
           <input
             type={poll.kind === 'single' ? 'radio' : 'checkbox'}
             name="choice-{poll.id}"
@@ -81,35 +81,18 @@
 </form>
 
 <style>
-  form,
-  fieldset {
-    display: grid;
-    gap: 0.4rem;
-    min-width: 0;
-    margin: 0;
-    padding: 0;
-    border: 0;
-  }
-
   .button {
     flex: 1 1 auto;
   }
 
   legend {
     padding: 0 0 0.3rem;
-    color: var(--quiet);
     font-size: 0.92rem;
   }
 
   label,
   li {
-    display: flex;
-    align-items: center;
-    gap: 0.6rem;
-    min-height: 40px;
     padding: 0.3rem 0.6rem;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
     cursor: pointer;
   }
 
@@ -120,8 +103,6 @@
   }
 
   ol {
-    display: grid;
-    gap: 0.4rem;
     counter-reset: place;
   }
 

@@ -77,7 +77,7 @@
   );
 </script>
 
-{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+{#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 {#if isHost && polls.draft !== undefined}
   {@const poll = polls.draft}
   <PollForm bind:this={form} {poll} onsave={(isDraft) => save(poll, isDraft)} oncancel={() => void finish(poll)} />
@@ -104,7 +104,7 @@
       oncopy={() => void write(new PollDraftState(poll))}
     />
   {:else}
-    <p class="empty">{isHost ? pollsText.noneForHosts : pollsText.none}</p>
+    <p class="empty quiet">{isHost ? pollsText.noneForHosts : pollsText.none}</p>
   {/each}
   {#if polls.hasMore}
     <button
@@ -122,10 +122,5 @@
   .empty {
     padding: 1.5rem 0;
     text-align: center;
-    color: var(--quiet);
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

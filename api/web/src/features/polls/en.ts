@@ -1,11 +1,6 @@
 // English texts for polls.
-import { formatterFor } from '../../text/format';
+import { counted, list, number, people } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, list, plural } = formatterFor('en');
-
-const people = (count: number): string =>
-  plural(count, { one: `${number(count)} person`, other: `${number(count)} people` });
 
 export const pollsText = translated('polls', {
   create: 'New poll',
@@ -44,8 +39,7 @@ export const pollsText = translated('polls', {
   correct: 'Correct',
   voters: (count: number) => (count === 0 ? 'No votes yet' : `${people(count)} voted`),
   correctVoters: (count: number) => `${number(count)} correct`,
-  result: (votes: number, percent: number) =>
-    `${plural(votes, { one: `${number(votes)} vote`, other: `${number(votes)} votes` })}, ${number(percent)}%`,
+  result: (votes: number, percent: number) => `${counted(votes, 'vote')}, ${number(percent)}%`,
   /** An option's result in a ranking poll. */
   place: (place: number) => `Average rank ${number(place)}`,
   showVoters: 'Show who voted',

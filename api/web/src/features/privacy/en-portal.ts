@@ -1,11 +1,7 @@
 // English texts for the retention preview.
-import { formatterFor } from '../../text/format';
+import { counted, number } from '../../text/english';
 import { translated } from '../../text/translation';
 
-const { number, plural } = formatterFor('en');
-
-const counted = (count: number, one: string, other = `${one}s`): string =>
-  `${number(count)} ${plural(count, { one, other })}`;
 const days = (count: number): string => counted(count, 'day');
 
 export const retentionText = translated('retention', {

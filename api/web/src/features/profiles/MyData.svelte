@@ -59,7 +59,7 @@
 {#if isAsking}
   <Dialog title={words.eraseQuestion} name="erase" onclose={() => (isAsking = false)}>
     <form class="stack" onsubmit={erase}>
-      <ul>
+      <ul class="tight-stack">
         {#each words.eraseEffects as effect (effect)}<li>{effect}</li>{/each}
         {#if session.me.user_type === 'admin'}<li>{words.eraseAdministrator}</li>{/if}
         {#if !session.me.has_password}<li>{words.eraseAtProvider}</li>{/if}
@@ -80,8 +80,6 @@
   }
 
   ul {
-    display: grid;
-    gap: 0.4rem;
     margin: 0;
     padding-inline-start: 1.2rem;
   }

@@ -5,19 +5,17 @@
 
   import Card from '../../portal/Card.svelte';
   import { nameOf, rememberUser, type Session } from '../../portal/session';
-  import { Requests } from '../../rest/requests.svelte';
   import { savePrefs } from '../../storage/prefs';
   import { text } from '../../text';
   import { zoneChoices, zoneName } from '../../text/time';
   import { chosenLanguage } from '../../text/translation';
   import LanguageSelect from '../../ui/LanguageSelect.svelte';
-  import { failureMessage } from '../accounts/entering';
   import { myAccountText as words } from './en-portal';
+  import SettingsForm from './SettingsForm.svelte';
 
   let { session }: { session: Session } = $props();
 
   const { api, me } = untrack(() => session);
-  const requests = new Requests(failureMessage);
   const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const zones = zoneChoices(me.timezone ?? 'UTC');
   const shownLanguage = chosenLanguage(me.language ?? '');
@@ -26,28 +24,29 @@
   let language = $state(shownLanguage);
   let timezone = $state(me.timezone ?? '');
   // The state of the history entry carries the confirmation across a reload.
-  let isSaved = $state(history.state === 'saved');
+  const isSaved = history.state === 'saved';
   history.replaceState(null, '');
 
-  function submit(event: SubmitEvent): void {
-    event.preventDefault();
-    void requests.create(async () => {
-      const change = { ...(me.has_password && { name }), language: language || null, timezone: timezone || null };
-      const saved = await updateProfile(api, change);
-      rememberUser(saved);
-      savePrefs({ chosenLanguage: language });
-      if (saved.name !== me.name) savePrefs({ name: nameOf(saved) });
-      isSaved = true;
-      // The header has the name, and a page chooses its language when it loads.
-      if (saved.name === me.name && language === shownLanguage) return;
-      history.replaceState('saved', '');
-      location.reload();
-    });
+  async function save(): Promise<void> {
+    const change = { ...(me.has_password && { name }), language: language || null, timezone: timezone || null };
+    const saved = await updateProfile(api, change);
+    rememberUser(saved);
+    savePrefs({ chosenLanguage: language });
+    if (saved.name !== me.name) savePrefs({ name: nameOf(saved) });
+    // The header has the name, and a page chooses its language when it loads.
+    if (saved.name === me.name && language === shownLanguage) return;
+    history.replaceState('saved', '');
+    location.reload();
   }
 </script>
 
 <Card title={words.profile} {...me.has_password ? {} : { description: words.fromProvider }} testid="profile">
-  <form class="stack" onsubmit={submit} oninput={() => (isSaved = false)}>
+  <SettingsForm
+    {save}
+    {isSaved}
+    button={{ label: words.save, testid: 'save-profile' }}
+    confirmation={{ text: words.saved, testid: 'profile-saved' }}
+  >
     <div class="pair">
       <label class="field">
         <span>{words.name}</span>
@@ -74,28 +73,12 @@
         </select>
       </label>
     </div>
-    <div class="button-row">
-      <button class="button small" data-testid="save-profile">{words.save}</button>
-      <p role="status" data-testid="profile-saved">{isSaved ? words.saved : ''}</p>
-    </div>
-    {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-  </form>
+  </SettingsForm>
 </Card>
 
 <style>
-  .pair {
-    display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(min(18rem, 100%), 1fr));
-    gap: 1rem 0.75rem;
-  }
-
   input:read-only {
     background: var(--sunken);
     text-overflow: ellipsis;
-  }
-
-  .button-row {
-    gap: 0.8rem;
-    align-items: center;
   }
 </style>

@@ -1,8 +1,6 @@
 // English texts for resetting a password, and for the user's own account.
-import { formatterFor } from '../../text/format';
+import { anyOf, number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { anyOf, number } = formatterFor('en');
 
 export const resetText = translated('reset', {
   title: 'Reset your password',

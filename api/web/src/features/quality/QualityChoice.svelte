@@ -42,15 +42,8 @@
       {/each}
     </select>
   </label>
-  <p id="video-quality-hint">
+  <p class="field-hint" id="video-quality-hint">
     {hint}
     {#if heights?.some((one) => one > size.maxHeight)}{videoQualityText.limited(size.maxHeight)}{/if}
   </p>
 </div>
-
-<style>
-  p {
-    color: var(--quiet);
-    font-size: 0.875rem;
-  }
-</style>

@@ -11,7 +11,7 @@
   let { history }: { history: QualityHistory } = $props();
 </script>
 
-<div class="conclusion" data-testid="quality-conclusion">
+<div class="tight-stack" data-testid="quality-conclusion">
   <p><Rating rating={history.rating} /> <Conclusion cause={history.cause} conclusion={history.conclusion} /></p>
   {#if history.advice !== null}<p><strong>{words.advice}</strong> <bdi lang="en">{history.advice}</bdi></p>{/if}
   {#if history.transport !== null && history.node_id !== null}
@@ -42,11 +42,6 @@
 {/if}
 
 <style>
-  .conclusion {
-    display: grid;
-    gap: 0.4rem;
-  }
-
   .quiet {
     font-size: 0.9rem;
   }

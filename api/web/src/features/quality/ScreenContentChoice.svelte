@@ -19,7 +19,7 @@
 
 <div role="radiogroup" aria-label={videoQualityText.screenContent} title={videoQualityText.screenContent}>
   {#each CONTENTS as one (one)}
-    <label data-testid="screen-{one}">
+    <label class="flex-row" data-testid="screen-{one}">
       <input type="radio" {name} checked={one === content} onchange={() => choose(one)} />
       {videoQualityText.screenContents[one]}
     </label>
@@ -37,8 +37,6 @@
   }
 
   label {
-    display: flex;
-    align-items: center;
     gap: 0.4rem;
     min-height: 36px;
     padding-inline: 0.6rem;

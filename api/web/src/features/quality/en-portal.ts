@@ -1,8 +1,6 @@
 // English texts for call quality. The conclusions and the advice come from the server.
-import { formatterFor } from '../../text/format';
+import { number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number } = formatterFor('en');
 
 export const qualityText = translated('quality', {
   title: 'Call quality',

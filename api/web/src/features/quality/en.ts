@@ -1,8 +1,6 @@
 // The texts about video sizes, weak connections and statistics.
-import { formatterFor } from '../../text/format';
+import { list, number, percent } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { list, number, percent } = formatterFor('en');
 
 export const videoQualityText = translated('videoQuality', {
   label: 'Video quality you send',

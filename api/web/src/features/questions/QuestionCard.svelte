@@ -72,13 +72,13 @@
 
 <article aria-labelledby="question-{question.id}" data-testid="question" data-status={question.status}>
   {#if questions === undefined}
-    <span class="votes" role="img" aria-label={questionsText.votes(question.votes)}>
+    <span class="votes centres" role="img" aria-label={questionsText.votes(question.votes)}>
       <Icon name="up" size={18} />{question.votes}
     </span>
   {:else}
     <button
       type="button"
-      class="votes"
+      class="votes centres"
       aria-pressed={question.voted === true}
       aria-label={questionsText.vote(question.votes)}
       disabled={question.status === 'dismissed'}
@@ -88,9 +88,9 @@
       <Icon name="up" size={18} />{question.votes}
     </button>
   {/if}
-  <div class="content">
+  <div class="content grows tight-stack">
     <header>
-      <p class="name wrap-text">
+      <p class="name wrap-text quiet">
         <bdi>{name}</bdi>{#if question.status === 'dismissed'}{` · ${questionsText.dismissed}`}{/if}
       </p>
       {#if questions}
@@ -112,7 +112,7 @@
       <p class="answer"><strong>{questionsText.answeredLive}</strong></p>
     {/if}
     {#if questions && isHost && answer !== undefined}
-      <form onsubmit={(event) => void sendAnswer(event)}>
+      <form class="grows tight-stack" onsubmit={(event) => void sendAnswer(event)}>
         <textarea
           class="text-area"
           dir="auto"
@@ -138,7 +138,7 @@
         </button>
       </div>
     {/if}
-    {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+    {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   </div>
 </article>
 
@@ -152,10 +152,8 @@
   }
 
   .votes {
-    display: grid;
     flex: none;
     align-self: start;
-    place-items: center;
     min-width: 44px;
     min-height: 52px;
     padding: 0.2rem;
@@ -172,14 +170,6 @@
     font-weight: 700;
   }
 
-  .content,
-  form {
-    display: grid;
-    flex: 1;
-    gap: 0.4rem;
-    min-width: 0;
-  }
-
   header {
     display: flex;
     align-items: start;
@@ -192,7 +182,6 @@
   }
 
   .name {
-    color: var(--quiet);
     font-size: 0.85rem;
   }
 
@@ -223,9 +212,5 @@
     textarea {
       resize: none;
     }
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

@@ -84,9 +84,9 @@
 </script>
 
 {#if !questions.isEnabled}
-  <p data-testid="questions-off">{isHost ? words.offForHosts : words.off}</p>
+  <p class="quiet" data-testid="questions-off">{isHost ? words.offForHosts : words.off}</p>
 {:else if !isHost || wantsToAsk}
-  <form onsubmit={(event) => void ask(event)}>
+  <form class="button-row" onsubmit={(event) => void ask(event)}>
     <label class="field">
       <span>{words.ask}</span>
       <textarea
@@ -98,7 +98,7 @@
         maxlength="2000"
         data-testid="question-text"></textarea>
     </label>
-    <label class="check">
+    <label class="check check-label">
       <input
         type="checkbox"
         bind:checked={questions.draft.anonymous}
@@ -115,12 +115,12 @@
     </div>
   </form>
 {/if}
-{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
-<p class="visually-hidden" role="status">{announcement}</p>
+{#if requests.error !== ''}<p class="quiet error-text" role="alert">{requests.error}</p>{/if}
+<p class="visually-hidden quiet" role="status">{announcement}</p>
 {#each shown as question (question.id)}
   <QuestionCard {questions} {question} {isHost} />
 {:else}
-  {#if questions.isEnabled}<p class="empty">{isHost ? words.noneForHosts : words.none}</p>{/if}
+  {#if questions.isEnabled}<p class="empty quiet">{isHost ? words.noneForHosts : words.none}</p>{/if}
 {/each}
 {#if shown.length < all.length || questions.hasMore}
   <button type="button" class="button plain small" data-testid="more-questions" onclick={() => void showMore()}>
@@ -130,10 +130,7 @@
 
 <style>
   form {
-    display: flex;
-    flex-wrap: wrap;
     justify-content: space-between;
-    gap: 0.5rem;
   }
 
   .empty {
@@ -152,25 +149,10 @@
     }
   }
 
-  .check {
-    display: flex;
-    align-items: center;
-    gap: 0.6rem;
-    min-height: 40px;
-  }
-
   .check input {
     width: 20px;
     height: 20px;
     margin: 0;
     accent-color: var(--accent);
-  }
-
-  p {
-    color: var(--quiet);
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

@@ -1,11 +1,8 @@
 // English texts for questions to the hosts.
-import { formatterFor } from '../../text/format';
+import { counted } from '../../text/english';
 import { translated } from '../../text/translation';
 
-const { number, plural } = formatterFor('en');
-
-const votes = (count: number): string =>
-  plural(count, { one: `${number(count)} vote`, other: `${number(count)} votes` });
+const votes = (count: number): string => counted(count, 'vote');
 
 export const questionsText = translated('questions', {
   none: 'No questions yet.',

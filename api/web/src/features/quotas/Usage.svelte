@@ -8,10 +8,9 @@
   import Empty from '../../portal/Empty.svelte';
   import Loaded from '../../portal/Loaded.svelte';
   import { Paged } from '../../portal/paged.svelte';
-  import PagedView from '../../portal/PagedView.svelte';
+  import PagedTable from '../../portal/PagedTable.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
-  import Table from '../../portal/Table.svelte';
   import MeetingStatus from '../meetings/MeetingStatus.svelte';
   import { usageText as words } from './en-portal';
 
@@ -59,32 +58,34 @@
   <p class="quiet">{words.raising}</p>
 </Card>
 <Card title={words.users} description={words.usersHint}>
-  <PagedView list={users} {empty}>
-    {#snippet children(rows)}
-      <Table label={words.users} columns={[words.user, words.meetings, words.content, words.filesColumn]} {rows}>
-        {#snippet row(user)}
-          <td>{user.name ?? user.user_id}</td>
-          <td>{@render count(user)}</td>
-          <td>{@render size(user)}</td>
-          <td>{words.sizeOf(user.file_bytes, null)}</td>
-        {/snippet}
-      </Table>
+  <PagedTable
+    list={users}
+    {empty}
+    label={words.users}
+    columns={[words.user, words.meetings, words.content, words.filesColumn]}
+  >
+    {#snippet row(user)}
+      <td>{user.name ?? user.user_id}</td>
+      <td>{@render count(user)}</td>
+      <td>{@render size(user)}</td>
+      <td>{words.sizeOf(user.file_bytes, null)}</td>
     {/snippet}
-  </PagedView>
+  </PagedTable>
 </Card>
 <Card title={words.largest} description={words.largestHint}>
-  <PagedView list={meetings} {empty}>
-    {#snippet children(rows)}
-      <Table label={words.largest} columns={[words.meeting, words.status, words.content, words.filesColumn]} {rows}>
-        {#snippet row(meeting)}
-          <td><a href={meetingLink(meeting.meeting_id)}>{meeting.meeting_name}</a></td>
-          <td><MeetingStatus status={meeting.status} /></td>
-          <td>{@render size(meeting)}</td>
-          <td>{words.sizeOf(meeting.file_bytes, null)}</td>
-        {/snippet}
-      </Table>
+  <PagedTable
+    list={meetings}
+    {empty}
+    label={words.largest}
+    columns={[words.meeting, words.status, words.content, words.filesColumn]}
+  >
+    {#snippet row(meeting)}
+      <td><a href={meetingLink(meeting.meeting_id)}>{meeting.meeting_name}</a></td>
+      <td><MeetingStatus status={meeting.status} /></td>
+      <td>{@render size(meeting)}</td>
+      <td>{words.sizeOf(meeting.file_bytes, null)}</td>
     {/snippet}
-  </PagedView>
+  </PagedTable>
 </Card>
 
 <style>

@@ -1,8 +1,6 @@
 // English texts for usage and quotas.
-import { formatterFor } from '../../text/format';
+import { number, size } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, size } = formatterFor('en');
 
 export const usageText = translated('usage', {
   title: 'Usage',

@@ -11,6 +11,7 @@
   {#each REACTIONS as reaction (reaction)}
     <button
       type="button"
+      class="bare-button hover-fill inset-focus"
       {role}
       aria-label={reactionsText.names[reaction]}
       title={reactionsText.names[reaction]}
@@ -32,19 +33,9 @@
     width: 44px;
     height: 44px;
     padding: 0;
-    border: 0;
     border-radius: 50%;
-    background: none;
     /* A fixed size, so that the emoji fits its button even with larger text. */
     font-size: 26px;
     line-height: 1;
-  }
-
-  button:hover {
-    background: var(--sunken);
-  }
-
-  button:focus-visible {
-    outline-offset: -3px;
   }
 </style>

@@ -9,20 +9,18 @@
   const name = (participant: string | undefined): string => roster.participants.get(participant ?? '')?.name ?? '';
 </script>
 
-<div class="reactions" role="status" data-testid="reactions">
+<div class="reactions covers" role="status" data-testid="reactions">
   {#each reactions.list as shown (shown.key)}
     <span style:left="{shown.left}%">
       {shown.reaction}
-      <small>{shown.count > 1 ? reactionsText.times(shown.count) : name(shown.participant)}</small>
+      <small class="over-video">{shown.count > 1 ? reactionsText.times(shown.count) : name(shown.participant)}</small>
     </span>
   {/each}
 </div>
 
 <style>
   .reactions {
-    position: absolute;
     z-index: 6;
-    inset: 0;
     overflow: hidden;
     pointer-events: none;
   }
@@ -39,8 +37,6 @@
   small {
     padding: 0 0.5rem;
     border-radius: 8px;
-    background: var(--shade);
-    color: #fff;
     font-size: 0.8rem;
   }
 

@@ -1,8 +1,6 @@
 // English texts for reactions and raised hands.
-import { formatterFor } from '../../text/format';
+import { counted, list, number } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, list, plural } = formatterFor('en');
 
 export const reactionsText = translated('reactions', {
   choose: 'React',
@@ -13,8 +11,7 @@ export const reactionsText = translated('reactions', {
 export const handsText = translated('hands', {
   title: 'Raised hands',
   raise: 'Raise hand',
-  count: (hands: number) =>
-    plural(hands, { one: `${number(hands)} raised hand`, other: `${number(hands)} raised hands` }),
+  count: (hands: number) => counted(hands, 'raised hand'),
   lower: 'Lower hand',
   lowerAll: 'Lower all hands',
   /** Announced by screen readers. */

@@ -61,14 +61,14 @@
 
 <section aria-label={words.title} data-testid="answers">
   {#each groups as { name, title, people } (name)}
-    <h3>{title(people.length)}</h3>
+    <h3 class="panel-hint">{title(people.length)}</h3>
     <VirtualList items={people} {key} rowHeight={ROW_HEIGHT} label={title(people.length)} testid="answers-{name}">
       {#snippet row(member)}
-        <div class="person">
+        <div class="person flex-row">
           <span class="truncate">{roster.nameOf(member)}</span>
           {#if name !== 'agreed' && member.id !== roster.selfId}
             {#if asked.has(member.id)}
-              <em>{words.asked}</em>
+              <em class="panel-hint">{words.asked}</em>
             {:else}
               <button
                 type="button"
@@ -89,7 +89,7 @@
       {words.askAll}
     </button>
   {/if}
-  {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 </section>
 
 <style>
@@ -102,14 +102,10 @@
 
   h3 {
     margin: 0.5rem 0 0.1rem;
-    color: var(--quiet);
-    font-size: 0.86rem;
     font-weight: 600;
   }
 
   .person {
-    display: flex;
-    align-items: center;
     justify-content: space-between;
     gap: 0.8rem;
     height: 100%;
@@ -120,8 +116,6 @@
   }
 
   em {
-    color: var(--quiet);
-    font-size: 0.86rem;
     font-style: normal;
   }
 
@@ -143,9 +137,5 @@
 
   .button {
     margin-top: 0.4rem;
-  }
-
-  p {
-    color: var(--danger);
   }
 </style>

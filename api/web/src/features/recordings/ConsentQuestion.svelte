@@ -37,7 +37,7 @@
   {#if recordings.asks}
     <div class="banner" role="dialog" tabindex="-1" aria-label={question} data-testid="consent-question">
       <Icon name="record" size={20} />
-      <p>{question} <small data-testid="sharing-notice">{words.sharing}</small></p>
+      <p>{question} <small class="quiet" data-testid="sharing-notice">{words.sharing}</small></p>
       <!-- Both answers are equally prominent. -->
       <button type="button" data-testid="consent-agree" onclick={() => void answer(true)}>
         {words.question.agree}
@@ -62,7 +62,6 @@
   small {
     display: block;
     padding-block: 0.1rem;
-    color: var(--quiet);
   }
 
   .banner button {

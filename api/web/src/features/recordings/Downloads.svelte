@@ -44,6 +44,7 @@
   <li>
     <button
       type="button"
+      class="check-label"
       aria-label={words.download(size === undefined ? title : `${title} ${size}`)}
       data-testid="download"
       data-file={name}
@@ -90,11 +91,7 @@
   }
 
   li button {
-    display: flex;
-    align-items: center;
-    gap: 0.6rem;
     width: 100%;
-    min-height: 40px;
     padding: 0.2rem 0.6rem;
     border: 0;
     border-radius: var(--radius-s);

@@ -17,7 +17,7 @@
   }
 </script>
 
-<form {onsubmit}>
+<form class="button-row" {onsubmit}>
   <label class="field">
     <span>{words.label}</span>
     <input required autocomplete="off" aria-invalid={isInvalid} data-testid="invitation-link" bind:value={pasted} />
@@ -28,10 +28,7 @@
 
 <style>
   form {
-    display: flex;
-    flex-wrap: wrap;
     align-items: end;
-    gap: 0.5rem;
     max-width: 36rem;
   }
 

@@ -42,7 +42,7 @@
   {#if notice?.consentNeeded}
     <fieldset class="outlined" data-testid="recording-notice">
       <legend>{notice.isActive ? words.active : notice.liveCaptions ? words.captions : words.later}</legend>
-      <label>
+      <label class="check-label">
         <input
           type="radio"
           name="recording"
@@ -51,7 +51,7 @@
           onchange={() => choose(true)}
         />{words.agree}
       </label>
-      <label>
+      <label class="check-label">
         <input
           type="radio"
           name="recording"
@@ -60,8 +60,8 @@
           onchange={() => choose(false)}
         />{words.decline}
       </label>
-      <p data-testid="sharing-notice">{recordingText.sharing}</p>
-      <p>{words.hint}</p>
+      <p class="panel-hint" data-testid="sharing-notice">{recordingText.sharing}</p>
+      <p class="panel-hint">{words.hint}</p>
     </fieldset>
   {/if}
 </div>
@@ -81,10 +81,6 @@
   }
 
   label {
-    display: flex;
-    align-items: center;
-    gap: 0.6rem;
-    min-height: 40px;
     cursor: pointer;
   }
 
@@ -93,10 +89,5 @@
     height: 18px;
     margin: 0;
     accent-color: var(--accent);
-  }
-
-  p {
-    color: var(--quiet);
-    font-size: 0.86rem;
   }
 </style>

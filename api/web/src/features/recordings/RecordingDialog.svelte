@@ -48,7 +48,7 @@
   <div class="content">
     <p>{headline}</p>
     {#if recordings.problem}
-      <p class="problem" role="alert" data-testid="recording-problem">
+      <p class="error-text breaks-words" role="alert" data-testid="recording-problem">
         {withDetails(recordingText.problem, recordings.problem)}
       </p>
     {/if}
@@ -99,23 +99,25 @@
         </button>
       </div>
     {/if}
-    {#if requests.error !== ''}<p class="problem" role="alert">{requests.error}</p>{/if}
+    {#if requests.error !== ''}<p class="error-text breaks-words" role="alert">{requests.error}</p>{/if}
 
     {#if roster.self && (current || recordings.wasRecorded || recordings.consent || permissions.settings.live_captions !== undefined)}
       <fieldset data-testid="own-consent">
-        <legend>{words.own}</legend>
-        <label>
+        <legend class="panel-hint">{words.own}</legend>
+        <label class="check-label">
           <input
             type="radio"
+            class="checkbox"
             name="own-consent"
             checked={recordings.consent === 'agreed'}
             data-testid="record-me"
             onchange={() => void requests.run(recordings.answer(true))}
           />{words.agree}
         </label>
-        <label>
+        <label class="check-label">
           <input
             type="radio"
+            class="checkbox"
             name="own-consent"
             checked={recordings.consent === 'declined'}
             data-testid="do-not-record-me"
@@ -140,7 +142,7 @@
       {/if}
     {/if}
     {#if isHost && current}<Answers {recordings} {roster} />{/if}
-    <button type="button" class="link" data-testid="all-recordings" onclick={() => recordings.open()}>
+    <button type="button" class="link bare-button" data-testid="all-recordings" onclick={() => recordings.open()}>
       {words.all}
     </button>
   </div>
@@ -153,15 +155,6 @@
     gap: 0.8rem;
     width: 30rem;
     max-width: 100%;
-  }
-
-  .quiet {
-    color: var(--quiet);
-  }
-
-  .problem {
-    color: var(--danger);
-    overflow-wrap: anywhere;
   }
 
   fieldset {
@@ -177,32 +170,17 @@
     float: left;
     width: 100%;
     padding: 0.5rem 0 0.1rem;
-    color: var(--quiet);
-    font-size: 0.86rem;
     font-weight: 600;
   }
 
   label {
-    display: flex;
     clear: both;
-    align-items: center;
-    gap: 0.6rem;
-    min-height: 40px;
     cursor: pointer;
-  }
-
-  input {
-    width: 18px;
-    height: 18px;
-    margin: 0;
-    accent-color: var(--accent);
   }
 
   .link {
     min-height: 40px;
     padding: 0;
-    border: 0;
-    background: none;
     color: var(--accent);
     text-decoration: underline;
   }

@@ -21,6 +21,7 @@
 {#if recordings.current}
   <button
     type="button"
+    class="panel-hint"
     class:active={isActive}
     aria-label={recordingText.details(label)}
     title={label}
@@ -48,8 +49,6 @@
     border: 1px solid var(--line);
     border-radius: 18px;
     background: var(--surface);
-    color: var(--quiet);
-    font-size: 0.86rem;
     font-weight: 600;
     line-height: 1.2;
     text-align: start;

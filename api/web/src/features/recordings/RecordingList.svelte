@@ -65,10 +65,10 @@
 {:else if list.length === 0}
   <Empty icon="record" title={sharesText.noRecordings} hint={words.none} />
 {/if}
-<ul class="bare-list" data-testid="recordings">
+<ul class="bare-list small-stack" data-testid="recordings">
   {#each list ?? [] as one (one.id)}
-    <li class="outlined">
-      <a href="{page}/recordings/{one.id}" data-testid="recording" data-status={one.status}>
+    <li class="outlined flex-row">
+      <a class="grows" href="{page}/recordings/{one.id}" data-testid="recording" data-status={one.status}>
         <Icon name={one.status === 'ready' ? 'play' : 'clock'} />
         <span>{nameOf(one)}</span>
         <small class="quiet">
@@ -81,14 +81,7 @@
 </ul>
 
 <style>
-  ul {
-    display: grid;
-    gap: 0.6rem;
-  }
-
   li {
-    display: flex;
-    align-items: center;
     padding-inline-end: 1rem;
   }
 
@@ -98,11 +91,9 @@
 
   li > a {
     display: grid;
-    flex: 1;
     grid-template-columns: auto minmax(0, 1fr);
     align-items: center;
     gap: 0 1rem;
-    min-width: 0;
     min-height: 64px;
     padding: 0.7rem 1.1rem;
     border-radius: inherit;

@@ -168,7 +168,7 @@
         </div>
       {/if}
     </div>
-    <aside class="outlined" aria-label={words.transcript.title}>
+    <aside class="outlined flex-column" aria-label={words.transcript.title}>
       <h2 class="visually-hidden">{words[tab].title}</h2>
       <div class="tabs">
         {#each TABS as one (one)}
@@ -221,8 +221,6 @@
 
   aside {
     position: relative;
-    display: flex;
-    flex-direction: column;
     /* Match the player's height, however long the content is. */
     height: 0;
     min-height: 100%;

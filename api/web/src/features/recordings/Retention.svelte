@@ -32,7 +32,7 @@
 </script>
 
 <div>
-  <label>
+  <label class="wrap-row">
     <span>{words.keep}</span>
     <select
       value={recording.delete_at === null ? FOREVER : UNCHANGED}
@@ -50,7 +50,7 @@
     </select>
   </label>
   {#if recording.hold}
-    <p>{words.held}</p>
+    <p class="quiet">{words.held}</p>
   {:else}
     <ConfirmButton
       label={words.delete}
@@ -61,7 +61,7 @@
       onconfirm={() => void remove()}
     />
   {/if}
-  {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="quiet error-text" role="alert">{requests.error}</p>{/if}
 </div>
 
 <style>
@@ -73,9 +73,6 @@
   }
 
   label {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.3rem 0.8rem;
   }
 
@@ -85,13 +82,5 @@
     border: 1px solid var(--line);
     border-radius: var(--radius-s);
     background: var(--ground);
-  }
-
-  p {
-    color: var(--quiet);
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

@@ -62,8 +62,8 @@
     }}
   >
     <p class="quiet">{words.intro} {words.noEmail}</p>
-    <fieldset>
-      <legend>{words.who}</legend>
+    <fieldset class="bare-fieldset">
+      <legend class="field-hint">{words.who}</legend>
       {#each AUDIENCES as one (one)}
         <label>
           <input type="radio" name="audience" value={one} data-testid="audience-{one}" bind:group={audience} />
@@ -88,7 +88,7 @@
       {/if}
     </p>
     {#if share && !isChanged}
-      <div class="link">
+      <div class="link button-row">
         <input
           class="text-input"
           readonly
@@ -128,17 +128,8 @@
     max-width: 100%;
   }
 
-  fieldset {
-    min-width: 0;
-    margin: 0;
-    padding: 0;
-    border: 0;
-  }
-
   legend {
     padding: 0;
-    color: var(--quiet);
-    font-size: 0.875rem;
     font-weight: 550;
   }
 
@@ -163,12 +154,6 @@
 
   [role='status'] {
     font-weight: 600;
-  }
-
-  .link {
-    display: flex;
-    flex-wrap: wrap;
-    gap: 0.5rem;
   }
 
   .link input {

@@ -1,8 +1,6 @@
 // English texts for sharing recordings.
-import { formatterFor } from '../../text/format';
+import { number, plural } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, plural } = formatterFor('en');
 
 export const sharesText = translated('shares', {
   share: 'Share',

@@ -1,8 +1,6 @@
 // English texts for recordings, consent and the player.
-import { formatterFor } from '../../text/format';
+import { counted, number, size, time } from '../../text/english';
 import { translated } from '../../text/translation';
-
-const { number, plural, time, size } = formatterFor('en');
 
 /** Texts shown during a meeting. */
 export const recordingText = translated('recording', {
@@ -89,7 +87,7 @@ export const recordingText = translated('recording', {
   },
 });
 
-const DAYS = (days: number): string => plural(days, { one: `${number(days)} day`, other: `${number(days)} days` });
+const DAYS = (days: number): string => counted(days, 'day');
 
 /** The pages with the recordings of a meeting. */
 export const recordingsText = translated('recordings', {

@@ -30,7 +30,7 @@
 </button>
 {#if isOpen}
   <Dialog title={words.add} name="calendar" onclose={() => (isOpen = false)}>
-    <div class="choices">
+    <div class="choices small-stack">
       <button
         type="button"
         class="button"
@@ -53,8 +53,6 @@
 
 <style>
   .choices {
-    display: grid;
-    gap: 0.6rem;
     max-width: 26rem;
   }
 

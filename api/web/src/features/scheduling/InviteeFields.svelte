@@ -3,7 +3,7 @@
   import type { Invitee, Scheduling } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
-  import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import { schedulingText } from './en-portal';
   import { isSamePerson, labelOf } from './form';
   import NoMail from './NoMail.svelte';
@@ -53,17 +53,14 @@
       <p role="alert">{words.invalid(picker.invalid.length)}</p>
       <ul class="bare-list">
         {#each picker.invalid as entry, position (position)}
-          <li>
+          <li class="flex-row">
             <span class="wrap-text">{entry}</span>
-            <button
-              type="button"
-              class="icon-button"
-              aria-label={words.correct(entry)}
-              title={words.correct(entry)}
+            <IconButton
+              icon="edit"
+              size={18}
+              label={words.correct(entry)}
               onclick={() => thenFocus(() => picker.correct(position))}
-            >
-              <Icon name="edit" size={18} />
-            </button>
+            />
           </li>
         {/each}
       </ul>
@@ -82,13 +79,13 @@
       {#each people as person, position (person.id)}
         {@const name = labelOf(person)}
         {@const isFixed = person.role === 'host' || (person.role === 'co_host' && !assignsRoles)}
-        <li data-testid="invitee">
+        <li class="flex-row" data-testid="invitee">
           <PersonLine {person} />
           {#if isFixed}
             <span class="badge">{roles[person.role]}</span>
           {:else}
             {#if assignsRoles}
-              <label>
+              <label class="flex-row">
                 <input
                   type="checkbox"
                   bind:checked={() => person.role === 'co_host', (on) => (person.role = on ? 'co_host' : 'attendee')}
@@ -98,16 +95,13 @@
                 {words.coHost}
               </label>
             {/if}
-            <button
-              type="button"
-              class="icon-button"
-              aria-label={words.remove(name)}
-              title={words.remove(name)}
-              data-testid="remove-invitee"
+            <IconButton
+              icon="close"
+              size={18}
+              label={words.remove(name)}
+              testid="remove-invitee"
               onclick={() => thenFocus(() => people.splice(position, 1))}
-            >
-              <Icon name="close" size={18} />
-            </button>
+            />
           {/if}
         </li>
       {/each}
@@ -119,8 +113,6 @@
 <style>
   li,
   label {
-    display: flex;
-    align-items: center;
     gap: 0.35rem;
   }
 
@@ -140,16 +132,6 @@
     height: 18px;
     margin: 0;
     accent-color: var(--accent);
-  }
-
-  .icon-button {
-    flex: none;
-    width: 40px;
-    height: 40px;
-  }
-
-  .icon-button:hover {
-    background: var(--sunken);
   }
 
   .invalid {

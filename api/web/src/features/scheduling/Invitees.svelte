@@ -27,9 +27,9 @@
 <Card title={words.title} description={people.length > 0 ? words.count(people.length) : ''} testid="invitees">
   {#if lacksMail && people.length > 0}<NoMail />{/if}
   <ul class="bare-list">
-    <li><PersonLine person={list.organizer} /><span class="badge">{words.organizer}</span></li>
+    <li class="flex-row"><PersonLine person={list.organizer} /><span class="badge">{words.organizer}</span></li>
     {#each showsAll ? people : people.slice(0, AT_FIRST) as person (person.id)}
-      <li data-testid="invitee">
+      <li class="flex-row" data-testid="invitee">
         <PersonLine {person} />
         {#if roles[person.role]}<span class="badge">{roles[person.role]}</span>{/if}
       </li>
@@ -45,8 +45,6 @@
 
 <style>
   li {
-    display: flex;
-    align-items: center;
     gap: 0.5rem;
   }
 </style>

@@ -58,7 +58,7 @@
 
 {#snippet fact(name: string, value: string | undefined, testid?: string)}
   {#if value}
-    <dt>{name}</dt>
+    <dt class="field-hint">{name}</dt>
     <dd data-testid={testid}>{value}</dd>
   {/if}
 {/snippet}
@@ -113,11 +113,11 @@
     {saved.invited > 0 && sendsMail ? words.mailed(saved.invited) : ''}
   </p>
 {/if}
-<div class="columns">
+<div class="columns one-column">
   <div class="stack">
     <Card>
-      <dl>
-        <dt>{meeting.recurrence ? words.next : words.when}</dt>
+      <dl class="one-column">
+        <dt class="field-hint">{meeting.recurrence ? words.next : words.when}</dt>
         <dd data-testid="details-when">
           {when}
           {#if details.isLive}<span class="badge good">{words.live}</span>{/if}
@@ -127,11 +127,11 @@
         {@render fact(words.location, meeting.meeting_location)}
         {@render fact(words.description, meeting.meeting_description)}
         {#if !hasEnded}
-          <dt>{words.link}</dt>
+          <dt class="field-hint">{words.link}</dt>
           <dd><a href={link} dir="ltr" data-testid="details-link">{link}</a></dd>
           {@render fact(words.code, meeting.code, 'details-code')}
           {#if saved?.password}
-            <dt>{access.password}</dt>
+            <dt class="field-hint">{access.password}</dt>
             <dd>{saved.password}<small class="quiet">{access.passwordOnce}</small></dd>
           {:else}
             {@render fact(access.password, meeting.has_password ? access.passwordSet : access.noPassword)}
@@ -174,21 +174,12 @@
   }
 
   .columns {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     align-items: start;
     gap: 1rem 1.25rem;
   }
 
   dl {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     margin: 0 0 -0.6rem;
-  }
-
-  dt {
-    color: var(--quiet);
-    font-size: 0.875rem;
   }
 
   dd {

@@ -92,7 +92,7 @@
 
 <svelte:window onbeforeunload={warnOfUnsavedChanges} />
 
-<form data-testid="schedule-form" onsubmit={(event) => void submit(event)}>
+<form class="one-column" data-testid="schedule-form" onsubmit={(event) => void submit(event)}>
   <div class="general">
     <Card>
       <label class="field">
@@ -156,8 +156,6 @@
 
 <style>
   form {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     align-items: start;
     gap: 1rem 1.25rem;
   }

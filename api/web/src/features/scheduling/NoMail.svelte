@@ -4,7 +4,7 @@
   import { schedulingText } from './en-portal';
 </script>
 
-<p data-testid="no-mail">
+<p class="warn-colours" data-testid="no-mail">
   <Icon name="warning" size={20} /><span class="wrap-text">{schedulingText.noMail}</span>
 </p>
 
@@ -14,8 +14,6 @@
     gap: 0.6rem;
     padding: 0.65rem 0.8rem;
     border-radius: var(--radius-s);
-    background: var(--warn-soft);
-    color: var(--warn-text);
     font-size: 0.92rem;
   }
 </style>

@@ -57,7 +57,7 @@
     {#snippet actions()}<p class="quiet" role="status">{status}</p>{/snippet}
     <ul class="bare-list" tabindex="-1" aria-label={words.title} bind:this={list}>
       {#each rows as row (row.id)}
-        <li data-testid="occurrence">
+        <li class="wrap-row" data-testid="occurrence">
           <div class="when">
             <time datetime={row.start_time} class:cancelled={row.isCancelled}>
               {range(row.start_time, row.end_time)}
@@ -119,9 +119,6 @@
   }
 
   li {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.35rem 1rem;
     padding-block: 0.5rem;
     border-top: 1px solid var(--line);

@@ -10,7 +10,7 @@
   const label = $derived(labelOf(person));
 </script>
 
-<span class="person">
+<span class="person flex-row grows">
   <Avatar participant={person.email ?? person.id} name={label} />
   <span class="wrap-text">
     {label}
@@ -22,11 +22,7 @@
 
 <style>
   .person {
-    display: flex;
-    flex: 1;
-    align-items: center;
     gap: 0.65rem;
-    min-width: 0;
     min-height: 44px;
     padding-block: 0.25rem;
     line-height: 1.25;

@@ -67,7 +67,7 @@
   }
 </script>
 
-<div class="deliveries">
+<div class="deliveries one-column">
   <div class="bar button-row" role="group" aria-label={words.show}>
     {#each [false, true] as onlyFailed (onlyFailed)}
       <button
@@ -138,8 +138,6 @@
 
 <style>
   .deliveries {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     justify-items: start;
     gap: 0.7rem;
     padding: 0.3rem 1rem 1rem;

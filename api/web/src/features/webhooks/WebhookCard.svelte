@@ -70,7 +70,7 @@
 </script>
 
 <details class="webhook outlined" bind:open={isOpen} data-testid="webhook" data-state={condition}>
-  <summary>
+  <summary class="hover-fill">
     <Icon name={condition === 'failing' ? 'warning' : condition === 'disabled' ? 'pause' : 'check'} />
     <h2>{webhook.description === '' ? webhook.url : webhook.description}</h2>
     <span class="state {condition}" data-testid="webhook-state">{words.states[condition]}</span>
@@ -156,10 +156,6 @@
 
   summary::-webkit-details-marker {
     display: none;
-  }
-
-  summary:hover {
-    background: var(--sunken);
   }
 
   summary:focus-visible {

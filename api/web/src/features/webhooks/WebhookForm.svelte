@@ -36,7 +36,7 @@
   }
 </script>
 
-<form data-testid="webhook-form" onsubmit={(event) => void submit(event)}>
+<form class="loose-stack" data-testid="webhook-form" onsubmit={(event) => void submit(event)}>
   <label class="field">
     <span>{words.url}</span>
     <input
@@ -60,31 +60,31 @@
       data-testid="webhook-description"
     />
   </label>
-  <fieldset>
-    <legend>{words.which}</legend>
-    <label>
+  <fieldset class="bare-fieldset">
+    <legend class="field-hint">{words.which}</legend>
+    <label class="flex-row">
       <input type="radio" name="events-{id}" bind:group={getsAll} value={true} data-testid="all-events" />{words.all}
     </label>
-    <label>
+    <label class="flex-row">
       <input type="radio" name="events-{id}" bind:group={getsAll} value={false} data-testid="some-events" />{words.some}
     </label>
     {#if !getsAll}
       <div class="events">
         {#each NAMES as name (name)}
-          <label>
+          <label class="flex-row">
             <input
               type="checkbox"
               checked={events.includes(name)}
               data-testid="event-{name}"
               onchange={() => (events = toggled(events, name))}
             />
-            <span>{words.events[name]}<br /><code>{name}</code></span>
+            <span>{words.events[name]}<br /><code class="small-print breaks-words">{name}</code></span>
           </label>
         {/each}
       </div>
     {/if}
   </fieldset>
-  {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error-text breaks-words" role="alert">{requests.error}</p>{/if}
   <div class="actions">
     <button class="button small" data-testid="save-webhook">{webhook === undefined ? words.create : words.save}</button>
     {#if oncancel}<button type="button" class="button plain small" onclick={oncancel}>{words.cancel}</button>{/if}
@@ -92,30 +92,17 @@
 </form>
 
 <style>
-  form {
-    display: grid;
-    gap: 1rem;
-  }
-
   fieldset {
     display: grid;
     gap: 0.2rem;
-    min-width: 0;
-    margin: 0;
-    padding: 0;
-    border: 0;
   }
 
   legend {
     padding: 0 0 0.2rem;
-    color: var(--quiet);
-    font-size: 0.875rem;
     font-weight: 550;
   }
 
   fieldset label {
-    display: flex;
-    align-items: center;
     gap: 0.7rem;
     min-height: 44px;
     line-height: 1.3;
@@ -137,20 +124,9 @@
     padding-inline-start: 2rem;
   }
 
-  code {
-    color: var(--quiet);
-    font-size: 0.8rem;
-    overflow-wrap: anywhere;
-  }
-
   .actions {
     display: flex;
     flex-wrap: wrap;
     gap: 0.6rem;
-  }
-
-  .error {
-    color: var(--danger);
-    overflow-wrap: anywhere;
   }
 </style>

@@ -1,11 +1,8 @@
 // English texts for webhooks.
-import { formatterFor } from '../../text/format';
+import { counted } from '../../text/english';
 import { translated } from '../../text/translation';
 
-const { number, plural } = formatterFor('en');
-
-const eventsOf = (count: number): string =>
-  plural(count, { one: `${number(count)} event`, other: `${number(count)} events` });
+const eventsOf = (count: number): string => counted(count, 'event');
 
 export const webhooksText = translated('webhooks', {
   title: 'Webhooks',
@@ -87,7 +84,7 @@ export const webhooksText = translated('webhooks', {
     noneFailed: 'No failed deliveries.',
     earlier: 'Show older',
     status: { waiting: 'Pending', accepted: 'Delivered', failed: 'Failed' },
-    attempts: (count: number) => plural(count, { one: `${number(count)} attempt`, other: `${number(count)} attempts` }),
+    attempts: (count: number) => counted(count, 'attempt'),
     next: (time: string) => `next attempt on ${time}`,
     /** The last response of the application. */
     response: (status: number | null, details: string) =>

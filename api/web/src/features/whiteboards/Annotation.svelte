@@ -62,6 +62,7 @@
 {#if mayDraw && !isDrawing}
   <button
     type="button"
+    class="flex-row over-video"
     aria-label={words.start}
     title={words.start}
     data-testid="draw-on-screen"
@@ -82,15 +83,11 @@
     z-index: 1;
     top: 6px;
     inset-inline-end: 52px;
-    display: flex;
-    align-items: center;
     gap: 0.4rem;
     height: 40px;
     padding: 0 10px;
     border: 0;
     border-radius: var(--radius-s);
-    background: var(--shade);
-    color: #fff;
     font-size: 0.86rem;
     font-weight: 600;
   }

@@ -26,7 +26,7 @@
   <div class="banner" role="toolbar" aria-label={label} data-testid="drawing-tools">
     <span>{label}</span>
     <EncryptionNote about="whiteboards" isShort />
-    <div>
+    <div class="flex-row">
       {#each TOOLS as { tool, icon } (tool)}
         <button
           type="button"
@@ -40,7 +40,7 @@
         </button>
       {/each}
     </div>
-    <div>
+    <div class="flex-row">
       {#each Object.entries(COLOURS) as [name, colour] (name)}
         {@const title = words.colours[name as keyof typeof COLOURS]}
         <button
@@ -55,7 +55,7 @@
         </button>
       {/each}
     </div>
-    <div>
+    <div class="flex-row">
       <button
         type="button"
         aria-label={words.undo}
@@ -76,11 +76,6 @@
   .banner {
     justify-content: center;
     padding-inline-end: 0.6rem;
-  }
-
-  div div {
-    display: flex;
-    align-items: center;
   }
 
   button:not(.done) {

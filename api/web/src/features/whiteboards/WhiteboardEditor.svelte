@@ -132,13 +132,13 @@
   data-drawable={over === undefined || canDraw || undefined}
 >
   {#if failed}
-    <p role="alert">
+    <p class="covers" role="alert">
       {words.failed} <button type="button" class="button small" onclick={retry}>{words.tryAgain}</button>
     </p>
   {:else if editor === undefined && over === undefined}
-    <p role="status">{words.loading}</p>
+    <p class="covers" role="status">{words.loading}</p>
   {/if}
-  <div class="canvas" bind:this={element} data-testid="whiteboard-editor"></div>
+  <div class="covers" bind:this={element} data-testid="whiteboard-editor"></div>
 </div>
 
 <style>
@@ -150,14 +150,7 @@
     isolation: isolate;
   }
 
-  .canvas {
-    position: absolute;
-    inset: 0;
-  }
-
   p {
-    position: absolute;
-    inset: 0;
     display: grid;
     place-content: center;
     justify-items: center;

@@ -4,6 +4,7 @@
 
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import { returnFocus } from '../../ui/keep-focus';
   import type { Notices } from '../../ui/notices.svelte';
   import type { Rect } from '../../ui/rect';
@@ -36,7 +37,7 @@
 </script>
 
 <section
-  class="outlined"
+  class="outlined flex-column"
   aria-label={whiteboard.name}
   data-testid="whiteboard"
   data-whiteboard={whiteboard.id}
@@ -46,11 +47,11 @@
   style:height="{rect.height}px"
   {@attach returnFocus}
 >
-  <header>
+  <header class="flex-row">
     <Icon name="whiteboard" size={18} />
     <h2 class="truncate">{whiteboard.name}</h2>
-    {#if state}<span class="truncate">{state}</span>{/if}
-    {#if denial}<span class="truncate" title={denial}>{words.viewOnly}</span>{/if}
+    {#if state}<span class="truncate panel-hint">{state}</span>{/if}
+    {#if denial}<span class="truncate panel-hint" title={denial}>{words.viewOnly}</span>{/if}
     <EncryptionNote about="whiteboards" isShort />
     <ActionMenu
       {notices}
@@ -58,16 +59,12 @@
       actions={whiteboardActions({ whiteboards, roster, permissions }, whiteboard)}
       testids={{ button: 'whiteboard-menu', menu: 'whiteboard-actions' }}
     />
-    <button
-      type="button"
-      class="icon-button"
-      aria-label={words.close}
-      title={words.close}
-      data-testid="close-whiteboard"
+    <IconButton
+      icon="close"
+      label={words.close}
+      testid="close-whiteboard"
       onclick={() => whiteboards.choose(undefined)}
-    >
-      <Icon name="close" size={20} />
-    </button>
+    />
   </header>
   <div>
     <WhiteboardEditor
@@ -87,15 +84,11 @@
   section {
     position: absolute;
     z-index: 2;
-    display: flex;
-    flex-direction: column;
     overflow: hidden;
   }
 
   header {
-    display: flex;
     flex: none;
-    align-items: center;
     gap: 0.5rem;
     padding-inline-start: 0.8rem;
     border-bottom: 1px solid var(--line);
@@ -104,21 +97,6 @@
   h2 {
     flex: 1;
     font-size: 0.92rem;
-  }
-
-  span {
-    color: var(--quiet);
-    font-size: 0.86rem;
-  }
-
-  button {
-    flex: none;
-    width: 40px;
-    height: 40px;
-  }
-
-  button:hover {
-    background: var(--sunken);
   }
 
   div {

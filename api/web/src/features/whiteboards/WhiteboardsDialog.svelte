@@ -43,27 +43,28 @@
 </script>
 
 <Dialog title={words.title} name="whiteboards" {onclose}>
-  <div {@attach keepFocus}>
+  <div class="loose-stack" {@attach keepFocus}>
     {#if whiteboards.list.length === 0}<p>{mayDraw ? words.none : words.viewersOnly}</p>{/if}
     <ul class="bare-list">
       {#each whiteboards.list as whiteboard, index (whiteboard.id)}
         <!-- Show the room too, because the first whiteboard of every breakout room is named "Whiteboard". -->
         {@const room = breakouts.nameOf(whiteboard.room)}
-        <li>
+        <li class="flex-row">
           <!-- svelte-ignore a11y_autofocus -->
           <button
             type="button"
+            class="bare-button grows hover-fill"
             autofocus={index === 0}
             aria-label={words.open(room === undefined ? whiteboard.name : `${whiteboard.name}, ${room}`)}
             data-testid="open-whiteboard"
             onclick={() => open(whiteboard.id)}
           >
             <Icon name="whiteboard" size={20} />
-            <span>{whiteboard.name}</span>
+            <span class="breaks-words">{whiteboard.name}</span>
             {#if whiteboards.shown?.id === whiteboard.id}
-              <em>{words.shown}</em>
+              <em class="panel-hint">{words.shown}</em>
             {:else if room !== undefined}
-              <em>
+              <em class="panel-hint">
                 {room}
               </em>
             {/if}
@@ -77,7 +78,7 @@
         </li>
       {/each}
     </ul>
-    {#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
+    {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
     <!-- svelte-ignore a11y_autofocus -->
     {#if mayDraw}
       <button
@@ -95,8 +96,6 @@
 
 <style>
   div {
-    display: grid;
-    gap: 1rem;
     width: 28rem;
     max-width: 100%;
   }
@@ -106,8 +105,6 @@
   }
 
   li {
-    display: flex;
-    align-items: center;
     gap: 0.4rem;
     border-top: 1px solid var(--line);
   }
@@ -115,36 +112,18 @@
   /* The status goes below the name, which needs the full width on a phone. */
   li button {
     display: grid;
-    flex: 1;
     grid-template-columns: auto minmax(0, 1fr);
     align-content: center;
     align-items: center;
     column-gap: 0.7rem;
-    min-width: 0;
     min-height: 3.2rem;
     padding: 0.4rem 0.6rem;
-    border: 0;
     border-radius: var(--radius-s);
-    background: none;
     text-align: start;
-  }
-
-  li button:hover {
-    background: var(--sunken);
-  }
-
-  li span {
-    overflow-wrap: anywhere;
   }
 
   em {
     grid-column: 2;
-    color: var(--quiet);
-    font-size: 0.86rem;
     font-style: normal;
-  }
-
-  .error {
-    color: var(--danger);
   }
 </style>

@@ -22,7 +22,7 @@
   {#snippet children(session)}
     {#if session.me.user_type === 'admin'}
       {@const names = sectionsOf(session.me)}
-      <div class="columns">
+      <div class="columns one-column">
         <Navigation {names} {current} />
         <div class="stack">
           {#if page === undefined}
@@ -52,8 +52,6 @@
 
 <style>
   .columns {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
     align-items: start;
     gap: 1rem 2rem;
   }

@@ -15,6 +15,7 @@
 <nav aria-label={words.title}>
   <button
     type="button"
+    class="bare-button"
     aria-expanded={isOpen}
     aria-controls={id}
     data-testid="admin-sections"
@@ -62,8 +63,6 @@
 
   button {
     width: 100%;
-    border: 0;
-    background: none;
     font-weight: 600;
   }
 

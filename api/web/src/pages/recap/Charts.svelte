@@ -38,7 +38,7 @@
     />
   </Card>
 {/if}
-<div>
+<div class="loose-stack">
   {#if hasData(activity)}
     <Card testid="chart-activity">
       <Chart title={words.activity} kind="bars" axis={words.time} {labels} series={activity} />
@@ -60,9 +60,7 @@
 
 <style>
   div {
-    display: grid;
     grid-template-columns: repeat(auto-fit, minmax(min(24rem, 100%), 1fr));
-    gap: 1rem;
   }
 
   p {

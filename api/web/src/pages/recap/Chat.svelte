@@ -100,7 +100,7 @@
           <p class="sender">
             <strong><bdi>{entry.participant_name}</bdi></strong>
             <time class="quiet" datetime={entry.timestamp}>{time(entry.timestamp)}</time>
-            {#if recipientOf(entry) !== ''}<span class="recipient">{recipientOf(entry)}</span>{/if}
+            {#if recipientOf(entry) !== ''}<span class="recipient error-text">{recipientOf(entry)}</span>{/if}
           </p>
         {/if}
         {#if entry.deleted_by}
@@ -151,10 +151,6 @@
 
   .badge {
     margin-inline-end: 0.3rem;
-  }
-
-  .recipient {
-    color: var(--danger);
   }
 
   .recipient,

@@ -38,7 +38,7 @@
   <PagedView {list}>
     {#snippet empty()}<Empty icon="poll" title={words.gone} />{/snippet}
     {#snippet children(polls)}
-      <div>
+      <div class="loose-stack">
         {#each polls as poll (poll.id)}
           <article class="outlined stack" data-testid="poll">
             <h3>
@@ -62,9 +62,7 @@
 
 <style>
   div {
-    display: grid;
     grid-template-columns: repeat(auto-fill, minmax(min(22rem, 100%), 1fr));
-    gap: 1rem;
   }
 
   article {

@@ -29,13 +29,14 @@
 <Card title={recapText.recordings} testid="recap-recordings">
   <ul class="bare-list">
     {#each recordings as recording (recording.id)}
-      <li>
+      <li class="wrap-row">
         <a
+          class="flex-row hover-fill"
           href="{linkTo(location.origin, meeting)}/recordings/{recording.id}"
           data-testid="recording"
           data-status={recording.status}
         >
-          <span class="icon">
+          <span class="icon centres accent-colours">
             <Icon name={recording.status === 'ready' ? 'play' : recording.status === 'failed' ? 'warning' : 'clock'} />
           </span>
           <span>
@@ -51,16 +52,11 @@
 
 <style>
   li {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0.3rem 1rem;
   }
 
   a {
-    display: flex;
     flex: 1 1 14rem;
-    align-items: center;
     gap: 0.9rem;
     margin-inline: -0.5rem;
     padding: 0.5rem;
@@ -70,19 +66,11 @@
     overflow-wrap: anywhere;
   }
 
-  a:hover {
-    background: var(--sunken);
-  }
-
   .icon {
-    display: grid;
     flex: none;
-    place-items: center;
     width: 44px;
     height: 44px;
     border-radius: 50%;
-    background: var(--accent);
-    color: var(--on-accent);
   }
 
   small {

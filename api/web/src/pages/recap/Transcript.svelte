@@ -35,7 +35,7 @@
   {/snippet}
   <Loaded promise={loading}>
     {#snippet children(rows)}
-      <div><Transcript {rows} current={undefined} empty={words.gone} /></div>
+      <div class="flex-column"><Transcript {rows} current={undefined} empty={words.gone} /></div>
     {/snippet}
   </Loaded>
 </Card>
@@ -43,8 +43,6 @@
 <style>
   /* The transcript has margins of its own, for a side panel. */
   div {
-    display: flex;
-    flex-direction: column;
     max-height: 70dvh;
     margin: -0.7rem -1rem;
   }

@@ -49,7 +49,7 @@
           {/each}
         {/snippet}
         <Loaded promise={recap.exportWhiteboard(whiteboard.id, 'svg')}>
-          {#snippet children(file)}<div><Picture {file} alt={whiteboard.name} /></div>{/snippet}
+          {#snippet children(file)}<div class="framed centres"><Picture {file} alt={whiteboard.name} /></div>{/snippet}
         </Loaded>
       </Card>
     {/each}
@@ -59,12 +59,8 @@
 <style>
   /* The pictures have a white background in both colour schemes. */
   div {
-    display: grid;
-    place-items: center;
     min-height: 10rem;
     overflow: hidden;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-s);
     background: #fff;
   }
 

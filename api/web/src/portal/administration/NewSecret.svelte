@@ -13,13 +13,14 @@
   onMount(() => field?.focus());
 </script>
 
-<div class="secret">
+<div class="secret warn-colours">
   <label class="field">
     <span>{label}</span>
     {#if rows === 1}
       <input readonly value={secret} data-testid="secret" bind:this={field} onfocus={() => field?.select()} />
     {:else}
       <textarea
+        class="outlined"
         readonly
         dir="ltr"
         {rows}
@@ -42,8 +43,6 @@
     gap: 0.7rem;
     padding: 1rem;
     border-radius: var(--radius-s);
-    background: var(--warn-soft);
-    color: var(--warn-text);
   }
 
   .field > span {
@@ -59,9 +58,6 @@
   textarea {
     width: 100%;
     padding: 0.7rem 0.9rem;
-    border: 1px solid var(--line);
-    border-radius: var(--radius-m);
-    background: var(--surface);
     font-size: inherit;
     white-space: pre;
     resize: none;

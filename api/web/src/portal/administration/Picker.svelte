@@ -84,7 +84,12 @@
     />
   </label>
   {#if chosen !== undefined}
-    <button type="button" class="icon-button" aria-label={words.clear(label)} onclick={() => void choose(undefined)}>
+    <button
+      type="button"
+      class="icon-button large"
+      aria-label={words.clear(label)}
+      onclick={() => void choose(undefined)}
+    >
       <Icon name="close" size={18} />
     </button>
   {/if}
@@ -122,8 +127,6 @@
     position: absolute;
     inset-inline-end: 2px;
     bottom: 2px;
-    width: 44px;
-    height: 44px;
   }
 
   .results {

@@ -9,15 +9,13 @@
   const LONG_NAME = 16;
 </script>
 
-<span class="mark">
+<span class="mark flex-row">
   <img src={logo ?? `${ROOT}favicon.svg`} alt="" class:is-custom={logo !== undefined} />
   <span class="name" class:is-long={name.length > LONG_NAME}>{name}</span>
 </span>
 
 <style>
   .mark {
-    display: flex;
-    align-items: center;
     gap: 0.6rem;
     min-width: 0;
     font-size: 1.15rem;

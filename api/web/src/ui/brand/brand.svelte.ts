@@ -3,6 +3,7 @@ import { Api, type Branding, type BrandingOwner, readBranding } from '@plenary/c
 
 import { ignoreFailedRequest } from '../../rest/errors';
 import { localUrl, ROOT } from '../../rest/link';
+import { attempt, inBrowser } from '../../storage/store';
 import { text } from '../../text';
 import { accentsOf } from './colours';
 
@@ -24,11 +25,7 @@ class Brand {
 
   /** Shows the branding of the previous page, so that the colours don't flash. */
   restore(): void {
-    try {
-      this.show({ ...PLAIN, ...(JSON.parse(localStorage.getItem(KEY) ?? '{}') as Partial<Branding>) });
-    } catch {
-      // Storage is disabled: the page starts with the product's own branding.
-    }
+    attempt(() => this.show({ ...PLAIN, ...(inBrowser.getJson(KEY) as Partial<Branding> | undefined) }));
   }
 
   /** Loads a tenant's branding; by default that of the signed-in user. If that fails, the page stays as it is. */
@@ -44,11 +41,7 @@ class Brand {
     this.#shown = branding;
     if (!hasOwnTitle) document.title = this.name;
     setColours(document.documentElement, branding.colour);
-    try {
-      localStorage.setItem(KEY, JSON.stringify(branding));
-    } catch {
-      // Storage is disabled: the next page starts with the product's own branding.
-    }
+    inBrowser.setJson(KEY, branding);
   }
 }
 

@@ -24,12 +24,13 @@
     <li>
       <button
         type="button"
+        class="flex-row inset-focus"
         class:gap={chapter.kind === 'gap'}
         aria-current={position >= chapter.start_ms && position < chapter.end_ms ? 'true' : undefined}
         data-testid="chapter"
         onclick={() => onselect(chapter.start_ms)}
       >
-        <time>{timecode(chapter.start_ms)}</time>
+        <time class="small-print">{timecode(chapter.start_ms)}</time>
         <span class="wrap-text">{titleOfChapter(chapter)}</span>
         {#if chapter.kind === 'screen' || chapter.kind === 'whiteboard'}<Icon name={chapter.kind} size={18} />{/if}
       </button>
@@ -46,8 +47,6 @@
   }
 
   button {
-    display: flex;
-    align-items: center;
     gap: 0.7rem;
     width: 100%;
     min-height: 40px;
@@ -61,18 +60,12 @@
     background: var(--sunken);
   }
 
-  button:focus-visible {
-    outline-offset: -3px;
-  }
-
   [aria-current] {
     font-weight: 600;
   }
 
   time {
     min-width: 3.2rem;
-    color: var(--quiet);
-    font-size: 0.8rem;
     font-variant-numeric: tabular-nums;
   }
 

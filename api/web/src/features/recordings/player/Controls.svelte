@@ -39,7 +39,7 @@
 {#snippet button(icon: IconName, label: string, testid: string, run: () => void, pressed?: boolean)}
   <button
     type="button"
-    class="icon-button"
+    class="icon-button large"
     aria-label={label}
     title={label}
     aria-pressed={pressed}
@@ -50,7 +50,7 @@
   </button>
 {/snippet}
 
-<div class="controls" dir="ltr" role="group" aria-label={words.label}>
+<div class="controls wrap-row" dir="ltr" role="group" aria-label={words.label}>
   <SeekBar {playback} {chapters} />
   {@render button(
     playback.isPlaying ? 'pause' : 'play',
@@ -114,9 +114,6 @@
 
 <style>
   .controls {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
     gap: 0 0.2rem;
     padding: 0 0.6rem 0.4rem;
     background: #161a21;
@@ -124,8 +121,7 @@
   }
 
   button {
-    width: 44px;
-    height: 44px;
+    flex: initial;
   }
 
   button:hover,
