@@ -2,7 +2,7 @@ import { Invitations, type TenantUser } from '@plenary/client';
 import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it, vi } from 'vitest';
 
-import { click, fill, isGone, shows } from '../../testing/page';
+import { click, fill, isGone } from '../../testing/page';
 import { server, signedIn } from '../../testing/server';
 import InviteDialog from './InviteDialog.svelte';
 import UserActions from './UserActions.svelte';
