@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Finds import cycles between the top-level modules of each crate. Test code may import anything.
+"""Finds import cycles between the top-level modules of each crate, and between its features.
+
+`features` is itself a top-level module, so shared code that features use can import none of them. Test code may import anything.
 
 Prints each cycle with the imports that form it, and exits with 1 if there is one.
 """
@@ -74,12 +76,23 @@ def cycles_of(crate: str, sources: Mapping[str, str]) -> Iterator[str]:
         yield f"{crate}: import cycle between {', '.join(group)}; move the shared code down{''.join(lines)}"
 
 
+def features_of(sources: Mapping[str, str]) -> dict[str, str]:
+    """The files below `features`, rewritten as if that folder were a crate of its own."""
+    return {
+        name.removeprefix("features/"): text.replace("crate::", "outside::").replace("outside::features::", "crate::")
+        for name, text in sources.items()
+        if name.startswith("features/")
+    }
+
+
 def cycles() -> Iterator[str]:
     members = re.search(r"members = \[(.*?)\]", (ROOT / "Cargo.toml").read_text(), re.DOTALL)
     assert members, "Cargo.toml lists the members of the workspace"
     for crate in re.findall(r'"([^"]+)"', members[1]):
         source = ROOT / crate / "src"
-        yield from cycles_of(crate, {str(file.relative_to(source)): file.read_text() for file in source.rglob("*.rs")})
+        sources = {str(file.relative_to(source)): file.read_text() for file in source.rglob("*.rs")}
+        yield from cycles_of(crate, sources)
+        yield from cycles_of(f"{crate}/src/features", features_of(sources))
 
 
 if __name__ == "__main__":

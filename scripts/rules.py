@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Project rules that the compiler does not check: which modules stay free of I/O, that no import cycle joins two top-level
-modules, and that the files and links in the documentation exist. Prints each violation with its fix, and exits with 1 if there is one.
+modules or two features, and that the files and links in the documentation exist. Prints each violation with its fix, and
+exits with 1 if there is one.
 
 `--self-test` only checks that an example violation of each rule is detected.
 """
@@ -12,7 +13,7 @@ import sys
 
 from config_reference import outdated_reference
 from doc_links import broken_links, broken_links_of
-from import_cycles import cycles, cycles_of
+from import_cycles import cycles, cycles_of, features_of
 from rust_source import is_test_file, product_code
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -24,16 +25,16 @@ PURE = [
     "node/turn/src",
     "api/calendar/src",
     "api/input/src",
-    "node/recordings/format/src",
-    "node/recordings/recorder/src",
+    "api/recording/src",
+    "node/recorder/src",
     "api/protocol/src",
     "cluster/model/src",
     "cluster/directory/src/state.rs",
     "cluster/directory/src/state",
     "cluster/directory/src/placement.rs",
     "cluster/src/health",
-    "api/src/transports/websocket/session.rs",
-    "api/src/transports/websocket/session",
+    "api/src/signalling/session.rs",
+    "api/src/signalling/session",
     "tests/src/history.rs",
     "tests/src/history",
 ]
@@ -96,6 +97,7 @@ def self_test():
         cycles_of("x", {"a.rs": "use crate::{b::B, c};", "b.rs": "", "b/inner.rs": "fn f() { super::super::a::g() }"}),
         cycles_of("x", {"lib.rs": "pub use b::B;", "a.rs": "use crate::B;", "b.rs": "use super::a::A;"}),
         cycles_of("x", {"lib.rs": "pub use b::*;", "a.rs": "use crate::B;", "b.rs": "use super::a::A;\npub struct B;"}),
+        cycles_of("x", features_of({"features/a/view.rs": "use crate::features::b::B;", "features/b.rs": "use super::a;"})),
         broken_links_of("docs/a.md", {"docs/a.md": "[b](b.md)"}),
         broken_links_of("docs/a.md", {"docs/a.md": "[b](../b.md#two)", "b.md": "# One"}),
     ]
@@ -103,6 +105,7 @@ def self_test():
         missing_files_of("x.md", "see `state/here.rs` and `here.rs`\n", ["cluster/src/state/here.rs"]),
         purity_of("x.rs", "// tokio::spawn\nlet a = 1;\n#[cfg(test)]\nmod tests { use std::thread; }\n"),
         cycles_of("x", {"a.rs": "use crate::b;", "b.rs": "// crate::a\n#[cfg(test)]\nuse crate::a;", "b/tests.rs": "use crate::a;"}),
+        cycles_of("x", features_of({"features/a.rs": "use crate::features::b;", "features/b.rs": "use crate::a;"})),
         broken_links_of("docs/a.md", {"docs/a.md": "[b](../b.md#one-two) [c](https://example.org)", "b.md": "## `One`, two"}),
     ]
     missed = [number for number, breaches in enumerate(planted) if not list(breaches)]

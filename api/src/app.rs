@@ -19,6 +19,7 @@ use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::archives::Archives;
 use crate::auth::audit::AuditContext;
 use crate::auth::pseudonyms::Pseudonyms;
 use crate::auth::request_key::RequestKey;
@@ -28,7 +29,6 @@ use crate::balance::load::{Load, Loads, Placement};
 use crate::batching::Batching;
 use crate::client_address::Proxies;
 use crate::codes::Codes;
-use crate::history::History;
 use crate::hub::Hub;
 use crate::limits::background::Background;
 use crate::limits::concurrency::ConcurrencyLimit;
@@ -102,7 +102,7 @@ pub(crate) struct Inner {
     pub(crate) settings: Settings,
     pub(crate) services: Services,
     /// The directory, with archived meetings.
-    pub(crate) history: Arc<History>,
+    pub(crate) archives: Arc<Archives>,
     pub(crate) tokens: Tokens,
     pub(crate) passwords: Passwords,
     /// The queue for lists and indexed searches.
@@ -170,7 +170,7 @@ impl App {
         let proxies = Proxies::new(settings.proxies.clone());
         let path_prefix = settings.url.as_deref().map(path_of).unwrap_or_default().to_owned();
         Self(Arc::new(Inner {
-            history: Arc::new(History::new(Arc::clone(&services.directory), Arc::clone(&services.storage))),
+            archives: Arc::new(Archives::new(Arc::clone(&services.directory), Arc::clone(&services.storage))),
             codes: Arc::new(Codes::new(&settings.secret, Arc::clone(&services.directory))),
             settings,
             services,
@@ -205,7 +205,7 @@ impl App {
     }
 
     pub(crate) fn directory(&self) -> &dyn Directory {
-        &*self.history
+        &*self.archives
     }
 
     /// Proposes a command to the cluster and records its author in the audit trail.
@@ -250,7 +250,7 @@ impl App {
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             interval.tick().await;
-            self.history.expire_cache();
+            self.archives.expire_cache();
             let codes = Arc::clone(&self.codes);
             // This fails only when the node is shutting down.
             let _ = self.background.run(move || codes.refresh()).await;

@@ -29,6 +29,7 @@ pub(crate) mod questions;
 pub(crate) mod quotas;
 pub(crate) mod reactions;
 pub mod recordings;
+pub(crate) mod revocation;
 pub(crate) mod scheduling;
 pub mod webhooks;
 pub mod whiteboards;
@@ -36,8 +37,10 @@ pub mod whiteboards;
 use std::sync::Arc;
 
 use axum::http::Extensions;
+use plenary_directory::state::FeatureRejection;
 
 use crate::http::endpoint::{Endpoint, tagged};
+use crate::http::problem::Problem;
 use crate::limits::rate::Limits;
 use codes::guesses::Guesses;
 use participants::audience::Audience;
@@ -49,6 +52,7 @@ use whiteboards::Whiteboards;
 pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
     let features = [
         tagged("Accounts", accounts::routes::endpoints(guest_tokens)),
+        tagged("Accounts", revocation::routes::endpoints()),
         tagged("Accounts", profiles::routes::endpoints()),
         tagged("Agenda", agenda::routes::endpoints()),
         tagged("Analytics", analytics::routes::endpoints()),
@@ -91,4 +95,23 @@ pub(crate) fn state(limits: Limits, whiteboards: Whiteboards) -> Extensions {
     state.insert(Arc::new(IndexCache::default()));
     state.insert(Arc::new(whiteboards));
     state
+}
+
+/// Each feature words its own errors.
+impl From<FeatureRejection> for Problem {
+    fn from(rejection: FeatureRejection) -> Self {
+        match rejection {
+            FeatureRejection::Account(rejection) => rejection.into(),
+            FeatureRejection::Breakout(rejection) => rejection.into(),
+            FeatureRejection::Chat(rejection) => rejection.into(),
+            FeatureRejection::File(rejection) => rejection.into(),
+            FeatureRejection::LiveKit(rejection) => rejection.into(),
+            FeatureRejection::Mail(rejection) => rejection.into(),
+            FeatureRejection::Poll(rejection) => rejection.into(),
+            FeatureRejection::Question(rejection) => rejection.into(),
+            FeatureRejection::Recording(rejection) => rejection.into(),
+            FeatureRejection::Webhook(rejection) => rejection.into(),
+            FeatureRejection::Whiteboard(rejection) => rejection.into(),
+        }
+    }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod accept;
 pub(crate) mod access;
+pub(crate) mod archives;
 pub(crate) mod assets;
 pub(crate) mod body;
 pub(crate) mod caller;
@@ -14,7 +15,6 @@ pub(crate) mod entity_tag;
 pub(crate) mod envelope;
 pub(crate) mod fields;
 pub(crate) mod file;
-pub(crate) mod history;
 mod http2;
 pub(crate) mod in_process;
 pub(crate) mod listener;

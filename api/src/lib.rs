@@ -1,6 +1,7 @@
 //! The interfaces for clients: the REST API, signalling, Socket.IO, WHIP and WHEP, and the web client.
 
 mod app;
+mod archives;
 pub mod auth;
 pub mod balance;
 mod batching;
@@ -9,7 +10,6 @@ mod codes;
 pub mod features;
 #[doc(hidden)]
 pub mod fuzzing;
-mod history;
 mod http;
 mod hub;
 mod input;
@@ -17,14 +17,16 @@ mod limits;
 mod openapi;
 pub mod ports;
 pub mod room_bus;
+mod rounding;
 mod routes;
 mod server;
 pub mod settings;
+mod signalling;
 mod transports;
 pub mod weak_connections;
 
 pub use app::Services;
-pub use history::{History, SealError};
+pub use archives::{Archives, SealError};
 pub use http::listener::{AddressLimit, AddressPermit, ClientListener, HttpVersion, HttpsConnection, HttpsListener};
 pub use http::redirect::HttpsRedirect;
 pub use http::starting::{Reason, answer_https_while_starting, answer_while_starting};

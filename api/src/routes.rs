@@ -11,7 +11,7 @@ use crate::features::accounts::guest;
 use crate::features::nodes::probes;
 use crate::http::cors::cors;
 use crate::http::measure::measure;
-use crate::http::{assets, body, endpoint, envelope, history};
+use crate::http::{archives, assets, body, endpoint, envelope};
 use crate::{features, openapi};
 
 /// The routes for health checks.
@@ -27,9 +27,9 @@ pub(crate) fn routes(app: &App) -> Router<App> {
     if !app.settings.guest_tokens {
         endpoints = endpoints.route(guest::PATH, any(async || guest::disabled()));
     }
-    let history = from_fn_with_state(app.clone(), history::include_meeting);
+    let archives = from_fn_with_state(app.clone(), archives::include_meeting);
     // Each call of `layer` adds a service that clones all inner ones for every request, so there is only one call.
-    endpoints.layer((DefaultBodyLimit::max(body::MAX_BODY_BYTES), cors(app), history)).merge(probes)
+    endpoints.layer((DefaultBodyLimit::max(body::MAX_BODY_BYTES), cors(app), archives)).merge(probes)
 }
 
 /// The route of the metrics. It has no authentication, so neither the TLS port nor signalling serves it.

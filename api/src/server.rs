@@ -19,7 +19,7 @@ use crate::balance::clients::Clients;
 use crate::features::participants::audience::Audience;
 use crate::features::reactions::collector::Reactions;
 use crate::features::whiteboards::Whiteboards;
-use crate::http::history::include_meeting;
+use crate::http::archives::include_meeting;
 use crate::http::in_process::InProcess;
 use crate::http::listener::HttpsListener;
 use crate::http::{accept, assets, compression};
@@ -29,7 +29,7 @@ use crate::transports::forward::ForwardedRequests;
 use crate::transports::livekit;
 use crate::transports::node_url::{self, SessionRoutes};
 use crate::transports::socket_io::SocketIo;
-use crate::transports::websocket::upgrade::upgrade;
+use crate::transports::websocket::upgrade;
 use crate::transports::whip;
 use crate::{features, routes};
 

@@ -1,5 +1,4 @@
-//! The real-time protocols. Socket.IO, WHIP, WHEP and LiveKit's protocol are adapters around the signalling session
-//! of [`websocket`].
+//! The real-time protocols. Each is an adapter around a session of [`crate::signalling`].
 
 pub(crate) mod forward;
 pub(crate) mod livekit;

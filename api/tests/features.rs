@@ -3,6 +3,7 @@
 mod accounts;
 mod administration;
 mod agenda;
+mod archives;
 mod attendance;
 mod branding;
 mod breakouts;
@@ -12,7 +13,6 @@ mod codes;
 mod encryption;
 mod files;
 mod hidden_meetings;
-mod history;
 mod mail;
 mod meetings;
 mod moderation;

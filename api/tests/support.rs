@@ -30,7 +30,7 @@ use plenary_api::ports::relays::{RelayStatus, Relays};
 use plenary_api::room_bus::RoomBus;
 use plenary_api::settings::{Settings, Turn};
 use plenary_api::weak_connections::WeakConnections;
-use plenary_api::{History, Server, Services};
+use plenary_api::{Archives, Server, Services};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, Written};
 use plenary_directory::local::Local;
@@ -383,11 +383,11 @@ impl World {
 
     /// Archives all meetings that can be archived, as the leader does. Returns the number of meetings with archives.
     pub(crate) async fn archive(&self) -> usize {
-        let history = History::new(Arc::clone(&self.directory) as _, Arc::clone(&self.storage) as _);
+        let archives = Archives::new(Arc::clone(&self.directory) as _, Arc::clone(&self.storage) as _);
         recorder::join_parts(self).await;
         let state = self.directory.read_local();
         for meeting in state.meetings() {
-            history.archive(meeting.id, state.now()).await.expect("an archive");
+            archives.archive(meeting.id, state.now()).await.expect("an archive");
         }
         let state = self.directory.read_local();
         let series = state.meetings().filter(|one| !state.archives_for(one.id, Need::Everything).is_empty());

@@ -32,18 +32,15 @@ fn all(version: u8) -> Lines {
     add::<Entry, _>(to, "log entry", version);
     add::<Proposal, _>(to, "proposal", version);
     add::<Command, _>(to, "command", version);
-    add::<plenary_directory::state::Secret, _>(to, "secret", version);
     add::<AccountCommand, _>(to, "command about accounts", version);
     add::<plenary_directory::state::ProfileCommand, _>(to, "command about profiles", version);
     add::<PollCommand, _>(to, "command about polls", version);
-    add::<plenary_directory::state::AgendaCommand, _>(to, "command about agendas", version);
     add::<plenary_directory::state::CalendarFeedCommand, _>(to, "command about calendar feeds", version);
     add::<QuestionCommand, _>(to, "command about questions", version);
     add::<plenary_directory::state::LiveKitCommand, _>(to, "command for LiveKit", version);
     add::<plenary_directory::state::ClientChange, _>(to, "change of a LiveKit client", version);
     add::<plenary_directory::state::DispatchChange, _>(to, "change of a dispatch", version);
     add::<plenary_directory::state::PersonalRoomCommand, _>(to, "command about personal rooms", version);
-    add::<plenary_directory::state::ScheduleCommand, _>(to, "command about rehearsals and reopening", version);
     add::<FileCommand, _>(to, "command about files", version);
     add::<ObjectCommand, _>(to, "command about objects", version);
     add::<WhiteboardCommand, _>(to, "command about whiteboards", version);
@@ -58,7 +55,6 @@ fn all(version: u8) -> Lines {
     add::<Quota, _>(to, "quota", version);
     add::<MemoryPressure, _>(to, "memory pressure", version);
     add::<ArchiveCommand, _>(to, "command about archives", version);
-    add::<plenary_directory::state::ContentKind, _>(to, "kind of a segment", version);
     add::<MeetingPatch, _>(to, "meeting patch", version);
     add::<EventKind, _>(to, "event", version);
     add::<MeetingList, _>(to, "list of a meeting", version);

@@ -1,10 +1,10 @@
 //! The node-side code of each feature: background work and files that the API and the directory don't handle.
 
 pub(crate) mod accounts;
+pub(crate) mod archives;
 pub(crate) mod audit;
 #[cfg(feature = "speech")]
 pub(crate) mod captions;
-pub(crate) mod history;
 pub(crate) mod mail;
 pub(crate) mod model_status;
 pub(crate) mod privacy;

@@ -92,15 +92,15 @@ impl Node {
         parts.start_media(&mut tasks);
         parts.start_turn(&mut tasks);
         let storage = parts.start_storage(&mut tasks, state_at_start)?;
-        let history = parts.start_history(&mut tasks, &storage);
-        parts.start_notifications(&mut tasks, &history)?;
+        let archives = parts.start_archives(&mut tasks, &storage);
+        parts.start_notifications(&mut tasks, &archives)?;
         parts.start_recorder(&mut tasks, &storage);
         #[cfg(feature = "speech")]
         parts.start_captioner(&mut tasks);
         parts.start_service_checks(&mut tasks);
         let keyring = parts.start_keyring(&mut tasks).await?;
         parts.start_backups(&mut tasks, &storage, &keyring);
-        parts.start_housekeeping(&mut tasks, &history);
+        parts.start_housekeeping(&mut tasks, &archives);
         parts.start_room_bus(&mut tasks);
         let mut server = parts.api_server(&mut tasks, keyring, storage.clone())?;
         if let Some(listener) = socket_io_listener {

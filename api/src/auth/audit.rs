@@ -1,12 +1,12 @@
 //! Identifies the author of a change for the audit trail. Personal data is encrypted with a separate key for each
 //! person, so that deleting the key erases it.
 
-use plenary_directory::model::{Author, IdempotencyKey, KeyId, SubjectId, TenantId};
+use plenary_directory::model::{Author, IdempotencyKey, KeyId, SubjectId, TenantId, UserKind};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
 use super::pseudonyms::{self, Pseudonyms};
-use super::{DEFAULT_TENANT, Keyring, User, is_guest_id};
+use super::{DEFAULT_TENANT, Keyring, User};
 use crate::client_address::ClientAddress;
 
 /// The person who made a request, and their IP address.
@@ -52,7 +52,7 @@ impl AuditContext<'_> {
         let seal = |subject| keyring.seal(subject, &text).map(|sealed| (subject, sealed));
         let known = user.as_ref().and_then(|user| state.subject(tenant, user)).and_then(seal);
         let (subject, sealed) = known.or_else(|| seal(new_subject()?))?;
-        let is_guest = user.as_ref().is_none_or(is_guest_id);
+        let is_guest = user.as_ref().is_none_or(|user| user.kind() == UserKind::Guest);
         let network = (is_guest && state.cluster_version() >= pseudonyms::SINCE_CLUSTER_VERSION).then(|| {
             let address = ClientAddress(actor.address.as_ref().and_then(|address| address.parse().ok()));
             pseudonyms.of_address_for(tenant, address)

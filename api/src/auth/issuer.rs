@@ -5,10 +5,9 @@ use std::sync::{Arc, Once};
 use jsonwebtoken::dangerous::insecure_decode_claims;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header};
 use plenary_directory::clock::Clock;
-use plenary_directory::model::{KeyId, TenantId, Timestamp, UserId};
+use plenary_directory::model::{KeyId, TenantId, Timestamp, UserId, UserKind};
 
 use super::claims::{self, Claims, fault};
-use super::guest::is_guest_id;
 use super::published_keys::PublishedKeys;
 use super::token::{DEFAULT_TENANT, TokenError};
 use super::user::{ADMIN, User};
@@ -268,7 +267,7 @@ impl Issuer {
                 set `trust_emails = true` in `auth.issuers` if users can't choose their address";
             return Err(fault(name, problem));
         }
-        if id.trim().parse().is_ok_and(|id| is_livekit_id(&id) || self.refuses_own_ids && is_own_id(&id)) {
+        if id.trim().parse().is_ok_and(|id| is_reserved(&id, self.refuses_own_ids)) {
             return Err(fault(name, "has the form of this cluster's own ids, which are reserved"));
         }
         let id = id.parse::<UserId>().ok().filter(|_| is_allowed);
@@ -349,14 +348,15 @@ impl Issuer {
     }
 }
 
-fn is_livekit_id(id: &UserId) -> bool {
-    id.livekit_identity().is_some() || id.is_livekit_key()
-}
-
-fn is_own_id(id: &UserId) -> bool {
-    id.is_account_id()
-        || is_guest_id(id)
-        || id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
+/// Whether an issuer must not use this id. `own_ids` includes those that this cluster gives to its users and keys.
+fn is_reserved(id: &UserId, own_ids: bool) -> bool {
+    match id.kind() {
+        UserKind::ApplicationUser(_) | UserKind::Application => true,
+        UserKind::Account | UserKind::Guest => own_ids,
+        UserKind::Address(_) | UserKind::External => {
+            own_ids && id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
+        }
+    }
 }
 
 /// Whether this is one of the roles that Keycloak gives to every user.
@@ -437,7 +437,7 @@ mod tests {
 
     #[test]
     fn no_issuer_can_name_a_livekit_participant_or_key() {
-        let key = UserId::of_livekit_key(KeyId::from_uuid(uuid::Uuid::nil()));
+        let key = UserId::of_application(KeyId::from_uuid(uuid::Uuid::nil()));
         for id in ["livekit:ada", " livekit:ada", key.as_str()] {
             let refused = with_claims(ClaimNames::default()).verify(&signed(&json!({"sub": id, "exp": soon()})));
             assert!(refused.unwrap_err().to_string().contains("reserved"), "{id}");

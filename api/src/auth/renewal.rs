@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{MeetingStatus, Participant, ParticipantStatus, Timestamp, UserId};
+use plenary_directory::model::{MeetingStatus, Participant, ParticipantStatus, Timestamp, UserKind};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
-use uuid::Uuid;
 
 use super::token::{Grant, expiry};
 
@@ -79,7 +78,7 @@ impl Grant {
             // Earlier versions left deleted accounts in ended meetings, and their tokens do not name the account.
             None => {
                 let has_ended = state.meeting(self.meeting).is_some_and(|one| one.status == MeetingStatus::Ended);
-                has_ended && current.is_none() && record.account().is_some_and(UserId::is_account_id)
+                has_ended && current.is_none() && record.account().is_some_and(|user| user.kind() == UserKind::Account)
             }
         }
     }
@@ -88,9 +87,4 @@ impl Grant {
         let user = state.participant(self.meeting, self.participant)?.account()?;
         state.credential_revision(&state.meeting(self.meeting)?.tenant, user)
     }
-}
-
-/// A new user id for an account on this cluster.
-pub(crate) fn new_account_id() -> Option<UserId> {
-    format!("{}{}", UserId::ACCOUNT_PREFIX, Uuid::now_v7().as_simple()).parse().ok()
 }

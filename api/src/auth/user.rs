@@ -1,9 +1,7 @@
 //! The user represented by a token, an API key or an account.
 
-use plenary_directory::model::{Account, TenantId, UserId};
+use plenary_directory::model::{Account, TenantId, UserId, UserKind};
 use serde::{Deserialize, Serialize};
-
-use super::guest::is_guest_id;
 
 /// The user that a token identifies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,7 +34,7 @@ impl User {
     /// Whether the user is a guest of this cluster, who has no account anywhere: see `POST /api/auth/guest`. Other issuers
     /// may have a user type with the same name.
     pub(crate) fn is_cluster_guest(&self) -> bool {
-        self.is_guest() && is_guest_id(&self.id)
+        self.is_guest() && self.id.kind() == UserKind::Guest
     }
 
     /// Whether the user is a guest. Guests do not appear in the user directory.

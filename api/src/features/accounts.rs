@@ -1,13 +1,12 @@
 //! Accounts, sign-in, API keys, guest tokens and user search.
 
-mod access;
+mod errors;
 pub(crate) mod guest;
 pub(crate) mod import;
 pub(crate) mod invitations;
 pub(crate) mod keys;
 pub(crate) mod names;
 pub(crate) mod people;
-mod review;
 pub(crate) mod routes;
 pub(crate) mod sign_in;
 pub(crate) mod users;

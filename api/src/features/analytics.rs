@@ -1,7 +1,6 @@
-//! Live statistics, analytics and connection quality of meetings.
+//! Live statistics and analytics of meetings.
 
 mod occurrence;
-pub(crate) mod quality;
 pub(crate) mod routes;
 mod trends;
 pub(crate) mod view;

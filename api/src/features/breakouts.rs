@@ -1,4 +1,5 @@
 //! Breakout rooms.
 
+mod errors;
 pub(crate) mod routes;
 pub(crate) mod view;

@@ -1,6 +1,7 @@
 //! The chat of a meeting.
 
 mod changes;
+mod errors;
 pub(crate) mod export;
 pub(crate) mod fields;
 pub(crate) mod routes;

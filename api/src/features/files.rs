@@ -1,6 +1,7 @@
 //! Files that are shared in the chat, and images on whiteboards.
 
 mod download;
+mod errors;
 pub(crate) mod media_types;
 pub(crate) mod names;
 pub(crate) mod routes;

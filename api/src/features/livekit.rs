@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plenary_directory::model::{KeyId, LiveKitKey, Timestamp};
-use plenary_directory::state::{Command, LiveKitCommand};
+use plenary_directory::state::{Command, LIVEKIT_KEYS_MAX, LiveKitCommand, LiveKitRejection};
 use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
@@ -99,4 +99,15 @@ fn read_name(fields: &mut Fields<'_>) -> Option<String> {
     fields.about("name", "The name of the application.");
     let name = fields.text("name", 1..=100);
     fields.require("name", name)
+}
+
+impl From<LiveKitRejection> for Problem {
+    fn from(rejection: LiveKitRejection) -> Self {
+        match rejection {
+            LiveKitRejection::TooManyKeys => Self::new(
+                Code::Conflict,
+                format!("your organisation can have at most {LIVEKIT_KEYS_MAX} LiveKit keys: revoke some of them"),
+            ),
+        }
+    }
 }

@@ -3,6 +3,7 @@
 mod account_invitation;
 mod changes;
 pub(crate) mod content;
+mod errors;
 mod language;
 mod page;
 mod password_reset;

@@ -1,5 +1,6 @@
 //! Polls and votes.
 
+mod errors;
 mod export;
 pub(crate) mod routes;
 pub(crate) mod view;

@@ -6,6 +6,7 @@
 
 mod findings;
 mod history;
+pub(crate) mod rating;
 pub(crate) mod routes;
 pub(crate) mod view;
 mod words;

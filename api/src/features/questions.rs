@@ -1,4 +1,5 @@
 //! Questions to the hosts (Q&A).
 
+mod errors;
 pub(crate) mod routes;
 pub(crate) mod view;

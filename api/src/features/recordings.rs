@@ -2,6 +2,7 @@
 
 pub(crate) mod consent;
 mod content;
+mod errors;
 mod files;
 mod gaps;
 pub(crate) mod media;

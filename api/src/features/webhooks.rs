@@ -1,6 +1,7 @@
 //! Webhooks and their deliveries.
 
 mod deliveries;
+mod errors;
 mod fields;
 pub(crate) mod payload;
 pub(crate) mod routes;

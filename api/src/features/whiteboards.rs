@@ -14,6 +14,7 @@
 mod budget;
 mod client;
 mod element;
+mod errors;
 mod exchange;
 mod export;
 mod live;
@@ -34,7 +35,7 @@ use plenary_directory::state::{ContentKind, Need, State};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::history::History;
+use crate::archives::Archives;
 use crate::limits::background::Background;
 use crate::room_bus::{Element, NoticeContent, RoomBus, RoomNotice};
 use budget::{Budget, Owner};
@@ -141,7 +142,7 @@ impl Whiteboards {
     /// `queue`.
     pub(crate) async fn hold(
         &self,
-        directory: &History,
+        directory: &Archives,
         queue: &Background,
         meeting: MeetingId,
         id: WhiteboardId,

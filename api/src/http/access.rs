@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use plenary_directory::model::{Meeting, MeetingId, Participant, ParticipantStatus, Role, Timestamp, UserId};
+use plenary_directory::model::{Meeting, MeetingId, Participant, ParticipantStatus, Role, Timestamp, UserId, UserKind};
 use plenary_directory::state::{Rejection, Standing, State};
 
 use super::caller::{MeetingPath, SignedInUser};
@@ -98,7 +98,7 @@ pub(crate) fn is_member(state: &State, id: MeetingId, user: &User) -> bool {
 /// Every client learns the id of such a room, so the id admits nobody. Administrators could create a key anyway.
 pub(crate) fn needs_livekit_token(meeting: &Meeting, user: Option<&User>) -> bool {
     let is_expected = |user: &User| user.is_admin() || is_invited(meeting, user);
-    meeting.creator.is_livekit_key() && !meeting.guests_allowed && !user.is_some_and(is_expected)
+    meeting.creator.kind() == UserKind::Application && !meeting.guests_allowed && !user.is_some_and(is_expected)
 }
 
 /// Whether a host removed the user and nobody has invited them again.

@@ -11,7 +11,7 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use plenary_directory::model::{IdempotencyKey, MeetingId, ParticipantId, TenantId, UserId};
-use plenary_directory::state::{Rejection, State};
+use plenary_directory::state::{AccountRejection, Rejection, State};
 use uuid::Uuid;
 
 use super::endpoint::LimitedAction;
@@ -210,7 +210,7 @@ fn token_fault(app: &App, token: &str, error: TokenError) -> Problem {
 async fn identify(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
     let user = verify(app, text, address).await?;
     if app.directory().read_local().is_disabled(&user.tenant, &user.id) {
-        return Err(Rejection::AccountDisabled.into());
+        return Err(AccountRejection::Disabled.into());
     }
     Ok(user)
 }

@@ -51,7 +51,7 @@ impl Problem {
         }
     }
 
-    fn in_signalling(self, signalling_code: ErrorCode) -> Self {
+    pub(crate) fn in_signalling(self, signalling_code: ErrorCode) -> Self {
         Self { signalling_code, ..self }
     }
 

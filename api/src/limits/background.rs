@@ -1,7 +1,7 @@
 //! Runs slow work on separate threads, so that it does not delay other requests.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, LazyLock, Weak};
 
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
@@ -27,6 +27,14 @@ impl Default for Background {
     fn default() -> Self {
         Self { permits: Arc::new(Semaphore::new(MAX_CONCURRENT)), turns: Arc::default() }
     }
+}
+
+/// Evaluates recurrence rules in a queue of their own, so that they don't delay requests, searches and exports.
+pub(crate) async fn evaluate_recurrence<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Interrupted> {
+    static RULES: LazyLock<Background> = LazyLock::new(Background::default);
+    RULES.run(work).await
 }
 
 impl Background {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use plenary_directory::model::{
-    LiveKitEvent, LiveKitRequest, MeetingId, NodeId, ParticipantId, RoomId, SessionId, Source,
+    ControlEvent, ControlRequest, MeetingId, NodeId, ParticipantId, RoomId, SessionId, Source,
 };
 use plenary_protocol::{Interest, SlotAnnouncement, SourceName, UnsupportedTrack};
 use serde::{Deserialize, Serialize};
@@ -65,8 +65,8 @@ pub enum MediaCommand {
     },
     /// Activates a prepared session with this id and participant, so that it joins the room.
     Start(SessionRequest),
-    /// A request about the session of a LiveKit client.
-    LiveKit(LiveKitRequest),
+    /// A request from a transport that controls the session itself.
+    Control(ControlRequest),
     /// Closes the session.
     Close,
 }
@@ -113,8 +113,8 @@ pub enum MediaEvent {
     },
     /// The participants who are speaking, loudest first.
     Speakers(Vec<ParticipantId>),
-    /// An event that only the sessions of LiveKit clients have.
-    LiveKit(LiveKitEvent),
+    /// An event for a transport that controls the session itself.
+    Control(ControlEvent),
     /// The session has ended.
     Closed(MediaClose),
 }

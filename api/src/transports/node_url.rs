@@ -12,29 +12,24 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::header::HOST;
-use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri};
+use axum::http::{HeaderName, Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{any, delete};
 use axum::{Extension, Router};
 use hyper::upgrade::OnUpgrade;
-use plenary_directory::model::{Node, NodeId, NodeStatus};
+use plenary_directory::model::{NodeId, NodeStatus};
 use tower::ServiceExt;
 use uuid::Uuid;
 
 use super::forward::{forward, forward_until, remove_proxy_headers};
-use super::websocket::upgrade::refusal;
 use crate::app::App;
 use crate::balance::clients::Order;
 use crate::client_address::ClientAddress;
 use crate::http::cors::cors;
 use crate::http::envelope::route_not_found;
-use crate::http::origin::{Site, is_forwarded_from_https};
 use crate::http::problem::{Code, Problem};
 use crate::limits::concurrency::ConcurrencyLimit;
-
-/// The first cluster version whose nodes serve these URLs.
-const SINCE_VERSION: u8 = 3;
+use crate::signalling::{ForwardedId, NODE_URLS_SINCE, refusal};
 
 /// The first segments of the paths that are forwarded. They open sessions; any node can serve all other requests.
 const FORWARDED_PATHS: [&str; 3] = ["ws", "whip", "whep"];
@@ -46,61 +41,9 @@ const MAX_WAITING_PER_ADDRESS: u32 = 1_000;
 /// The header in which the entry node sends the [`ForwardedId`].
 const FORWARDED_ID: HeaderName = HeaderName::from_static("plenary-forwarded-id");
 
-/// The id by which two nodes refer to a forwarded connection.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct ForwardedId(pub(crate) Uuid);
-
-impl ForwardedId {
-    /// Creates an id from the entry node's id and a random number.
-    fn new(entry: NodeId) -> Self {
-        Self(Uuid::from_u64_pair(entry.number(), Uuid::now_v7().as_u64_pair().1))
-    }
-
-    /// The entry node. The ids of Plenary 0.3 begin with a time instead, which is far larger than any node's id.
-    pub(crate) fn entry(self) -> Option<NodeId> {
-        Some(self.0.as_u64_pair().0).filter(|number| *number < 1 << 53).map(NodeId::new)
-    }
-}
-
 /// Marks a request that was sent to a specific node. It is not forwarded again.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Addressed;
-
-/// The URL of the site, for a client that may be unable to use the addresses of nodes.
-#[derive(Debug, Clone)]
-pub(crate) struct SharedSite {
-    url: String,
-    pub(super) is_secure: bool,
-}
-
-impl SharedSite {
-    /// Returns `None` if the client is to be given the addresses of nodes.
-    pub(crate) fn of(app: &App, site: &Site, headers: &HeaderMap) -> Option<Self> {
-        let is_secure = is_forwarded_from_https(headers);
-        let is_behind_balancer = || {
-            let own = app.directory().read_local().node(app.media().node().0).map(Node::http_host);
-            headers.get(HOST).zip(own).is_some_and(|(host, own)| *host != own)
-        };
-        // With room affinity most joins are redirected, so they must not wait for an address that may be private.
-        let is_needed = is_secure || app.services.loads.keeps_rooms_together() && is_behind_balancer();
-        is_needed.then(|| Self { url: site.link(app, ""), is_secure })
-    }
-
-    /// The URL at which the client reaches a node. `own` is the node's own URL, which is preferred if it is usable.
-    pub(crate) fn node_url(&self, app: &App, node: u64, own: Option<String>) -> Option<String> {
-        let state = app.directory().read_local();
-        let is_usable = if self.is_secure {
-            own.as_ref().is_some_and(|url| url.starts_with("https://"))
-        } else {
-            // The site's URL may be just another name of this node, which is no way out of a drain.
-            app.clients.is_draining() || state.node(NodeId::new(node)).is_some_and(|node| !node.url.is_empty())
-        };
-        if is_usable || state.cluster_version() < SINCE_VERSION {
-            return own;
-        }
-        Some(format!("{}/node/{node}", self.url))
-    }
-}
 
 /// The routes that open sessions on this node.
 #[derive(Debug, Clone)]
@@ -180,7 +123,7 @@ async fn handle(
 pub(super) fn can_forward(app: &App, node: NodeId) -> bool {
     let state = app.directory().read_local();
     let is_up = state.node(node).is_some_and(|node| node.status == NodeStatus::Up);
-    is_up && node != app.media().node().0 && state.cluster_version() >= SINCE_VERSION && !app.clients.is_stopping()
+    is_up && node != app.media().node().0 && state.cluster_version() >= NODE_URLS_SINCE && !app.clients.is_stopping()
 }
 
 /// Prepares a request for being routed again.

@@ -8,7 +8,7 @@ use livekit_protocol::request_response::Reason;
 use livekit_protocol::{AddTrackRequest, DataPacket, TrackSource, TrackType, UpdateParticipantMetadata, UserPacket};
 use plenary_api::ports::media::{MediaCommand, MediaEvent};
 use plenary_directory::directory::Directory as _;
-use plenary_directory::model::{LiveKitEvent, LiveKitRequest, Packet, SessionId};
+use plenary_directory::model::{ControlEvent, ControlRequest, Packet, SessionId};
 use plenary_directory::state::State;
 use prost::Message as _;
 use serde_json::{Value, json};
@@ -40,10 +40,10 @@ async fn publishes(client: &mut Client, source: TrackSource) -> bool {
 }
 
 /// The commands that the media worker has got for LiveKit's clients since the last call.
-fn requests(server: &LiveServer) -> Vec<LiveKitRequest> {
+fn requests(server: &LiveServer) -> Vec<ControlRequest> {
     let commands = std::mem::take(&mut *server.world.media.commands.lock()).into_iter();
     commands
-        .filter_map(|(_, command)| if let MediaCommand::LiveKit(request) = command { Some(request) } else { None })
+        .filter_map(|(_, command)| if let MediaCommand::Control(request) = command { Some(request) } else { None })
         .collect()
 }
 
@@ -65,7 +65,7 @@ async fn is_allowed(application: &Application<'_>, room: &str, grants: &Value, a
         Action::Publish(source) => publishes(&mut client, source).await,
         Action::Subscribe => {
             client.pending().await;
-            requests(server).iter().any(|request| matches!(request, LiveKitRequest::Offer { .. }))
+            requests(server).iter().any(|request| matches!(request, ControlRequest::Offer { .. }))
         }
         Action::SendData => {
             let value = Some(Content::User(UserPacket::default()));
@@ -73,11 +73,11 @@ async fn is_allowed(application: &Application<'_>, room: &str, grants: &Value, a
                 Packet { is_reliable: true, bytes: DataPacket { value, ..Default::default() }.encode_to_vec() };
             let session = session_of(server, room, "ada");
             let events = server.world.media.sessions.lock()[&session].clone();
-            events.try_send(MediaEvent::LiveKit(LiveKitEvent::Received(packet))).unwrap();
+            events.try_send(MediaEvent::Control(ControlEvent::Received(packet))).unwrap();
             // The client is told about this event, so it shows that the packet has been handled.
             events.try_send(MediaEvent::Paused(Vec::new())).unwrap();
             client.until(|message| matches!(message, Response::StreamStateUpdate(_)).then_some(())).await;
-            requests(server).iter().any(|request| matches!(request, LiveKitRequest::Send { .. }))
+            requests(server).iter().any(|request| matches!(request, ControlRequest::Send { .. }))
         }
         Action::UpdateMetadata => {
             client
@@ -225,7 +225,7 @@ async fn chat_messages_are_stored_in_each_form_that_the_sdks_send() {
     let events = server.world.media.sessions.lock()[&session_of(&server, "lab", "ada")].clone();
     for value in packets {
         let bytes = DataPacket { value: Some(value), ..Default::default() }.encode_to_vec();
-        events.try_send(MediaEvent::LiveKit(LiveKitEvent::Received(Packet { is_reliable: true, bytes }))).unwrap();
+        events.try_send(MediaEvent::Control(ControlEvent::Received(Packet { is_reliable: true, bytes }))).unwrap();
     }
     let texts = |state: &State| {
         let messages = state.messages(state.livekit_rooms().next().unwrap().0);

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::CALLERS;
 use super::scene::{OCCURRENCE, Phases, Scene, Setting, http_token};
-use super::table::{Cells, Table};
+use super::table::{Cells, Table, declared_body};
 use crate::support::{Answer, World, offer};
 
 /// Finds the paths of the pages and probes by scanning the source code in `folder` for routes.
@@ -290,10 +290,6 @@ impl Target {
                 let location = answer.headers["location"].to_str().unwrap();
                 location.rsplit_once(&format!("{}/", scene.meeting)).unwrap().1.clone_into(&mut target.id);
             }
-            (_, path) if path.contains("/{poll_id}") => {
-                target.id =
-                    scene.create(world, "host", "polls", json!({"question": "Which?", "options": ["a", "b"]})).await;
-            }
             (_, path) if path.contains("/{recording_id}") => {
                 target.id = scene.record(world).await;
             }
@@ -333,7 +329,15 @@ impl Target {
             (_, path) if path.contains("{message_id}") => {
                 target.id = scene.create(world, "attendee", "chat", json!({"message": "hello"})).await;
             }
-            _ => {}
+            _ => {
+                let list = path.rsplit_once("/{").map_or("", |(list, _)| list);
+                if let Some(body) = declared_body("post", list) {
+                    target.id = match list.strip_prefix("/api/meeting/{meeting_id}/") {
+                        Some(list) => scene.create(world, "host", list, body).await,
+                        None => text(&post(list, body).await.json()["data"]["id"]),
+                    };
+                }
+            }
         }
         target
     }
@@ -350,6 +354,9 @@ fn account(scene: &Scene, target: &Target) -> Value {
 
 /// A valid request body and its content type.
 fn body(scene: &Scene, target: &Target, method: &str, path: &str) -> (&'static str, String) {
+    if let Some(json) = declared_body(method, path) {
+        return ("application/json", json.to_string());
+    }
     let last = path.rsplit('/').next().unwrap_or_default();
     let json = match (method, last) {
         ("post", _) if path.starts_with("/wh") => return ("application/sdp", offer(path)),
@@ -365,9 +372,6 @@ fn body(scene: &Scene, target: &Target, method: &str, path: &str) -> (&'static s
         (_, "search-users") => json!({"query": "ada"}),
         ("post", "addresses") => json!({"text": "ada@example.org"}),
         ("post", "chat") | ("patch", "{message_id}") => json!({"message": "hello"}),
-        ("post", "polls") => json!({"question": "Which?", "options": ["a", "b"]}),
-        ("patch", "{poll_id}") => json!({"status": "closed"}),
-        ("put", "vote") if path.contains("/polls/") => json!({"choices": [1]}),
         ("post", "whiteboards") => json!({"name": "Ideas"}),
         ("patch", "{whiteboard_id}") => json!({"shown": true}),
         ("post", "consent") => json!({"consent": true}),

@@ -1,6 +1,10 @@
 //! Reads `table.txt`, which documents its own format, and compares results with it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::sync::LazyLock;
+
+use serde_json::Value;
 
 use super::CALLERS;
 
@@ -10,11 +14,26 @@ pub(crate) type Cells = Vec<String>;
 /// The results during and after a meeting, by method and path, or by `ws` and the type of a signalling request.
 pub(crate) type Table = BTreeMap<(String, String), Vec<Cells>>;
 
+/// `table.txt`, followed by the files of the features.
+static TEXT: LazyLock<String> = LazyLock::new(|| {
+    let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/rights/features")).unwrap();
+    let files: BTreeSet<_> = files.map(|file| file.unwrap().path()).collect();
+    let features: String = files.iter().map(|file| fs::read_to_string(file).unwrap() + "\n").collect();
+    // An indented line continues the one before it.
+    [include_str!("table.txt"), &features].concat().replace("\n ", " ")
+});
+
+/// The body that the table gives for a request.
+pub(crate) fn declared_body(method: &str, path: &str) -> Option<Value> {
+    static BODIES: LazyLock<Vec<&str>> =
+        LazyLock::new(|| TEXT.lines().filter_map(|line| line.strip_prefix("body ")).collect());
+    let json = |line: &&'static str| line.strip_prefix(method)?.trim_start().strip_prefix(path)?.strip_prefix(' ');
+    BODIES.iter().find_map(json).map(|json| serde_json::from_str(json).unwrap())
+}
+
 pub(crate) fn expected() -> Table {
     let (mut table, mut rules) = (Table::new(), BTreeMap::new());
-    // An indented line continues the one before it.
-    let text = include_str!("table.txt").replace("\n ", " ");
-    for line in text.lines().filter(|line| !line.starts_with('#') && !line.is_empty()) {
+    for line in TEXT.lines().filter(|line| !line.starts_with('#') && !line.starts_with("body ") && !line.is_empty()) {
         let words: Vec<&str> = line.split_whitespace().collect();
         let [method, path, results @ ..] = &words[..] else { panic!("{line}") };
         if *path == "=" {

@@ -1,22 +1,16 @@
 //! Stores recordings as the recorder of a node does.
 
-use std::time::Duration;
-
 use axum::body::Bytes;
 use futures_util::{StreamExt, stream};
 use plenary_api::features::whiteboards::timeline::Follower;
 use plenary_api::ports::storage::Storage as _;
-use plenary_codec::packet::{Codec, Packet};
-use plenary_codec::temporal::Temporal;
 use plenary_directory::directory::{Directory as _, Written};
 use plenary_directory::model::{
     Composition, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, Source, StorageQuota,
     StoredObject,
 };
 use plenary_directory::state::{Command, JoinedParts, RecordingCommand};
-use plenary_recorder::Depacketizer;
-use plenary_recording::{PartIndex, PartWriter, RecordingIndex, TrackInfo, WhiteboardWriter};
-use tokio::time::Instant;
+use plenary_recording::{Codec, Frame, PartIndex, PartWriter, RecordingIndex, Setup, TrackInfo, WhiteboardWriter};
 use uuid::Uuid;
 
 use super::World;
@@ -82,11 +76,9 @@ impl<'w> Recorder<'w> {
         let track =
             TrackInfo { participant: speaker.parse::<ParticipantId>().expect("an id"), source: Source::Microphone };
         let start_ms = u64::from(number) * LENGTH_MS;
-        let (mut writer, start) = (PartWriter::new(start_ms), Instant::now().into_std());
-        let mut depacketizer = Depacketizer::new(start);
-        for number in start_ms / 20..(start_ms + LENGTH_MS) / 20 {
-            let frames = depacketizer.push(&sound(number, start + Duration::from_millis(number * 20)));
-            frames.iter().for_each(|frame| writer.push(track, frame));
+        let mut writer = PartWriter::new(start_ms);
+        for time_ms in (start_ms..start_ms + LENGTH_MS).step_by(20) {
+            writer.push(track, &sound(time_ms));
         }
         let (state, mut whiteboards) = (self.world.directory.read_local(), WhiteboardWriter::default());
         let (changes, _) =
@@ -161,22 +153,10 @@ pub(crate) async fn join_parts(world: &World) {
     }
 }
 
-/// A packet with 20 ms of speech.
-fn sound(number: u64, capture: std::time::Instant) -> Packet {
-    Packet {
-        sequence: number,
-        rtp_time: number * 960,
-        capture,
-        origin_capture: 0,
-        marker: false,
-        codec: Codec::Opus,
-        keyframe: true,
-        temporal: Temporal::default(),
-        down_switch: false,
-        audio_level: Some(30),
-        voice: Some(true),
-        payload: [0xf8, 0xff, 0xfe].into(),
-    }
+/// A frame with 20 ms of speech.
+fn sound(time_ms: u64) -> Frame {
+    let (data, setup) = (vec![0xf8, 0xff, 0xfe], Setup { bytes: vec![1], ..Setup::default() });
+    Frame { time_ms, audio_samples: 960, codec: Codec::Opus, keyframe: true, speech: true, data, setup }
 }
 
 async fn propose(world: &World, meeting: MeetingId, command: RecordingCommand) -> Written {

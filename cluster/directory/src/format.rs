@@ -82,9 +82,9 @@ pub trait Layout<Marker = ()>: Sized {
     /// A value with every field set, for the format tests.
     fn example(examples: &mut Examples) -> Self;
 
-    /// The number of variants of an enum in a format version; 1 for other types.
-    fn variants(_version: u8) -> u32 {
-        1
+    /// The variants of an enum: the number of each, and the version that introduced it. Other types have one.
+    fn variants() -> Vec<(u32, u8)> {
+        vec![(0, 1)]
     }
 }
 
@@ -170,6 +170,18 @@ impl<'b> Decoder<'b> {
         self.leaf()
     }
 
+    /// Reads a value of the enum `T`, unless the next variant number is not one of its own.
+    pub fn nested<T: Layout>(&mut self) -> Result<Option<T>, FormatError> {
+        let (number, start) = (self.clone().variant()?, self.bytes);
+        match T::decode(self) {
+            Err(FormatError::Variant(unknown)) if unknown == number => {
+                self.bytes = start;
+                Ok(None)
+            }
+            decoded => decoded.map(Some),
+        }
+    }
+
     fn leaf<T: DeserializeOwned>(&mut self) -> Result<T, FormatError> {
         const CONFIG: Configuration<bincode::config::LittleEndian, bincode::config::Varint, Limit<LEAF_MAX>> =
             standard().with_limit::<LEAF_MAX>();
@@ -220,10 +232,13 @@ macro_rules! struct_layout {
 }
 
 /// Declares the layout of an enum: the number of each variant and its fields. A number must never be reused.
+///
+/// The variants after `nested` wrap enums that share this enum's numbers, so they add nothing to the encoding.
 #[macro_export]
 macro_rules! enum_layout {
     ($name:ident $(as $marker:ty)? { $($number:literal $(since $since:literal)?: $variant:ident
-        $(($($item:ident),+))? $({ $($field:ident),+ $(,)? $(; since $later:literal $($new:ident),+)* })?),+ $(,)? }) => {
+        $(($($item:ident),+))? $({ $($field:ident),+ $(,)? $(; since $later:literal $($new:ident),+)* })?),* $(,)? }
+        $(nested { $($wrapper:ident($inner:ty)),+ $(,)? })?) => {
         impl $crate::format::Layout$(<$marker>)? for $name {
             fn encode(&self, to: &mut $crate::format::Encoder) {
                 match self {
@@ -231,42 +246,58 @@ macro_rules! enum_layout {
                         to.variant($number, 1 $(.max($since))?);
                         $($($crate::format::Layout::encode($item, to);)+)?
                         $($($crate::format::Layout::encode($field, to);)+ $($(to.since($later, $new);)+)*)?
-                    })+
+                    })*
+                    $($(Self::$wrapper(inner) => $crate::format::Layout::encode(inner, to),)+)?
                 }
             }
 
             fn decode(from: &mut $crate::format::Decoder<'_>) -> Result<Self, $crate::format::FormatError> {
+                $($(if let Some(inner) = from.nested::<$inner>()? {
+                    return Ok(Self::$wrapper(inner));
+                })+)?
                 match from.variant()? {
                     $($number => {
                         $($(let $item = $crate::format::Layout::decode(from)?;)+)?
                         $($(let $field = $crate::format::Layout::decode(from)?;)+ $($(let $new = from.since($later)?;)+)*)?
                         Ok(Self::$variant $(($($item),+))? $({ $($field,)+ $($($new,)+)* })?)
-                    })+
+                    })*
                     unknown => Err($crate::format::FormatError::Variant(unknown)),
                 }
             }
 
             fn example(examples: &mut $crate::format::examples::Examples) -> Self {
-                let numbers: &[(u32, u8)] = &[$(($number, 1 $(.max($since))?)),+];
-                match examples.variant(numbers) {
+                let number = examples.variant::<Self, _>();
+                $($(if let Some(inner) = examples.nested::<$inner>(number) {
+                    return Self::$wrapper(inner);
+                })+)?
+                match number {
                     $($number => {
                         $($(let $item = $crate::format::Layout::example(examples);)+)?
                         $($(let $field = $crate::format::Layout::example(examples);)+ $($(let $new = examples.since($later);)+)*)?
                         Self::$variant $(($($item),+))? $({ $($field,)+ $($($new,)+)* })?
-                    })+
+                    })*
                     _ => unreachable!("it is one of the numbers"),
                 }
             }
 
-            fn variants(version: u8) -> u32 {
-                let since: &[u8] = &[$(1 $(.max($since))?),+];
-                u32::try_from(since.iter().filter(|since| **since <= version).count()).expect("few")
+            fn variants() -> Vec<(u32, u8)> {
+                let variants = vec![$(($number, 1 $(.max($since))?)),*];
+                $(let variants = $crate::format::merged([variants, $(<$inner as $crate::format::Layout>::variants()),+]);)?
+                variants
             }
         }
     };
 }
 
 pub use {enum_layout, struct_layout};
+
+/// The variants of an enum and of its nested enums, in the order of their numbers.
+#[must_use]
+pub fn merged<const N: usize>(enums: [Vec<(u32, u8)>; N]) -> Vec<(u32, u8)> {
+    let mut all = enums.concat();
+    all.sort_unstable();
+    all
+}
 
 /// Implements [`Layout`] for unversioned types, using serde and bincode. Their encoding must never change.
 macro_rules! leaf_layout {
@@ -450,8 +481,8 @@ impl<T: Layout> Layout for Arc<T> {
         Self::new(T::example(examples))
     }
 
-    fn variants(version: u8) -> u32 {
-        T::variants(version)
+    fn variants() -> Vec<(u32, u8)> {
+        T::variants()
     }
 }
 

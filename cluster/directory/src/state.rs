@@ -7,15 +7,17 @@
 //! proposals, `idempotency` detects repeated client requests, and `invariant` checks the consistency of the state.
 
 mod apply;
+mod archives;
 mod batch;
 mod command;
 mod deduplication;
 mod difference;
+mod due;
 mod event;
 mod event_log;
 mod eviction;
+mod feature;
 mod features;
-mod history;
 mod idempotency;
 mod index;
 mod invariant;
@@ -33,36 +35,50 @@ pub(crate) mod tests;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+pub use archives::content::Content;
+pub use archives::participation::Participation;
+pub use archives::people::Standing;
+pub use archives::segments::needs::Need;
+pub use archives::segments::{ContentKind, is_archive_file};
+pub use archives::{ARCHIVE_FILE, Archive, ArchiveCommand, ArchiveObject};
 pub use batch::{BATCH_MAX, Batch, BatchedCommand};
 pub use command::Command;
 pub use command::applied::Applied;
 pub use command::metadata::Properties;
 pub use command::proposal::{Proposal, ProposalId};
-pub use deduplication::{OUTCOMES_CAP, Outcome};
+pub use deduplication::Outcome;
 pub use difference::{MeetingCursor, RecordingCursor, Topic};
+pub use due::DueCommands;
 pub use event::{Ballot, Event, EventKind, MeetingList};
 pub use event_log::OUTBOX_CAP;
+pub use features::FeatureRejection;
 pub use features::accounts::import::{IMPORT_MAX, Import, InvitedPerson};
 pub use features::accounts::makers::Secret;
+pub use features::accounts::rejection::AccountRejection;
 pub use features::accounts::{AccountCommand, INVITATIONS_CAP, NewAccount};
 pub use features::agenda::{AgendaCommand, HIDDEN_MEETINGS_MAX};
 pub use features::analytics::engagement::{Attendance, can_contribute, engagement_level};
 pub use features::attendance::{Absentee, Attendee, HeldOccurrence, Visit};
 pub use features::branding::LOGO_BYTES_MAX;
+pub use features::breakouts::rejection::BreakoutRejection;
 pub use features::breakouts::{BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch};
 pub use features::calendar_feeds::CalendarFeedCommand;
 pub use features::captions::{CAPTION_TEXT_MAX, CAPTIONS_AT_ONCE, CAPTIONS_MAX, CaptionCommand, CaptionWriter};
 pub use features::certificates::CertificateCommand;
+pub use features::chat::rejection::ChatRejection;
 pub use features::chat::{
     CHAT_REACTIONS_MAX, ChatSize, ENCRYPTED_MESSAGE_MAX, MENTIONS_MAX, MESSAGE_EMOJIS_MAX, MESSAGES_CAP,
 };
 pub use features::codes::PersonalRoomCommand;
 pub use features::encryption::ENCRYPTED_PARTICIPANTS_MAX;
+pub use features::files::rejection::FileRejection;
 pub use features::files::{FILE_NAME_MAX, FileCommand, MEDIA_TYPE_MAX, MESSAGE_FILES_MAX};
+pub use features::livekit::rejection::LiveKitRejection;
 pub use features::livekit::{
     ClientChange, DispatchChange, LIVEKIT_KEYS_MAX, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand,
 };
 pub use features::mail::MAILS_CAP;
+pub use features::mail::rejection::MailRejection;
 pub use features::meetings::deserted::DesertedMeetings;
 pub use features::meetings::invitations::Invitee;
 pub use features::meetings::schedule::ScheduleCommand;
@@ -77,33 +93,32 @@ pub use features::participants::periods::Periods;
 pub use features::participants::presence::Stay;
 pub use features::participants::roster::RosterEntry;
 pub use features::placement::NodeChoice;
+pub use features::polls::rejection::PollRejection;
 pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
 pub use features::privacy::erasure::PersonIdentity;
 pub use features::privacy::holds::{Coverage, Recorded};
 pub use features::profiles::{ProfileCommand, ProfilePatch};
 pub use features::quality::{QUALITY_BATCH_MAX, QualityReport, append_period};
+pub use features::questions::rejection::QuestionRejection;
 pub use features::questions::{QUESTIONS_CAP, QuestionCommand};
 pub use features::quotas::peaks::UsagePeaks;
 pub use features::quotas::{MemoryPressure, Quota, QuotaCommand, QuotaSetting, Usage};
 pub use features::reactions::{REACTING_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, Reaction};
 pub use features::recordings::consents::ConsentCommand;
+pub use features::recordings::rejection::RecordingRejection;
 pub use features::recordings::shares::ShareCommand;
 pub use features::recordings::{JoinedParts, RECORDINGS_MAX, RecordingCommand, RecordingPatch};
+pub use features::webhooks::rejection::WebhookRejection;
 pub use features::webhooks::{
     AttemptResult, Delivery, DeliveryAttempt, DeliveryStatus, DisabledBy, EventContent, RESPONSE_TEXT_MAX,
     ReplaySelection, StoredDeliveries, WEBHOOKS_MAX, Webhook, WebhookCommand, WebhookEvent, WebhookPatch,
     WebhookSecret,
 };
+pub use features::whiteboards::rejection::WhiteboardRejection;
 pub use features::whiteboards::{
     DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, ELEMENT_BYTES_MAX, WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX,
     WhiteboardCommand, WhiteboardSize,
 };
-pub use history::content::Content;
-pub use history::participation::Participation;
-pub use history::people::Standing;
-pub use history::segments::needs::Need;
-pub use history::segments::{ContentKind, is_archive_file};
-pub use history::{ARCHIVE_FILE, Archive, ArchiveCommand, ArchiveObject, UNSENT_FILES_KEPT_MS};
 pub use idempotency::REQUESTS_CAP;
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
 pub use pending_resume::PendingResume;
@@ -118,15 +133,16 @@ use crate::model::{
     QualityPeriod, Question, QuestionId, RecordedPart, Recording, RecordingId, Room, RoomId, RoomVisit, SharedSettings,
     StoredObject, SubjectId, TenantId, Timestamp, UserId, WebhookId, Whiteboard, WhiteboardElement, WhiteboardId,
 };
-use deduplication::Proposer;
+use archives::deferred::Deferred;
+use archives::segments::Segment;
+use archives::segments::erasure::SegmentErasure;
+use deduplication::{OUTCOMES_CAP, Proposer};
+use feature::{FeatureCommand, Growth, Hooks};
 use features::analytics::screen_sharing::SharingTime;
 use features::attendance::{Return, StoredOccurrence};
 use features::audit::SubjectLink;
 use features::quotas::StoredQuota;
 use features::quotas::ledger::Ledger;
-use history::deferred::Deferred;
-use history::segments::Segment;
-use history::segments::erasure::SegmentErasure;
 use idempotency::CompletedRequest;
 use index::Index;
 use tables::Table;
@@ -142,7 +158,7 @@ use tables::Table;
 /// - `deleted_with(table)`: the method of the other table removes them.
 /// - `deleted_last`: only for the meeting's own record, which the methods still need.
 ///
-/// A table with content of meetings is also listed in [`history::content`], so that its rows leave memory.
+/// A table with content of meetings is also listed in `archived_tables!` below, so that its rows leave memory.
 macro_rules! for_each_table {
     ($each:ident) => {
         $each! {
@@ -254,7 +270,7 @@ macro_rules! for_each_table {
             99 since 3: quality: Table<(MeetingId, ParticipantId), Arc<[QualityPeriod]>> => deleted_with(participants),
             /// Each participant's moves between nodes, oldest first; never empty.
             100 since 3: node_moves: Table<(MeetingId, ParticipantId), Arc<[NodeMove]>> => deleted_with(participants),
-            /// The people of an archived meeting who were in the room during a recording; see [`history::participation`].
+            /// The people of an archived meeting who were in the room during a recording; see [`archives::participation`].
             104 since 3: archived_witnesses: Table<(MeetingId, RecordingId), Arc<[u8]>> => kept,
             /// The uninvited people of an archived series who attended an occurrence, by its position among those held.
             105 since 3: archived_visitors: Table<(MeetingId, u32), Arc<[u8]>> => kept,
@@ -351,6 +367,17 @@ macro_rules! apply_fate {
 }
 
 for_each_table!(define_state);
+
+archives::content::archived_tables! {
+    by_meeting: meetings, participants, chat, shared, chat_reactions, chat_reactors, polls, questions, files, whiteboards,
+        breakouts, breakout_visits, recorded_parts, recording_erasures, consents, captions, live_captions, absences,
+        missing_parts, proofs_of_consent, occurrences, attendees, returns, later_invitations,
+        quality, node_moves;
+    by_parent: votes of polls, question_votes of questions, whiteboard_elements of whiteboards;
+    indexes: references, messages, message_ids, chat_changes, private_messages, room_messages, closing_breakouts, tallies,
+        question_votes, storage, recorded_storage, unsent_files, whiteboard_sizes, drawn, shares, captions, may_unmute,
+        blocked, departed, hands, successions, spotlights;
+}
 
 /// Statistics since the cluster was created. They include deleted records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

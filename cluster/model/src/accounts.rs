@@ -1,7 +1,5 @@
 //! Users, built-in accounts for tenants without an identity provider, invitations to create accounts, and API keys.
 
-use uuid::Uuid;
-
 use super::{InvitationId, KeyId, TenantId, Timestamp, UserId, words};
 
 /// A user who signs in with a password.
@@ -20,18 +18,6 @@ pub struct Account {
     /// invalidate older tokens regardless of the nodes' clocks.
     pub password_revision: u64,
     pub created_at: Timestamp,
-}
-
-impl UserId {
-    /// The start of an account's id. A UUID of version 7 follows.
-    pub const ACCOUNT_PREFIX: &str = "user_";
-
-    /// Whether the id has the format of an account's id.
-    #[must_use]
-    pub fn is_account_id(&self) -> bool {
-        let id = self.as_str().strip_prefix(Self::ACCOUNT_PREFIX);
-        id.is_some_and(|id| id.len() == 32 && Uuid::try_parse(id).is_ok_and(|id| id.get_version_num() == 7))
-    }
 }
 
 /// An invitation that allows one person to create an account. Only that person knows its secret.

@@ -5,10 +5,13 @@
 
 mod text;
 
+use std::borrow::Cow;
 use std::fmt;
+use std::hash::Hash;
+use std::marker::PhantomData;
 use std::str::FromStr;
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use uuid::Uuid;
 
@@ -26,151 +29,130 @@ pub enum IdError {
     Text(usize),
 }
 
+/// A kind of record that has an [`Id`].
+pub trait IdKind: Copy + Ord + Hash + Send + Sync + 'static {
+    /// The start of the id's text form.
+    const PREFIX: &'static str;
+}
+
+/// The id of a record of kind `K`. Declare a kind with [`crate::uuid_id!`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Id<K>(Uuid, PhantomData<K>);
+
+impl<K: IdKind> Id<K> {
+    pub const PREFIX: &'static str = K::PREFIX;
+
+    #[must_use]
+    pub const fn from_uuid(uuid: Uuid) -> Self {
+        Self(uuid, PhantomData)
+    }
+
+    #[must_use]
+    pub const fn uuid(&self) -> Uuid {
+        self.0
+    }
+}
+
+impl<K: IdKind> fmt::Display for Id<K> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}_{}", K::PREFIX, self.0.as_simple())
+    }
+}
+
+impl<K: IdKind> fmt::Debug for Id<K> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl<K: IdKind> FromStr for Id<K> {
+    type Err = IdError;
+
+    fn from_str(text: &str) -> Result<Self, IdError> {
+        let digits = text.strip_prefix(K::PREFIX).and_then(|rest| rest.strip_prefix('_'));
+        let digits = digits.ok_or(IdError::Prefix(K::PREFIX))?;
+        let uuid = Uuid::try_parse(digits).ok().filter(|_| digits.len() == 32);
+        uuid.map(Self::from_uuid).ok_or(IdError::Digits(K::PREFIX))
+    }
+}
+
+impl<K: IdKind> Serialize for Id<K> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if serializer.is_human_readable() {
+            serializer.collect_str(self)
+        } else {
+            self.0.as_u128().serialize(serializer)
+        }
+    }
+}
+
+impl<'de, K: IdKind> Deserialize<'de> for Id<K> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        if deserializer.is_human_readable() {
+            String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+        } else {
+            u128::deserialize(deserializer).map(|bits| Self::from_uuid(Uuid::from_u128(bits)))
+        }
+    }
+}
+
+impl<K: IdKind> JsonSchema for Id<K> {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> Cow<'static, str> {
+        String::schema_name()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        String::json_schema(generator)
+    }
+}
+
+/// Declares an id type and its kind: `uuid_id!(PollId, PollIdKind, "poll")`.
+#[macro_export]
 macro_rules! uuid_id {
-    ($(#[$doc:meta])* $name:ident, $prefix:literal) => {
+    ($(#[$doc:meta])* $name:ident, $kind:ident, $prefix:literal) => {
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum $kind {}
+
+        impl $crate::IdKind for $kind {
+            const PREFIX: &'static str = $prefix;
+        }
+
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
-        #[schemars(inline, with = "String", description = "")]
-        pub struct $name(Uuid);
-
-        impl $name {
-            pub const PREFIX: &'static str = $prefix;
-
-            #[must_use]
-            pub const fn from_uuid(uuid: Uuid) -> Self {
-                Self(uuid)
-            }
-
-            #[must_use]
-            pub const fn uuid(&self) -> Uuid {
-                self.0
-            }
-        }
-
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                write!(f, "{}_{}", $prefix, self.0.as_simple())
-            }
-        }
-
-        impl fmt::Debug for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                fmt::Display::fmt(self, f)
-            }
-        }
-
-        impl FromStr for $name {
-            type Err = IdError;
-
-            fn from_str(text: &str) -> Result<Self, IdError> {
-                let digits = text
-                    .strip_prefix(concat!($prefix, "_"))
-                    .ok_or(IdError::Prefix($prefix))?;
-                if digits.len() != 32 {
-                    return Err(IdError::Digits($prefix));
-                }
-                Uuid::try_parse(digits).map(Self).map_err(|_| IdError::Digits($prefix))
-            }
-        }
-
-        impl Serialize for $name {
-            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                if serializer.is_human_readable() {
-                    serializer.collect_str(self)
-                } else {
-                    self.0.as_u128().serialize(serializer)
-                }
-            }
-        }
-
-        impl<'de> Deserialize<'de> for $name {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                if deserializer.is_human_readable() {
-                    let text = String::deserialize(deserializer)?;
-                    text.parse().map_err(serde::de::Error::custom)
-                } else {
-                    u128::deserialize(deserializer).map(|bits| Self(Uuid::from_u128(bits)))
-                }
-            }
-        }
+        pub type $name = $crate::Id<$kind>;
     };
 }
 
-uuid_id!(
-    /// Identifies a meeting.
-    MeetingId, "meeting"
-);
-uuid_id!(
-    /// Identifies a room.
-    RoomId, "room"
-);
-uuid_id!(
-    /// Identifies a participant of a meeting.
-    ParticipantId, "participant"
-);
+uuid_id!(MeetingId, MeetingIdKind, "meeting");
+uuid_id!(RoomId, RoomIdKind, "room");
+uuid_id!(ParticipantId, ParticipantIdKind, "participant");
 uuid_id!(
     /// Identifies one PeerConnection of a participant. A new PeerConnection is a new session.
-    SessionId, "session"
+    SessionId, SessionIdKind, "session"
 );
-
-uuid_id!(
-    /// Identifies a chat message.
-    MessageId, "msg"
-);
-
-uuid_id!(
-    /// Identifies a poll.
-    PollId, "poll"
-);
-
-uuid_id!(
-    /// Identifies a question to the hosts.
-    QuestionId, "question"
-);
-
-uuid_id!(
-    /// Identifies a whiteboard.
-    WhiteboardId, "whiteboard"
-);
-
-uuid_id!(
-    /// Identifies a recording.
-    RecordingId, "recording"
-);
-
+uuid_id!(MessageId, MessageIdKind, "msg");
+uuid_id!(PollId, PollIdKind, "poll");
+uuid_id!(QuestionId, QuestionIdKind, "question");
+uuid_id!(WhiteboardId, WhiteboardIdKind, "whiteboard");
+uuid_id!(RecordingId, RecordingIdKind, "recording");
 uuid_id!(
     /// Identifies an API key.
-    KeyId, "key"
+    KeyId, KeyIdKind, "key"
 );
-
 uuid_id!(
     /// Identifies an invitation to create an account.
-    InvitationId, "invitation"
+    InvitationId, InvitationIdKind, "invitation"
 );
-
-uuid_id!(
-    /// Identifies an email about a meeting.
-    MailId, "mail"
-);
-
-uuid_id!(
-    /// Identifies a file in the chat.
-    FileId, "file"
-);
-
-uuid_id!(
-    /// Identifies a stored object.
-    ObjectId, "object"
-);
-
-uuid_id!(
-    /// Identifies a webhook.
-    WebhookId, "webhook"
-);
-
+uuid_id!(MailId, MailIdKind, "mail");
+uuid_id!(FileId, FileIdKind, "file");
+uuid_id!(ObjectId, ObjectIdKind, "object");
+uuid_id!(WebhookId, WebhookIdKind, "webhook");
 uuid_id!(
     /// Identifies the delivery of an event to a webhook. Retries keep the id. A webhook's ids sort in event order.
-    DeliveryId, "delivery"
+    DeliveryId, DeliveryIdKind, "delivery"
 );
 
 /// Declares an id that is a text. Short ones are stored inline, because these ids are part of many keys and records.
@@ -234,28 +216,6 @@ text_id!(
     /// address (RFC 5321 §4.5.3.1.3).
     UserId, 261, inline 38
 );
-
-impl UserId {
-    /// Parses a user id from an untrusted source. Returns `None` if it is invalid or a `mailto:` URI, because only an
-    /// invitation link proves ownership of an address.
-    #[must_use]
-    pub fn from_untrusted(id: &str) -> Option<Self> {
-        id.parse().ok().filter(|id: &Self| id.address().is_none())
-    }
-
-    /// The id of a person without an account who was invited by email: the `mailto:` URI of the address (RFC 6068).
-    /// `None` if it is too long.
-    #[must_use]
-    pub fn of_address(address: &str) -> Option<Self> {
-        format!("mailto:{}", address.to_lowercase()).parse().ok()
-    }
-
-    /// The email address, if this is the id of a person without an account.
-    #[must_use]
-    pub fn address(&self) -> Option<&str> {
-        self.0.strip_prefix("mailto:")
-    }
-}
 
 text_id!(
     /// The tenant of a token (its `campus_id`).

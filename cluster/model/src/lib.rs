@@ -27,8 +27,10 @@ mod questions;
 mod recording_shares;
 mod recordings;
 mod sdp;
+mod session_control;
 mod time;
 mod tracks;
+mod user_kind;
 pub mod versions;
 mod whiteboards;
 
@@ -45,12 +47,11 @@ pub use duplicate_names::DuplicateNames;
 pub use files::{File, FileInfo};
 pub use folding::{folded, words};
 pub use id::{
-    DeliveryId, ElementId, FileId, IdError, InvitationId, KeyId, MailId, MeetingId, MessageId, NodeId, ObjectId,
-    ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId, WhiteboardId,
+    DeliveryId, ElementId, FileId, Id, IdError, IdKind, InvitationId, KeyId, MailId, MeetingId, MessageId, NodeId,
+    ObjectId, ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId,
+    WhiteboardId,
 };
-pub use livekit::{
-    AgentJob, Binding, Dispatch, LiveKitClient, LiveKitEvent, LiveKitKey, LiveKitRequest, LiveKitRoom, Packet,
-};
+pub use livekit::{AgentJob, Dispatch, LiveKitClient, LiveKitKey, LiveKitRoom};
 pub use mail::{Mail, MailCount, MailKind, MailPause, MailQuota, MailStatus, RESET_MAIL_LIFETIME, WebhookProblem};
 pub use meetings::{
     Features, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission, RecordingConfig, Recurrence, Room,
@@ -71,6 +72,8 @@ pub use recordings::{
     ProofOfConsent, RecordedPart, Recording, RecordingStatus,
 };
 pub use sdp::check_sdp_size;
+pub use session_control::{Binding, ControlEvent, ControlRequest, Packet, SessionOptions};
 pub use time::Timestamp;
 pub use tracks::{MediaKind, PublishedTrack, Source, TrackId};
+pub use user_kind::UserKind;
 pub use whiteboards::{ElementVersion, Whiteboard, WhiteboardElement};

@@ -1,46 +1,11 @@
 //! The records behind LiveKit's protocol: keys, rooms, agent dispatches, and what a client adds to its session.
 
-mod media;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use uuid::Uuid;
 
-pub use self::media::{Binding, LiveKitEvent, LiveKitRequest, Packet};
 use super::{KeyId, Source, TenantId, Timestamp, UserId};
-
-/// The prefix that turns an identity into a user id, so that an application can't name a user who has an account.
-const IDENTITY_PREFIX: &str = "livekit:";
-/// The prefix of the user id that creates a key's meetings.
-const KEY_PREFIX: &str = "livekit-key:";
-
-impl UserId {
-    /// The user with a LiveKit identity. `None` if the identity is empty, too long or not printable.
-    #[must_use]
-    pub fn of_livekit_identity(identity: &str) -> Option<Self> {
-        let user: Self = format!("{IDENTITY_PREFIX}{identity}").parse().ok()?;
-        user.livekit_identity().is_some_and(|kept| kept == identity && !kept.is_empty()).then_some(user)
-    }
-
-    /// The LiveKit identity, if this user has one.
-    #[must_use]
-    pub fn livekit_identity(&self) -> Option<&str> {
-        self.as_str().strip_prefix(IDENTITY_PREFIX)
-    }
-
-    /// The user as whom a LiveKit key creates meetings and calls the server API.
-    #[must_use]
-    pub fn of_livekit_key(key: KeyId) -> Self {
-        format!("{KEY_PREFIX}{key}").parse().expect("ids are short and printable")
-    }
-
-    /// Whether this user stands for a LiveKit key.
-    #[must_use]
-    pub fn is_livekit_key(&self) -> bool {
-        self.as_str().starts_with(KEY_PREFIX)
-    }
-}
 
 /// A key with which an application signs access tokens.
 #[derive(Clone, PartialEq, Eq)]

@@ -253,8 +253,8 @@ impl Participant {
 
     /// Their identity, if they have joined with a LiveKit access token.
     #[must_use]
-    pub fn livekit_identity(&self) -> Option<&str> {
-        self.user.as_ref()?.livekit_identity()
+    pub fn application_identity(&self) -> Option<&str> {
+        self.user.as_ref()?.application_identity()
     }
 
     /// What their LiveKit client has added to the current session.

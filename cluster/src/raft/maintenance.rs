@@ -11,11 +11,8 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use openraft::Instant as _;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{NodeId, NodeStatus, Timestamp};
-use plenary_directory::state::{
-    BATCH_MAX, BreakoutCommand, Command, DesertedMeetings, FileCommand, OUTCOMES_CAP, PollCommand, State,
-    UNSENT_FILES_KEPT_MS,
-};
+use plenary_directory::model::{NodeId, NodeStatus};
+use plenary_directory::state::{Command, DueCommands, State};
 
 use super::compaction::Compaction;
 use super::disks::DiskTimers;
@@ -33,21 +30,6 @@ const MAX_TICK_GAP: Duration = Duration::from_millis(550);
 /// Reviewing acknowledgements and membership visits all nodes, so unless one changes, it skips a tick for this many of
 /// them. The observers detect failures regardless.
 const NODES_PER_SKIPPED_TICK: usize = 100;
-
-/// A participant who has not reconnected for this long counts as having left.
-const RECONNECT_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// The maximum number of lost sessions that are closed per tick: 4,096 a second, which leaves time for other writes.
-const MAX_ABANDONED_PER_TICK: usize = 1024;
-
-/// The maximum number of log entries for one kind of timeout per tick. They are proposed concurrently.
-const MAX_TIMEOUTS_PER_TICK: usize = 256;
-
-// Other proposals of the leader must still be retryable.
-const _: () = assert!(4 * MAX_TIMEOUTS_PER_TICK <= OUTCOMES_CAP as usize);
-
-/// How long a participant has to connect after joining. This equals the lifetime of the token that a join returns.
-const JOIN_TIMEOUT_MS: i64 = 10 * 60_000;
 
 pub(super) async fn run(node: Weak<RaftNode>) {
     let mut liveness = Liveness::default();
@@ -84,7 +66,7 @@ struct Liveness {
     up: Arc<Epochs>,
     /// See [`NODES_PER_SKIPPED_TICK`].
     ticks_until_review: usize,
-    deserted: DesertedMeetings,
+    due: DueCommands,
     compaction: Compaction,
     disk: DiskTimers,
 }
@@ -158,7 +140,7 @@ impl RaftNode {
         self.check_clocks(&state, leads).await;
         let hands_over = self.act_on_disk(&mut liveness.disk, &state).await;
         if !leads || hands_over {
-            liveness.deserted = DesertedMeetings::default();
+            liveness.due = DueCommands::default();
             return;
         }
         if state.is_removed(self.id) {
@@ -176,27 +158,9 @@ impl RaftNode {
         } else {
             liveness.ticks_until_review -= 1;
         }
-        // Give participants the full timeout after an election, since they couldn't reconnect without a leader.
-        if liveness.leads_since.is_some_and(|since| since.elapsed() > RECONNECT_TIMEOUT) {
-            let gone = abandoned_participants(&state, self.time());
-            let may_batch = gone.len() > 1 && state.cluster_version() >= 4;
-            self.propose_timeouts(if may_batch { batches(&gone) } else { gone }).await;
-        }
-        if let Some(undo) = overdue_joins(&state, self.time()) {
-            self.propose_or_log(undo).await;
-        }
-        self.propose_timeouts(due_successors(&state, self.time())).await;
-        self.propose_timeouts(liveness.deserted.due(&state, self.time())).await;
-        let close = |meeting| Command::Breakout(BreakoutCommand::CloseDue { meeting });
-        let breakouts = state.due_breakouts(self.time()).map(close).collect();
-        self.propose_timeouts(breakouts).await;
-        if state.has_votes_to_unlink() {
-            self.propose_or_log(Command::Poll(PollCommand::UnlinkVotes)).await;
-        }
-        let time = self.time();
-        let before = Timestamp::from_millis(time.millis().saturating_sub(UNSENT_FILES_KEPT_MS));
-        if state.has_unsent_files(before) && state.trusts_time(time) {
-            self.propose_or_log(Command::File(FileCommand::DeleteUnsent { before })).await;
+        let led_for = liveness.leads_since.map_or(Duration::ZERO, |since| since.elapsed());
+        for group in liveness.due.groups(&state, self.time(), led_for) {
+            join_all(group.into_iter().map(|command| self.propose_or_log(command))).await;
         }
         let version = state.supported_version();
         if version > state.cluster_version() {
@@ -210,11 +174,6 @@ impl RaftNode {
         liveness.last_tick = Some(now());
     }
 
-    async fn propose_timeouts(&self, mut commands: Vec<Command>) {
-        commands.truncate(MAX_TIMEOUTS_PER_TICK);
-        join_all(commands.into_iter().map(|command| self.propose_or_log(command))).await;
-    }
-
     pub(super) async fn propose_or_log(&self, command: Command) {
         if let Err(error) = self.propose(None, command).await {
             tracing::debug!(%error, "a maintenance proposal failed");
@@ -222,77 +181,9 @@ impl RaftNode {
     }
 }
 
-/// Commands that remove participants who lost their session and did not reconnect.
-fn abandoned_participants(state: &State, now: Timestamp) -> Vec<Command> {
-    let before = Timestamp::from_millis(now.millis().saturating_sub(millis(RECONNECT_TIMEOUT)));
-    let missed = state.disconnected_before(before).take(MAX_ABANDONED_PER_TICK);
-    missed
-        .filter_map(|participant| {
-            let session = participant.lost?.id;
-            Some(Command::CloseSession {
-                meeting: participant.meeting,
-                participant: participant.id,
-                session,
-                left: true,
-            })
-        })
-        .collect()
-}
-
-fn batches(commands: &[Command]) -> Vec<Command> {
-    let batch = |chunk: &[Command]| Command::Batch(chunk.iter().map(|command| (command.clone(), None)).collect());
-    commands.chunks(BATCH_MAX).map(batch).collect()
-}
-
-fn millis(duration: Duration) -> i64 {
-    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
-}
-
-/// A command that undoes the joins of people who never connected, if there are any.
-fn overdue_joins(state: &State, now: Timestamp) -> Option<Command> {
-    let before = Timestamp::from_millis(now.millis().saturating_sub(JOIN_TIMEOUT_MS));
-    state.awaited_before(before).next().map(|_| Command::UndoJoins { before })
-}
-
-/// Commands that promote acting hosts when the host has been away for too long.
-fn due_successors(state: &State, now: Timestamp) -> Vec<Command> {
-    let due = state.due_successors(now).take(MAX_TIMEOUTS_PER_TICK);
-    due.map(|one| Command::PromoteSuccessor { meeting: one.meeting, participant: one.id }).collect()
-}
-
 #[cfg(test)]
 mod tests {
-    use plenary_directory::model::{Device, MeetingId, ParticipantId, Role, RoomId};
-    use plenary_directory::state::{NewMeeting, Proposal, ProposalId};
-    use uuid::Uuid;
-
     use super::*;
-
-    #[test]
-    fn joins_are_undone_when_their_token_has_expired() {
-        let mut state = State::default();
-        state.use_newest_cluster_version();
-        let (meeting, room) = (MeetingId::from_uuid(Uuid::nil()), RoomId::from_uuid(Uuid::nil()));
-        let (tenant, creator) = ("campus".parse().expect("printable"), "ada".parse().expect("printable"));
-        let join = Command::JoinMeeting {
-            meeting,
-            participant: ParticipantId::from_uuid(Uuid::nil()),
-            user: None,
-            email: None,
-            name: "Bob".to_owned(),
-            role: Role::Attendee,
-            device: Device::default(),
-            waits: false,
-        };
-        let create = Command::CreateMeeting(Arc::new(NewMeeting::new(meeting, room, tenant, creator, "Standup")));
-        let minutes = |minutes: i64| Timestamp::from_millis(minutes * 60_000);
-        for (sequence, command) in (1..).zip([create, join]) {
-            let id = ProposalId { proposer: NodeId::new(1), epoch: 0, sequence };
-            state.apply(sequence, &Proposal { id, time: minutes(5), command, author: None });
-        }
-        assert_eq!(overdue_joins(&state, minutes(15)), None);
-        assert_eq!(overdue_joins(&state, minutes(16)), Some(Command::UndoJoins { before: minutes(6) }));
-    }
 
     #[test]
     fn suspended_leader_restarts_its_timeouts() {

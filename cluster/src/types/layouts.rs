@@ -145,10 +145,10 @@ impl Layout<Openraft> for TransferLeaderResponse<TypeConfig> {
     }
 
     fn example(examples: &mut Examples) -> Self {
-        if examples.variant(&[(0, 1), (1, 1)]) == 0 { Ok(()) } else { Err(TransferError::example(examples)) }
+        if examples.variant::<Self, _>() == 0 { Ok(()) } else { Err(TransferError::example(examples)) }
     }
 
-    fn variants(_version: u8) -> u32 {
-        2
+    fn variants() -> Vec<(u32, u8)> {
+        vec![(0, 1), (1, 1)]
     }
 }

@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use plenary_codec::packet::Codec;
 use plenary_model::{
-    LiveKitEvent, LiveKitRequest, NodeId, ParticipantId, PublishedTrack, RoomId, SessionId, Source, TrackId,
+    ControlEvent, ControlRequest, NodeId, ParticipantId, PublishedTrack, RoomId, SessionId, Source, TrackId,
 };
 
 pub use crate::relay::Peer;
@@ -204,8 +204,8 @@ pub enum Command {
         /// The slot's mid.
         mid: String,
     },
-    /// A request about the session of a LiveKit client.
-    LiveKit { session: SessionId, request: LiveKitRequest },
+    /// A request from a transport that controls the session itself.
+    Control { session: SessionId, request: ControlRequest },
     /// Moves a session to another room, such as a breakout room. Its connection is unaffected.
     EnterRoom { session: SessionId, room: RoomId },
     /// Closes a session. No event follows.
@@ -252,7 +252,7 @@ pub struct MemberView {
     pub worker: u16,
     /// The published tracks. Muted ones are not forwarded.
     pub tracks: Vec<PublishedTrack>,
-    /// Whether the tracks only go to the slots that the API binds to them, and so only to LiveKit's clients.
+    /// Whether the tracks only go to the slots that a transport binds to them.
     pub is_restricted: bool,
 }
 
@@ -391,8 +391,8 @@ pub enum SessionEvent {
     },
     /// The participants who are speaking, loudest first. Sent to every session on change.
     Speakers(Vec<ParticipantId>),
-    /// An event that only the sessions of LiveKit clients have.
-    LiveKit(LiveKitEvent),
+    /// An event for a transport that controls the session itself.
+    Control(ControlEvent),
     /// The session was closed.
     Closed(CloseReason),
 }

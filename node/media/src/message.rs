@@ -12,7 +12,7 @@
 //! were accepted from the sender's session in this lane, starting at 0. It shows the order of lossy messages, and
 //! reveals when a reliable one was lost because a link between nodes failed.
 //!
-//! The packets of LiveKit's clients take the same path, but only reach such clients, and without their header:
+//! Opaque packets take the same path, but only reach sessions with opaque data, and without their header:
 //!
 //! ```text
 //! | version u8 = 2 | count u8 | recipient u128 × count | packet … |
@@ -86,7 +86,7 @@ impl Message {
         Self { lane, contents: contents.into() }
     }
 
-    /// Adds the recipients to the packet of a LiveKit client. Without any, it is for everyone.
+    /// Adds the recipients to an opaque packet. Without any, it is for everyone.
     #[must_use]
     pub(crate) fn to(recipients: &[ParticipantId], packet: &Packet) -> Self {
         let count = u8::try_from(recipients.len()).unwrap_or(u8::MAX);
@@ -104,7 +104,7 @@ impl Message {
     }
 }
 
-/// The recipients of a LiveKit client's packet.
+/// The recipients of an opaque packet.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Recipients<'m>(&'m [[u8; 16]]);
 

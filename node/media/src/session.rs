@@ -28,14 +28,15 @@ use slot_table::SlotTable;
 mod bandwidth;
 mod channels;
 mod config;
+mod control;
 mod drive;
 mod egress;
 mod fault;
 mod handover;
 pub(crate) mod ingress;
 mod key;
-mod livekit;
 mod liveness;
+mod opaque_data;
 mod output;
 mod paths;
 mod receiver;
@@ -47,14 +48,15 @@ pub(crate) use channels::ChannelEvent;
 use channels::Channels;
 pub(crate) use config::RtcTemplate;
 pub use config::generate_certificate;
+use control::Control;
 pub(crate) use drive::Dirty;
 use drive::{Queued, receive};
 use egress::Egress;
 use egress::stream::Stream;
 use ingress::Ingress;
 pub(crate) use key::{SessionKey, Sessions};
-use livekit::LiveKit;
 use liveness::Liveness;
+use opaque_data::OpaqueChannels;
 pub(crate) use output::{Delivery, SessionOutput};
 use paths::Checks;
 use receiver::Receiver;
@@ -111,8 +113,10 @@ pub(crate) struct Session {
     queued: Vec<Queued>,
     egress: Egress,
     channels: Channels,
-    /// Set if the client speaks LiveKit's protocol.
-    livekit: Option<Box<LiveKit>>,
+    /// Set if the client's data channels carry opaque packets. `channels` then only queues them.
+    opaque: Option<Box<OpaqueChannels>>,
+    /// Set if the transport has configured the session.
+    control: Option<Box<Control>>,
     mids: Vec<String>,
     changes: Vec<SlotChange>,
     /// The mids of the slots that are switching tracks, as last reported to the client.
@@ -175,7 +179,8 @@ impl Session {
             queued: Vec::new(),
             egress: Egress::new(now, wallclock),
             channels: Channels::default(),
-            livekit: None,
+            opaque: None,
+            control: None,
             mids: Vec::new(),
             changes: Vec::new(),
             switching: Vec::new(),
@@ -198,7 +203,7 @@ impl Session {
     ) -> Result<String, OfferError> {
         let checked = {
             let known: Vec<&str> = self.slots.iter().map(|slot| slot.name.as_str()).collect();
-            let limits = if self.livekit.is_some() { sdp::offer::LIVEKIT_LIMITS } else { sdp::offer::LIMITS };
+            let limits = if self.options().bound_slots { sdp::offer::BOUND_LIMITS } else { sdp::offer::LIMITS };
             let negotiated = sdp::offer::Negotiated { mids: &self.mids, slots: &known, limits };
             sdp::offer::check(now, template, negotiated, sdp, tracks, slots)?
         };
@@ -231,10 +236,10 @@ impl Session {
     }
 
     fn take_over_streams(&mut self) {
+        let without_red = self.options().without_red;
         for slot in &mut self.slots {
             slot.stream = Stream::take_over(&mut self.rtc, slot.mid, slot.kind, slot.stream.take());
-            // LiveKit's clients may encrypt their frames, and a browser can't decrypt a frame that is wrapped in RED.
-            if let (Some(stream), Some(_)) = (&mut slot.stream, &self.livekit) {
+            if let Some(stream) = slot.stream.as_mut().filter(|_| without_red) {
                 stream.disable_red();
             }
         }

@@ -26,9 +26,9 @@ use timers::{TimerOwner, Timers};
 
 mod binding;
 mod command;
+mod control;
 mod demux;
 mod drive;
-mod livekit;
 mod timers;
 
 /// The maximum number of queued pulls for tracks not yet in this worker's view. When full, the oldest is dropped.

@@ -25,7 +25,7 @@ fn judge(survey: &Survey) -> Vec<Finding> {
         if condition.is_readable() {
             Finding::warning(CHECK, summary, "nobody yet, but further failures can lose them", condition.fix())
         } else {
-            let affected = "people who open the history, files or recordings of these meetings";
+            let affected = "people who open the archived content, files or recordings of these meetings";
             Finding::problem(CHECK, summary, affected, condition.fix())
         }
     };

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Context;
 use parking_lot::Mutex;
 use plenary_api::auth::{CodeKey, Keyring, Tokens};
-use plenary_api::{History, Server};
+use plenary_api::{Archives, Server};
 use plenary_cluster::raft::Registration;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::versions::FORMAT;
@@ -21,9 +21,9 @@ use crate::balance::drain::Drainer;
 use crate::balance::load::LoadExchange;
 use crate::certificates::orderer::Orderer;
 use crate::certificates::upkeep::Upkeep;
+use crate::features::archives::Archiver;
 #[cfg(feature = "speech")]
 use crate::features::captions::{Captioner, Model};
-use crate::features::history::Archiver;
 use crate::features::mail::Mailer;
 use crate::features::privacy::{occurrences, retention, time_jump};
 use crate::features::quality::live::LiveQuality;
@@ -198,22 +198,22 @@ impl Parts {
     }
 
     /// Archives meetings while this node is the leader. Returns the directory for tasks that need archived meetings.
-    pub(super) fn start_history(&self, tasks: &mut Tasks, storage: &ObjectStorage) -> Arc<dyn Directory> {
-        let history = Arc::new(History::new(self.directory(), Arc::new(storage.clone())));
+    pub(super) fn start_archives(&self, tasks: &mut Tasks, storage: &ObjectStorage) -> Arc<dyn Directory> {
+        let archives = Arc::new(Archives::new(self.directory(), Arc::new(storage.clone())));
         let delay = Duration::from_secs(self.config.storage.archive_seconds.into());
-        let archiver = Archiver::new(Arc::clone(&history), self.raft.agreed_clock(), delay);
+        let archiver = Archiver::new(Arc::clone(&archives), self.raft.agreed_clock(), delay);
         tasks.spawn("archiver", |cancelled| archiver.run(cancelled));
-        history
+        archives
     }
 
     /// Sends email and webhook events while this node is the leader.
-    pub(super) fn start_notifications(&self, tasks: &mut Tasks, history: &Arc<dyn Directory>) -> anyhow::Result<()> {
+    pub(super) fn start_notifications(&self, tasks: &mut Tasks, archives: &Arc<dyn Directory>) -> anyhow::Result<()> {
         let (tokens, clock) = (Tokens::with_keys(&self.identity.token_keys()), self.raft.agreed_clock());
         let codes = CodeKey::new(self.identity.keys().first_secret().as_bytes());
-        if let Some(mailer) = Mailer::from_config(&self.config, tokens, codes, Arc::clone(history), clock.clone())? {
+        if let Some(mailer) = Mailer::from_config(&self.config, tokens, codes, Arc::clone(archives), clock.clone())? {
             tasks.spawn("mail", |cancelled| mailer.run(cancelled));
         }
-        let sender = WebhookSender::new(&self.config.webhooks, Arc::clone(history), clock);
+        let sender = WebhookSender::new(&self.config.webhooks, Arc::clone(archives), clock);
         tasks.spawn("webhooks", |cancelled| sender.run(cancelled));
         Ok(())
     }
@@ -280,7 +280,7 @@ impl Parts {
     }
 
     /// Maintains the metrics and deletes expired meetings.
-    pub(super) fn start_housekeeping(&self, tasks: &mut Tasks, history: &Arc<dyn Directory>) {
+    pub(super) fn start_housekeeping(&self, tasks: &mut Tasks, archives: &Arc<dyn Directory>) {
         let (metrics, data_dir) = (self.metrics.clone(), self.config.data_dir.clone());
         tasks.spawn("metrics", |cancelled| telemetry::maintain_metrics(metrics, data_dir, cancelled));
         tasks.spawn("quotas", |cancelled| quotas::run(self.directory(), self.config.quotas.clone(), cancelled));
@@ -291,7 +291,7 @@ impl Parts {
         }
         if let Some(period) = self.config.retention.occurrence_period() {
             let clock = self.raft.agreed_clock();
-            tasks.spawn("occurrences", |cancelled| occurrences::run(Arc::clone(history), clock, period, cancelled));
+            tasks.spawn("occurrences", |cancelled| occurrences::run(Arc::clone(archives), clock, period, cancelled));
         }
     }
 

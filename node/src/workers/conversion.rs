@@ -19,7 +19,7 @@ pub(super) fn to_command(session: SessionId, command: MediaCommand) -> Command {
         MediaCommand::Start(SessionRequest { session: id, participant, room, audience, .. }) => {
             Command::StartSession { prepared: session, session: id, participant, room, view_only: audience }
         }
-        MediaCommand::LiveKit(request) => Command::LiveKit { session, request },
+        MediaCommand::Control(request) => Command::Control { session, request },
         MediaCommand::Close => Command::CloseSession { session },
     }
 }
@@ -61,7 +61,7 @@ pub(super) fn to_media_event(event: SessionEvent) -> MediaEvent {
         ),
         SessionEvent::Pool { audio, video } => MediaEvent::Pool { audio, video },
         SessionEvent::Speakers(speakers) => MediaEvent::Speakers(speakers),
-        SessionEvent::LiveKit(event) => MediaEvent::LiveKit(event),
+        SessionEvent::Control(event) => MediaEvent::Control(event),
         SessionEvent::Closed(reason) => MediaEvent::Closed(match reason {
             CloseReason::MediaLost => MediaClose::Lost,
             CloseReason::NeverConnected => MediaClose::NeverConnected { others_connect: false },

@@ -7,7 +7,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, ensure};
 use plenary_media::io::{Command, MemberView, RoomView};
 use plenary_media::relay::Cascade;
-use plenary_model::{Binding, LiveKitRequest, ParticipantId, PublishedTrack, RoomId, SessionId, Source};
+use plenary_model::{
+    Binding, ControlRequest, ParticipantId, PublishedTrack, RoomId, SessionId, SessionOptions, Source,
+};
 use uuid::Uuid;
 
 use crate::client::{Client, Publishes};
@@ -77,12 +79,13 @@ impl Simulation {
         self.command(server, Command::OpenSession { session, participant, room: self.room, view_only: false })?;
         let (sdp, tracks, slots) = (offer.sdp, offer.tracks, offer.slots);
         if self.is_livekit {
-            self.command(server, Command::LiveKit { session, request: LiveKitRequest::Start })?;
+            let options = SessionOptions { bound_slots: true, opaque_data: true, without_red: true };
+            self.command(server, Command::Control { session, request: ControlRequest::Configure(options) })?;
             // The first and the last slot carry the tracks of the first participant.
             let participant = self.clients[0].participant;
             let lines = slots.first().into_iter().chain(slots.last()).zip([Source::Microphone, Source::Camera]);
             let bindings = lines.map(|(mid, source)| Binding { mid: mid.clone(), participant, source, size: (0, 0) });
-            self.command(server, Command::LiveKit { session, request: LiveKitRequest::Bind(bindings.collect()) })?;
+            self.command(server, Command::Control { session, request: ControlRequest::Bind(bindings.collect()) })?;
         }
         self.command(server, Command::Offer { session, request: 1, sdp, tracks, slots })
     }

@@ -1,7 +1,7 @@
 //! Meetings that move into archives and back while faults are injected.
 //!
-//! The state machine and Raft are the product's. The [`archiver`] follows the steps of `api/src/history.rs` and
-//! `node/src/features/history.rs`, which can't run here because they use tokio's threads and clock.
+//! The state machine and Raft are the product's. The [`archiver`] follows the steps of `api/src/archives.rs` and
+//! `node/src/features/archives.rs`, which can't run here because they use tokio's threads and clock.
 
 pub(crate) mod archiver;
 mod bucket;

@@ -458,7 +458,7 @@ impl Simulation {
             }
             SessionEvent::Connected => Push::MediaConnected,
             SessionEvent::Silent => Push::MediaSilent,
-            SessionEvent::LiveKit(event) => panic!("no peer is a LiveKit client: {event:?}"),
+            SessionEvent::Control(event) => panic!("no transport controls these sessions: {event:?}"),
             SessionEvent::Slots(changes) => {
                 let announce = |change: &io::SlotChange| SlotAnnouncement {
                     mid: change.mid.clone(),

@@ -1314,7 +1314,7 @@ export interface MeetingStatusChange {
 export type MeetingType = 'instant' | 'scheduled' | 'recurring';
 
 export interface MeetingUsage {
-  /** The size of participants, chat, polls, whiteboards and all other records, including history. */
+  /** The size of participants, chat, polls, whiteboards and all other records, including archives. */
   bytes: number;
   /** The size of shared files and recordings, which is not part of `bytes`. */
   file_bytes: number;
@@ -2315,7 +2315,7 @@ export interface SystemStatistics {
 
 /** The usage of the caller's tenant. */
 export interface TenantUsage {
-  /** The size of participants, chat, polls, whiteboards and all other records, including history. */
+  /** The size of participants, chat, polls, whiteboards and all other records, including archives. */
   bytes: number;
   campus_id: string;
   /** The size of shared files and recordings, which is not part of `bytes`. */
@@ -2493,7 +2493,7 @@ export interface UserToken {
 
 /** The usage of the meetings that a user has created, with the content of all authors. */
 export interface UserUsage {
-  /** The size of participants, chat, polls, whiteboards and all other records, including history. */
+  /** The size of participants, chat, polls, whiteboards and all other records, including archives. */
   bytes: number;
   /** The size of shared files and recordings, which is not part of `bytes`. */
   file_bytes: number;

@@ -2,7 +2,7 @@
 
 use super::view::UserToken;
 use crate::app::App;
-use crate::auth::{GUEST, User, new_guest_id};
+use crate::auth::{GUEST, User};
 use crate::client_address::ClientAddress;
 use crate::http::body::JsonObject;
 use crate::http::fields::Fields;
@@ -21,7 +21,7 @@ pub(crate) async fn sign_in(
     // Limit guest creation per IP address. Otherwise a client could bypass rate limits by creating new guests.
     let taken = app.quotas.joins.take(app.services.clock.now(), &format!("guest {address}"));
     taken.transpose().map_err(Problem::rate_limited)?;
-    let id = new_guest_id().ok_or_else(Problem::internal)?;
+    let id = plenary_directory::model::UserId::of_guest(uuid::Uuid::new_v4());
     let user = User {
         id: id.clone(),
         tenant: "default".parse().map_err(|_| Problem::internal())?,

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{Invitation, InvitationId, MailQuota, Timestamp};
-use plenary_directory::state::{AccountCommand, Command, NewAccount, Rejection};
+use plenary_directory::model::{Invitation, InvitationId, MailQuota, Timestamp, UserId};
+use plenary_directory::state::{AccountCommand, AccountRejection, Command, NewAccount};
 
 use super::people;
 use super::sign_in::{SignInResponse, new_password, token_response};
@@ -98,7 +98,7 @@ pub(crate) async fn list(
 
 /// `DELETE`: revokes an invitation.
 pub(crate) async fn revoke(app: App, Admin(user): Admin, Path(id): Path<String>) -> Result<MessageResponse, Problem> {
-    let invitation = input::id(&id).ok_or_else(|| Problem::from(Rejection::InvitationNotFound))?;
+    let invitation = input::id(&id).ok_or_else(|| Problem::from(AccountRejection::InvitationNotFound))?;
     let command = AccountCommand::RevokeInvitation { tenant: user.tenant.clone(), invitation };
     let written = app.propose(user.audit_context(), None, Command::Account(command)).await?;
     Ok(MessageResponse::new(written.revision, "Invitation revoked successfully"))
@@ -114,7 +114,7 @@ pub(crate) async fn accept(
     let Acceptance { secret, name, email, password } = body.read(read_acceptance)?;
     let invitation = find(&app, &secret, address).await?;
     let email = email_of(&invitation, email)?;
-    let id = auth::new_account_id().ok_or_else(Problem::internal)?;
+    let id = UserId::of_account(uuid::Uuid::now_v7());
     let password_hash = app.passwords.hash(&address.to_string(), password).await?;
     let account = Arc::new(NewAccount { id: id.clone(), email: email.clone(), name: name.clone(), password_hash });
     let command = AccountCommand::Accept { invitation: invitation.id, account };
@@ -131,7 +131,7 @@ pub(crate) async fn accept(
 /// Finds the invitation for a secret. If it is not found locally, retries with a linearizable read, because another
 /// node may have just created it.
 async fn find(app: &App, secret: &str, address: ClientAddress) -> Result<Invitation, Problem> {
-    let not_found = || Problem::from(Rejection::InvitationNotFound);
+    let not_found = || Problem::from(AccountRejection::InvitationNotFound);
     let id: InvitationId = auth::parse_invitation(secret).ok_or_else(not_found)?;
     let mut state = app.directory().read_local();
     if state.invitation(id).is_none() {

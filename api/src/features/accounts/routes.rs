@@ -3,7 +3,7 @@
 use plenary_directory::model::{KeyId, UserId};
 
 use super::view::AccountView;
-use super::{access, guest, import, invitations, keys, people, review, sign_in, users};
+use super::{guest, import, invitations, keys, people, sign_in, users};
 use crate::app::App;
 use crate::auth::Action;
 use crate::http::caller::Admin;
@@ -91,23 +91,6 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
                 "Applies immediately, also to existing tokens. The last account of an administrator can't be changed. \
                  Users of an identity provider get their type from its claims.",
             ),
-        Endpoint::delete("/api/accounts/{user_id}", "Delete an account", Access::Admin, access::remove)
-            .query(access::read_kept_keys)
-            .description(
-                "Does what disabling does, for good, and withdraws the user's invitations to meetings. The last \
-                 administrator can't be removed.",
-            ),
-        Endpoint::post("/api/users/{user_id}/disable", "Disable a user", Access::Admin, access::disable)
-            .query(access::read_kept_keys)
-            .description(
-                "For accounts and users of identity providers. Refuses their tokens and disconnects them. Also revokes \
-                 the keys, invitations and public recording links that they have made, disables their webhooks, and \
-                 lists all of these in the response. The last administrator can't be disabled.",
-            ),
-        Endpoint::post("/api/users/{user_id}/enable", "Enable a user", Access::Admin, access::enable)
-            .description("They can sign in again, and have their meetings and roles. What was revoked stays revoked."),
-        Endpoint::get("/api/secrets/unattributed", "List secrets of unknown origin", Access::Admin, review::list)
-            .description("These valid secrets may outlast their maker's access. Revoke those that you don't know."),
     ];
     if guest_tokens {
         let sign_in = Endpoint::post(guest::PATH, "Get a user token as a guest", Access::Anyone, guest::sign_in);

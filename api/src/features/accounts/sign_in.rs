@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::http::{HeaderName, HeaderValue};
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{Account, TenantId};
-use plenary_directory::state::{AccountCommand, Command, Rejection};
+use plenary_directory::state::{AccountCommand, AccountRejection, Command, Rejection};
 
 use super::view::UserToken;
 use crate::app::App;
@@ -102,7 +102,7 @@ pub(crate) fn token_response(
     message: &str,
 ) -> Result<SignInResponse, Problem> {
     if app.directory().read_local().is_disabled(&account.tenant, &account.id) {
-        return Err(Rejection::AccountDisabled.into());
+        return Err(AccountRejection::Disabled.into());
     }
     let now = app.services.clock.now();
     let token = app.tokens.issue_account(&account, now, LIFETIME).map_err(|_| Problem::internal())?;

@@ -1,7 +1,7 @@
 //! The users of a tenant as administrators manage them: accounts, and people who sign in through an identity provider.
 
-use plenary_directory::model::{Account, Person, TenantId, UserId, folded, words};
-use plenary_directory::state::{AccountCommand, Command, Rejection, State};
+use plenary_directory::model::{Account, Person, TenantId, UserId, UserKind, folded, words};
+use plenary_directory::state::{AccountCommand, AccountRejection, Command, State};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -52,7 +52,7 @@ impl SignInMethod {
     pub(super) fn of(state: &State, tenant: &TenantId, user: &UserId) -> Self {
         match state.account(tenant, user) {
             Some(_) => Self::Password,
-            None if user.is_account_id() => Self::None,
+            None if user.kind() == UserKind::Account => Self::None,
             None => Self::Provider,
         }
     }
@@ -109,7 +109,7 @@ pub(crate) async fn update(
     Path(id): Path<String>,
     body: JsonObject,
 ) -> Result<ApiResponse<AccountView>, Problem> {
-    let user: UserId = id.parse().map_err(|_| Problem::from(Rejection::AccountNotFound))?;
+    let user: UserId = id.parse().map_err(|_| Problem::from(AccountRejection::NotFound))?;
     let UserChange { user_type } = body.read_update(read_change)?;
     let (before, tenant) = (app.directory().read_local(), &admin.tenant);
     if before.person(tenant, &user).is_some() && SignInMethod::of(&before, tenant, &user) == SignInMethod::Provider {
@@ -120,7 +120,7 @@ pub(crate) async fn update(
     let command = AccountCommand::SetUserType { tenant: tenant.clone(), user: user.clone(), user_type };
     let written = app.propose(admin.audit_context(), None, Command::Account(command)).await?;
     let account = app.directory().read_local().account(tenant, &user).map(AccountView::new);
-    Ok(ApiResponse::new(written.revision, account.ok_or(Rejection::AccountNotFound)?).with_message("Account updated"))
+    Ok(ApiResponse::new(written.revision, account.ok_or(AccountRejection::NotFound)?).with_message("Account updated"))
 }
 
 pub(crate) fn read_query(fields: &mut Fields<'_>) -> (Vec<String>, Page<usize>) {

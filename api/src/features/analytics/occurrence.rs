@@ -3,9 +3,9 @@
 use plenary_directory::model::{Meeting, Poll, Timestamp};
 use plenary_directory::state::{Attendee, HeldOccurrence, State, Visit, engagement_level};
 
-use super::routes::one_decimal;
 use super::view::{AnalyticsReport, Engagement, MeetingAnalytics, TimelineInterval};
 use crate::features::recordings::summary::recorded_millis;
+use crate::rounding::one_decimal;
 
 const MINUTE: u64 = 60_000;
 

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{Meeting, MeetingStatus, Poll, PollStatus, RecordingStatus, Timestamp};
-use plenary_directory::state::{Attendance, State};
+use plenary_directory::model::{MeetingStatus, Poll, PollStatus, RecordingStatus};
+use plenary_directory::state::Attendance;
 
-use super::quality::Quality;
 use super::trends;
 use super::view::{
     AnalyticsReport, BandwidthUsage, Engagement, LiveStatistics, LiveStatisticsReport, MeetingAnalytics, QualityMetrics,
 };
 use crate::auth::Action;
 use crate::features::attendance::occurrence::{find as find_occurrence, read_at};
-use crate::features::meetings::view::{duration, meeting_state};
+use crate::features::meetings::view::{attendance, duration, meeting_state};
+use crate::features::quality::rating::Quality;
 use crate::features::recordings::summary::{is_latest, recorded_millis};
 use crate::http::access::MeetingRequest;
 use crate::http::endpoint::{Access, Endpoint};
@@ -21,6 +21,7 @@ use crate::http::query::{Parameters, parameters};
 use crate::http::response::ApiResponse;
 use crate::http::revision::Consistency;
 use crate::http::spreadsheet::MEDIA_TYPE;
+use crate::rounding::one_decimal;
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -140,24 +141,3 @@ async fn live(request: MeetingRequest, consistency: Consistency) -> Result<ApiRe
 const MEASUREMENT_INTERVAL: Duration = Duration::from_millis(500);
 
 const MINUTE: u64 = 60_000;
-
-/// `part` / `whole` with one decimal place.
-pub(crate) fn one_decimal(part: u64, whole: u64) -> f64 {
-    let tenths = part.saturating_mul(10).saturating_add(whole / 2).checked_div(whole).unwrap_or(0);
-    f64::from(u32::try_from(tenths).unwrap_or(u32::MAX)) / 10.0
-}
-
-/// The activity of all attendees up to `now`, or up to the end of the meeting.
-pub(crate) fn attendance(state: &State, meeting: &Meeting, now: Timestamp) -> Attendance {
-    state.attendance(meeting.id, meeting.ended_at.unwrap_or(now), duration(meeting, now))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn ratios_have_one_decimal_place() {
-        assert_eq!((one_decimal(26, 10), one_decimal(1, 3), one_decimal(5, 0)), (2.6, 0.3, 0.0));
-    }
-}

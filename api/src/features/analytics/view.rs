@@ -5,6 +5,8 @@ use plenary_protocol::MeetingState;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::features::quality::rating::ConnectionQuality;
+
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct AnalyticsReport {
     pub(crate) meeting_analytics: MeetingAnalytics,
@@ -88,15 +90,4 @@ pub(crate) struct QualityMetrics {
     pub(crate) connection_quality: ConnectionQuality,
     /// The round-trip time.
     pub(crate) latency_ms: u32,
-}
-
-/// A rating of round-trip time and packet loss; `none` if nobody is connected.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum ConnectionQuality {
-    Excellent,
-    Good,
-    Fair,
-    Poor,
-    None,
 }

@@ -5,9 +5,9 @@ use plenary_directory::state::{Absentee, HeldOccurrence, State};
 use serde_json::json;
 
 use super::view::{AttendanceList, AttendanceView, PersonAttendance};
-use crate::features::analytics::routes::one_decimal;
 use crate::http::spreadsheet::{Dialect, optional};
 use crate::http::streamed::{Parts, parts};
+use crate::rounding::one_decimal;
 
 const MINUTE_SECONDS: u64 = 60;
 

@@ -20,8 +20,8 @@ use crate::input;
 const DEFAULT_LIMIT: u64 = 100;
 
 const AUDIT_DESCRIPTION: &str = "Newest first. Records changes to meetings, participants, API keys and accounts, but \
-    no reads, sign-ins or rejected requests. `plenary audit verify` on a node proves that no entry was changed or \
-    removed.";
+    no reads, password sign-ins or rejected requests. `plenary audit verify` on a node proves that no entry was \
+    changed or removed.";
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![

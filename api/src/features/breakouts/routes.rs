@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use plenary_directory::model::{BreakoutRoom, MeetingId, ParticipantId, RoomId, RoomVisit};
 use plenary_directory::state::{
-    Applied, BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch, Command, Rejection, State,
+    Applied, BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch, BreakoutRejection, Command, State,
 };
 use uuid::Uuid;
 
@@ -143,7 +143,7 @@ async fn delete_all(request: ParticipantRequest) -> Result<Rooms, Problem> {
 }
 
 async fn delete_one(IdInMeeting(id): IdInMeeting<RoomId>, request: ParticipantRequest) -> Result<Rooms, Problem> {
-    delete(request, Some(id.ok_or(Rejection::BreakoutRoomNotFound)?), "Breakout room deleted").await
+    delete(request, Some(id.ok_or(BreakoutRejection::NotFound)?), "Breakout room deleted").await
 }
 
 async fn delete(request: ParticipantRequest, room: Option<RoomId>, message: &str) -> Result<Rooms, Problem> {
@@ -159,7 +159,7 @@ async fn rename(
 ) -> Result<Rooms, Problem> {
     let name = body.read(read_name)?;
     request.check(Action::ManageBreakoutRooms).await?;
-    let (meeting, room) = (request.id, id.ok_or(Rejection::BreakoutRoomNotFound)?);
+    let (meeting, room) = (request.id, id.ok_or(BreakoutRejection::NotFound)?);
     let (_, response) = propose(&request, BreakoutCommand::Rename { meeting, room, name }).await?;
     Ok(response.with_message("Breakout room renamed"))
 }

@@ -5,13 +5,12 @@ use std::convert::Infallible;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use plenary_directory::model::{MessageId, ParticipantId};
-use plenary_directory::state::{Command, Rejection};
+use plenary_directory::state::{ChatRejection, Command};
 
 use super::fields::{check_mentions, max_text, read_edit};
 use super::view::{MessageView, ReactionDetails, ReactionList, ReactionSender};
 use crate::app::App;
 use crate::auth::Action;
-use crate::features::participants::view::participant_name;
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
 use crate::http::participation::ParticipantRequest;
@@ -47,7 +46,7 @@ pub(crate) async fn edit(
     let state = request.check(Action::UseChat).await?;
     let me = request.writer(&state)?;
     check_mentions(me, &mentions)?;
-    let message = message.ok_or(Rejection::MessageNotFound)?;
+    let message = message.ok_or(ChatRejection::MessageNotFound)?;
     let (meeting, participant, text) = (request.id, me.id, text.into());
     let command = Command::EditMessage { meeting, message, participant, text, mentions };
     change(&request, message, command, "Message edited").await
@@ -59,7 +58,7 @@ pub(crate) async fn delete(
     request: ParticipantRequest,
 ) -> Result<ApiResponse<Option<MessageView>>, Problem> {
     let state = request.check(Action::UseChat).await?;
-    let (meeting, message) = (request.id, message.ok_or(Rejection::MessageNotFound)?);
+    let (meeting, message) = (request.id, message.ok_or(ChatRejection::MessageNotFound)?);
     let participant = request.participant(&state).map(|me| me.id);
     let is_own = state.message(meeting, message).is_some_and(|(_, one)| Some(one.participant) == participant);
     let is_host = !is_own && request.may_delete(|state| Some(state.message(meeting, message)?.1.sent_at)).await;
@@ -93,7 +92,7 @@ async fn react(
 ) -> Result<ApiResponse<Option<MessageView>>, Problem> {
     let state = request.check(Action::UseChat).await?;
     let participant = request.writer(&state)?.id;
-    let message = message.ok_or(Rejection::MessageNotFound)?;
+    let message = message.ok_or(ChatRejection::MessageNotFound)?;
     let emoji = emoji::read(&written).ok_or_else(|| {
         let message = "`reaction` in the path must be an emoji, such as 👍";
         Problem::of_field(Code::ValidationFailed, "reaction", "unknown_value", message)
@@ -124,7 +123,7 @@ pub(crate) async fn reactions(
 ) -> Result<ApiResponse<ReactionList>, Problem> {
     let state = request.check_read(consistency, Action::UseChat).await?;
     let ((sequence, _), _) = request.message(&state, message)?;
-    let person = |id| ReactionSender { participant_id: id, participant_name: participant_name(&state, request.id, id) };
+    let person = |id| ReactionSender { participant_id: id, participant_name: state.participant_name(request.id, id) };
     let viewer = request.viewer(&state);
     let is_known =
         |id: &ParticipantId| state.participant(request.id, *id).is_none_or(|one| viewer.sees_person(&state, one));

@@ -80,7 +80,7 @@ pub(crate) fn read_page(fields: &mut Fields<'_>) -> Option<MessagePage> {
     fields.about("limit", "The maximum number of messages.");
     fields
         .about("partial", "If earlier occurrences can't be read within a second, return the rest, with `is_partial`.");
-    // `http::history` acts on this parameter.
+    // `http::archives` acts on this parameter.
     fields.boolean("partial");
     let before = fields.id("before", "message");
     let since = fields.integer("since", 0..=MAX_REVISION);

@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/chat`: the chat messages of a meeting.
 
 use plenary_directory::model::{ChatReader, Message, MessageId, Participant, ParticipantId};
-use plenary_directory::state::{Command, ContentKind, Rejection, State};
+use plenary_directory::state::{ChatRejection, Command, ContentKind, State};
 use uuid::Uuid;
 
 use super::fields::{
@@ -170,7 +170,7 @@ impl ParticipantRequest {
                 && (state.may_read_message(self.id, me, message) || message.to.is_none() && viewer.is_host)
         };
         let found = id.and_then(|id| state.message(self.id, id)).filter(|(_, message)| is_readable(message));
-        Ok((found.ok_or(Rejection::MessageNotFound)?, me))
+        Ok((found.ok_or(ChatRejection::MessageNotFound)?, me))
     }
 }
 

@@ -9,7 +9,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::features::files::view::file_of;
-use crate::features::participants::view::participant_name;
 
 /// A chat message.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -75,7 +74,7 @@ impl MessageView {
             timestamp: message.sent_at,
             r#type: "text",
             to: message.to,
-            to_name: message.to.and_then(|to| participant_name(state, meeting, to)),
+            to_name: message.to.and_then(|to| state.participant_name(meeting, to)),
             to_all_rooms: message.scope == ChatScope::AllRooms,
             reply_to: message.reply_to,
             mentions: mentions_of(&message.mentions),

@@ -8,7 +8,7 @@ use axum::http::{HeaderName, HeaderValue, StatusCode};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use plenary_directory::model::{File, FileId, ParticipantStatus, StoredObject};
-use plenary_directory::state::{Rejection, State};
+use plenary_directory::state::{FileRejection, State};
 
 use super::names::{self, disposition};
 use super::routes::image_type;
@@ -57,7 +57,7 @@ impl FromRequestParts<App> for Reader {
 impl Reader {
     /// Finds a file that the reader may see.
     async fn find(&self, consistency: Consistency, id: Option<FileId>) -> Result<(File, StoredObject), Problem> {
-        let id = id.ok_or(Rejection::FileNotFound)?;
+        let id = id.ok_or(FileRejection::NotFound)?;
         let found = |state: &State| self.check(state, id).map(drop);
         let state = match self {
             Self::Caller(request) => {
@@ -78,8 +78,8 @@ impl Reader {
             Self::Caller(request) => request.viewer(state).sees_file(state, file),
             Self::Link(_, link) => link.file == id && is_valid(state, link, file),
         };
-        let file = state.file(meeting, id).filter(is_readable).ok_or(Rejection::FileNotFound)?;
-        let object = state.object(meeting, id).ok_or(Rejection::FileNotFound)?;
+        let file = state.file(meeting, id).filter(is_readable).ok_or(FileRejection::NotFound)?;
+        let object = state.object(meeting, id).ok_or(FileRejection::NotFound)?;
         Ok((file.clone(), object.clone()))
     }
 }

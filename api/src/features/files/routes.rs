@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/files`: the files that people share in the chat, and images on whiteboards.
 
 use plenary_directory::model::{File, FileId};
-use plenary_directory::state::{Command, FileCommand, Rejection};
+use plenary_directory::state::{Command, FileCommand, FileRejection};
 
 use super::view::{FileList, SharedFile};
 use crate::auth::Action;
@@ -90,7 +90,7 @@ async fn delete(
     request: ParticipantRequest,
 ) -> Result<MessageResponse, Problem> {
     let state = request.check(Action::UseChat).await?;
-    let (meeting, file) = (request.id, file.ok_or(Rejection::FileNotFound)?);
+    let (meeting, file) = (request.id, file.ok_or(FileRejection::NotFound)?);
     let participant = request.participant(&state).map(|me| me.id);
     let is_own = state.file(meeting, file).is_some_and(|one| Some(one.participant) == participant);
     let is_host = !is_own && request.may_delete(|state| Some(state.file(meeting, file)?.uploaded_at)).await;

@@ -7,7 +7,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::names::hex;
-use crate::features::participants::view::participant_name;
 
 /// A file's metadata as clients receive it.
 pub(crate) fn file_of(file: &model::FileInfo) -> FileInfo {
@@ -37,7 +36,7 @@ impl SharedFile {
             sha256: state.object(file.meeting, file.info.id).map(|object| hex(&object.sha256)),
             uploaded_at: file.uploaded_at,
             participant_id: file.participant,
-            participant_name: participant_name(state, file.meeting, file.participant),
+            participant_name: state.participant_name(file.meeting, file.participant),
             message_id: message.map(|message| message.id),
         }
     }

@@ -4,7 +4,6 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use plenary_calendar::ical::{MEDIA_TYPE, calendar};
 
-use super::occurrences::evaluate;
 use crate::app::App;
 use crate::auth::Action;
 use crate::features::mail::content;
@@ -14,6 +13,7 @@ use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::FileResponse;
 use crate::http::revision::Consistency;
+use crate::limits::background::evaluate_recurrence;
 
 /// Returns the meeting with a link to the web client.
 pub(crate) async fn read(
@@ -26,7 +26,7 @@ pub(crate) async fn read(
     let state = check_read(&app, consistency, id, &user, Action::ViewMeeting).await?;
     let meeting = state.meeting(id).cloned().ok_or_else(Problem::meeting_not_found)?;
     let link = content::link(&site.link(&app, ""), id);
-    let calendar = evaluate(move || calendar(&meeting, Some(&link), None)).await?.ok_or_else(|| {
+    let calendar = evaluate_recurrence(move || calendar(&meeting, Some(&link), None)).await?.ok_or_else(|| {
         let message = "this meeting has no start time: set `meeting_start_time` first";
         Problem::of_field(Code::NotFound, "meeting_start_time", "required", message)
     })?;

@@ -7,11 +7,10 @@ use plenary_directory::state::{Command, Rejection, ScheduleCommand, State};
 
 use super::view::{
     Departure, EndedMeeting, FinalStatistics, MeetingActivity, MeetingStatusChange, StartWebrtcConfig, StartedMeeting,
-    duration_minutes, meeting_state,
+    attendance, duration_minutes, meeting_state,
 };
 use crate::app::App;
 use crate::auth::Action;
-use crate::features::analytics::routes::attendance;
 use crate::features::participants::webrtc::view::WebrtcConfig;
 use crate::features::recordings::view::latest_page_url;
 use crate::http::access::{check_permission, find_state};

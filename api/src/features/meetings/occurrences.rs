@@ -1,6 +1,6 @@
 //! `/api/meeting/:meeting_id/occurrences`: lists and changes the occurrences of a meeting.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use plenary_calendar::occurrences::{Occurrences, cancel_occurrence, first, includes, move_occurrence, times};
 use plenary_calendar::series::keep_exceptions;
@@ -21,7 +21,7 @@ use crate::http::query::{Parameters, parameters};
 use crate::http::response::{ApiResponse, MessageResponse};
 use crate::http::revision::Consistency;
 use crate::input::{self, time};
-use crate::limits::background::Background;
+use crate::limits::background::evaluate_recurrence;
 
 /// The default number of occurrences.
 const DEFAULT_LIMIT: u64 = 20;
@@ -41,7 +41,7 @@ pub(crate) async fn list(
     let state = check_read(&app, consistency, id, &user, Action::ViewMeeting).await?;
     let meeting = state.meeting(id).cloned().ok_or_else(Problem::meeting_not_found)?;
     let from = from.unwrap_or_else(|| app.services.clock.now());
-    let occurrences = evaluate(move || {
+    let occurrences = evaluate_recurrence(move || {
         if let (Some(recurrence), Some(start)) = (&meeting.recurrence, meeting.start_time) {
             check_evaluation(recurrence, start, Code::Unprocessable)?;
         }
@@ -58,14 +58,6 @@ fn check_evaluation(recurrence: &Recurrence, start: Timestamp, code: Code) -> Re
     fault.map_or(Ok(()), |(field, message)| Err(Problem::of_field(code, &path(field), "unknown_value", message)))
 }
 
-/// Recurrence rules are evaluated in their own queue, so that they don't delay searches and exports.
-static RULES: LazyLock<Background> = LazyLock::new(Background::default);
-
-/// Evaluates recurrence rules on a background thread, so that other requests don't wait.
-pub(crate) async fn evaluate<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Problem> {
-    Ok(RULES.run(work).await?)
-}
-
 /// Validates `recurrence` for a meeting that starts at `start`. On an update, carries the old recurrence's exceptions
 /// over to the new one.
 ///
@@ -78,7 +70,7 @@ pub(crate) async fn planned(
     recurrence: Recurrence,
     start: Timestamp,
 ) -> Result<Recurrence, Problem> {
-    let recurrence = evaluate(move || {
+    let recurrence = evaluate_recurrence(move || {
         let recurrence = match before {
             Some((before, before_start)) => keep_exceptions(&before, before_start, recurrence, start),
             None => recurrence,
@@ -139,7 +131,7 @@ async fn change(
     let time = time::read(&Value::from(occurrence)).ok();
     let kept = (time, meeting.start_time, meeting.recurrence.clone());
     let (Some(time), Some(start), Some(recurrence)) = kept else { return Err(occurrence_not_found()) };
-    let recurrence = supported(&state, evaluate(move || changed(recurrence, start, time, to)).await??);
+    let recurrence = supported(&state, evaluate_recurrence(move || changed(recurrence, start, time, to)).await??);
     let patch = Arc::new(MeetingPatch { recurrence: Some(recurrence), ..MeetingPatch::default() });
     // The command fails if someone else has changed the meeting in the meantime.
     let command = Command::UpdateMeeting { meeting: id, patch, expected: Some(meeting.revision) };

@@ -15,7 +15,7 @@ use super::{calendar, create, events, lifecycle, list};
 use crate::app::App;
 use crate::auth::Action;
 use crate::client_address::ClientAddress;
-use crate::features::analytics::quality::Quality;
+use crate::features::quality::rating::Quality;
 use crate::features::scheduling::co_hosts;
 use crate::http::access::check_read;
 use crate::http::body::JsonObject;

@@ -5,7 +5,7 @@ use plenary_directory::model::{
     Features, Meeting, MeetingId, MeetingStatus, MeetingType, ParticipantId, Permission, RecordingConfig, Recurrence,
     RoomId, TenantId, Timestamp, UserId,
 };
-use plenary_directory::state::State;
+use plenary_directory::state::{Attendance, State};
 use plenary_protocol::{FeatureName, LiveCaptionsInfo, MeetingSettings, MeetingState, PermissionName};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -389,4 +389,9 @@ pub(crate) const fn meeting_state(status: MeetingStatus) -> MeetingState {
         MeetingStatus::Paused => MeetingState::Paused,
         MeetingStatus::Ended => MeetingState::Ended,
     }
+}
+
+/// The activity of all attendees up to `now`, or up to the end of the meeting.
+pub(crate) fn attendance(state: &State, meeting: &Meeting, now: Timestamp) -> Attendance {
+    state.attendance(meeting.id, meeting.ended_at.unwrap_or(now), duration(meeting, now))
 }

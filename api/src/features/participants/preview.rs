@@ -22,7 +22,6 @@ use serde::Serialize;
 use super::rejoin::{Joiner, own_record};
 use crate::app::App;
 use crate::auth::{MeetingCode, User};
-use crate::features::meetings::occurrences::evaluate;
 use crate::features::recordings::summary::consent_name;
 use crate::http::access::{find_state, invited_by_email, is_invited, needs_livekit_token, role_in};
 use crate::http::caller::MeetingPath;
@@ -31,6 +30,7 @@ use crate::http::problem::{Code, Problem};
 use crate::http::rejoin_token;
 use crate::http::response::ApiResponse;
 use crate::http::revision::Consistency;
+use crate::limits::background::evaluate_recurrence;
 
 pub(super) const DESCRIPTION: &str = "For pre-join pages. Changes nothing, and accepts the same tokens as \
     `POST …/join`. Send the `invitation` from an email's link as the header `Plenary-Invitation`. The name and the \
@@ -192,5 +192,5 @@ async fn planned_start(meeting: &Meeting, now: Timestamp) -> Result<Option<Times
     }
     let running_since = Timestamp::from_millis(now.millis() - length_ms(meeting).unwrap_or(OPEN_END_MS));
     let (from, meeting) = (running_since.max(meeting.ended_at.unwrap_or(running_since)), meeting.clone());
-    evaluate(move || next_start(&meeting, from)).await
+    Ok(evaluate_recurrence(move || next_start(&meeting, from)).await?)
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{
-    MeetingId, Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role, Source, Timestamp,
+    Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role, Source, Timestamp,
 };
-use plenary_directory::state::{RosterEntry, State};
+use plenary_directory::state::RosterEntry;
 use plenary_protocol::{Member, TrackInfo};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -106,10 +106,6 @@ impl ParticipantView {
         let view = Self::new(one);
         if request.may_identify(one) { view } else { Self { user_id: String::new(), email: None, ..view } }
     }
-}
-
-pub(crate) fn participant_name(state: &State, meeting: MeetingId, participant: ParticipantId) -> Option<String> {
-    state.participant(meeting, participant).map(|one| one.name.clone())
 }
 
 #[derive(Debug, Serialize, JsonSchema)]

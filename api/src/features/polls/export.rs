@@ -9,7 +9,6 @@ use serde_json::json;
 use super::view::{PollDetails, PollExport, kind_name};
 use crate::auth::Action;
 use crate::auth::viewer::Viewer;
-use crate::features::analytics::routes::one_decimal;
 use crate::http::fields::Fields;
 use crate::http::file::{FileFormat, read_format};
 use crate::http::participation::ParticipantRequest;
@@ -20,6 +19,7 @@ use crate::http::revision::Consistency;
 use crate::http::spreadsheet::{Dialect, mark, optional};
 use crate::http::streamed::{self, Parts, parts};
 use crate::http::time_range::TimeRange;
+use crate::rounding::one_decimal;
 
 /// The kind of rows in a CSV export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/polls`: polls and their votes.
 
 use plenary_directory::model::{PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor};
-use plenary_directory::state::{Command, POLL_OPTIONS_MAX, PollCommand, PollPatch, Rejection, State};
+use plenary_directory::state::{Command, POLL_OPTIONS_MAX, PollCommand, PollPatch, PollRejection, State};
 use plenary_protocol::PollInfo;
 use uuid::Uuid;
 
@@ -98,8 +98,8 @@ async fn read(
     consistency: Consistency,
 ) -> Result<ApiResponse<PollDetails>, Problem> {
     let state = request.check_read(consistency, Action::TakePart).await?;
-    let poll = id.and_then(|id| state.poll(request.id, id)).ok_or(Rejection::PollNotFound)?;
-    let view = PollDetails::new(&state, poll, &request.viewer(&state)).ok_or(Rejection::PollNotFound)?;
+    let poll = id.and_then(|id| state.poll(request.id, id)).ok_or(PollRejection::NotFound)?;
+    let view = PollDetails::new(&state, poll, &request.viewer(&state)).ok_or(PollRejection::NotFound)?;
     Ok(ApiResponse::new(state.revision(), view))
 }
 
@@ -121,14 +121,14 @@ async fn update(
 ) -> Result<PollResponse, Problem> {
     let patch = body.read_update(read_patch)?;
     check_manager(&request, id).await?;
-    let poll = id.ok_or(Rejection::PollNotFound)?;
+    let poll = id.ok_or(PollRejection::NotFound)?;
     let revision = propose(&request, PollCommand::Update { meeting: request.id, poll, patch: patch.into() }).await?;
     Ok(respond(&request, revision, poll).with_message("Poll updated"))
 }
 
 async fn delete(IdInMeeting(id): IdInMeeting<PollId>, request: ParticipantRequest) -> Result<MessageResponse, Problem> {
     check_manager(&request, id).await?;
-    let poll = id.ok_or(Rejection::PollNotFound)?;
+    let poll = id.ok_or(PollRejection::NotFound)?;
     let revision = propose(&request, PollCommand::Delete { meeting: request.id, poll }).await?;
     Ok(MessageResponse::new(revision, "Poll deleted"))
 }
@@ -150,7 +150,7 @@ async fn withdraw(IdInMeeting(id): IdInMeeting<PollId>, request: ParticipantRequ
 async fn set_vote(request: ParticipantRequest, id: Option<PollId>, choices: Vec<u8>) -> Result<PollResponse, Problem> {
     let state = request.check(Action::TakePart).await?;
     let participant = request.participant(&state).ok_or_else(|| request.not_connected())?.id;
-    let (meeting, poll) = (request.id, id.ok_or(Rejection::PollNotFound)?);
+    let (meeting, poll) = (request.id, id.ok_or(PollRejection::NotFound)?);
     let command = Command::Poll(PollCommand::Vote { meeting, poll, participant, choices });
     // Propose without an author, to keep the voter's name and IP address out of the log. Votes are idempotent, so they
     // need no request key.

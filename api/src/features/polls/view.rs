@@ -13,7 +13,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::auth::viewer::Viewer;
-use crate::features::participants::view::participant_name;
 use crate::limits::list_size::fitting;
 
 /// Builds the update for changed polls. A poll's flag in `changed` is true if only other people's votes changed.
@@ -155,7 +154,7 @@ impl PollDetails {
         let info = poll_info(state, poll, viewer)?;
         let votes = state.votes(poll).map(|(id, choices)| NamedVote {
             participant_id: id,
-            name: participant_name(state, poll.meeting, id),
+            name: state.participant_name(poll.meeting, id),
             choices: choices.to_vec(),
         });
         Some(Self { poll: info, votes: (viewer.is_host && !poll.content.is_anonymous).then(|| votes.collect()) })

@@ -18,25 +18,22 @@ use serde_json::json;
 
 use super::view::{
     Exported, ExportedCaption, ExportedConsent, ExportedDrawing, ExportedReactions, ExportedVisit, ExportedVote,
-    Participation, PersonalData,
+    Participation, PersonalData, UserData,
 };
 use crate::app::App;
 use crate::auth::viewer::Viewer;
-use crate::features::accounts::view::{AccountView, ApiKeyView, InvitationView, UserView};
+use crate::features::accounts::view::{ApiKeyView, InvitationView};
 use crate::features::attendance::view::ExportedAttendance;
 use crate::features::audit::view::AuditEntryView;
-use crate::features::calendar_feeds::view::CalendarFeedView;
 use crate::features::chat::view::MessageView;
 use crate::features::files::view::SharedFile;
 use crate::features::mail::view::EmailView;
 use crate::features::meetings::view::MeetingView;
-use crate::features::profiles::view::ProfileView;
 use crate::features::quality::view::ExportedQuality;
 use crate::features::questions::view::question_info;
 use crate::http::problem::Problem;
 use crate::http::response::{ApiResponse, Streamed};
 use crate::http::streamed::json_response;
-use crate::limits::background::Interrupted;
 use crate::room_bus::Element;
 
 /// A chunk is sent as soon as it reaches this size.
@@ -146,12 +143,6 @@ pub(crate) async fn export(
     Ok(json_response(revision, Body::from_stream(chunks)))
 }
 
-impl From<Interrupted> for Problem {
-    fn from(_: Interrupted) -> Self {
-        Self::internal()
-    }
-}
-
 fn has_archives(state: &State, meeting: MeetingId) -> bool {
     !state.archives_for(meeting, Need::Everything).is_empty()
 }
@@ -233,18 +224,11 @@ impl Export {
         items.extend(list("questions", Kind::Questions));
         items.extend(list("votes", Kind::Votes));
 
-        let account = json!(state.account(tenant, user).map(AccountView::new));
-        let person = json!(state.person(tenant, user).map(UserView::new));
-        let feed = json!(CalendarFeedView::new(state, tenant, user));
-        let room = json!(state.personal_room(tenant, user).map(|room| self.app.codes.of_room(room)));
-        let profile = json!(state.profile(tenant, user).map(ProfileView::new));
-        let hidden = json!(state.hidden_meetings(tenant, user));
-        self.text =
-            format!(r#"{{"data":{{"account":{account},"calendar_feed":{feed},"hidden_meetings":{hidden}"#).into_bytes();
-        let former = Some(state.former_names(tenant, user)).filter(|names| !names.is_empty());
-        let former = former.map(|names| format!(r#""former_names":{},"#, json!(names))).unwrap_or_default();
-        let rest = format!(r#"{former}"person":{person},"personal_room_code":{room},"profile":{profile}"#);
-        self.end = Some(format!(r#"],{rest},"user_id":{}}},"success":true}}"#, json!(user)));
+        let own = json!(UserData::new(&self.app, state, tenant, user));
+        self.text = format!(r#"{{"data":{own}"#).into_bytes();
+        // Reopen the object, because the lists follow its fields.
+        self.text.pop();
+        self.end = Some(r#"]},"success":true}"#.to_owned());
         self
     }
 

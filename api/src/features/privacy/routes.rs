@@ -10,7 +10,7 @@ use super::view::{Erasure, PersonalData};
 use crate::app::App;
 use crate::auth::pseudonyms;
 use crate::features::accounts::people;
-use crate::features::accounts::view::Revocations;
+use crate::features::revocation::view::Revocations;
 use crate::http::caller::{Admin, Caller, SignedInUser};
 use crate::http::endpoint::{Access, Endpoint};
 use crate::http::path::Path;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{
-    MeetingId, MessageId, Participant, PollId, RecordingId, RoomId, Timestamp, UserId, WhiteboardId,
+    MeetingId, MessageId, Participant, PollId, RecordingId, RoomId, TenantId, Timestamp, UserId, WhiteboardId,
 };
 use plenary_directory::state::State;
 use plenary_protocol::QuestionInfo;
@@ -12,8 +12,9 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::occurrences::ExpiredOccurrences;
+use crate::app::App;
 use crate::auth::MeetingCode;
-use crate::features::accounts::view::{AccountView, ApiKeyView, InvitationView, Revocations, UserView};
+use crate::features::accounts::view::{AccountView, ApiKeyView, InvitationView, UserView};
 use crate::features::attendance::view::ExportedAttendance;
 use crate::features::audit::view::AuditEntryView;
 use crate::features::calendar_feeds::view::CalendarFeedView;
@@ -24,6 +25,7 @@ use crate::features::meetings::view::MeetingView;
 use crate::features::participants::view::ParticipantView;
 use crate::features::profiles::view::ProfileView;
 use crate::features::quality::view::ExportedQuality;
+use crate::features::revocation::view::Revocations;
 
 /// The result of erasing a person's data.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -70,23 +72,21 @@ pub(crate) struct ExpiringRecording {
     pub(crate) delete_at: Option<Timestamp>,
 }
 
-// This type only describes the response: `export.rs` streams the fields one by one.
+// This type only describes the response: `export.rs` streams the lists one by one.
 /// All data about a person. An administrator's export excludes private messages.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct PersonalData {
-    account: Option<AccountView>,
+    #[serde(flatten)]
+    own: UserData,
     /// The person's entries in the audit trail.
     actions: Vec<AuditEntryView>,
     /// The person's times and activity in each occurrence that has ended.
     attendance: Vec<ExportedAttendance>,
     breakout_rooms: Vec<ExportedVisit>,
-    calendar_feed: CalendarFeedView,
     captions: Vec<ExportedCaption>,
     consents: Vec<ExportedConsent>,
     drawings: Vec<ExportedDrawing>,
     files: Vec<Exported<SharedFile>>,
-    /// The meetings that the person has removed from their agenda.
-    hidden_meetings: Vec<MeetingId>,
     /// The invitations to create an account that the person has not accepted.
     invitations: Vec<InvitationView>,
     keys: Vec<ApiKeyView>,
@@ -101,6 +101,15 @@ pub(crate) struct PersonalData {
     questions: Vec<Exported<QuestionInfo>>,
     /// The person's votes, except in anonymous polls.
     votes: Vec<ExportedVote>,
+}
+
+/// The small records that belong to a user, and to no meeting.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct UserData {
+    account: Option<AccountView>,
+    calendar_feed: CalendarFeedView,
+    /// The meetings that the person has removed from their agenda.
+    hidden_meetings: Vec<MeetingId>,
     /// Absent if the person has never changed their name.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_names: Vec<String>,
@@ -108,6 +117,21 @@ pub(crate) struct PersonalData {
     personal_room_code: Option<MeetingCode>,
     profile: Option<ProfileView>,
     user_id: UserId,
+}
+
+impl UserData {
+    pub(super) fn new(app: &App, state: &State, tenant: &TenantId, user: &UserId) -> Self {
+        Self {
+            account: state.account(tenant, user).map(AccountView::new),
+            calendar_feed: CalendarFeedView::new(state, tenant, user),
+            hidden_meetings: state.hidden_meetings(tenant, user),
+            former_names: state.former_names(tenant, user).to_vec(),
+            person: state.person(tenant, user).map(UserView::new),
+            personal_room_code: state.personal_room(tenant, user).map(|room| app.codes.of_room(room)),
+            profile: state.profile(tenant, user).map(ProfileView::new),
+            user_id: user.clone(),
+        }
+    }
 }
 
 /// A record with the id of its meeting.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::directory::ProposeError;
-use plenary_directory::model::{Account, UserId};
-use plenary_directory::state::{AccountCommand, Command, ProfileCommand, Rejection};
+use plenary_directory::model::{Account, UserId, UserKind};
+use plenary_directory::state::{AccountCommand, AccountRejection, Command, ProfileCommand, Rejection};
 
 use super::view::{ResetAccount, ResetLinkView};
 use crate::app::App;
@@ -85,18 +85,18 @@ pub(super) async fn create_link(
     Path(id): Path<String>,
     site: Site,
 ) -> Result<Created<ApiResponse<ResetLinkView>>, Problem> {
-    let user: UserId = id.parse().map_err(|_| Problem::from(Rejection::AccountNotFound))?;
+    let user: UserId = id.parse().map_err(|_| Problem::from(AccountRejection::NotFound))?;
     if app.directory().read_local().is_disabled(&admin.tenant, &user) {
         return Err(Problem::new(Code::Conflict, "this account is disabled: enable it first"));
     }
     let command = ProfileCommand::RecordResetLink { tenant: admin.tenant.clone(), user: user.clone() };
     let written = app.propose(admin.audit_context(), None, Command::Profile(command)).await?;
     let state = app.directory().read_at_least(written.revision).await?;
-    let account = state.account(&admin.tenant, &user).ok_or(Rejection::AccountNotFound)?;
+    let account = state.account(&admin.tenant, &user).ok_or(AccountRejection::NotFound)?;
     let key = admin.audit_context().actor.key;
     // The caller may have been removed or demoted since their token was checked. Only a key has rights of its own.
     let is_admin = state.account(&admin.tenant, &admin.id).is_some_and(|own| User::from(own).is_admin());
-    let by = (is_admin || key.is_none() && admin.id.is_account_id()).then(|| admin.id.clone());
+    let by = (is_admin || key.is_none() && admin.id.kind() == UserKind::Account).then(|| admin.id.clone());
     let subject = state.subject(&admin.tenant, &admin.id).ok_or(TokenError::Invalid)?;
     let link = ResetLink { by, key, maker: Some((subject, written.revision)), ..ResetLink::new(account) };
     let issued = app.tokens.issue_reset_link(link, app.services.clock.now(), HANDED_LINK_LIFETIME);

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use plenary_directory::model::{Question, QuestionId, QuestionStatus};
-use plenary_directory::state::{Command, QuestionCommand, Rejection, State};
+use plenary_directory::state::{Command, QuestionCommand, QuestionRejection, State};
 use plenary_protocol::QuestionInfo;
 use serde_json::json;
 use uuid::Uuid;
@@ -136,7 +136,7 @@ async fn update(
 ) -> Result<QuestionResponse, Problem> {
     let (status, answer) = body.read_update(read_update)?;
     let state = check_manager(&request, id).await?;
-    let question = id.ok_or(Rejection::QuestionNotFound)?;
+    let question = id.ok_or(QuestionRejection::NotFound)?;
     let by = request.participant(&state).map(|me| me.id);
     let answer = answer.map(Into::into);
     let command = QuestionCommand::Update { meeting: request.id, question, by, status, answer };
@@ -152,7 +152,7 @@ async fn delete(
 ) -> Result<MessageResponse, Problem> {
     const DELETED: &str = "Question deleted";
     let local = request.check(Action::TakePart).await?;
-    let (meeting, id) = (request.id, id.ok_or(Rejection::QuestionNotFound)?);
+    let (meeting, id) = (request.id, id.ok_or(QuestionRejection::NotFound)?);
     // If the question is not found locally, use a linearizable read, because the local state may lag behind.
     let state =
         if local.question(meeting, id).is_some() { local } else { request.app.directory().read_linearizable().await? };
@@ -188,7 +188,7 @@ async fn set_vote(
 ) -> Result<QuestionResponse, Problem> {
     let state = request.check(Action::TakePart).await?;
     let participant = request.participant(&state).ok_or_else(|| request.not_connected())?.id;
-    let (meeting, question) = (request.id, id.ok_or(Rejection::QuestionNotFound)?);
+    let (meeting, question) = (request.id, id.ok_or(QuestionRejection::NotFound)?);
     let command = Command::Question(QuestionCommand::Vote { meeting, question, participant, voted });
     // Propose without an author, as for poll votes, to keep the voter's identity out of the log.
     let written = request.app.directory().propose(Some(meeting), command).await?;

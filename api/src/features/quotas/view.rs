@@ -50,7 +50,7 @@ struct MeetingCount {
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct StoredSize {
-    /// The size of participants, chat, polls, whiteboards and all other records, including history.
+    /// The size of participants, chat, polls, whiteboards and all other records, including archives.
     bytes: u64,
     /// The quota for `bytes`; `null` if none is enforced.
     max_bytes: Option<u64>,

@@ -9,7 +9,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
 use plenary_directory::model::RecordingId;
-use plenary_directory::state::Rejection;
+use plenary_directory::state::RecordingRejection;
 
 use super::files::{FileSources, Subject};
 use super::media::{composed_index_of, index_of};
@@ -47,7 +47,7 @@ impl FromRequestParts<App> for FileRequest {
         let path = Path::<(String, String, String)>::from_request_parts(parts, app).await;
         let Path((meeting, recording, file)) = path.map_err(|_| Problem::meeting_not_found())?;
         let meeting = input::id(&meeting).ok_or_else(Problem::meeting_not_found)?;
-        let recording = input::id(&recording).ok_or(Rejection::RecordingNotFound)?;
+        let recording = input::id(&recording).ok_or(RecordingRejection::NotFound)?;
         let reader = match key_of_link(parts) {
             None => Reader::from_request_parts(parts, app).await?,
             Some(key) => {
@@ -87,7 +87,7 @@ pub(crate) async fn read(
     let whiteboard = whiteboard.map(|one| (one.file(), SavedFile::Timeline(one), timeline::MEDIA_TYPE));
     if let Some((file, saved, media_type)) = track.or(whiteboard) {
         let tag = format!("{}-{}", recording.index.map(|index| index.to_string()).unwrap_or_default(), request.file);
-        let directory = Arc::clone(&app.history) as _;
+        let directory = Arc::clone(&app.archives) as _;
         let read = |range| ready(read_file(storage, &directory, &state, &recording, &file, range));
         let response = wanted.respond(&tag, file.len(), read).await?;
         let name = saved_name(&state, &recording, &index, &saved);

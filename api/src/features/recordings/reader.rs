@@ -6,7 +6,7 @@ use aws_lc_rs::constant_time::verify_slices_are_equal;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use plenary_directory::model::{MeetingId, Recording, RecordingId, RecordingShare, ShareAudience};
-use plenary_directory::state::{Rejection, State};
+use plenary_directory::state::{RecordingRejection, State};
 
 use super::shares::{LINK_PREFIX, admits, link_token};
 use crate::app::App;
@@ -103,7 +103,7 @@ impl Reader {
             let recording = id.and_then(|id| state.recording(self.meeting, id));
             let found =
                 recording.and_then(|one| Some((one.clone(), self.watcher_of(state, one, own.as_ref().ok().copied())?)));
-            found.ok_or_else(|| own.err().unwrap_or_else(|| Rejection::RecordingNotFound.into()))
+            found.ok_or_else(|| own.err().unwrap_or_else(|| RecordingRejection::NotFound.into()))
         };
         let state = find_state(&self.app, consistency, |state| find(state).map(drop)).await?;
         let (recording, watcher) = find(&state)?;
@@ -116,7 +116,7 @@ impl Reader {
             Credential::Participant(request) => request.watcher_in(state),
             Credential::File(watcher) if !watcher.is_by_share() => Ok(*watcher),
             Credential::Invitation(_) | Credential::Share(_) | Credential::File(_) => {
-                Err(Rejection::RecordingNotFound.into())
+                Err(RecordingRejection::NotFound.into())
             }
         }
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_directory::model::{Recording, RecordingId, RoomId, Timestamp};
-use plenary_directory::state::{Command, RecordingCommand, RecordingPatch, Rejection, State};
+use plenary_directory::state::{Command, RecordingCommand, RecordingPatch, RecordingRejection, State};
 use uuid::Uuid;
 
 use super::files::FileSources;
@@ -204,7 +204,7 @@ pub(crate) fn find<'s>(
     id: Option<RecordingId>,
 ) -> Result<&'s Recording, Problem> {
     let recording = id.and_then(|id| state.recording(request.id, id)).filter(|one| watcher.may_see(state, one));
-    recording.ok_or_else(|| Rejection::RecordingNotFound.into())
+    recording.ok_or_else(|| RecordingRejection::NotFound.into())
 }
 
 async fn start(
@@ -312,7 +312,7 @@ async fn delete(
 ) -> Result<MessageResponse, Problem> {
     const DELETED: &str = "Recording deleted";
     check_manager(&request).await?;
-    let (meeting, recording) = (request.id, id.ok_or(Rejection::RecordingNotFound)?);
+    let (meeting, recording) = (request.id, id.ok_or(RecordingRejection::NotFound)?);
     match propose(&request, 0, RecordingCommand::Delete { meeting, recording }).await {
         Ok(revision) => Ok(MessageResponse::new(revision, DELETED)),
         Err(problem) if problem.code == Code::RecordingNotFound => {

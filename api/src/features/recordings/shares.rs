@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plenary_directory::model::{Meeting, Recording, RecordingId, RecordingShare, ShareAudience, Timestamp};
-use plenary_directory::state::{Command, Rejection, ShareCommand, State};
+use plenary_directory::state::{Command, RecordingRejection, ShareCommand, State};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -114,7 +114,7 @@ async fn share(
 ) -> Result<ApiResponse<ShareView>, Problem> {
     let (audience, expires_at) = body.read(read_share)?;
     check_manager(&request).await?;
-    let (app, meeting, recording) = (&request.app, request.id, id.ok_or(Rejection::RecordingNotFound)?);
+    let (app, meeting, recording) = (&request.app, request.id, id.ok_or(RecordingRejection::NotFound)?);
     if expires_at.is_some_and(|end| end <= app.services.clock.now()) {
         let message = "`expires_at` must be in the future";
         return Err(Problem::of_field(Code::ValidationFailed, "expires_at", "out_of_range", message));
@@ -134,7 +134,7 @@ async fn withdraw(
     request: ParticipantRequest,
 ) -> Result<MessageResponse, Problem> {
     check_manager(&request).await?;
-    let (meeting, recording) = (request.id, id.ok_or(Rejection::RecordingNotFound)?);
+    let (meeting, recording) = (request.id, id.ok_or(RecordingRejection::NotFound)?);
     let revision = propose(&request, ShareCommand::Withdraw { meeting, recording }).await?;
     Ok(MessageResponse::new(revision, "Recording no longer shared"))
 }

@@ -18,12 +18,11 @@ use super::summary::{composed_file, consent_name, is_latest, recorded_millis, st
 use crate::app::App;
 use crate::auth::recordings::Watcher;
 use crate::auth::{Action, RecordingLink};
-use crate::features::analytics::routes::one_decimal;
-use crate::features::participants::view::participant_name;
 use crate::features::whiteboards::timeline::MEDIA_TYPE as TIMELINE_TYPE;
 use crate::http::origin::Site;
 use crate::http::participation::ParticipantRequest;
 use crate::ports::media::source_name;
+use crate::rounding::one_decimal;
 
 /// A recording without its links. Webhooks receive this form.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -459,7 +458,7 @@ impl ViewBuilder<'_> {
     }
 
     fn chapter(&self, recording: &Recording, participant_id: ParticipantId, span: Span) -> RecordedChapter {
-        let participant_name = participant_name(self.state, recording.meeting, participant_id);
+        let participant_name = self.state.participant_name(recording.meeting, participant_id);
         RecordedChapter { participant_id, participant_name, span: span.into() }
     }
 }

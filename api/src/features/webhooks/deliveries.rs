@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use plenary_directory::model::{DeliveryId, Timestamp};
 use plenary_directory::state::{
-    Applied, Command, Delivery, DeliveryStatus, Rejection, ReplaySelection, WebhookCommand,
+    Applied, Command, Delivery, DeliveryStatus, ReplaySelection, WebhookCommand, WebhookRejection,
 };
 
 use super::payload::payload;
@@ -57,7 +57,7 @@ pub(crate) async fn list(
 ) -> Result<Paged<Vec<WebhookDelivery>>, Problem> {
     let filter = parameters(query, |fields| Some(Filter::read(fields)))?;
     let state = consistency.state(&app).await?;
-    let webhook = state.webhook(&user.tenant, parse(&id)?).ok_or(Rejection::WebhookNotFound)?.clone();
+    let webhook = state.webhook(&user.tenant, parse(&id)?).ok_or(WebhookRejection::NotFound)?.clone();
     let find = move || {
         let has_status =
             |one: &&Delivery| filter.status.is_none_or(|status| discriminant(&status) == discriminant(&one.status));
@@ -77,8 +77,8 @@ pub(crate) async fn read(
     consistency: Consistency,
 ) -> Result<ApiResponse<WebhookDeliveryDetails>, Problem> {
     let state = consistency.state(&app).await?;
-    let webhook = state.webhook(&user.tenant, parse(&webhook)?).ok_or(Rejection::WebhookNotFound)?;
-    let delivery = state.delivery(webhook.id, parse_delivery(&delivery)?).ok_or(Rejection::DeliveryNotFound)?;
+    let webhook = state.webhook(&user.tenant, parse(&webhook)?).ok_or(WebhookRejection::NotFound)?;
+    let delivery = state.delivery(webhook.id, parse_delivery(&delivery)?).ok_or(WebhookRejection::DeliveryNotFound)?;
     let payload = payload(app.directory(), Arc::clone(&state), delivery).await?;
     let data = WebhookDeliveryDetails { delivery: WebhookDelivery::new(webhook, delivery), payload };
     Ok(ApiResponse::new(state.revision(), data))
@@ -138,5 +138,5 @@ pub(crate) fn read_since(fields: &mut Fields<'_>) -> Option<Timestamp> {
 }
 
 fn parse_delivery(id: &str) -> Result<DeliveryId, Problem> {
-    input::id(id).ok_or_else(|| Rejection::DeliveryNotFound.into())
+    input::id(id).ok_or_else(|| WebhookRejection::DeliveryNotFound.into())
 }

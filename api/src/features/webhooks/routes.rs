@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{Timestamp, WebhookId};
-use plenary_directory::state::{Command, Rejection, Webhook, WebhookCommand, WebhookSecret};
+use plenary_directory::state::{Command, Webhook, WebhookCommand, WebhookRejection, WebhookSecret};
 use uuid::Uuid;
 
 use super::fields::{read_new, read_overlap, read_patch};
@@ -134,7 +134,7 @@ async fn read(
     consistency: Consistency,
 ) -> Result<ApiResponse<WebhookView>, Problem> {
     let state = consistency.state(&app).await?;
-    let webhook = state.webhook(&user.tenant, parse(&id)?).ok_or(Rejection::WebhookNotFound)?;
+    let webhook = state.webhook(&user.tenant, parse(&id)?).ok_or(WebhookRejection::NotFound)?;
     Ok(ApiResponse::new(state.revision(), WebhookView::new(&state, webhook)))
 }
 
@@ -180,7 +180,7 @@ pub(crate) async fn propose(app: &App, user: &SignedInUser, command: WebhookComm
 }
 
 pub(crate) fn parse(id: &str) -> Result<WebhookId, Problem> {
-    input::id(id).ok_or_else(|| Rejection::WebhookNotFound.into())
+    input::id(id).ok_or_else(|| WebhookRejection::NotFound.into())
 }
 
 fn new_secret() -> Result<WebhookSecret, Problem> {

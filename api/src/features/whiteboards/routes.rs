@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{ParticipantId, Whiteboard, WhiteboardId};
-use plenary_directory::state::{Command, Rejection, State, WhiteboardCommand};
+use plenary_directory::state::{Command, State, WhiteboardCommand, WhiteboardRejection};
 use uuid::Uuid;
 
 use super::view::{WhiteboardList, WhiteboardView, whiteboard_info};
@@ -174,7 +174,7 @@ async fn state_with(
     id: Option<WhiteboardId>,
 ) -> Result<(Arc<State>, WhiteboardId), Problem> {
     let local = request.check(Action::TakePart).await?;
-    let id = id.ok_or(Rejection::WhiteboardNotFound)?;
+    let id = id.ok_or(WhiteboardRejection::NotFound)?;
     let is_known = local.whiteboard(request.id, id).is_some();
     Ok((if is_known { local } else { request.app.directory().read_linearizable().await? }, id))
 }
@@ -188,7 +188,7 @@ fn find<'s>(
     let viewer = request.viewer(state);
     let whiteboard = id.and_then(|id| state.whiteboard(request.id, id));
     let visible = whiteboard.filter(|one| viewer.sees_whiteboard(state, one));
-    visible.ok_or_else(|| Rejection::WhiteboardNotFound.into())
+    visible.ok_or_else(|| WhiteboardRejection::NotFound.into())
 }
 
 /// Checks that the viewer may rename and delete a whiteboard.

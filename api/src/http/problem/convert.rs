@@ -6,9 +6,16 @@ use plenary_directory::directory::{ProposeError, ReadError};
 
 use super::{Code, Problem};
 use crate::auth::{PasswordError, TokenError};
+use crate::limits::background::Interrupted;
 
 /// The retry delay when the password hashing queue is full.
 const HASHING_RETRY_AFTER: Duration = Duration::from_secs(5);
+
+impl From<Interrupted> for Problem {
+    fn from(_: Interrupted) -> Self {
+        Self::internal()
+    }
+}
 
 impl From<ProposeError> for Problem {
     fn from(error: ProposeError) -> Self {

@@ -94,7 +94,7 @@ impl Access {
 
     /// Proposes a command, with the key as its author in the audit trail.
     pub(super) async fn propose(&self, app: &App, meeting: MeetingId, command: Command) -> Result<Written, Problem> {
-        let (user_id, name) = (Some(UserId::of_livekit_key(self.key.id).to_string()), Some(self.key.name.clone()));
+        let (user_id, name) = (Some(UserId::of_application(self.key.id).to_string()), Some(self.key.name.clone()));
         let actor = Actor { user_id, name, ..Actor::anonymous(self.address) };
         let context = AuditContext { tenant: &self.key.tenant, actor: &actor, request: None };
         Ok(app.propose(context, Some(meeting), command).await?)

@@ -24,7 +24,7 @@ use super::socket::{Closed, Socket, refuse};
 use super::token::{self, Claims, Grants};
 use super::view;
 use crate::app::App;
-use crate::transports::websocket::refusal;
+use crate::signalling::refusal;
 
 /// How often a worker's node looks for new dispatches.
 const INTERVAL: Duration = Duration::from_millis(100);

@@ -21,7 +21,7 @@ use livekit_protocol::{
     AddTrackRequest, DisconnectReason, IceServer, JoinResponse, LeaveRequest, ReconnectResponse, SessionDescription,
     SignalRequest, SignalResponse,
 };
-use plenary_directory::model::{LiveKitClient, LiveKitRequest, MeetingId, ParticipantId, SessionId};
+use plenary_directory::model::{ControlRequest, LiveKitClient, MeetingId, ParticipantId, SessionId, SessionOptions};
 use plenary_directory::state::{ClientChange, Command, LiveKitCommand};
 use plenary_protocol::{ClientInfo, Close, ErrorCode, Joined, ProtocolError, Push, Reply, Request, ServerFrame};
 use tokio::sync::mpsc;
@@ -38,7 +38,11 @@ use crate::http::in_process::InProcess;
 use crate::http::problem::Problem;
 use crate::limits::connections::ConnectionPermits;
 use crate::ports::media::{MediaCommand, MediaEvent};
-use crate::transports::websocket::InternalClient;
+use crate::signalling::InternalClient;
+
+/// The SDKs choose their own tracks and define their own packets. They may encrypt frames, which a browser can't decrypt
+/// if they are wrapped in RED.
+const SESSION_OPTIONS: SessionOptions = SessionOptions { bound_slots: true, opaque_data: true, without_red: true };
 
 /// How often clients send a ping, and after how long without a response they reconnect, in seconds.
 const PING_INTERVAL: i32 = 5;
@@ -270,7 +274,7 @@ impl Client {
     }
 
     async fn join(&mut self, joined: Joined) -> Result<(), End> {
-        self.command(self.session, MediaCommand::LiveKit(LiveKitRequest::Start))?;
+        self.command(self.session, MediaCommand::Control(ControlRequest::Configure(SESSION_OPTIONS)))?;
         let introduced = self.change(ClientChange::Introduce(Arc::clone(&self.entry.client))).await;
         introduced.map_err(|_| End::reconnect(DisconnectReason::JoinFailure))?;
         let (room, participant, other_participants) = self.read_roster()?;
@@ -337,7 +341,7 @@ impl Client {
 
     /// Changes the client's record in the directory.
     async fn change(&mut self, change: ClientChange) -> Result<(), Problem> {
-        self.socket.pace.charge(crate::transports::websocket::COST_OF_CHANGE, Instant::now());
+        self.socket.pace.charge(crate::signalling::COST_OF_CHANGE, Instant::now());
         let (Entry { meeting, participant, .. }, session) = (&self.entry, self.session);
         let command = LiveKitCommand::ChangeClient { meeting: *meeting, participant: *participant, session, change };
         self.app.directory().propose(Some(*meeting), Command::LiveKit(command)).await?;

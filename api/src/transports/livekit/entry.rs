@@ -23,14 +23,14 @@ use super::socket::{Socket, refuse};
 use super::view::display_name;
 use super::{protobuf, rooms};
 use crate::app::App;
+use crate::archives::IfUnreadable;
 use crate::auth::{GUEST, User};
 use crate::features::participants::join;
-use crate::history::IfUnreadable;
 use crate::http::in_process::InProcess;
 use crate::http::problem::{Code, Problem};
+use crate::signalling::refusal;
 use crate::transports::forward::{forward_join, forward_to};
 use crate::transports::node_url::Addressed;
-use crate::transports::websocket::refusal;
 
 /// The maximum size of a join request after decompression.
 const MAX_JOIN_BYTES: u64 = 1024 * 1024;
@@ -112,7 +112,7 @@ pub(super) async fn validate(app: App, Credentials(access): Credentials) -> Resp
 async fn open_room(app: &App, access: &Access) -> Result<(MeetingId, UserId), Problem> {
     let claims = &access.claims;
     access.require(claims.video.room_join, "roomJoin")?;
-    let id = UserId::of_livekit_identity(&claims.sub).filter(|_| claims.sub.parse::<ParticipantId>().is_err());
+    let id = UserId::of_application_user(&claims.sub).filter(|_| claims.sub.parse::<ParticipantId>().is_err());
     let message = "the token needs an identity of 1 to 250 printable bytes that is not a participant id";
     let id = id.ok_or_else(|| Problem::new(Code::InvalidToken, message))?;
     rooms::check_metadata(&claims.metadata, &claims.attributes)?;
@@ -152,8 +152,10 @@ async fn admit(app: &App, access: &Access, meeting: MeetingId, id: UserId) -> Re
         rejoin: None,
         recording_consent: client::consent_in(&claims.attributes).or_else(|| has_answered.then_some(false)),
     };
-    let joined =
-        app.history.about(meeting, Need::Nothing, IfUnreadable::Fail, request.join(app, meeting, Some(user))).await??;
+    let joined = app
+        .archives
+        .about(meeting, Need::Nothing, IfUnreadable::Fail, request.join(app, meeting, Some(user)))
+        .await??;
     Ok((joined.grant.participant, joined.token))
 }
 

@@ -67,7 +67,7 @@ pub(super) async fn reason_to_stay_out(
         let Some(meeting) = state.meeting_of_room(&key.tenant, &claims.video.room).filter(is_open) else {
             return Some(DisconnectReason::RoomDeleted);
         };
-        let record = state.participant_of(meeting, &UserId::of_livekit_identity(&claims.sub)?)?;
+        let record = state.participant_of(meeting, &UserId::of_application_user(&claims.sub)?)?;
         if record.status == ParticipantStatus::Removed || record.was_removed {
             return Some(DisconnectReason::ParticipantRemoved);
         }

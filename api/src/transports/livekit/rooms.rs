@@ -37,7 +37,7 @@ pub(super) async fn open(
     }
     check_metadata(&settings.metadata, &BTreeMap::new())?;
     let id = MeetingId::from_uuid(app.codes.unused_id());
-    let (room, creator) = (RoomId::from_uuid(Uuid::now_v7()), UserId::of_livekit_key(access.key.id));
+    let (room, creator) = (RoomId::from_uuid(Uuid::now_v7()), UserId::of_application(access.key.id));
     let defaults = NewMeeting::new(id, room, tenant.clone(), creator, name);
     let max_participants = or(settings.max_participants, defaults.max_participants).min(MAX_PARTICIPANTS);
     let meeting = NewMeeting { meeting_type: MeetingType::Instant, max_participants, ..defaults }.measured();

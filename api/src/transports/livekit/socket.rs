@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::protobuf;
 use crate::http::problem::Problem;
-use crate::transports::websocket::Pace;
+use crate::signalling::Pace;
 
 /// The maximum size of a message. A browser's offer with 160 m-lines is about 700 KiB.
 const MAX_MESSAGE_BYTES: usize = 1024 * 1024;

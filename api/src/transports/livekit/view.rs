@@ -5,7 +5,7 @@ use livekit_protocol::{
     Job, ParticipantInfo, ParticipantPermission, Room, ServerInfo, TrackInfo, TrackSource, TrackType,
 };
 use plenary_directory::model::{
-    Dispatch, MediaKind, Meeting, MeetingId, Participant, ParticipantId, PublishedTrack, Source, UserId,
+    Dispatch, MediaKind, Meeting, MeetingId, Participant, ParticipantId, PublishedTrack, Source, UserId, UserKind,
 };
 use plenary_directory::state::State;
 use prost::Message;
@@ -35,7 +35,8 @@ pub(super) fn sid(prefix: &str, id: Uuid) -> String {
 
 pub(super) fn room(state: &State, meeting: &Meeting) -> Room {
     let room = state.livekit_room(meeting.id);
-    let unlisted = || if meeting.creator.is_livekit_key() { meeting.name.clone() } else { meeting.id.to_string() };
+    let unlisted =
+        || if meeting.creator.kind() == UserKind::Application { meeting.name.clone() } else { meeting.id.to_string() };
     let listed = || state.connected(meeting.id).filter(|one| is_listed(one));
     let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let created = meeting.started_at.unwrap_or(meeting.created_at).millis();
@@ -69,7 +70,7 @@ pub(super) fn job(state: &State, meeting: MeetingId, dispatch: &Dispatch, id: Uu
 
 /// The identity of a participant. For those without a LiveKit token, it is their participant id.
 pub(super) fn identity(participant: &Participant) -> String {
-    participant.livekit_identity().map_or_else(|| participant.id.to_string(), str::to_owned)
+    participant.application_identity().map_or_else(|| participant.id.to_string(), str::to_owned)
 }
 
 /// A name as Plenary shows it: on one line, and shortened. `None` if nothing is left.
@@ -80,15 +81,15 @@ pub(super) fn display_name(name: &str) -> Option<String> {
 /// The participant in the call who has an identity.
 pub(super) fn find<'s>(state: &'s State, meeting: MeetingId, identity: &str) -> Option<&'s Participant> {
     let found = match identity.parse::<ParticipantId>() {
-        Ok(id) => state.participant(meeting, id).filter(|one| one.livekit_identity().is_none()),
-        Err(_) => state.participant_of(meeting, &UserId::of_livekit_identity(identity)?),
+        Ok(id) => state.participant(meeting, id).filter(|one| one.application_identity().is_none()),
+        Err(_) => state.participant_of(meeting, &UserId::of_application_user(identity)?),
     };
     found.filter(|one| is_in_call(one))
 }
 
 /// Whether a participant is in the call. A LiveKit client that reconnects leaves and joins again, as the SDKs expect.
 pub(super) fn is_in_call(participant: &Participant) -> bool {
-    match participant.livekit_identity() {
+    match participant.application_identity() {
         Some(_) => participant.livekit().is_some(),
         None => participant.session.is_some() || participant.lost.is_some(),
     }
@@ -110,7 +111,7 @@ pub(super) fn permissions(participant: &Participant) -> ParticipantPermission {
 pub(super) fn participant_sid(participant: &Participant) -> String {
     let open = participant.session.as_ref().map(|session| session.id);
     let session = open.or_else(|| participant.lost.map(|lost| lost.id)).or(participant.ended);
-    let session = session.filter(|_| participant.livekit_identity().is_some());
+    let session = session.filter(|_| participant.application_identity().is_some());
     sid("PA", session.map_or_else(|| participant.id.uuid(), |session| session.uuid()))
 }
 

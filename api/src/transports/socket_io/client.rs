@@ -25,7 +25,7 @@ use super::intake::{Excess, now};
 use super::people::People;
 use super::sender::{Acknowledgement, Gone, emit};
 use super::session::{JOIN, Session, read};
-use crate::transports::websocket::{COST_OF_JOIN, Incoming, Pace};
+use crate::signalling::{COST_OF_JOIN, Incoming, Pace};
 
 /// The maximum number of events queued for a client that exceeds its rate limit.
 const MAX_WAITING_EVENTS: usize = 128;

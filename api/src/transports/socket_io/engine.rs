@@ -46,8 +46,8 @@ use crate::http::problem::Problem;
 use crate::input;
 use crate::limits::concurrency::Full;
 use crate::limits::connections::ConnectionPermits;
+use crate::signalling::{Pace, refusal};
 use crate::transports::forward::{forward, forward_join};
-use crate::transports::websocket::{Pace, refusal};
 
 /// The maximum length of the response that opens a session.
 const MAX_OPEN_BYTES: usize = 4096;

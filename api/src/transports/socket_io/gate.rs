@@ -14,7 +14,6 @@ use crate::http::in_process::{Answer, Call, InProcess};
 use crate::http::problem::Problem;
 use crate::input;
 use crate::limits::connections::ConnectionPermits;
-use crate::transports::websocket;
 
 const NO_MEETING: &str = "there is no meeting with this id that you can access: check `meeting`";
 
@@ -171,7 +170,7 @@ impl Gate {
     /// Acquires the permits for a connection. On failure, returns the error acknowledgement.
     pub(super) fn acquire_permits(&self, address: ClientAddress) -> Result<ConnectionPermits, Value> {
         self.app.connections.take(address).map_err(|full| {
-            let Problem { code, message, .. } = websocket::refusal(full);
+            let Problem { code, message, .. } = crate::signalling::refusal(full);
             refusal(code.as_str(), &message)
         })
     }

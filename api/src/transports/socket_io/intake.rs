@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep_until};
 
 use super::engine::Transport;
-use crate::transports::websocket::Pace;
+use crate::signalling::Pace;
 
 /// A client that stays above its rate limit for this long is disconnected and told why. Otherwise its pongs would queue
 /// up behind its other data, and the engine would soon disconnect it without an explanation.

@@ -18,7 +18,7 @@ use super::gate::{Auth, Gate};
 use super::people::People;
 use super::sender::{Acknowledgement, Gone};
 use crate::input;
-use crate::transports::websocket::{Incoming, InternalClient, connection_lost};
+use crate::signalling::{Incoming, InternalClient, connection_lost};
 
 /// A client reconnects 0.5 to 1.5 s after losing its connection. If it rejoins within this time, other participants
 /// notice nothing.

@@ -15,8 +15,8 @@ use crate::client_address::ClientAddress;
 use crate::http::caller::MeetingPath;
 use crate::http::origin::url_of;
 use crate::http::problem::{Code, Problem};
+use crate::signalling::SharedSite;
 use crate::transports::forward::forward_join;
-use crate::transports::node_url::SharedSite;
 
 /// Marks clients that another node has redirected here. They are not redirected again.
 const REDIRECTED: &str = "redirected";

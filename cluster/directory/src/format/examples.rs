@@ -1,10 +1,9 @@
 //! Example values of every layout. The format tests of `plenary-cluster` compare their bytes with `cluster/formats/`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use super::{Decoder, Encoder, Layout};
-use crate::model::versions::FORMAT;
 
 /// Creates example values in which every field is set to a different value.
 #[derive(Debug, Default)]
@@ -13,7 +12,16 @@ pub struct Examples {
     last: u64,
     /// The index of the variant to choose for the first enum that is encountered.
     variant: Option<usize>,
+    /// The number of the variant to choose for the next enum, which is nested in another.
+    nested: Option<u32>,
+    /// The enums that were encountered and that [`add`] lists on its own.
+    found: Vec<(&'static str, Add)>,
 }
+
+type Add = fn(&mut Lines, &str, u8);
+
+/// Enums of this format version and of later ones are found automatically. The files of earlier versions name theirs.
+const FOUND_SINCE: u8 = 4;
 
 impl Examples {
     pub fn number(&mut self) -> u64 {
@@ -26,23 +34,44 @@ impl Examples {
         if self.version >= since { T::example(self) } else { T::default() }
     }
 
-    /// Chooses a variant from `numbers`, which pairs each variant number with the version that introduced it.
-    pub fn variant(&mut self, numbers: &[(u32, u8)]) -> u32 {
-        let known: Vec<u32> =
-            numbers.iter().filter(|(_, since)| *since <= self.version).map(|(number, _)| *number).collect();
+    /// Chooses the number of a variant of `T`.
+    pub fn variant<T: Layout<M>, M>(&mut self) -> u32 {
+        if let Some(number) = self.nested.take() {
+            return number;
+        }
+        let mut known = T::variants();
+        if known.iter().all(|(_, since)| *since >= FOUND_SINCE) {
+            self.found.push((std::any::type_name::<T>().rsplit("::").next().unwrap_or_default(), add::<T, M>));
+        }
+        known.retain(|(_, since)| *since <= self.version);
         let place = self.variant.take().unwrap_or_else(|| usize::try_from(self.number()).expect("small"));
-        known[place % known.len()]
+        known[place % known.len()].0
+    }
+
+    /// An example of the variant with this number, if the enum `T` has it.
+    pub fn nested<T: Layout>(&mut self, number: u32) -> Option<T> {
+        self.nested = T::variants().into_iter().map(|(own, _)| own).find(|own| *own == number);
+        self.nested.is_some().then(|| T::example(self))
     }
 }
 
 /// Encoded examples as hexadecimal text, by name.
 pub type Lines = BTreeMap<String, String>;
 
-/// Adds an encoded example for each variant of `T` whose minimum format version is `version`.
+/// Adds an encoded example for each variant of `T` whose minimum format version is `version`, and for the new enums
+/// that these contain.
 pub fn add<T: Layout<M>, M>(lines: &mut Lines, name: &str, version: u8) {
-    for variant in 0..T::variants(version) {
-        let variant = usize::try_from(variant).expect("few");
-        let example = T::example(&mut Examples { version, last: 0, variant: Some(variant) });
+    let variants = T::variants();
+    let numbers: BTreeSet<u32> = variants.iter().map(|(number, _)| *number).collect();
+    assert_eq!(numbers.len(), variants.len(), "two variants of {name} have the same number");
+    for variant in 0..variants.iter().filter(|(_, since)| *since <= version).count() {
+        let mut examples = Examples { version, variant: Some(variant), ..Examples::default() };
+        let example = T::example(&mut examples);
+        for (other, add) in examples.found {
+            if other != name && !lines.keys().any(|line| line.split('/').next() == Some(other)) {
+                add(lines, other, version);
+            }
+        }
         let mut bytes = Vec::new();
         if Encoder::append(&mut bytes, &example) != version {
             continue;
@@ -50,7 +79,7 @@ pub fn add<T: Layout<M>, M>(lines: &mut Lines, name: &str, version: u8) {
         let read: T = Decoder::read(&bytes, version).expect("what was written can be read");
         let mut again = Vec::new();
         assert_eq!((Encoder::append(&mut again, &read), &again), (version, &bytes), "{name} comes back as it was");
-        let name = if T::variants(FORMAT) == 1 { name.to_owned() } else { format!("{name}/{variant:02}") };
+        let name = if variants.len() == 1 { name.to_owned() } else { format!("{name}/{variant:02}") };
         assert_eq!(lines.insert(name.clone(), hex(&bytes)), None, "{name} is there once");
     }
 }

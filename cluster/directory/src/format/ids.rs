@@ -4,48 +4,21 @@ use uuid::Uuid;
 
 use super::examples::Examples;
 use super::{Decoder, Encoder, FormatError, Layout, leaf_layout};
-use crate::model::{
-    ChainHash, DeliveryId, ElementId, FileId, InvitationId, KeyId, MailId, MeetingId, MessageId, NodeId, ObjectId,
-    ParticipantId, PollId, Pseudonym, QuestionId, RecordingId, RoomId, SessionId, SubjectId, TenantId, Timestamp,
-    UserId, WebhookId, WhiteboardId,
-};
+use crate::model::{ChainHash, ElementId, Id, IdKind, NodeId, Pseudonym, SubjectId, TenantId, Timestamp, UserId};
 
-macro_rules! id_layout {
-    ($($id:ident),+ $(,)?) => {$(
-        impl Layout for $id {
-            fn encode(&self, to: &mut Encoder) {
-                self.uuid().as_u128().encode(to);
-            }
+impl<K: IdKind> Layout for Id<K> {
+    fn encode(&self, to: &mut Encoder) {
+        self.uuid().as_u128().encode(to);
+    }
 
-            fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
-                u128::decode(from).map(|bits| Self::from_uuid(Uuid::from_u128(bits)))
-            }
+    fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
+        u128::decode(from).map(|bits| Self::from_uuid(Uuid::from_u128(bits)))
+    }
 
-            fn example(examples: &mut Examples) -> Self {
-                Self::from_uuid(Uuid::from_u128(u128::example(examples)))
-            }
-        }
-    )+};
+    fn example(examples: &mut Examples) -> Self {
+        Self::from_uuid(Uuid::from_u128(u128::example(examples)))
+    }
 }
-
-id_layout!(
-    DeliveryId,
-    FileId,
-    InvitationId,
-    KeyId,
-    MailId,
-    MeetingId,
-    MessageId,
-    ObjectId,
-    ParticipantId,
-    PollId,
-    QuestionId,
-    RecordingId,
-    RoomId,
-    SessionId,
-    WebhookId,
-    WhiteboardId,
-);
 
 leaf_layout! {
     NodeId: |examples| Self::new(examples.number()),

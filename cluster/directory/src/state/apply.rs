@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::command::feature_command;
 use super::features::participants::JoinRequest;
 use super::{Applied, Command, Event, Proposal, Rejection, State};
 use crate::model::{ChatScope, Message, Session, Timestamp};
@@ -67,7 +68,6 @@ impl State {
     pub(crate) fn execute(&mut self, proposal: &Proposal) -> Result<Applied, Rejection> {
         self.check_resident(&proposal.command)?;
         match &proposal.command {
-            Command::Archive(command) => self.execute_archive_command(command),
             Command::AdmitNode { token, expires, control } => self.admit_node(*token, *expires, *control),
             Command::RegisterNode { node, addresses, workers, zone, version } => {
                 let registration = if proposal.id.epoch == 0 { proposal.id.sequence } else { 0 };
@@ -86,7 +86,6 @@ impl State {
             Command::DeleteMeeting { meeting } => self.delete_meeting(*meeting),
             Command::StartMeeting { meeting } => self.start_meeting(*meeting),
             Command::EndMeeting { meeting } => self.end_meeting(*meeting),
-            Command::Schedule(command) => self.execute_schedule_command(command),
             Command::JoinMeeting { meeting, participant, user, email, name, role, device, waits } => {
                 let request = JoinRequest { name, device, waits: *waits };
                 self.join_meeting(*meeting, *participant, user.as_ref(), email.as_deref(), *role, request)
@@ -187,8 +186,6 @@ impl State {
             Command::ForgetPerson { tenant, user, alias, pseudonyms } => {
                 self.forget_person(tenant, user, alias, pseudonyms)
             }
-            Command::Account(command) => self.execute_account_command(command, proposal.author.as_deref()),
-            Command::Profile(command) => self.execute_profile_command(command),
             Command::InviteByMail { meeting, people, notify, from, message, quota } => {
                 self.invite_by_mail(*meeting, people, *notify, from, *quota, message)
             }
@@ -212,27 +209,14 @@ impl State {
             Command::PromoteSuccessor { meeting, participant } => self.promote_successor(*meeting, *participant),
             Command::ConfirmTime { time } => self.confirm_time(*time),
             Command::SetTimeBack { to } => Ok(self.set_time_back(*to)),
-            Command::Quota(command) => self.execute_quota_command(command),
             Command::ExpireOccurrences { meeting, before } => self.expire_occurrences(*meeting, *before),
-            Command::Certificate(command) => self.execute_certificate_command(command),
             Command::ForgetMove { meeting, participant, from } => Ok(self.forget_move(*meeting, *participant, *from)),
             Command::RecordQuality { node, reports } => Ok(self.record_quality(*node, reports)),
-            Command::Poll(command) => self.execute_poll_command(command, proposal.user()),
-            Command::Agenda(command) => self.execute_agenda_command(command),
-            Command::CalendarFeed(command) => self.execute_calendar_feed_command(command),
-            Command::Question(command) => self.execute_question_command(command),
-            Command::PersonalRoom(command) => self.execute_personal_room_command(command),
-            Command::LiveKit(command) => self.execute_livekit_command(command),
             Command::SetBranding { tenant, branding } => Ok(self.set_branding(tenant, branding)),
-            Command::File(command) => self.execute_file_command(command),
-            Command::Object(command) => self.execute_object_command(command),
-            Command::Whiteboard(command) => self.execute_whiteboard_command(command, proposal.user()),
-            Command::Breakout(command) => self.execute_breakout_command(command),
-            Command::Recording(command) => self.execute_recording_command(command),
-            Command::Share(command) => self.execute_share_command(command),
-            Command::Consent(command) => self.execute_consent_command(command),
-            Command::Caption(command) => self.execute_caption_command(command),
-            Command::Webhook(command) => self.execute_webhook_command(command, proposal.user()),
+            feature_command!() => {
+                let command = proposal.command.of_feature().expect("the pattern lists the same variants");
+                command.execute(self, proposal.author.as_deref())
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Commands: the changes to the replicated state.
 //!
-//! A command contains all ids and random values that it needs. Features with many commands have an enum of their own.
+//! A command contains all ids and random values that it needs. A feature has an enum of its own, which implements
+//! [`FeatureCommand`]. The older commands are variants of [`Command`] itself, because their numbers are released.
 
 pub(crate) mod applied;
 pub(crate) mod metadata;
@@ -12,9 +13,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use super::{
-    AccountCommand, ArchiveCommand, BreakoutCommand, CaptionCommand, ConsentCommand, FileCommand, Invitee,
-    MeetingPatch, NewMeeting, ObjectCommand, PollCommand, QualityReport, QuestionCommand, QuotaCommand, Reaction,
-    RecordingCommand, WebhookCommand, WhiteboardCommand,
+    AccountCommand, ArchiveCommand, BreakoutCommand, CaptionCommand, ConsentCommand, FeatureCommand, FileCommand,
+    Invitee, MeetingPatch, NewMeeting, ObjectCommand, PollCommand, QualityReport, QuestionCommand, QuotaCommand,
+    Reaction, RecordingCommand, WebhookCommand, WhiteboardCommand,
 };
 use crate::format::enum_layout;
 use crate::model::{
@@ -506,6 +507,30 @@ pub enum Command {
     Caption(CaptionCommand),
     Webhook(WebhookCommand),
     Archive(ArchiveCommand),
+}
+
+/// Defines [`Command::of_feature`], and a pattern for the same variants that keeps matches over [`Command`] exhaustive.
+macro_rules! feature_commands {
+    ($($variant:ident),+ $(,)?) => {
+        impl Command {
+            pub(crate) fn of_feature(&self) -> Option<&dyn FeatureCommand> {
+                match self {
+                    $(Self::$variant(command) => Some(command),)+
+                    _ => None,
+                }
+            }
+        }
+
+        macro_rules! feature_command {
+            () => { $(Command::$variant(_))|+ };
+        }
+        pub(super) use feature_command;
+    };
+}
+
+feature_commands! {
+    Account, Agenda, Archive, Breakout, CalendarFeed, Caption, Certificate, Consent, File, LiveKit, Object, PersonalRoom,
+    Poll, Profile, Question, Quota, Recording, Schedule, Share, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {

@@ -11,7 +11,7 @@ use crate::model::NodeId;
 
 /// The maximum number of stored results per proposer. Retries stop within seconds, so this is enough for several
 /// hundred proposals per second from each node.
-pub const OUTCOMES_CAP: u32 = 1024;
+pub(crate) const OUTCOMES_CAP: u32 = 1024;
 
 /// The deduplication state of a proposer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::State;
-use super::history::segments::Segment;
+use super::archives::segments::Segment;
 use super::tables::Table;
 use crate::model::{Meeting, MeetingId, Recording, RecordingId};
 
@@ -63,7 +63,7 @@ impl Topic {
     }
 }
 
-/// A position in the history of the resident meetings. Unlike an old state, it keeps none of their content in memory.
+/// A cursor over changes to the resident meetings. Unlike an old state, it keeps none of their content in memory.
 #[derive(Debug, Default)]
 pub struct MeetingCursor {
     meetings: Table<MeetingId, Arc<Meeting>>,
@@ -79,7 +79,7 @@ impl MeetingCursor {
     }
 }
 
-/// A position in the history of the recordings.
+/// A cursor over changes to the recordings.
 #[derive(Debug, Default)]
 pub struct RecordingCursor(Table<(MeetingId, RecordingId), Arc<Recording>>);
 

@@ -1,4 +1,5 @@
-//! One module per feature, with its commands, queries, binary layouts and tests.
+//! One module per feature, with its commands, queries, binary layouts and tests. [`super::feature`] has what a
+//! feature can declare.
 
 pub(crate) mod accounts;
 pub(crate) mod agenda;
@@ -31,3 +32,58 @@ pub(crate) mod reactions;
 pub(crate) mod recordings;
 pub(crate) mod webhooks;
 pub(crate) mod whiteboards;
+
+use super::Hooks;
+use crate::format::enum_layout;
+
+/// The hooks of all features. Add new ones at the end: the order of their events is part of the replicated state, so it
+/// must be the same in all releases.
+pub(crate) const HOOKS: &[Hooks] = &[
+    polls::HOOKS,
+    chat::HOOKS,
+    files::HOOKS,
+    whiteboards::HOOKS,
+    recordings::HOOKS,
+    captions::HOOKS,
+    recordings::consents::HOOKS,
+    participants::HOOKS,
+    attendance::HOOKS,
+    quality::HOOKS,
+    questions::HOOKS,
+    codes::HOOKS,
+    agenda::HOOKS,
+    calendar_feeds::HOOKS,
+    moderation::HOOKS,
+    breakouts::HOOKS,
+];
+
+/// The rejection of one feature. All of them share the variant numbers of [`super::Rejection`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(transparent)]
+pub enum FeatureRejection {
+    Account(#[from] accounts::rejection::AccountRejection),
+    Breakout(#[from] breakouts::rejection::BreakoutRejection),
+    Chat(#[from] chat::rejection::ChatRejection),
+    File(#[from] files::rejection::FileRejection),
+    LiveKit(#[from] livekit::rejection::LiveKitRejection),
+    Mail(#[from] mail::rejection::MailRejection),
+    Poll(#[from] polls::rejection::PollRejection),
+    Question(#[from] questions::rejection::QuestionRejection),
+    Recording(#[from] recordings::rejection::RecordingRejection),
+    Webhook(#[from] webhooks::rejection::WebhookRejection),
+    Whiteboard(#[from] whiteboards::rejection::WhiteboardRejection),
+}
+
+enum_layout!(FeatureRejection {} nested {
+    Account(accounts::rejection::AccountRejection),
+    Breakout(breakouts::rejection::BreakoutRejection),
+    Chat(chat::rejection::ChatRejection),
+    File(files::rejection::FileRejection),
+    LiveKit(livekit::rejection::LiveKitRejection),
+    Mail(mail::rejection::MailRejection),
+    Poll(polls::rejection::PollRejection),
+    Question(questions::rejection::QuestionRejection),
+    Recording(recordings::rejection::RecordingRejection),
+    Webhook(webhooks::rejection::WebhookRejection),
+    Whiteboard(whiteboards::rejection::WhiteboardRejection),
+});

@@ -13,6 +13,8 @@ use std::sync::Arc;
 use sha2::{Digest as _, Sha256};
 
 use super::State;
+use super::archives::lists::Lists;
+use super::archives::segments::is_archive_file;
 use super::eviction::{EvictionIndex, List};
 use super::features::analytics::engagement::DepartedTotals;
 use super::features::audit::AuditChain;
@@ -23,8 +25,6 @@ use super::features::placement::Reservations;
 use super::features::privacy::holds::Coverage;
 use super::features::webhooks::{StoredDeliveries, WebhookEvent};
 use super::features::whiteboards::WhiteboardSize;
-use super::history::lists::Lists;
-use super::history::segments::is_archive_file;
 use super::objects::{ContentOf, StorageUse};
 use super::tables::{Set, SortKey, Table};
 use crate::model::{

@@ -7,14 +7,14 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use super::history::ARCHIVE_FILE;
+use super::archives::ARCHIVE_FILE;
 use super::index::Index;
 use super::tables::Table;
-use super::{Applied, EventKind, Properties, Rejection, State};
+use super::{Applied, EventKind, FeatureCommand, Properties, Rejection, State};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    FileId, Meeting, MeetingId, NodeId, NodeStatus, ObjectId, ObjectPlace, StorageQuota, StoredObject, TenantId,
-    Timestamp,
+    Author, FileId, Meeting, MeetingId, NodeId, NodeStatus, ObjectId, ObjectPlace, StorageQuota, StoredObject,
+    TenantId, Timestamp,
 };
 
 /// The replication factor of objects on the nodes' disks, if the cluster has enough nodes.
@@ -73,12 +73,50 @@ enum_layout!(ObjectCommand {
     4 since 3: UnmarkRestored,
 });
 
-impl ObjectCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for ObjectCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        // These commands also work while their meeting is archived.
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::AddCopy { .. } | Self::MarkRestored { .. } => Properties::default(),
             Self::RemoveCopy { .. } | Self::MoveToBucket { .. } | Self::UnmarkRestored => {
                 Properties::default().frees_space()
+            }
+        }
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::AddCopy { meeting, file, object, node } => {
+                state.change_copies(*meeting, *file, *object, |nodes, _| {
+                    nodes.retain(|one| one != node);
+                    nodes.push(*node);
+                    Ok(())
+                })
+            }
+            Self::RemoveCopy { meeting, file, object, node, is_lost } => {
+                state.change_copies(*meeting, *file, *object, |nodes, state| {
+                    nodes.retain(|one| one != node);
+                    let is_up = |id: &&NodeId| state.node(**id).is_some_and(|node| node.status == NodeStatus::Up);
+                    let is_needed = !is_lost && nodes.iter().filter(is_up).count() < OBJECT_COPIES;
+                    if is_needed { Err(Rejection::CopyNeeded) } else { Ok(()) }
+                })
+            }
+            Self::MoveToBucket { meeting, file, object } => {
+                state.object(*meeting, *file).filter(|stored| stored.id == *object).ok_or(Rejection::ObjectNotFound)?;
+                state.set_place(*meeting, *file, ObjectPlace::Bucket);
+                Ok(Applied::Done)
+            }
+            Self::MarkRestored { at } => {
+                state.restores.insert(state.revision, *at);
+                Ok(Applied::Done)
+            }
+            Self::UnmarkRestored => {
+                state.restores = Table::default();
+                Ok(Applied::Done)
             }
         }
     }
@@ -205,39 +243,6 @@ impl State {
             return Err(Rejection::TenantStorageFull { limit: quota.per_tenant });
         }
         Ok(())
-    }
-
-    pub(crate) fn execute_object_command(&mut self, command: &ObjectCommand) -> Result<Applied, Rejection> {
-        match command {
-            ObjectCommand::AddCopy { meeting, file, object, node } => {
-                self.change_copies(*meeting, *file, *object, |nodes, _| {
-                    nodes.retain(|one| one != node);
-                    nodes.push(*node);
-                    Ok(())
-                })
-            }
-            ObjectCommand::RemoveCopy { meeting, file, object, node, is_lost } => {
-                self.change_copies(*meeting, *file, *object, |nodes, state| {
-                    nodes.retain(|one| one != node);
-                    let is_up = |id: &&NodeId| state.node(**id).is_some_and(|node| node.status == NodeStatus::Up);
-                    let is_needed = !is_lost && nodes.iter().filter(is_up).count() < OBJECT_COPIES;
-                    if is_needed { Err(Rejection::CopyNeeded) } else { Ok(()) }
-                })
-            }
-            ObjectCommand::MoveToBucket { meeting, file, object } => {
-                self.object(*meeting, *file).filter(|stored| stored.id == *object).ok_or(Rejection::ObjectNotFound)?;
-                self.set_place(*meeting, *file, ObjectPlace::Bucket);
-                Ok(Applied::Done)
-            }
-            ObjectCommand::MarkRestored { at } => {
-                self.restores.insert(self.revision, *at);
-                Ok(Applied::Done)
-            }
-            ObjectCommand::UnmarkRestored => {
-                self.restores = Table::default();
-                Ok(Applied::Done)
-            }
-        }
     }
 
     /// Changes the list of nodes with a copy of an object, and drops removed nodes from it.

@@ -47,7 +47,7 @@ const APPLICATION_DATA: u8 = 23;
 pub(crate) enum ChannelEvent {
     /// The client sent a message.
     Message(Message),
-    /// A LiveKit client sent a packet, which the API has to check.
+    /// The client sent an opaque packet, which the transport has to check.
     Packet(Packet),
     /// A message from the client was rejected: it was too long, or the rate limit was exceeded.
     Rejected(Lane),
@@ -109,9 +109,9 @@ impl Channels {
 impl Session {
     /// Whether a message is for this client, and the client has a channel for it.
     pub(crate) fn receives(&self, message: &Message) -> bool {
-        match (message.addressed(), &self.livekit) {
+        match (message.addressed(), &self.opaque) {
             (None, None) => self.channels.open[message.lane as usize].is_some(),
-            // The second connection of a LiveKit client is view-only, and has no channels.
+            // A client's second connection is view-only, and has no channels.
             (Some((to, _)), Some(_)) => !self.view_only && to.includes(self.participant),
             (None, Some(_)) | (Some(_), None) => false,
         }
@@ -124,8 +124,8 @@ impl Session {
 
     /// Signals the loss of a message to the client. A reliable channel is closed; for a lossy one, nothing happens.
     pub(crate) fn signal_message_loss(&mut self, now: Instant, lane: Lane) {
-        if let Some(livekit) = &mut self.livekit {
-            livekit.has_lost_packet |= lane == Lane::Reliable;
+        if let Some(opaque) = &mut self.opaque {
+            opaque.has_lost_packet |= lane == Lane::Reliable;
         } else if lane == Lane::Reliable
             && let Some(id) = self.channels.close(lane)
         {
@@ -150,7 +150,7 @@ impl Session {
 
     /// Writes the queued messages.
     pub(super) fn write_messages(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) {
-        if self.livekit.as_ref().is_some_and(|livekit| livekit.has_lost_packet) {
+        if self.opaque.as_ref().is_some_and(|opaque| opaque.has_lost_packet) {
             return outputs.push(SessionOutput::Closed(crate::io::CloseReason::MediaLost));
         }
         if self.channels.outgoing.is_empty() || self.channels.write_at.is_some_and(|at| now < at) {
@@ -158,7 +158,7 @@ impl Session {
         }
         self.channels.write_at = Some(now + WRITE_INTERVAL);
         self.due = now;
-        if self.livekit.is_some() {
+        if self.opaque.is_some() {
             let messages = std::mem::take(&mut self.channels.outgoing);
             self.channels.outgoing = self.write_packets(messages, outputs);
             return;

@@ -235,7 +235,7 @@ impl Session {
                 let reason = if self.is_connected() { CloseReason::MediaLost } else { CloseReason::NeverConnected };
                 outputs.push(SessionOutput::Closed(reason));
             }
-            event if self.livekit.is_some() => outputs.extend(self.handle_livekit_channel(now, event)),
+            event if self.opaque.is_some() => outputs.extend(self.handle_opaque_channel(now, event)),
             event => self.handle_channel_event(now, event, outputs),
         }
     }

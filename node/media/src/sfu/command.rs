@@ -50,9 +50,9 @@ impl Sfu {
                 }
                 Ok(())
             }
-            Command::LiveKit { session, request } => {
+            Command::Control { session, request } => {
                 let key = self.key(session)?;
-                self.handle_livekit(key, request);
+                self.handle_control(key, request);
                 Ok(())
             }
             Command::EnterRoom { session, room } => {

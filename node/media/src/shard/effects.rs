@@ -20,8 +20,8 @@ pub(crate) struct Effects {
     pub(crate) dirty: VecDeque<SessionKey>,
     pub(crate) backlog: Backlog,
     pub(crate) stats: Stats,
-    /// The rate limits for reliable messages to peers, and for messages to clients. LiveKit's clients may send
-    /// more, so their packets have the second bucket of each pair to themselves.
+    /// The rate limits for reliable messages to peers, and for messages to clients. Opaque packets have a
+    /// higher limit, so they have the second bucket of each pair to themselves.
     pub(crate) relay_message_buckets: [Bucket; 2],
     pub(crate) client_message_buckets: [Bucket; 2],
 }

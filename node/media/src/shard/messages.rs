@@ -13,7 +13,7 @@
 
 use std::collections::BTreeSet;
 
-use plenary_model::{LiveKitEvent, NodeId};
+use plenary_model::{ControlEvent, NodeId};
 
 use super::{Shard, ShardContext};
 use crate::io::{Peer, RoomView, SessionEvent};
@@ -24,7 +24,7 @@ use crate::session::{ChannelEvent, SessionKey};
 use crate::stats::Stats;
 
 /// The byte rate limit for reliable messages to peers: 2,000 small messages per second, with bursts of 400. They share
-/// a queue with media control frames, and the link is closed when that queue is full (1,024 frames). LiveKit's
+/// a queue with media control frames, and the link is closed when that queue is full (1,024 frames). Opaque
 /// packets have the same limit again.
 const RELAY_MESSAGE_RATE: Rate = Rate::new(2_000_000, 400_000);
 
@@ -75,7 +75,7 @@ impl Shard {
             ChannelEvent::Message(message) => self.handle_message(context, key, message),
             ChannelEvent::Packet(packet) => {
                 if let Some(session) = context.sessions.get(key) {
-                    context.effects.notify(session.id, SessionEvent::LiveKit(LiveKitEvent::Received(packet)));
+                    context.effects.notify(session.id, SessionEvent::Control(ControlEvent::Received(packet)));
                 }
             }
             ChannelEvent::Written => stats.messages_sent += 1,
@@ -97,7 +97,7 @@ impl Shard {
         }
     }
 
-    /// Sends a packet for the LiveKit client of a local session. Returns false if that exceeds the rate limit.
+    /// Sends an opaque packet for the client of a local session. Returns false if that exceeds the rate limit.
     pub(crate) fn send_packet(&self, context: &mut ShardContext<'_>, key: SessionKey, message: &Message) -> bool {
         let Some(session) = context.sessions.get_mut(key) else { return true };
         // The API uses such packets to tell the client about Plenary's chat.
@@ -118,7 +118,7 @@ impl Shard {
             || context.effects.relay_message_buckets[bucket_of(message)].take(
                 context.now,
                 &RELAY_MESSAGE_RATE,
-                // The link's queue counts frames, and LiveKit's clients send files in large packets.
+                // The link's queue counts frames, and clients send files in large opaque packets.
                 cost(message.contents.len() / if message.addressed().is_some() { 8 } else { 1 }),
             );
         if !within_limit {

@@ -37,7 +37,7 @@ impl Shard {
         }
     }
 
-    /// The live tracks that are bound to the slots of a LiveKit client, with their sizes. `None` for other clients.
+    /// The live tracks that are bound to a session's slots, with their sizes. `None` if the SFU chooses the tracks.
     pub(super) fn select_bound(&self, session: &Session) -> Option<Vec<(SlotIndex, TrackId, Size)>> {
         let found = session.bound_slots()?.filter_map(|(slot, binding)| {
             let (width, height) = binding.size;

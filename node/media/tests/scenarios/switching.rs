@@ -86,7 +86,7 @@ fn a_slot_change_is_announced_before_its_first_packet() {
                 changes += 1;
             }
             SessionEvent::Slots(_)
-            | SessionEvent::LiveKit(_)
+            | SessionEvent::Control(_)
             | SessionEvent::Answer { .. }
             | SessionEvent::Layers { .. }
             | SessionEvent::Paused(_)

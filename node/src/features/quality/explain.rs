@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use plenary_api::History;
+use plenary_api::Archives;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, Node, NodeId, NodeStatus, Timestamp};
 use plenary_directory::state::{ContentKind, Need, State};
@@ -67,10 +67,10 @@ async fn ask_all(nodes: &OtherNodes, measurements: &Measurements, asked: Vec<&No
 }
 
 async fn with_archive(nodes: &OtherNodes, storage: &ObjectStorage, id: MeetingId) -> Result<Arc<State>, String> {
-    let history = History::new(Arc::clone(&nodes.directory), Arc::new(storage.clone()));
+    let archives = Archives::new(Arc::clone(&nodes.directory), Arc::new(storage.clone()));
     let state = timeout(
         ARCHIVE_TIMEOUT,
-        history.with_meeting(nodes.directory.read_local(), id, Need::All(ContentKind::Quality)),
+        archives.with_meeting(nodes.directory.read_local(), id, Need::All(ContentKind::Quality)),
     )
     .await;
     state.ok().and_then(Result::ok).ok_or_else(|| {

@@ -137,7 +137,7 @@ impl Recorder {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use plenary_api::History;
+    use plenary_api::Archives;
     use plenary_api::features::recordings::read_track;
     use plenary_api::ports::storage::Content;
     use plenary_directory::directory::Directory;
@@ -162,8 +162,8 @@ mod tests {
             (world, settings)
         }
 
-        fn history(&self) -> History {
-            History::new(Arc::clone(&self.directory) as _, Arc::clone(&self.storage) as _)
+        fn archives(&self) -> Archives {
+            Archives::new(Arc::clone(&self.directory) as _, Arc::clone(&self.storage) as _)
         }
 
         /// Starts to download Ada's track.
@@ -171,7 +171,7 @@ mod tests {
             let (state, recording) = (self.directory.read_local(), self.recorded());
             let object = state.object(MEETING, recording.index.expect("it is ready")).expect("on record");
             let index = RecordingIndex::decode(&self.storage.content(object.id)).expect("an index");
-            let (storage, directory) = (Arc::clone(&self.storage) as _, Arc::new(self.history()) as _);
+            let (storage, directory) = (Arc::clone(&self.storage) as _, Arc::new(self.archives()) as _);
             read_track(&storage, &directory, &state, &recording, &index.tracks()[0], 0..u64::MAX).expect("it exists")
         }
     }
@@ -206,7 +206,7 @@ mod tests {
             assert_eq!(bytes_of(world.download()).await.expect("it plays"), expected);
 
             world.directory.propose(None, Command::EndMeeting { meeting: MEETING }).await.expect("possible");
-            world.history().archive(MEETING, crate::clock::now()).await.expect("nothing is left to do");
+            world.archives().archive(MEETING, crate::clock::now()).await.expect("nothing is left to do");
             assert_eq!(world.directory.read_local().parts(&recording).count(), 0);
             assert_eq!(bytes_of(slow).await.expect("it finds the parts in the archive"), expected);
         };

@@ -37,7 +37,7 @@ pub(crate) struct RecentSessions {
 }
 
 #[derive(Debug, Default)]
-struct History {
+struct Attempts {
     /// When a session was last seen to be connected directly.
     connected: Option<Instant>,
     /// The number of failures since a session last connected, and the time of the last one.
@@ -45,7 +45,7 @@ struct History {
     warned: Option<Instant>,
 }
 
-impl History {
+impl Attempts {
     fn recent(&self, now: Instant) -> RecentSessions {
         let is_recent = |at: Instant| now.saturating_duration_since(at) < RECENT;
         let failures = self.failed.filter(|(_, at)| is_recent(*at)).map_or(0, |(count, _)| count);
@@ -56,7 +56,7 @@ impl History {
 /// The evidence of all workers of a node.
 #[derive(Debug, Default)]
 pub(crate) struct Reachability {
-    history: Mutex<History>,
+    attempts: Mutex<Attempts>,
     /// Whether each expected probe has arrived, by id.
     probes: watch::Sender<BTreeMap<u64, bool>>,
 }
@@ -65,14 +65,14 @@ impl Reachability {
     /// Records the event of a session. If the session never connected, adds to the event whether others did.
     pub(super) fn observe(&self, event: &mut MediaEvent, now: Instant) {
         if let MediaEvent::Connected = event {
-            self.history.lock().failed = None;
+            self.attempts.lock().failed = None;
         } else if let MediaEvent::Closed(MediaClose::NeverConnected { others_connect }) = event {
-            let mut history = self.history.lock();
-            let RecentSessions { some_connected, failures } = history.recent(now);
-            history.failed = Some((failures.saturating_add(1), now));
+            let mut attempts = self.attempts.lock();
+            let RecentSessions { some_connected, failures } = attempts.recent(now);
+            attempts.failed = Some((failures.saturating_add(1), now));
             *others_connect = some_connected;
-            if !some_connected && history.warned.is_none_or(|at| now.duration_since(at) >= WARNING_INTERVAL) {
-                history.warned = Some(now);
+            if !some_connected && attempts.warned.is_none_or(|at| now.duration_since(at) >= WARNING_INTERVAL) {
+                attempts.warned = Some(now);
                 tracing::warn!(
                     "a client could not reach this node's media ports, and no other client has reached them lately: \
                      `media.advertise` or a firewall may be wrong; run `plenary doctor`"
@@ -84,12 +84,12 @@ impl Reachability {
     /// Records the transports of a worker's connected sessions.
     pub(super) fn observe_transports(&self, mut transports: impl Iterator<Item = Transport>, now: Instant) {
         if transports.any(|transport| transport != Transport::Turn) {
-            self.history.lock().connected = Some(now);
+            self.attempts.lock().connected = Some(now);
         }
     }
 
     pub(crate) fn recent_sessions(&self, now: Instant) -> RecentSessions {
-        self.history.lock().recent(now)
+        self.attempts.lock().recent(now)
     }
 
     /// Whether a datagram is an expected probe. If so, records that it has arrived.

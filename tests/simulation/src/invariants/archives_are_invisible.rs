@@ -21,7 +21,7 @@ impl Invariant for ArchivesAreInvisible {
     }
 
     fn source(&self) -> &'static str {
-        "api/src/history.rs: archived meetings work like resident ones"
+        "api/src/archives.rs: archived meetings work like resident ones"
     }
 
     fn observe(&mut self, observation: &Observation<'_>, view: &ClusterView<'_>) -> Result<(), String> {

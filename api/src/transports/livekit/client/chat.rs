@@ -105,7 +105,7 @@ impl Client {
     pub(super) fn tell_chat_message(&self, message: &ChatMessage) -> Result<(), End> {
         let state = self.app.directory().read_local();
         let sender = message.participant_id.parse().ok().and_then(|id| state.participant(self.entry.meeting, id));
-        if sender.is_some_and(|sender| sender.livekit_identity().is_some()) || message.message.is_empty() {
+        if sender.is_some_and(|sender| sender.application_identity().is_some()) || message.message.is_empty() {
             return Ok(());
         }
         // LiveKit's chat has no private messages, and a reply goes to everyone.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use livekit_protocol::data_packet::Value;
 use livekit_protocol::participant_info::Kind;
 use livekit_protocol::{DataPacket, DisconnectReason, ParticipantInfo};
-use plenary_directory::model::{LiveKitRequest, Packet, ParticipantId};
+use plenary_directory::model::{ControlRequest, Packet, ParticipantId};
 use prost::Message;
 use tokio::time::Instant;
 
@@ -135,7 +135,7 @@ impl Client {
 
     pub(super) fn send_packets(&mut self) -> Result<(), End> {
         while let Some((to, packet)) = self.packets.pop(Instant::now(), self.roster.peers.len()) {
-            self.command(self.session, MediaCommand::LiveKit(LiveKitRequest::Send { to, packet }))?;
+            self.command(self.session, MediaCommand::Control(ControlRequest::Send { to, packet }))?;
         }
         Ok(())
     }
@@ -143,7 +143,7 @@ impl Client {
     /// Sends a packet from the node to this client.
     pub(super) fn send_to_self(&self, packet: Packet) -> Result<(), End> {
         let to = vec![self.entry.participant];
-        self.command(self.session, MediaCommand::LiveKit(LiveKitRequest::Send { to, packet }))
+        self.command(self.session, MediaCommand::Control(ControlRequest::Send { to, packet }))
     }
 }
 

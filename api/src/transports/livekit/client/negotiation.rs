@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use livekit_protocol::signal_response::Message as Response;
 use livekit_protocol::{DisconnectReason, MediaSectionsRequirement, SessionDescription};
-use plenary_directory::model::{Binding, LiveKitEvent, LiveKitRequest, MediaKind, SessionId, check_sdp_size};
+use plenary_directory::model::{Binding, ControlEvent, ControlRequest, MediaKind, SessionId, check_sdp_size};
 use plenary_protocol::SourceName;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -22,8 +22,8 @@ use super::{Client, End};
 use crate::app::App;
 use crate::ports::media::{MediaCommand, MediaEvent, SessionRequest, source};
 use crate::room_bus::LiveKitNotice;
+use crate::signalling::COST_OF_OFFER;
 use crate::transports::livekit::sdp::{Description, Section};
-use crate::transports::websocket::COST_OF_OFFER;
 
 /// A client whose m-lines would exceed this number reconnects, which drops those of past tracks. The media workers
 /// accept a few more.
@@ -133,7 +133,7 @@ impl Client {
             (negotiation.adding, negotiation.is_waiting) = (missing, true);
             let restarts_ice = std::mem::take(&mut negotiation.restarts_ice);
             let session = self.open_second()?;
-            return self.command(session, MediaCommand::LiveKit(LiveKitRequest::Offer { add, retire, restarts_ice }));
+            return self.command(session, MediaCommand::Control(ControlRequest::Offer { add, retire, restarts_ice }));
         }
         // The first offer comes without a request, and an answer has to arrive before the next offer can be made.
         if negotiation.offers_made > 0 && negotiation.unanswered.is_empty() {
@@ -168,7 +168,8 @@ impl Client {
         let request = SessionRequest { session, participant, meeting, room, audience: true, is_prepared: false };
         let events = self.app.media().open(request).map_err(|_| End::MEDIA_FAILED)?.events;
         self.negotiation.second = Some(SecondConnection { app: self.app.clone(), session, events });
-        self.command(session, MediaCommand::LiveKit(LiveKitRequest::Start)).map(|()| session)
+        self.command(session, MediaCommand::Control(ControlRequest::Configure(super::SESSION_OPTIONS)))
+            .map(|()| session)
     }
 
     /// Tells the media worker what each negotiated m-line carries, if that has changed.
@@ -184,7 +185,7 @@ impl Client {
         }
         self.negotiation.bindings.clone_from(&bindings);
         let session = self.negotiation.second.as_ref().map_or(self.session, |second| second.session);
-        self.command(session, MediaCommand::LiveKit(LiveKitRequest::Bind(bindings)))
+        self.command(session, MediaCommand::Control(ControlRequest::Bind(bindings)))
     }
 
     /// Lets media flow on the new m-lines, and tells their publishers.
@@ -282,7 +283,7 @@ impl Client {
         check_sdp_size(&answer.sdp).map_err(|_| End::MEDIA_FAILED)?;
         self.negotiation.is_waiting = false;
         self.complete_negotiation();
-        self.command(session, MediaCommand::LiveKit(LiveKitRequest::Answer(answer.sdp)))
+        self.command(session, MediaCommand::Control(ControlRequest::Answer(answer.sdp)))
     }
 
     /// Handles an event of the second connection.
@@ -301,7 +302,7 @@ impl Client {
                 tracing::debug!(session = %self.session, fault.message, "a LiveKit client's offer was rejected");
                 return Err(End::MEDIA_FAILED);
             }
-            MediaEvent::LiveKit(LiveKitEvent::Offer { sdp, mids }) => {
+            MediaEvent::Control(ControlEvent::Offer { sdp, mids }) => {
                 let negotiation = &mut self.negotiation;
                 let added = mids.into_iter().zip(std::mem::take(&mut negotiation.adding));
                 negotiation.slots.extend(added.map(|(mid, track)| Slot {
@@ -312,7 +313,7 @@ impl Client {
                 negotiation.offers_made += 1;
                 self.outbox.push(Response::Offer(negotiation.describe("offer", negotiation.offers_made, &sdp, |_| {})));
             }
-            MediaEvent::LiveKit(LiveKitEvent::Received(packet)) => self.handle_packet(packet).await?,
+            MediaEvent::Control(ControlEvent::Received(packet)) => self.handle_packet(packet).await?,
             MediaEvent::Layers { source: name, rids, .. } => self.tell_layers(source(name), &rids),
             MediaEvent::Paused(paused) => {
                 self.tell_paused(|track| paused.iter().any(|(whose, name)| is(track, &whose.to_string(), *name)));

@@ -19,9 +19,9 @@ use super::{Client, End};
 use crate::app::App;
 use crate::http::problem::{Code, Problem};
 use crate::room_bus::{LiveKitNotice, NoticeContent, RoomNotice};
+use crate::signalling::COST_OF_CHANGE;
 use crate::transports::livekit::access::Access;
 use crate::transports::livekit::{rooms, view};
-use crate::transports::websocket::COST_OF_CHANGE;
 
 /// The attribute that holds a participant's consent to being recorded: `true` or `false`.
 const CONSENT: &str = "plenary.recording_consent";

@@ -2,8 +2,9 @@
 
 use uuid::Uuid;
 
+use super::feature_command;
 use crate::model::{AuditCategory, MeetingId, ParticipantId};
-use crate::state::Command;
+use crate::state::{Command, FeatureCommand};
 
 /// The properties of a command.
 #[derive(Debug, Clone, Copy, Default)]
@@ -131,27 +132,8 @@ impl Command {
                 Properties::audited_in("meeting.expire_occurrences", *meeting).frees_space()
             }
             Self::RetryMails { .. } => Properties::audited("mail.retry"),
-            Self::Account(command) => command.properties(),
-            Self::Profile(command) => command.properties(),
-            Self::Quota(command) => command.properties(),
-            Self::Poll(command) => command.properties(),
-            Self::Agenda(command) => command.properties(),
-            Self::CalendarFeed(command) => command.properties(),
-            Self::Question(command) => command.properties(),
-            Self::PersonalRoom(command) => command.properties(),
-            Self::Schedule(command) => command.properties(),
-            Self::LiveKit(command) => command.properties(),
             Self::SetBranding { .. } => Properties::audited("branding.update"),
-            Self::File(command) => command.properties(),
-            Self::Object(command) => command.properties(),
-            Self::Whiteboard(command) => command.properties(),
-            Self::Breakout(command) => command.properties(),
-            Self::Recording(command) => command.properties(),
-            Self::Archive(command) => command.properties(),
-            Self::Share(command) => command.properties(),
-            Self::Consent(command) => command.properties(),
-            Self::Caption(command) => command.properties(),
-            Self::Webhook(command) => command.properties(),
+            feature_command!() => self.of_feature().map(FeatureCommand::properties).unwrap_or_default(),
             Self::Batch(commands) => {
                 let frees_space = commands.iter().all(|(command, _)| command.properties().frees_space);
                 Properties { frees_space, ..Properties::default() }
@@ -167,7 +149,6 @@ impl Command {
             | Self::CloseSession { .. }
             | Self::SetClusterVersion { .. }
             | Self::SetTimeBack { .. }
-            | Self::Certificate(_)
             | Self::UndoJoins { .. } => Properties::default().frees_space(),
             Self::AdmitNode { .. }
             | Self::PublishTracks { .. }

@@ -1,20 +1,8 @@
 //! The meeting that each command reads or changes.
 
+use super::feature_command;
 use crate::model::MeetingId;
-use crate::state::{
-    BreakoutCommand, CaptionCommand, Command, ConsentCommand, FileCommand, PollCommand, QuestionCommand,
-    RecordingCommand, ShareCommand, WhiteboardCommand,
-};
-
-/// The `meeting` field of the listed variants of an enum; `None` for those after `none`.
-macro_rules! meeting_of {
-    ($command:expr, $name:ident: $($with:ident)|+ $(; none: $($without:ident)|+)?) => {
-        match $command {
-            $($name::$with { meeting, .. })|+ => Some(*meeting),
-            $($($name::$without { .. })|+ => None,)?
-        }
-    };
-}
+use crate::state::Command;
 
 impl Command {
     /// The meeting that must be resident for this command, if there is one. See [`Rejection::Archived`].
@@ -24,7 +12,6 @@ impl Command {
     pub fn meeting(&self) -> Option<MeetingId> {
         match self {
             Self::CreateMeeting(new) => Some(new.id),
-            Self::Schedule(one) => Some(one.meeting()),
             Self::UpdateMeeting { meeting, .. }
             | Self::StartMeeting { meeting }
             | Self::EndMeeting { meeting }
@@ -61,24 +48,9 @@ impl Command {
             | Self::UnblockParticipants { meeting, .. }
             | Self::ExpireOccurrences { meeting, .. }
             | Self::WriteToWaitingRoom { meeting, .. } => Some(*meeting),
-            Self::Poll(one) => meeting_of!(one, PollCommand: Create | Update | Delete | Vote; none: UnlinkVotes),
-            Self::Question(one) => meeting_of!(one, QuestionCommand: Ask | Update | Delete | Vote),
-            Self::File(one) => meeting_of!(one, FileCommand: Add | Delete; none: DeleteUnsent),
-            Self::Whiteboard(one) => meeting_of!(one, WhiteboardCommand: Create | Update | Delete | Draw),
-            Self::Breakout(one) => meeting_of!(one, BreakoutCommand:
-                Create | Rename | Delete | Update | Assign | Distribute | Enter | AskForHelp | CloseDue),
-            Self::Recording(one) => meeting_of!(one, RecordingCommand:
-                Start | Pause | Resume | Stop | Assign | AddPart | Report | ReplacePart | Finish | Fail
-                    | SetComposition | Update | Erase | Delete | Complete | JoinParts; none: DeleteExpired),
-            Self::Share(one) => meeting_of!(one, ShareCommand: Share | Withdraw),
-            Self::Consent(one) => meeting_of!(one, ConsentCommand: Answer),
-            Self::Caption(one) => meeting_of!(one, CaptionCommand: Add | SetLive | AssignRecognizer | Permit | Delete),
+            feature_command!() => self.of_feature()?.meeting(),
             // These also work while their meeting is archived.
-            Self::DeleteMeeting { .. }
-            | Self::Object(_)
-            | Self::Archive(_)
-            | Self::RecordQuality { .. }
-            | Self::ForgetMove { .. } => None,
+            Self::DeleteMeeting { .. } | Self::RecordQuality { .. } | Self::ForgetMove { .. } => None,
             // Each of its commands is checked when it is executed.
             Self::Batch(_) => None,
             Self::AdmitNode { .. }
@@ -93,25 +65,16 @@ impl Command {
             | Self::CreateKey(_)
             | Self::RevokeKey { .. }
             | Self::ForgetPerson { .. }
-            | Self::Account(_)
-            | Self::Profile(_)
-            | Self::Certificate(_)
             | Self::RecordMailAttempt { .. }
             | Self::RetryMails { .. }
-            | Self::Agenda(_)
-            | Self::CalendarFeed(_)
             | Self::SetClusterVersion { .. }
             | Self::UndoJoins { .. }
             | Self::SetTimeBack { .. }
             | Self::ConfirmTime { .. }
-            | Self::Quota(_)
-            | Self::PersonalRoom(_)
-            | Self::LiveKit(_)
             | Self::SetBranding { .. }
             | Self::ReportDisk { .. }
             | Self::ReportSettings { .. }
-            | Self::RecordKeyReplacement
-            | Self::Webhook(_) => None,
+            | Self::RecordKeyReplacement => None,
         }
     }
 }

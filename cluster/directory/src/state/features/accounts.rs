@@ -7,6 +7,7 @@ mod invitation_mails;
 mod issued;
 pub(crate) mod makers;
 mod people;
+pub(crate) mod rejection;
 mod user_types;
 
 #[cfg(test)]
@@ -19,10 +20,12 @@ use self::access::Cause;
 use self::import::{Import, InvitedPerson};
 use self::makers::Secret;
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{Account, ApiKey, Author, Invitation, InvitationId, KeyId, MailQuota, Person, TenantId, UserId};
-use crate::state::PersonIdentity;
+use crate::model::{
+    Account, ApiKey, Author, Invitation, InvitationId, KeyId, MailQuota, MeetingId, Person, TenantId, UserId,
+};
 use crate::state::index::Index;
 use crate::state::index::lookup::{Term, terms_of_invitation};
+use crate::state::{AccountRejection, FeatureCommand, PersonIdentity};
 use crate::state::{Applied, Properties, Rejection, State};
 
 /// The maximum number of open invitations per tenant, enough for two imports of the largest size. Expired invitations
@@ -133,8 +136,12 @@ enum_layout!(AccountCommand {
     10 since 4: Enable { tenant, user },
 });
 
-impl AccountCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for AccountCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Invite(invitation) | Self::InviteByMail { invitation, .. } => {
                 Properties::audited("account.invite").creates(invitation.id.uuid())
@@ -148,6 +155,27 @@ impl AccountCommand {
             Self::Remove { .. } => Properties::audited("account.remove").frees_space(),
             Self::Disable { .. } => Properties::audited("account.disable").frees_space(),
             Self::Enable { .. } => Properties::audited("account.enable").frees_space(),
+        }
+    }
+
+    fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection> {
+        let by = author.and_then(|author| author.user.as_ref());
+        match self {
+            Self::Invite(invitation) => state.invite_user(invitation, by),
+            Self::InviteByMail { invitation, quota } => state.invite_user_by_mail(invitation, *quota, by),
+            Self::AddImportPart { tenant, import, part, people } => {
+                state.add_import_part(tenant, *import, *part, people)
+            }
+            Self::Import(import) => state.import_users(import, by),
+            Self::SetUserType { tenant, user, user_type } => state.set_user_type(tenant, user, user_type.as_ref()),
+            Self::RevokeInvitation { tenant, invitation } => state.revoke_invitation(tenant, *invitation),
+            Self::Accept { invitation, account } => state.accept_invitation(*invitation, account),
+            Self::SetPassword { tenant, user, password_hash, replaces } => {
+                state.set_password(tenant, user, password_hash, *replaces)
+            }
+            Self::Remove { tenant, user, keep } => state.remove_account(tenant, user, keep, author),
+            Self::Disable { tenant, user, keep } => state.disable_user(tenant, user, keep, author),
+            Self::Enable { tenant, user } => state.enable_user(tenant, user),
         }
     }
 }
@@ -208,33 +236,6 @@ impl State {
         self.index.lookup.find(term).filter_map(|id| self.invitation(InvitationId::from_uuid(id)))
     }
 
-    pub(crate) fn execute_account_command(
-        &mut self,
-        command: &AccountCommand,
-        author: Option<&Author>,
-    ) -> Result<Applied, Rejection> {
-        let by = author.and_then(|author| author.user.as_ref());
-        match command {
-            AccountCommand::Invite(invitation) => self.invite_user(invitation, by),
-            AccountCommand::InviteByMail { invitation, quota } => self.invite_user_by_mail(invitation, *quota, by),
-            AccountCommand::AddImportPart { tenant, import, part, people } => {
-                self.add_import_part(tenant, *import, *part, people)
-            }
-            AccountCommand::Import(import) => self.import_users(import, by),
-            AccountCommand::SetUserType { tenant, user, user_type } => {
-                self.set_user_type(tenant, user, user_type.as_ref())
-            }
-            AccountCommand::RevokeInvitation { tenant, invitation } => self.revoke_invitation(tenant, *invitation),
-            AccountCommand::Accept { invitation, account } => self.accept_invitation(*invitation, account),
-            AccountCommand::SetPassword { tenant, user, password_hash, replaces } => {
-                self.set_password(tenant, user, password_hash, *replaces)
-            }
-            AccountCommand::Remove { tenant, user, keep } => self.remove_account(tenant, user, keep, author),
-            AccountCommand::Disable { tenant, user, keep } => self.disable_user(tenant, user, keep, author),
-            AccountCommand::Enable { tenant, user } => self.enable_user(tenant, user),
-        }
-    }
-
     fn invite_user(&mut self, invitation: &Invitation, by: Option<&UserId>) -> Result<Applied, Rejection> {
         if self.invitations.contains_key(&invitation.id) {
             return Err(Rejection::AlreadyExists);
@@ -246,12 +247,12 @@ impl State {
         }
         let of_tenant = |email: &String| self.account_at(email, &invitation.tenant).is_some();
         if invitation.email.as_ref().is_some_and(of_tenant) {
-            return Err(Rejection::EmailTaken);
+            return Err(AccountRejection::EmailTaken.into());
         }
         self.delete_expired_invitations();
         let cap = if self.cluster_version() >= 3 { INVITATIONS_CAP } else { INVITATIONS_CAP_V2 };
         if self.invitations(&invitation.tenant).count() >= cap {
-            return Err(Rejection::TooManyInvitations);
+            return Err(AccountRejection::TooManyInvitations.into());
         }
         let created_by = self.creator_to_record(by);
         self.add_invitation(Invitation { created_at: self.now, created_by, ..invitation.clone() });
@@ -264,14 +265,14 @@ impl State {
     }
 
     fn revoke_invitation(&mut self, tenant: &TenantId, id: InvitationId) -> Result<Applied, Rejection> {
-        self.invitation(id).filter(|one| one.tenant == *tenant).ok_or(Rejection::InvitationNotFound)?;
+        self.invitation(id).filter(|one| one.tenant == *tenant).ok_or(AccountRejection::InvitationNotFound)?;
         self.remove_invitation(id);
         Ok(Applied::Done)
     }
 
     fn accept_invitation(&mut self, id: InvitationId, new: &NewAccount) -> Result<Applied, Rejection> {
         let open = self.invitation(id).filter(|one| one.expires_at > self.now);
-        let Invitation { tenant, email, user_type, .. } = open.cloned().ok_or(Rejection::InvitationNotFound)?;
+        let Invitation { tenant, email, user_type, .. } = open.cloned().ok_or(AccountRejection::InvitationNotFound)?;
         let account = Account {
             tenant,
             id: new.id.clone(),
@@ -291,7 +292,7 @@ impl State {
             return Err(Rejection::AlreadyExists);
         }
         if self.account_at(&account.email, &account.tenant).is_some() {
-            return Err(Rejection::EmailTaken);
+            return Err(AccountRejection::EmailTaken.into());
         }
         self.remove_invitation(id);
         self.index.add_account(&account);
@@ -306,7 +307,7 @@ impl State {
         hash: &str,
         replaces: u64,
     ) -> Result<Applied, Rejection> {
-        let account = self.account(tenant, user).cloned().ok_or(Rejection::AccountNotFound)?;
+        let account = self.account(tenant, user).cloned().ok_or(AccountRejection::NotFound)?;
         if account.password_revision != replaces {
             return Err(Rejection::RecordChanged);
         }
@@ -327,7 +328,7 @@ impl State {
         keep: &[KeyId],
         by: Option<&Author>,
     ) -> Result<Applied, Rejection> {
-        self.account(tenant, user).ok_or(Rejection::AccountNotFound)?;
+        self.account(tenant, user).ok_or(AccountRejection::NotFound)?;
         // Earlier versions ignore the user's address.
         let identity = if self.cluster_version() >= 4 {
             self.identity_of(tenant, user)
@@ -361,13 +362,11 @@ impl State {
         if let Some(account) = self.accounts.remove(&(tenant.clone(), user.clone())) {
             self.index.remove_account(&account);
         }
-        self.delete_personal_room(tenant, user);
-        self.retain_hidden_meetings(tenant, user, &[]);
         let keys: Vec<KeyId> = self.keys_of(tenant, user).map(|key| key.id).collect();
         for key in keys {
             self.remove_key(key);
         }
-        self.delete_calendar_feed(tenant, user);
+        super::HOOKS.iter().for_each(|hooks| (hooks.erase_user)(self, tenant, user));
         self.discard_import_parts(tenant);
         let found = addresses.iter().flat_map(|address| self.invitations_to(tenant, address));
         let invited: Vec<InvitationId> = found.map(|one| one.id).collect();

@@ -4,8 +4,8 @@
 //! personal data. The row of a deleted meeting is ignored, and dropped with the user's next change.
 
 use crate::format::enum_layout;
-use crate::model::{MeetingId, TenantId, UserId};
-use crate::state::{Applied, Properties, Rejection, State};
+use crate::model::{Author, MeetingId, TenantId, UserId};
+use crate::state::{Applied, FeatureCommand, Hooks, Properties, Rejection, State};
 
 /// The maximum number of meetings that a user can hide.
 pub const HIDDEN_MEETINGS_MAX: usize = 1000;
@@ -22,12 +22,45 @@ enum_layout!(AgendaCommand {
     1 since 4: Show { tenant, user, meeting },
 });
 
-impl AgendaCommand {
+impl FeatureCommand for AgendaCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
     /// A private preference does not belong in the audit trail.
-    pub(crate) fn properties(&self) -> Properties<'_> {
+    fn properties(&self) -> Properties<'_> {
         Properties { frees_space: matches!(self, Self::Show { .. }), ..Properties::default() }
     }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        let (Self::Hide { tenant, user, meeting } | Self::Show { tenant, user, meeting }) = self;
+        let mut kept = state.hidden_meetings(tenant, user);
+        match self {
+            Self::Show { .. } => kept.retain(|one| one != meeting),
+            Self::Hide { .. } => {
+                // An erasure finds only known users, so nobody else may have rows.
+                if state.person(tenant, user).is_none() && state.account(tenant, user).is_none() {
+                    return Err(Rejection::PersonNotFound);
+                }
+                if !state.has_meeting(*meeting) {
+                    return Err(Rejection::MeetingNotFound);
+                }
+                if let Err(position) = kept.binary_search(meeting) {
+                    if kept.len() >= HIDDEN_MEETINGS_MAX {
+                        return Err(Rejection::TooLarge);
+                    }
+                    kept.insert(position, *meeting);
+                    state.hidden_meetings.insert(((tenant.clone(), user.clone()), *meeting), ());
+                }
+            }
+        }
+        state.retain_hidden_meetings(tenant, user, &kept);
+        Ok(Applied::Done)
+    }
 }
+
+pub(crate) const HOOKS: Hooks =
+    Hooks { erase_user: |state, tenant, user| state.retain_hidden_meetings(tenant, user, &[]), ..Hooks::NONE };
 
 impl State {
     /// The meetings that a user has hidden, oldest first.
@@ -37,34 +70,8 @@ impl State {
         rows.map(|((_, meeting), ())| *meeting).filter(|meeting| self.has_meeting(*meeting)).collect()
     }
 
-    pub(crate) fn execute_agenda_command(&mut self, command: &AgendaCommand) -> Result<Applied, Rejection> {
-        let (AgendaCommand::Hide { tenant, user, meeting } | AgendaCommand::Show { tenant, user, meeting }) = command;
-        let mut kept = self.hidden_meetings(tenant, user);
-        match command {
-            AgendaCommand::Show { .. } => kept.retain(|one| one != meeting),
-            AgendaCommand::Hide { .. } => {
-                // An erasure finds only known users, so nobody else may have rows.
-                if self.person(tenant, user).is_none() && self.account(tenant, user).is_none() {
-                    return Err(Rejection::PersonNotFound);
-                }
-                if !self.has_meeting(*meeting) {
-                    return Err(Rejection::MeetingNotFound);
-                }
-                if let Err(position) = kept.binary_search(meeting) {
-                    if kept.len() >= HIDDEN_MEETINGS_MAX {
-                        return Err(Rejection::TooLarge);
-                    }
-                    kept.insert(position, *meeting);
-                    self.hidden_meetings.insert(((tenant.clone(), user.clone()), *meeting), ());
-                }
-            }
-        }
-        self.retain_hidden_meetings(tenant, user, &kept);
-        Ok(Applied::Done)
-    }
-
     /// Deletes a user's rows, except for the meetings in the sorted list `kept`.
-    pub(crate) fn retain_hidden_meetings(&mut self, tenant: &TenantId, user: &UserId, kept: &[MeetingId]) {
+    fn retain_hidden_meetings(&mut self, tenant: &TenantId, user: &UserId, kept: &[MeetingId]) {
         let keys = self.hidden_meetings.prefixed(&(tenant.clone(), user.clone()), None).map(|(key, ())| key);
         let dropped: Vec<_> = keys.filter(|(_, meeting)| kept.binary_search(meeting).is_err()).cloned().collect();
         for key in dropped {
@@ -93,11 +100,11 @@ mod tests {
             state.hidden_meetings.insert(((campus(), user("bob")), meeting(n)), ());
         }
         let hide = |who, n| AgendaCommand::Hide { tenant: campus(), user: user(who), meeting: meeting(n) };
-        assert_eq!(state.execute_agenda_command(&hide("eve", 0)), Err(Rejection::PersonNotFound));
-        assert_eq!(state.execute_agenda_command(&hide("bob", 0)), Err(Rejection::TooLarge));
-        assert_eq!(state.execute_agenda_command(&hide("bob", last)), Ok(Applied::Done));
+        assert_eq!(hide("eve", 0).execute(&mut state, None), Err(Rejection::PersonNotFound));
+        assert_eq!(hide("bob", 0).execute(&mut state, None), Err(Rejection::TooLarge));
+        assert_eq!(hide("bob", last).execute(&mut state, None), Ok(Applied::Done));
         state.meetings.remove(&meeting(last));
-        assert_eq!(state.execute_agenda_command(&hide("bob", 0)), Ok(Applied::Done));
+        assert_eq!(hide("bob", 0).execute(&mut state, None), Ok(Applied::Done));
         assert_eq!(state.hidden_meetings.len(), HIDDEN_MEETINGS_MAX);
     }
 }

@@ -5,6 +5,7 @@
 //! only while they are open. The leader closes them when their time is up.
 
 mod assignment;
+pub(crate) mod rejection;
 mod visits;
 
 #[cfg(test)]
@@ -13,10 +14,13 @@ pub(crate) mod tests;
 use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{BreakoutRoom, Breakouts, MeetingId, ParticipantId, RoomId, RoomVisit, Timestamp};
+use crate::model::{Author, BreakoutRoom, Breakouts, MeetingId, ParticipantId, RoomId, RoomVisit, Timestamp};
 use crate::state::index::{Index, is_live};
 use crate::state::invariant::ensure;
-use crate::state::{Applied, EventKind, MeetingList, Properties, Rejection, State};
+use crate::state::{
+    Applied, BreakoutRejection, Command, EventKind, FeatureCommand, Growth, Hooks, MeetingList, Properties, Rejection,
+    State,
+};
 
 /// The maximum number of breakout rooms in a meeting.
 pub const BREAKOUT_ROOMS_MAX: usize = 100;
@@ -109,8 +113,21 @@ enum_layout!(BreakoutCommand {
     8 since 2: CloseDue { meeting },
 });
 
-impl BreakoutCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for BreakoutCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        let (Self::Create { meeting, .. }
+        | Self::Rename { meeting, .. }
+        | Self::Delete { meeting, .. }
+        | Self::Update { meeting, .. }
+        | Self::Assign { meeting, .. }
+        | Self::Distribute { meeting, .. }
+        | Self::Enter { meeting, .. }
+        | Self::AskForHelp { meeting, .. }
+        | Self::CloseDue { meeting, .. }) = self;
+        Some(*meeting)
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Create { meeting, .. } => Properties::audited_in("breakout_rooms.create", *meeting),
             Self::Rename { meeting, .. } => Properties::audited_in("breakout_rooms.rename", *meeting),
@@ -128,7 +145,41 @@ impl BreakoutCommand {
             Self::Enter { .. } | Self::AskForHelp { .. } => Properties::default(),
         }
     }
+
+    fn growth(&self) -> Option<Growth<'_>> {
+        let Self::Create { meeting, .. } = self else { return None };
+        Some(Growth::Content(*meeting))
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::Create { meeting, rooms } => state.create_breakout_rooms(*meeting, rooms),
+            Self::Rename { meeting, room, name } => state.rename_breakout_room(*meeting, *room, name),
+            Self::Delete { meeting, room } => {
+                state.delete_breakout_rooms(*meeting, *room);
+                Ok(Applied::Done)
+            }
+            Self::Update { meeting, patch } => state.update_breakouts(*meeting, patch),
+            Self::Assign { meeting, participants, room } => state.assign_to_room(*meeting, participants, *room),
+            Self::Distribute { meeting, seed, everyone } => state.distribute_to_rooms(*meeting, *seed, *everyone),
+            Self::Enter { meeting, participant, room } => state.enter_room(*meeting, *participant, *room),
+            Self::AskForHelp { meeting, participant, asks } => state.ask_for_help(*meeting, *participant, *asks),
+            Self::CloseDue { meeting } => {
+                if state.breakouts(*meeting).and_then(|rooms| rooms.closes_at).is_some_and(|at| at <= state.now) {
+                    state.close_breakouts(*meeting);
+                }
+                Ok(Applied::Done)
+            }
+        }
+    }
 }
+
+pub(crate) const HOOKS: Hooks = Hooks {
+    due: |state, now| {
+        state.due_breakouts(now).map(|meeting| Command::Breakout(BreakoutCommand::CloseDue { meeting })).collect()
+    },
+    ..Hooks::NONE
+};
 
 impl State {
     /// The breakout rooms of a meeting, if it has any.
@@ -138,47 +189,19 @@ impl State {
     }
 
     /// The meetings whose breakout rooms are due to close.
-    pub fn due_breakouts(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
+    fn due_breakouts(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
         self.index.closing_breakouts.iter().take_while(move |(at, _)| *at <= now).map(|(_, meeting)| *meeting)
-    }
-
-    pub(crate) fn execute_breakout_command(&mut self, command: &BreakoutCommand) -> Result<Applied, Rejection> {
-        match command {
-            BreakoutCommand::Create { meeting, rooms } => self.create_breakout_rooms(*meeting, rooms),
-            BreakoutCommand::Rename { meeting, room, name } => self.rename_breakout_room(*meeting, *room, name),
-            BreakoutCommand::Delete { meeting, room } => {
-                self.delete_breakout_rooms(*meeting, *room);
-                Ok(Applied::Done)
-            }
-            BreakoutCommand::Update { meeting, patch } => self.update_breakouts(*meeting, patch),
-            BreakoutCommand::Assign { meeting, participants, room } => {
-                self.assign_to_room(*meeting, participants, *room)
-            }
-            BreakoutCommand::Distribute { meeting, seed, everyone } => {
-                self.distribute_to_rooms(*meeting, *seed, *everyone)
-            }
-            BreakoutCommand::Enter { meeting, participant, room } => self.enter_room(*meeting, *participant, *room),
-            BreakoutCommand::AskForHelp { meeting, participant, asks } => {
-                self.ask_for_help(*meeting, *participant, *asks)
-            }
-            BreakoutCommand::CloseDue { meeting } => {
-                if self.breakouts(*meeting).and_then(|rooms| rooms.closes_at).is_some_and(|at| at <= self.now) {
-                    self.close_breakouts(*meeting);
-                }
-                Ok(Applied::Done)
-            }
-        }
     }
 
     /// The breakout rooms of a meeting that has not ended.
     fn existing_breakouts(&self, meeting: MeetingId) -> Result<Breakouts, Rejection> {
         self.unless_ended(meeting)?;
-        self.breakouts(meeting).cloned().ok_or(Rejection::BreakoutRoomNotFound)
+        self.breakouts(meeting).cloned().ok_or_else(|| BreakoutRejection::NotFound.into())
     }
 
     fn create_breakout_rooms(&mut self, meeting: MeetingId, rooms: &[BreakoutRoom]) -> Result<Applied, Rejection> {
         if !self.unless_ended(meeting)?.features.breakout_rooms_enabled {
-            return Err(Rejection::BreakoutRoomsDisabled);
+            return Err(BreakoutRejection::Disabled.into());
         }
         let mut breakouts = self.breakouts(meeting).cloned().unwrap_or_default();
         for room in rooms {
@@ -189,7 +212,7 @@ impl State {
             breakouts.rooms.push(room.clone());
         }
         if breakouts.rooms.len() > BREAKOUT_ROOMS_MAX {
-            return Err(Rejection::TooManyBreakoutRooms);
+            return Err(BreakoutRejection::TooMany.into());
         }
         if !rooms.is_empty() {
             self.put_breakouts(meeting, breakouts);
@@ -200,7 +223,7 @@ impl State {
     fn rename_breakout_room(&mut self, meeting: MeetingId, id: RoomId, name: &str) -> Result<Applied, Rejection> {
         check_name(name)?;
         let mut breakouts = self.existing_breakouts(meeting)?;
-        let room = breakouts.rooms.iter_mut().find(|room| room.id == id).ok_or(Rejection::BreakoutRoomNotFound)?;
+        let room = breakouts.rooms.iter_mut().find(|room| room.id == id).ok_or(BreakoutRejection::NotFound)?;
         if room.name != name {
             name.clone_into(&mut room.name);
             self.put_breakouts(meeting, breakouts);
@@ -243,7 +266,7 @@ impl State {
             Some(true) if !before.are_open() => {
                 let record = self.unless_ended(meeting)?;
                 if !record.features.breakout_rooms_enabled {
-                    return Err(Rejection::BreakoutRoomsDisabled);
+                    return Err(BreakoutRejection::Disabled.into());
                 }
                 if !is_live(record) {
                     return Err(Rejection::MeetingNotLive);
@@ -257,7 +280,7 @@ impl State {
             if breakouts.are_open() {
                 breakouts.closes_at = closes_in.map(|time| later(self.now, time));
             } else if closes_in.is_some() {
-                return Err(Rejection::BreakoutRoomsClosed);
+                return Err(BreakoutRejection::Closed.into());
             }
         }
         if breakouts != before {

@@ -2,8 +2,8 @@
 //! password is set.
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{CalendarFeed, TenantId, UserId};
-use crate::state::{Applied, Properties, Rejection, Secret, State};
+use crate::model::{Author, CalendarFeed, MeetingId, TenantId, UserId};
+use crate::state::{Applied, FeatureCommand, Hooks, Properties, Rejection, Secret, State};
 
 /// A command about a user's calendar feed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,14 +20,40 @@ enum_layout!(CalendarFeedCommand {
 });
 struct_layout!(CalendarFeed { digest, created_at });
 
-impl CalendarFeedCommand {
-    pub(crate) const fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for CalendarFeedCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Create { .. } => Properties::audited("calendar_feed.create").by_anyone(),
             Self::Delete { .. } => Properties::audited("calendar_feed.delete").by_anyone().frees_space(),
         }
     }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::Create { tenant, user, digest } => {
+                // An erasure finds only known users, so nobody else may have a feed.
+                if state.person(tenant, user).is_none() && state.account(tenant, user).is_none() {
+                    return Err(Rejection::PersonNotFound);
+                }
+                if state.calendar_feed_owners.contains_key(digest) {
+                    return Err(Rejection::AlreadyExists);
+                }
+                state.delete_calendar_feed(tenant, user);
+                let owner = (tenant.clone(), user.clone());
+                state.calendar_feeds.insert(owner.clone(), CalendarFeed { digest: *digest, created_at: state.now });
+                state.calendar_feed_owners.insert(*digest, owner);
+            }
+            Self::Delete { tenant, user } => state.delete_calendar_feed(tenant, user),
+        }
+        Ok(Applied::Done)
+    }
 }
+
+pub(crate) const HOOKS: Hooks = Hooks { erase_user: State::delete_calendar_feed, ..Hooks::NONE };
 
 impl State {
     #[must_use]
@@ -39,29 +65,6 @@ impl State {
     #[must_use]
     pub fn calendar_feed_owner(&self, digest: u128) -> Option<&(TenantId, UserId)> {
         self.calendar_feed_owners.get(&digest)
-    }
-
-    pub(crate) fn execute_calendar_feed_command(
-        &mut self,
-        command: &CalendarFeedCommand,
-    ) -> Result<Applied, Rejection> {
-        match command {
-            CalendarFeedCommand::Create { tenant, user, digest } => {
-                // An erasure finds only known users, so nobody else may have a feed.
-                if self.person(tenant, user).is_none() && self.account(tenant, user).is_none() {
-                    return Err(Rejection::PersonNotFound);
-                }
-                if self.calendar_feed_owners.contains_key(digest) {
-                    return Err(Rejection::AlreadyExists);
-                }
-                self.delete_calendar_feed(tenant, user);
-                let owner = (tenant.clone(), user.clone());
-                self.calendar_feeds.insert(owner.clone(), CalendarFeed { digest: *digest, created_at: self.now });
-                self.calendar_feed_owners.insert(*digest, owner);
-            }
-            CalendarFeedCommand::Delete { tenant, user } => self.delete_calendar_feed(tenant, user),
-        }
-        Ok(Applied::Done)
     }
 
     pub(crate) fn delete_calendar_feed(&mut self, tenant: &TenantId, user: &UserId) {

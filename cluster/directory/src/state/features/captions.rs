@@ -14,14 +14,16 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Breakouts, Caption, CaptionSource, LiveCaptions, MeetingId, NodeId, Participant, ParticipantId, Permission, RoomId,
-    Timestamp,
+    Author, Breakouts, Caption, CaptionSource, LiveCaptions, MeetingId, NodeId, Participant, ParticipantId, Permission,
+    RoomId, Timestamp,
 };
 use crate::state::eviction::{Evictable, List, Size};
 use crate::state::features::privacy::holds::HELD_FACTOR;
 use crate::state::index::{Index, is_live};
 use crate::state::invariant::ensure;
-use crate::state::{Applied, EventKind, Properties, Rejection, State};
+use crate::state::{
+    Applied, EventKind, FeatureCommand, Growth, Hooks, Properties, RecordingRejection, Rejection, State,
+};
 
 /// The maximum number of captions in a meeting, about fifty hours of speech. See [`crate::state::eviction`] for the
 /// eviction order.
@@ -101,8 +103,17 @@ enum_layout!(CaptionCommand {
     4 since 2: Delete { meeting, participant },
 });
 
-impl CaptionCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for CaptionCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        let (Self::Add { meeting, .. }
+        | Self::SetLive { meeting, .. }
+        | Self::AssignRecognizer { meeting, .. }
+        | Self::Permit { meeting, .. }
+        | Self::Delete { meeting, .. }) = self;
+        Some(*meeting)
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::SetLive { meeting, enabled: true, .. } => Properties::audited_in("captions.start", *meeting),
             Self::SetLive { meeting, .. } => Properties::audited_in("captions.stop", *meeting).frees_space(),
@@ -116,7 +127,38 @@ impl CaptionCommand {
             Self::Add { .. } | Self::AssignRecognizer { .. } => Properties::default(),
         }
     }
+
+    fn growth(&self) -> Option<Growth<'_>> {
+        let Self::Add { meeting, .. } = self else { return None };
+        Some(Growth::Content(*meeting))
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::Add { meeting, writer, captions } => state.add_captions(*meeting, *writer, captions),
+            Self::SetLive { meeting, enabled, language } => {
+                state.set_live_captions(*meeting, *enabled, language.as_ref())
+            }
+            Self::AssignRecognizer { meeting, expected, node } => {
+                let live = state.live_captions(*meeting).cloned().ok_or(Rejection::AssignmentNotCurrent)?;
+                let recognizer = Some(state.assign(live.recognizer, *expected, *node)?);
+                state.put_live_captions(*meeting, Some(LiveCaptions { recognizer, ..live }));
+                Ok(Applied::Done)
+            }
+            Self::Permit { meeting, participant, is_permitted } => {
+                state.unless_ended(*meeting)?;
+                let who = state.participant(*meeting, *participant).cloned().ok_or(Rejection::ParticipantNotFound)?;
+                if who.may_caption != *is_permitted {
+                    state.put_and_notify(Participant { may_caption: *is_permitted, ..who });
+                }
+                Ok(Applied::Done)
+            }
+            Self::Delete { meeting, participant } => state.delete_unheld_captions(*meeting, *participant),
+        }
+    }
 }
+
+pub(crate) const HOOKS: Hooks = Hooks { erase_participant: State::forget_captions_of, ..Hooks::NONE };
 
 impl State {
     /// The captions of a meeting, oldest first, each with the log index of the entry that added it.
@@ -164,30 +206,6 @@ impl State {
             let breakouts = open.into_iter().flat_map(|open: &Breakouts| open.rooms.iter().map(|room| room.id));
             std::iter::once(record.room).chain(breakouts).map(move |room| (room, recognizer.node))
         })
-    }
-
-    pub(crate) fn execute_caption_command(&mut self, command: &CaptionCommand) -> Result<Applied, Rejection> {
-        match command {
-            CaptionCommand::Add { meeting, writer, captions } => self.add_captions(*meeting, *writer, captions),
-            CaptionCommand::SetLive { meeting, enabled, language } => {
-                self.set_live_captions(*meeting, *enabled, language.as_ref())
-            }
-            CaptionCommand::AssignRecognizer { meeting, expected, node } => {
-                let live = self.live_captions(*meeting).cloned().ok_or(Rejection::AssignmentNotCurrent)?;
-                let recognizer = Some(self.assign(live.recognizer, *expected, *node)?);
-                self.put_live_captions(*meeting, Some(LiveCaptions { recognizer, ..live }));
-                Ok(Applied::Done)
-            }
-            CaptionCommand::Permit { meeting, participant, is_permitted } => {
-                self.unless_ended(*meeting)?;
-                let who = self.participant(*meeting, *participant).cloned().ok_or(Rejection::ParticipantNotFound)?;
-                if who.may_caption != *is_permitted {
-                    self.put_and_notify(Participant { may_caption: *is_permitted, ..who });
-                }
-                Ok(Applied::Done)
-            }
-            CaptionCommand::Delete { meeting, participant } => self.delete_unheld_captions(*meeting, *participant),
-        }
     }
 
     fn add_captions(
@@ -251,7 +269,7 @@ impl State {
             self.is_frozen(meeting, one) || held >= HELD_FACTOR * CAPTIONS_MAX && self.is_held(meeting, one)
         };
         if source != CaptionSource::Speech && captions.iter().any(is_refused) {
-            return Err(Rejection::RecordingHeld);
+            return Err(RecordingRejection::Held.into());
         }
         captions.retain(|one| !is_refused(one));
         let captions: Arc<[Caption]> = captions.into();

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{AcmeAccount, CertificateOrders, Domain, IssuedCertificate, NodeId, Timestamp};
-use crate::state::{Applied, Rejection, State};
+use crate::model::{AcmeAccount, Author, CertificateOrders, Domain, IssuedCertificate, MeetingId, NodeId, Timestamp};
+use crate::state::{Applied, FeatureCommand, Properties, Rejection, State};
 
 /// The key of the only row in the table of accounts.
 const ACCOUNT: u32 = 0;
@@ -46,6 +46,37 @@ struct_layout!(CertificateOrders {
 });
 struct_layout!(AcmeAccount { directory, sealed_credentials });
 
+impl FeatureCommand for CertificateCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
+        Properties::default().frees_space()
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::SetDomains { node, domains } => state.set_domains(*node, domains)?,
+            Self::SetOrders { domain, revision, orders } => {
+                let old =
+                    state.domain(domain).filter(|old| old.revision == *revision).ok_or(Rejection::RecordChanged)?;
+                let (certificate, orders) = (old.certificate.clone(), (**orders).clone());
+                state.domains.insert(domain.clone(), Domain { revision: state.revision, certificate, orders });
+            }
+            Self::Store { domain, certificate } => {
+                state.domain(domain).ok_or(Rejection::RecordChanged)?;
+                let (certificate, orders) = (Some(Arc::clone(certificate)), CertificateOrders::default());
+                state.domains.insert(domain.clone(), Domain { revision: state.revision, certificate, orders });
+            }
+            Self::SetAccount(account) => {
+                state.acme_account.insert(ACCOUNT, Arc::clone(account));
+            }
+        }
+        Ok(Applied::Done)
+    }
+}
+
 impl State {
     /// The names for which a node needs certificates by ACME.
     #[must_use]
@@ -65,27 +96,6 @@ impl State {
     #[must_use]
     pub fn acme_account(&self) -> Option<&AcmeAccount> {
         self.acme_account.get(&ACCOUNT).map(|account| &**account)
-    }
-
-    pub(crate) fn execute_certificate_command(&mut self, command: &CertificateCommand) -> Result<Applied, Rejection> {
-        match command {
-            CertificateCommand::SetDomains { node, domains } => self.set_domains(*node, domains)?,
-            CertificateCommand::SetOrders { domain, revision, orders } => {
-                let old =
-                    self.domain(domain).filter(|old| old.revision == *revision).ok_or(Rejection::RecordChanged)?;
-                let (certificate, orders) = (old.certificate.clone(), (**orders).clone());
-                self.domains.insert(domain.clone(), Domain { revision: self.revision, certificate, orders });
-            }
-            CertificateCommand::Store { domain, certificate } => {
-                self.domain(domain).ok_or(Rejection::RecordChanged)?;
-                let (certificate, orders) = (Some(Arc::clone(certificate)), CertificateOrders::default());
-                self.domains.insert(domain.clone(), Domain { revision: self.revision, certificate, orders });
-            }
-            CertificateCommand::SetAccount(account) => {
-                self.acme_account.insert(ACCOUNT, Arc::clone(account));
-            }
-        }
-        Ok(Applied::Done)
     }
 
     fn set_domains(&mut self, node: NodeId, domains: &[String]) -> Result<(), Rejection> {

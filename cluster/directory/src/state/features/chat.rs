@@ -7,6 +7,7 @@ mod edits;
 mod eviction;
 mod layouts;
 mod reactions;
+pub(crate) mod rejection;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -20,7 +21,7 @@ use crate::model::{
     ChatReader, ChatScope, FileId, MeetingId, Mentions, Message, MessageId, Participant, ParticipantId, Permission,
     RoomId,
 };
-use crate::state::{Applied, EventContent, EventKind, Rejection, State, WebhookEvent};
+use crate::state::{Applied, ChatRejection, EventContent, EventKind, Hooks, Rejection, State, WebhookEvent};
 
 /// The maximum size of a message in bytes: 4,000 characters in any script.
 const MESSAGE_MAX: usize = 16_000;
@@ -83,6 +84,15 @@ impl ChatSize {
         }
     }
 }
+
+pub(crate) const HOOKS: Hooks = Hooks {
+    erase_participant: |state, one| {
+        if state.may_have_written(one) || state.chat_size(one.meeting).reactions > 0 {
+            state.forget_messages_of(one.meeting, one.id);
+        }
+    },
+    ..Hooks::NONE
+};
 
 impl State {
     /// The stored messages of a meeting with their sequence numbers, oldest first.
@@ -173,7 +183,7 @@ impl State {
         // Hosts can broadcast to all rooms even when the chat is disabled.
         let is_call = message.to.is_none() && scope == Some(ChatScope::AllRooms);
         if !self.unless_ended(meeting)?.features.chat_enabled && !is_call {
-            return Err(Rejection::ChatDisabled);
+            return Err(ChatRejection::Disabled.into());
         }
         self.check_permission(meeting, Some(message.participant), Permission::Chat)?;
         check_size(&message.text, &message.mentions, self.is_encrypted(meeting))?;
@@ -187,7 +197,7 @@ impl State {
         let scope = match (message.to, scope) {
             // A private message is delivered across rooms.
             (Some(_), _) => ChatScope::default(),
-            (None, Some(wanted)) if wanted != here && !is_call => return Err(Rejection::RoomChanged),
+            (None, Some(wanted)) if wanted != here && !is_call => return Err(ChatRejection::RoomChanged.into()),
             (None, wanted) => wanted.unwrap_or(here),
         };
         self.check_reply(meeting, &message)?;
@@ -220,7 +230,7 @@ impl State {
         let (_, original) = self.message_for(meeting, original, reply.participant)?;
         let readers = original.readers();
         let is_readable = readers.is_none_or(|(one, other)| reply.to.is_some_and(|to| to == one || to == other));
-        if is_readable { Ok(()) } else { Err(Rejection::MessagePrivate) }
+        if is_readable { Ok(()) } else { Err(ChatRejection::MessagePrivate.into()) }
     }
 
     /// Finds an undeleted message that the participant wrote or can read in their current room.
@@ -234,7 +244,7 @@ impl State {
         let here = self.chat_reader(meeting, Some(reader));
         let may_read = |message: &Message| message.is_visible_to(here) || message.participant == reader;
         let found = found.filter(|(_, message)| may_read(message) && message.deleted_by.is_none());
-        found.ok_or(Rejection::MessageNotFound)
+        found.ok_or_else(|| ChatRejection::MessageNotFound.into())
     }
 
     fn known_mentions(&self, meeting: MeetingId, Mentions { participants, everyone }: &Mentions) -> Mentions {

@@ -6,11 +6,12 @@ use uuid::Uuid;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, PersonalRoom, TenantId, Timestamp, UserId,
+    Author, Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, PersonalRoom, TenantId, Timestamp,
+    UserId,
 };
 use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
-use crate::state::{Applied, NewMeeting, Properties, Rejection, State};
+use crate::state::{Applied, FeatureCommand, Growth, Hooks, NewMeeting, Properties, Rejection, State};
 
 /// A visit is over when its meeting has been empty for this many milliseconds. A shorter gap may be a page reload.
 const VISIT_GAP_MS: u64 = 120_000;
@@ -37,15 +38,55 @@ enum_layout!(PersonalRoomCommand {
 });
 struct_layout!(PersonalRoom { seed, meeting });
 
-impl PersonalRoomCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for PersonalRoomCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Create { .. } | Self::EndVisit { .. } => Properties::default(),
             Self::Open { meeting, .. } => Properties::audited_in("meeting.create", meeting.id),
             Self::Delete { .. } => Properties::audited("personal_room.delete").by_anyone().frees_space(),
         }
     }
+
+    fn growth(&self) -> Option<Growth<'_>> {
+        let Self::Open { meeting, .. } = self else { return None };
+        Some(Growth::Meeting(meeting))
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::Create { tenant, user, seed } => {
+                if state.personal_room(tenant, user).is_none() {
+                    let room = PersonalRoom { seed: *seed, meeting: None };
+                    state.personal_rooms.insert((tenant.clone(), user.clone()), room);
+                }
+            }
+            Self::Open { previous, meeting } => {
+                let owner = (meeting.tenant.clone(), meeting.creator.clone());
+                let room = state.personal_rooms.get(&owner).filter(|room| room.meeting == *previous);
+                let room = PersonalRoom { meeting: Some(meeting.id), ..*room.ok_or(Rejection::RecordChanged)? };
+                state.create_meeting(meeting)?;
+                state.personal_rooms.insert(owner, room);
+                if let Some(created) = state.meeting(meeting.id).filter(|_| state.cluster_version() >= 4) {
+                    let visit = Meeting { is_personal: true, ..created.clone() };
+                    state.meetings.insert(visit.id, Arc::new(visit));
+                }
+            }
+            Self::EndVisit { meeting } => {
+                if state.is_finished_visit(*meeting, state.now) {
+                    state.end_meeting(*meeting)?;
+                }
+            }
+            Self::Delete { tenant, user } => state.delete_personal_room(tenant, user),
+        }
+        Ok(Applied::Done)
+    }
 }
+
+pub(crate) const HOOKS: Hooks = Hooks { erase_user: State::delete_personal_room, ..Hooks::NONE };
 
 impl State {
     #[must_use]
@@ -113,39 +154,7 @@ impl State {
             && !self.participants(meeting.id).any(|one| is_inside(one) || was_inside(one))
     }
 
-    pub(crate) fn execute_personal_room_command(
-        &mut self,
-        command: &PersonalRoomCommand,
-    ) -> Result<Applied, Rejection> {
-        match command {
-            PersonalRoomCommand::Create { tenant, user, seed } => {
-                if self.personal_room(tenant, user).is_none() {
-                    let room = PersonalRoom { seed: *seed, meeting: None };
-                    self.personal_rooms.insert((tenant.clone(), user.clone()), room);
-                }
-            }
-            PersonalRoomCommand::Open { previous, meeting } => {
-                let owner = (meeting.tenant.clone(), meeting.creator.clone());
-                let room = self.personal_rooms.get(&owner).filter(|room| room.meeting == *previous);
-                let room = PersonalRoom { meeting: Some(meeting.id), ..*room.ok_or(Rejection::RecordChanged)? };
-                self.create_meeting(meeting)?;
-                self.personal_rooms.insert(owner, room);
-                if let Some(created) = self.meeting(meeting.id).filter(|_| self.cluster_version() >= 4) {
-                    let visit = Meeting { is_personal: true, ..created.clone() };
-                    self.meetings.insert(visit.id, Arc::new(visit));
-                }
-            }
-            PersonalRoomCommand::EndVisit { meeting } => {
-                if self.is_finished_visit(*meeting, self.now) {
-                    self.end_meeting(*meeting)?;
-                }
-            }
-            PersonalRoomCommand::Delete { tenant, user } => self.delete_personal_room(tenant, user),
-        }
-        Ok(Applied::Done)
-    }
-
-    pub(crate) fn delete_personal_room(&mut self, tenant: &TenantId, user: &UserId) {
+    fn delete_personal_room(&mut self, tenant: &TenantId, user: &UserId) {
         self.personal_rooms.remove(&(tenant.clone(), user.clone()));
     }
 }

@@ -1,6 +1,7 @@
 //! Files in the chat, and images on whiteboards. Each file belongs to a message or a whiteboard, and is deleted
 //! together with its owner.
 
+pub(crate) mod rejection;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -9,13 +10,17 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    File, FileId, FileInfo, MeetingId, Message, Participant, ParticipantId, ParticipantStatus, Permission,
+    Author, File, FileId, FileInfo, MeetingId, Message, Participant, ParticipantId, ParticipantStatus, Permission,
     StorageQuota, StoredObject, Timestamp, Whiteboard, WhiteboardId,
 };
+use crate::state::archives::UNSENT_FILES_KEPT_MS;
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
 use crate::state::objects::ContentOf;
-use crate::state::{Applied, ContentKind, Properties, Rejection, State, is_archive_file};
+use crate::state::{
+    Applied, ChatRejection, Command, ContentKind, FeatureCommand, FileRejection, Growth, Hooks, Properties,
+    RecordingRejection, Rejection, State, WhiteboardRejection, is_archive_file,
+};
 
 /// The maximum number of files in a message. Even with the longest file names, the record fits into one stored value.
 pub const MESSAGE_FILES_MAX: usize = 10;
@@ -63,8 +68,15 @@ enum_layout!(FileCommand {
     2 since 2: DeleteUnsent { before },
 });
 
-impl FileCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for FileCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        match self {
+            Self::Add { meeting, .. } | Self::Delete { meeting, .. } => Some(*meeting),
+            Self::DeleteUnsent { .. } => None,
+        }
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Add { meeting, file, .. } => {
                 Properties::audited_in("file.upload", *meeting).by_anyone().creates(file.id.uuid())
@@ -76,7 +88,41 @@ impl FileCommand {
             Self::DeleteUnsent { .. } => Properties::default().frees_space(),
         }
     }
+
+    fn growth(&self) -> Option<Growth<'_>> {
+        let Self::Add { meeting, .. } = self else { return None };
+        Some(Growth::Content(*meeting))
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::Add { meeting, participant, file, object, quota, whiteboard } => {
+                state.add_file(*meeting, *participant, file, object, *quota, *whiteboard)
+            }
+            Self::Delete { meeting, file, participant, is_host } => {
+                state.delete_file(*meeting, *file, *participant, *is_host)
+            }
+            Self::DeleteUnsent { before } => {
+                let old = state.index.unsent_files.iter().take_while(|(at, _, _)| at < before);
+                let old: Vec<(MeetingId, FileId)> =
+                    old.take(DELETE_BATCH).map(|(_, meeting, file)| (*meeting, *file)).collect();
+                old.into_iter().for_each(|(meeting, file)| state.remove_file(meeting, file));
+                Ok(Applied::Done)
+            }
+        }
+    }
 }
+
+pub(crate) const HOOKS: Hooks = Hooks {
+    // People can upload files before they join. Files in held recordings stay.
+    erase_participant: |state, one| state.delete_files_without_message_of(one.meeting, one.id),
+    due: |state, now| {
+        let before = Timestamp::from_millis(now.millis().saturating_sub(UNSENT_FILES_KEPT_MS));
+        let is_due = state.has_unsent_files(before) && state.trusts_time(now);
+        is_due.then_some(Command::File(FileCommand::DeleteUnsent { before })).into_iter().collect()
+    },
+    ..Hooks::NONE
+};
 
 impl State {
     #[must_use]
@@ -111,8 +157,7 @@ impl State {
     }
 
     /// Whether any files were uploaded before the given time and never sent.
-    #[must_use]
-    pub fn has_unsent_files(&self, before: Timestamp) -> bool {
+    fn has_unsent_files(&self, before: Timestamp) -> bool {
         self.index.unsent_files.get_min().is_some_and(|(at, _, _)| *at < before)
     }
 
@@ -140,33 +185,15 @@ impl State {
         }
         if let Some(whiteboard) = whiteboard {
             let is_visible = |one: &&Whiteboard| self.is_whiteboard_visible_to(one, Some(participant), false);
-            let found = self.whiteboard(meeting, whiteboard).filter(is_visible).ok_or(Rejection::WhiteboardNotFound)?;
+            let found = self.whiteboard(meeting, whiteboard).filter(is_visible).ok_or(WhiteboardRejection::NotFound)?;
             self.check_not_frozen(meeting, found)?;
             self.check_drawing(meeting, participant)?;
         } else if features.chat_enabled {
             self.check_permission(meeting, Some(participant), Permission::Chat)?;
         } else {
-            return Err(Rejection::ChatDisabled);
+            return Err(ChatRejection::Disabled.into());
         }
         self.check_permission(meeting, Some(participant), Permission::ShareFiles)
-    }
-
-    pub(crate) fn execute_file_command(&mut self, command: &FileCommand) -> Result<Applied, Rejection> {
-        match command {
-            FileCommand::Add { meeting, participant, file, object, quota, whiteboard } => {
-                self.add_file(*meeting, *participant, file, object, *quota, *whiteboard)
-            }
-            FileCommand::Delete { meeting, file, participant, is_host } => {
-                self.delete_file(*meeting, *file, *participant, *is_host)
-            }
-            FileCommand::DeleteUnsent { before } => {
-                let old = self.index.unsent_files.iter().take_while(|(at, _, _)| at < before);
-                let old: Vec<(MeetingId, FileId)> =
-                    old.take(DELETE_BATCH).map(|(_, meeting, file)| (*meeting, *file)).collect();
-                old.into_iter().for_each(|(meeting, file)| self.remove_file(meeting, file));
-                Ok(Applied::Done)
-            }
-        }
     }
 
     fn add_file(
@@ -201,13 +228,13 @@ impl State {
     ) -> Result<Applied, Rejection> {
         // Don't reveal that a file exists in a private message between others, not even to a host.
         let file = self.file(meeting, id).filter(|file| self.is_file_visible_to(file, participant, is_host));
-        let file = file.ok_or(Rejection::FileNotFound)?;
+        let file = file.ok_or(FileRejection::NotFound)?;
         let (message, is_own) = (file.message, participant == Some(file.participant));
         if !is_own && !is_host {
-            return Err(Rejection::NotFileOwner);
+            return Err(FileRejection::NotOwner.into());
         }
         if self.is_file_held(file) {
-            return Err(Rejection::RecordingHeld);
+            return Err(RecordingRejection::Held.into());
         }
         match message {
             Some(sequence) => self.remove_file_from_message(meeting, sequence, id, is_own),
@@ -234,9 +261,9 @@ impl State {
         let found = |id: &FileId| self.file(meeting, *id).filter(is_free).map(|file| file.info.clone());
         let unique: BTreeSet<&FileId> = ids.iter().collect();
         if unique.len() < ids.len() {
-            return Err(Rejection::FileNotFound);
+            return Err(FileRejection::NotFound.into());
         }
-        ids.iter().map(|id| found(id).ok_or(Rejection::FileNotFound)).collect()
+        ids.iter().map(|id| found(id).ok_or_else(|| FileRejection::NotFound.into())).collect()
     }
 
     /// Attaches uploaded files to the message that is being sent.
@@ -286,7 +313,7 @@ impl State {
 
     /// Deletes a participant's files that belong to no message. This includes whiteboard images, unless a held
     /// recording covers them.
-    pub(crate) fn delete_files_without_message_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
+    fn delete_files_without_message_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
         let theirs = self.files(meeting).filter(|file| file.participant == participant && file.message.is_none());
         let free: Vec<FileId> = theirs.filter(|file| !self.is_file_held(file)).map(|file| file.info.id).collect();
         free.into_iter().for_each(|id| self.remove_file(meeting, id));

@@ -5,6 +5,7 @@
 
 mod clients;
 mod dispatches;
+pub(crate) mod rejection;
 mod rooms;
 #[cfg(test)]
 mod tests;
@@ -16,10 +17,12 @@ use uuid::Uuid;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    AgentJob, Dispatch, KeyId, LiveKitClient, LiveKitKey, LiveKitRoom, MeetingId, ParticipantId, PublishedTrack,
-    SessionId, TenantId,
+    AgentJob, Author, Dispatch, KeyId, LiveKitClient, LiveKitKey, LiveKitRoom, MeetingId, ParticipantId,
+    PublishedTrack, SessionId, TenantId,
 };
-use crate::state::{Applied, NewMeeting, Properties, Rejection, Secret, State};
+use crate::state::{
+    Applied, FeatureCommand, Growth, LiveKitRejection, NewMeeting, Properties, Rejection, Secret, State,
+};
 
 /// The maximum size of the metadata and attributes of a client, and of the metadata of a room and its dispatches, in
 /// bytes. With the rest of its record, each has to fit into one value of the store (32 KiB).
@@ -127,8 +130,12 @@ struct_layout!(Dispatch { id, agent_name, metadata, job });
 struct_layout!(AgentJob { id, claimed_at, is_accepted });
 struct_layout!(LiveKitClient { is_agent, metadata, attributes, permissions, tracks, subscribers, is_encrypted });
 
-impl LiveKitCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for LiveKitCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::CreateKey(key) => Properties::audited("livekit_key.create").creates(key.id.uuid()),
             Self::RevokeKey { .. } => Properties::audited("livekit_key.revoke").frees_space(),
@@ -142,6 +149,49 @@ impl LiveKitCommand {
             }
         }
     }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others add no content")]
+    fn growth(&self) -> Option<Growth<'_>> {
+        match self {
+            Self::OpenRoom { meeting, .. } => Some(Growth::Meeting(meeting)),
+            Self::SetRoomMetadata { meeting, metadata } if !metadata.is_empty() => Some(Growth::Content(*meeting)),
+            Self::ChangeDispatch { meeting, change: DispatchChange::Create { .. }, .. } => {
+                Some(Growth::Content(*meeting))
+            }
+            Self::ChangeClient { meeting, change: ClientChange::Update { metadata, attributes, .. }, .. }
+                if metadata.is_some() || attributes.values().any(|value| !value.is_empty()) =>
+            {
+                Some(Growth::Content(*meeting))
+            }
+            _ => None,
+        }
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::CreateKey(key) => {
+                if state.livekit_keys().filter(|other| other.tenant == key.tenant).count() >= LIVEKIT_KEYS_MAX {
+                    return Err(LiveKitRejection::TooManyKeys.into());
+                }
+                state.livekit_keys.insert(key.id, LiveKitKey { created_at: state.now, ..key.clone() });
+            }
+            Self::RevokeKey { tenant, key } => {
+                state.livekit_key(*key).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?;
+                state.livekit_keys.remove(key);
+                state.remove_maker(Secret::LiveKitKey(*key));
+            }
+            Self::OpenRoom { room, meeting } => state.open_livekit_room(room, meeting)?,
+            Self::SetRoomMetadata { meeting, metadata } => state.set_room_metadata(*meeting, metadata)?,
+            Self::EndIdleRoom { meeting } => state.end_idle_room(*meeting)?,
+            Self::ChangeClient { meeting, participant, session, change } => {
+                state.change_client(*meeting, *participant, *session, change)?;
+            }
+            Self::ChangeDispatch { meeting, dispatch, change } => {
+                state.change_dispatch(*meeting, *dispatch, change)?;
+            }
+        }
+        Ok(Applied::Done)
+    }
 }
 
 impl State {
@@ -153,31 +203,5 @@ impl State {
     /// The keys of all tenants, oldest first.
     pub fn livekit_keys(&self) -> impl Iterator<Item = &LiveKitKey> {
         self.livekit_keys.values()
-    }
-
-    pub(crate) fn execute_livekit_command(&mut self, command: &LiveKitCommand) -> Result<Applied, Rejection> {
-        match command {
-            LiveKitCommand::CreateKey(key) => {
-                if self.livekit_keys().filter(|other| other.tenant == key.tenant).count() >= LIVEKIT_KEYS_MAX {
-                    return Err(Rejection::TooManyLiveKitKeys);
-                }
-                self.livekit_keys.insert(key.id, LiveKitKey { created_at: self.now, ..key.clone() });
-            }
-            LiveKitCommand::RevokeKey { tenant, key } => {
-                self.livekit_key(*key).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?;
-                self.livekit_keys.remove(key);
-                self.remove_maker(Secret::LiveKitKey(*key));
-            }
-            LiveKitCommand::OpenRoom { room, meeting } => self.open_livekit_room(room, meeting)?,
-            LiveKitCommand::SetRoomMetadata { meeting, metadata } => self.set_room_metadata(*meeting, metadata)?,
-            LiveKitCommand::EndIdleRoom { meeting } => self.end_idle_room(*meeting)?,
-            LiveKitCommand::ChangeClient { meeting, participant, session, change } => {
-                self.change_client(*meeting, *participant, *session, change)?;
-            }
-            LiveKitCommand::ChangeDispatch { meeting, dispatch, change } => {
-                self.change_dispatch(*meeting, *dispatch, change)?;
-            }
-        }
-        Ok(Applied::Done)
     }
 }

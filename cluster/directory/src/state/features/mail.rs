@@ -6,6 +6,7 @@ mod eviction;
 mod layouts;
 mod queries;
 mod quota;
+pub(crate) mod rejection;
 mod webhook_alerts;
 
 #[cfg(test)]
@@ -22,7 +23,7 @@ use crate::model::{
     Participant, ParticipantStatus, TenantId, Timestamp, UserId,
 };
 use crate::state::invariant::ensure;
-use crate::state::{Applied, Invitee, Rejection, State};
+use crate::state::{Applied, Invitee, MailRejection, Rejection, State};
 
 /// In cluster version 1, the maximum number of stored emails, queued or not. Later versions use it as the batch size
 /// for eviction. The oldest emails are deleted first.
@@ -121,7 +122,7 @@ impl State {
         let is_full = self.index.mails.len() + new > UNSENT_MAILS_CAP;
         if quota != MailQuota::default() && is_full && own() + new > UNSENT_MAILS_CAP / 10 {
             let limit = u32::try_from(UNSENT_MAILS_CAP).unwrap_or(u32::MAX);
-            return Err(Rejection::TooManyUnsentMails { limit });
+            return Err(MailRejection::TooManyUnsent { limit }.into());
         }
         self.check_mail_quota(&meeting.tenant, from, new, quota)
     }

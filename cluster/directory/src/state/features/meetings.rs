@@ -16,7 +16,9 @@ use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Room, RoomId,
 use crate::state::features::encryption::check_settings;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
-use crate::state::{Applied, EventContent, EventKind, MeetingPatch, NewMeeting, Rejection, State, WebhookEvent};
+use crate::state::{
+    Applied, EventContent, EventKind, MeetingPatch, NewMeeting, RecordingRejection, Rejection, State, WebhookEvent,
+};
 use settings::patched;
 
 impl State {
@@ -172,7 +174,7 @@ impl State {
             return Err(Rejection::MeetingLive);
         }
         if self.recordings(id).any(|recording| recording.is_held) {
-            return Err(Rejection::RecordingHeld);
+            return Err(RecordingRejection::Held.into());
         }
         let meeting = Arc::clone(meeting);
         self.index.shares.clear_meeting(id);

@@ -17,7 +17,7 @@ use uuid::Uuid;
 use crate::model::{
     MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, Permission, SessionId, Source, WaitingClient,
 };
-use crate::state::{Applied, EventKind, Rejection, State};
+use crate::state::{Applied, Command, EventKind, Hooks, Rejection, State};
 
 /// The maximum number of participants without an account in one waiting room. Without a limit, one person could join
 /// any number of times. It leaves room for a thousand people who each have the page open twice.
@@ -28,6 +28,14 @@ const WAITING_GUESTS_MAX_V3: usize = 500;
 
 /// The maximum number of participants listed in the result of a bulk command. The result must fit into one record.
 pub const LISTED_PARTICIPANTS_MAX: usize = 1000;
+
+pub(crate) const HOOKS: Hooks = Hooks {
+    due: |state, now| {
+        let due = state.due_successors(now).take(crate::state::due::DUE_MAX);
+        due.map(|one| Command::PromoteSuccessor { meeting: one.meeting, participant: one.id }).collect()
+    },
+    ..Hooks::NONE
+};
 
 impl State {
     /// The participants in the waiting room whose clients are connected, oldest first.

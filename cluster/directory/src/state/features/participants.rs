@@ -7,6 +7,7 @@ pub(crate) mod periods;
 pub(crate) mod presence;
 pub(crate) mod roster;
 pub(crate) mod sessions;
+pub(crate) mod timeouts;
 
 #[cfg(test)]
 mod tests;
@@ -20,7 +21,7 @@ use crate::model::{
 use crate::state::features::participants::sessions::allows;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
-use crate::state::{Applied, EventKind, Rejection, RosterEntry, State, WebhookEvent};
+use crate::state::{AccountRejection, Applied, EventKind, Hooks, Rejection, RosterEntry, State, WebhookEvent};
 
 /// The maximum size of all texts in a participant record, in bytes.
 pub(crate) const PARTICIPANT_TEXT_MAX: usize = 4 * 1024;
@@ -37,7 +38,18 @@ pub(crate) struct JoinRequest<'c> {
     pub(crate) waits: bool,
 }
 
+pub(crate) const HOOKS: Hooks = Hooks {
+    erase_participant: |state, one| state.remove_absences(one.meeting, one.id),
+    due: |state, now| timeouts::overdue_joins(state, now).into_iter().collect(),
+    ..Hooks::NONE
+};
+
 impl State {
+    #[must_use]
+    pub fn participant_name(&self, meeting: MeetingId, id: ParticipantId) -> Option<String> {
+        self.participant(meeting, id).map(|one| one.name.clone())
+    }
+
     #[must_use]
     pub fn participant(&self, meeting: MeetingId, id: ParticipantId) -> Option<&Participant> {
         self.participants.get(&(meeting, id)).map(|participant| &**participant)
@@ -94,7 +106,7 @@ impl State {
     }
 
     /// Participants who joined before `time` and have still not connected, earliest first.
-    pub fn awaited_before(&self, time: Timestamp) -> impl Iterator<Item = &Participant> {
+    fn awaited_before(&self, time: Timestamp) -> impl Iterator<Item = &Participant> {
         self.index
             .awaited
             .iter()
@@ -144,7 +156,7 @@ impl State {
                 if address
                     .is_some_and(|at| !record.invites(None, Some(at)) || self.participant_at(meeting, at).is_some())
                 {
-                    return Err(Rejection::InvitationNotFound);
+                    return Err(AccountRejection::InvitationNotFound.into());
                 }
                 let email = address.map(str::to_owned);
                 Participant {

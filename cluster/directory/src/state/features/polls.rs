@@ -7,6 +7,7 @@
 //! each participant votes once and can change their vote. After the meeting, only the totals remain.
 
 mod erasure;
+pub(crate) mod rejection;
 mod unlinking;
 
 #[cfg(test)]
@@ -17,10 +18,14 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    MeetingId, ParticipantId, Poll, PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor, Tally, UserId,
+    Author, MeetingId, ParticipantId, Poll, PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor, Tally,
+    UserId,
 };
 use crate::state::invariant::ensure;
-use crate::state::{Applied, Ballot, ContentKind, EventContent, EventKind, Properties, Rejection, State, WebhookEvent};
+use crate::state::{
+    Applied, Ballot, Command, ContentKind, EventContent, EventKind, FeatureCommand, Growth, Hooks, PollRejection,
+    Properties, Rejection, State, WebhookEvent,
+};
 
 /// The maximum number of polls in a meeting, across all its occurrences.
 pub const POLLS_MAX: usize = 500;
@@ -99,15 +104,57 @@ enum_layout!(PollCommand {
     4 since 2: UnlinkVotes,
 });
 
-impl PollCommand {
-    /// The metadata of this command. Votes are never audited.
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for PollCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        match self {
+            Self::Create { meeting, .. }
+            | Self::Update { meeting, .. }
+            | Self::Delete { meeting, .. }
+            | Self::Vote { meeting, .. } => Some(*meeting),
+            Self::UnlinkVotes => None,
+        }
+    }
+
+    /// Votes are never audited.
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Create { meeting, poll, .. } => Properties::audited_in("poll.create", *meeting).creates(poll.uuid()),
             Self::Update { meeting, .. } => Properties::audited_in("poll.update", *meeting),
             Self::Delete { meeting, .. } => Properties::audited_in("poll.delete", *meeting).frees_space(),
             Self::Vote { .. } => Properties::default(),
             Self::UnlinkVotes => Properties::default().frees_space(),
+        }
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others add no content")]
+    fn growth(&self) -> Option<Growth<'_>> {
+        match self {
+            Self::Create { meeting, .. } => Some(Growth::Content(*meeting)),
+            Self::Update { meeting, patch, .. } if patch.question.is_some() || patch.options.is_some() => {
+                Some(Growth::Content(*meeting))
+            }
+            Self::Vote { meeting, choices, .. } if !choices.is_empty() => Some(Growth::Content(*meeting)),
+            _ => None,
+        }
+    }
+
+    fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection> {
+        let by = author.and_then(|author| author.user.as_ref());
+        // Version 2 stores no authors.
+        let by = by.filter(|_| state.cluster_version() >= 3);
+        match self {
+            Self::Create { meeting, poll, content, open } => state.create_poll(*meeting, *poll, content, by, *open),
+            Self::Update { meeting, poll, patch } => state.update_poll(*meeting, *poll, patch, by),
+            Self::Delete { meeting, poll } => {
+                state.poll(*meeting, *poll).map_or(Ok(()), |found| state.check_not_held(*meeting, found))?;
+                state.delete_poll(*meeting, *poll);
+                Ok(Applied::Done)
+            }
+            Self::Vote { meeting, poll, participant, choices } => state.vote(*meeting, *poll, *participant, choices),
+            Self::UnlinkVotes => {
+                state.unlink_some_votes();
+                Ok(Applied::Done)
+            }
         }
     }
 }
@@ -125,6 +172,15 @@ impl PollPatch {
         }
     }
 }
+
+pub(crate) const HOOKS: Hooks = Hooks {
+    unlink_participant: |state, one| state.unlink_votes_of(one.meeting, one.id),
+    erase_author: |state, meeting, person| state.erase_polls_of(meeting, |author| person.is_user(author)),
+    due: |state, _| {
+        state.has_votes_to_unlink().then_some(Command::Poll(PollCommand::UnlinkVotes)).into_iter().collect()
+    },
+    ..Hooks::NONE
+};
 
 impl State {
     #[must_use]
@@ -180,33 +236,6 @@ impl State {
         })
     }
 
-    pub(crate) fn execute_poll_command(
-        &mut self,
-        command: &PollCommand,
-        by: Option<&UserId>,
-    ) -> Result<Applied, Rejection> {
-        // Version 2 stores no authors.
-        let by = by.filter(|_| self.cluster_version() >= 3);
-        match command {
-            PollCommand::Create { meeting, poll, content, open } => {
-                self.create_poll(*meeting, *poll, content, by, *open)
-            }
-            PollCommand::Update { meeting, poll, patch } => self.update_poll(*meeting, *poll, patch, by),
-            PollCommand::Delete { meeting, poll } => {
-                self.poll(*meeting, *poll).map_or(Ok(()), |found| self.check_not_held(*meeting, found))?;
-                self.delete_poll(*meeting, *poll);
-                Ok(Applied::Done)
-            }
-            PollCommand::Vote { meeting, poll, participant, choices } => {
-                self.vote(*meeting, *poll, *participant, choices)
-            }
-            PollCommand::UnlinkVotes => {
-                self.unlink_some_votes();
-                Ok(Applied::Done)
-            }
-        }
-    }
-
     fn create_poll(
         &mut self,
         meeting: MeetingId,
@@ -220,7 +249,7 @@ impl State {
             return Err(Rejection::AlreadyExists);
         }
         if self.polls(meeting).count() + self.archived_entries(meeting, ContentKind::Polls) >= POLLS_MAX {
-            return Err(Rejection::TooManyPolls);
+            return Err(PollRejection::TooMany.into());
         }
         check_content(content)?;
         self.put_poll(Poll {
@@ -246,17 +275,17 @@ impl State {
         by: Option<&UserId>,
     ) -> Result<Applied, Rejection> {
         let current = self.meeting(meeting).ok_or(Rejection::MeetingNotFound)?.occurrence;
-        let old = self.polls.get(&(meeting, id)).cloned().ok_or(Rejection::PollNotFound)?;
+        let old = self.polls.get(&(meeting, id)).cloned().ok_or(PollRejection::NotFound)?;
         let mut poll = Poll { content: patch.applied_to(&old.content), ..Poll::clone(&old) };
         let shared = PollContent { results_for: poll.content.results_for, ..old.content.clone() };
         if old.status != PollStatus::Draft && poll.content != shared {
-            return Err(Rejection::PollNotDraft);
+            return Err(PollRejection::NotDraft.into());
         }
         check_content(&poll.content)?;
         match (old.status, patch.status.unwrap_or(old.status)) {
             (before, after) if before == after => {}
-            (_, PollStatus::Draft) => return Err(Rejection::PollNotDraft),
-            (PollStatus::Draft, PollStatus::Closed) => return Err(Rejection::PollNotOpen),
+            (_, PollStatus::Draft) => return Err(PollRejection::NotDraft.into()),
+            (PollStatus::Draft, PollStatus::Closed) => return Err(PollRejection::NotOpen.into()),
             (PollStatus::Open | PollStatus::Closed, PollStatus::Closed) => {
                 (poll.status, poll.closed_at) = (PollStatus::Closed, Some(self.now));
             }
@@ -264,7 +293,7 @@ impl State {
                 self.unless_ended(meeting)?;
                 // Don't reopen a poll from an earlier occurrence: without its voter records, people could vote twice.
                 if before == PollStatus::Closed && old.occurrence != current {
-                    return Err(Rejection::PollOver);
+                    return Err(PollRejection::Over.into());
                 }
                 (poll.status, poll.occurrence, poll.closed_at) = (PollStatus::Open, current, None);
                 poll.opened_at.get_or_insert(self.now);
@@ -301,16 +330,16 @@ impl State {
         choices: &[u8],
     ) -> Result<Applied, Rejection> {
         self.unless_ended(meeting)?;
-        let poll = self.polls.get(&(meeting, id)).cloned().ok_or(Rejection::PollNotFound)?;
+        let poll = self.polls.get(&(meeting, id)).cloned().ok_or(PollRejection::NotFound)?;
         let voter = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
         if !super::participants::is_visible(voter) {
             return Err(Rejection::NotConnected);
         }
         if poll.status != PollStatus::Open {
-            return Err(Rejection::PollNotOpen);
+            return Err(PollRejection::NotOpen.into());
         }
         if !choices.is_empty() && !poll.content.accepts(choices) {
-            return Err(Rejection::VoteInvalid);
+            return Err(PollRejection::VoteInvalid.into());
         }
         let before = self.votes.get(&(id, participant)).cloned();
         if before.as_deref().unwrap_or_default() == choices {
@@ -395,5 +424,5 @@ fn check_content(content: &PollContent) -> Result<(), Rejection> {
     let is_possible = (2..=POLL_OPTIONS_MAX).contains(&content.options.len()) && texts.len() == content.options.len();
     // A ranking orders all options, so it can't have correct and wrong answers.
     let is_ranked_quiz = content.kind == PollKind::Ranking && content.is_quiz();
-    if is_possible && !is_ranked_quiz { Ok(()) } else { Err(Rejection::PollInvalid) }
+    if is_possible && !is_ranked_quiz { Ok(()) } else { Err(PollRejection::Invalid.into()) }
 }

@@ -5,8 +5,8 @@ mod reset;
 use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{Account, Person, Profile, TenantId, UserId};
-use crate::state::{Applied, Properties, Rejection, State};
+use crate::model::{Account, Author, MeetingId, Person, Profile, TenantId, UserId};
+use crate::state::{AccountRejection, Applied, FeatureCommand, Properties, Rejection, State};
 
 /// The maximum size of one text in a command, in bytes.
 const TEXT_MAX: usize = 1024;
@@ -43,8 +43,12 @@ enum_layout!(ProfileCommand {
     3 since 3: RecordResetLink { tenant, user },
 });
 
-impl ProfileCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for ProfileCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
         // People must be able to sign in on a nearly full disk, since an administrator has to free space.
         match self {
             Self::Update { .. } => Properties::audited("account.update").by_anyone(),
@@ -53,27 +57,27 @@ impl ProfileCommand {
             Self::RecordResetLink { .. } => Properties::audited("account.create_reset_link").frees_space(),
         }
     }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::Update { tenant, user, patch } => state.update_profile(tenant, user, patch)?,
+            Self::SignIn { tenant, user, issuer } => {
+                check_size([issuer])?;
+                state.change_profile(tenant, user, |profile| profile.issuer = Some(issuer.clone()));
+            }
+            Self::MailResetLinks { accounts } => state.mail_reset_links(accounts),
+            Self::RecordResetLink { tenant, user } => {
+                state.account(tenant, user).ok_or(AccountRejection::NotFound)?;
+            }
+        }
+        Ok(Applied::Done)
+    }
 }
 
 impl State {
     #[must_use]
     pub fn profile(&self, tenant: &TenantId, user: &UserId) -> Option<&Profile> {
         self.profiles.get(&(tenant.clone(), user.clone())).map(|profile| &**profile)
-    }
-
-    pub(crate) fn execute_profile_command(&mut self, command: &ProfileCommand) -> Result<Applied, Rejection> {
-        match command {
-            ProfileCommand::Update { tenant, user, patch } => self.update_profile(tenant, user, patch)?,
-            ProfileCommand::SignIn { tenant, user, issuer } => {
-                check_size([issuer])?;
-                self.change_profile(tenant, user, |profile| profile.issuer = Some(issuer.clone()));
-            }
-            ProfileCommand::MailResetLinks { accounts } => self.mail_reset_links(accounts),
-            ProfileCommand::RecordResetLink { tenant, user } => {
-                self.account(tenant, user).ok_or(Rejection::AccountNotFound)?;
-            }
-        }
-        Ok(Applied::Done)
     }
 
     fn update_profile(&mut self, tenant: &TenantId, user: &UserId, patch: &ProfilePatch) -> Result<(), Rejection> {
@@ -93,7 +97,7 @@ impl State {
     }
 
     fn rename_account(&mut self, tenant: &TenantId, user: &UserId, name: &str) -> Result<(), Rejection> {
-        let account = self.account(tenant, user).cloned().ok_or(Rejection::AccountNotFound)?;
+        let account = self.account(tenant, user).cloned().ok_or(AccountRejection::NotFound)?;
         if let Some(person) = self.person(tenant, user).cloned() {
             self.update_person(&Person { name: name.to_owned(), ..person })?;
         }

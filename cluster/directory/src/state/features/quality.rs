@@ -20,7 +20,7 @@ use crate::model::{
     Timestamp, Traffic,
 };
 use crate::state::invariant::ensure;
-use crate::state::{Applied, State};
+use crate::state::{Applied, Hooks, State};
 
 /// The maximum number of reports, and of periods, in one command. This many always fit into a log entry.
 pub const QUALITY_BATCH_MAX: usize = 150;
@@ -66,6 +66,9 @@ enum_layout!(QualityProblem {
     4 since 3: LowBandwidth,
     5 since 3: HighDelay,
 });
+
+pub(crate) const HOOKS: Hooks =
+    Hooks { erase_participant: |state, one| state.remove_quality(one.meeting, one.id), ..Hooks::NONE };
 
 impl State {
     /// A participant's periods, oldest first.

@@ -1,5 +1,6 @@
 //! Q&A: questions to the hosts, ranked by upvotes. An anonymous question doesn't reveal who asked it.
 
+pub(crate) mod rejection;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -10,12 +11,15 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{MeetingId, ParticipantId, Question, QuestionId, QuestionStatus};
+use crate::model::{Author, MeetingId, ParticipantId, Question, QuestionId, QuestionStatus};
 use crate::state::eviction::{Evictable, List, Size};
 use crate::state::features::privacy::holds::HELD_FACTOR;
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
-use crate::state::{Applied, Ballot, EventContent, EventKind, Properties, Rejection, State, WebhookEvent};
+use crate::state::{
+    Applied, Ballot, EventContent, EventKind, FeatureCommand, Growth, Hooks, Properties, QuestionRejection,
+    RecordingRejection, Rejection, State, WebhookEvent,
+};
 
 /// The maximum number of questions in a meeting. See [`crate::state::eviction`] for the eviction order.
 pub const QUESTIONS_CAP: usize = if cfg!(test) { 20 } else { 2_000 };
@@ -62,8 +66,16 @@ enum_layout!(QuestionCommand {
     3 since 2: Vote { meeting, question, participant, voted },
 });
 
-impl QuestionCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for QuestionCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        let (Self::Ask { meeting, .. }
+        | Self::Update { meeting, .. }
+        | Self::Delete { meeting, .. }
+        | Self::Vote { meeting, .. }) = self;
+        Some(*meeting)
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Ask { question, .. } => Properties::default().creates(question.uuid()),
             Self::Update { meeting, .. } => Properties::audited_in("question.update", *meeting),
@@ -73,7 +85,42 @@ impl QuestionCommand {
             Self::Vote { .. } => Properties::default(),
         }
     }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others add no content")]
+    fn growth(&self) -> Option<Growth<'_>> {
+        match self {
+            Self::Ask { meeting, .. } | Self::Vote { meeting, voted: true, .. } => Some(Growth::Content(*meeting)),
+            Self::Update { meeting, answer: Some(answer), .. } if !answer.is_empty() => Some(Growth::Content(*meeting)),
+            _ => None,
+        }
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::Ask { meeting, question, participant, anonymous, text } => {
+                state.ask(*meeting, *question, *participant, *anonymous, text)
+            }
+            Self::Update { meeting, question, by, status, answer } => {
+                state.update_question(*meeting, *question, *status, answer.as_deref(), *by)
+            }
+            Self::Delete { meeting, question } => {
+                // Ignore a missing question, since another host may have just deleted it.
+                if let Some(found) = state.question(*meeting, *question) {
+                    state.check_not_held(*meeting, found)?;
+                    state.remove_question(*meeting, *question);
+                    state.question_changed(*meeting, *question);
+                }
+                Ok(Applied::Done)
+            }
+            Self::Vote { meeting, question, participant, voted } => {
+                state.vote_for_question(*meeting, *question, *participant, *voted)
+            }
+        }
+    }
 }
+
+pub(crate) const HOOKS: Hooks =
+    Hooks { unlink_participant: |state, one| state.delete_questions_of(one.meeting, one.id), ..Hooks::NONE };
 
 impl State {
     #[must_use]
@@ -97,29 +144,6 @@ impl State {
         self.question_votes.contains_key(&(id, participant))
     }
 
-    pub(crate) fn execute_question_command(&mut self, command: &QuestionCommand) -> Result<Applied, Rejection> {
-        match command {
-            QuestionCommand::Ask { meeting, question, participant, anonymous, text } => {
-                self.ask(*meeting, *question, *participant, *anonymous, text)
-            }
-            QuestionCommand::Update { meeting, question, by, status, answer } => {
-                self.update_question(*meeting, *question, *status, answer.as_deref(), *by)
-            }
-            QuestionCommand::Delete { meeting, question } => {
-                // Ignore a missing question, since another host may have just deleted it.
-                if let Some(found) = self.question(*meeting, *question) {
-                    self.check_not_held(*meeting, found)?;
-                    self.remove_question(*meeting, *question);
-                    self.question_changed(*meeting, *question);
-                }
-                Ok(Applied::Done)
-            }
-            QuestionCommand::Vote { meeting, question, participant, voted } => {
-                self.vote_for_question(*meeting, *question, *participant, *voted)
-            }
-        }
-    }
-
     fn ask(
         &mut self,
         meeting: MeetingId,
@@ -130,7 +154,7 @@ impl State {
     ) -> Result<Applied, Rejection> {
         let record = self.unless_ended(meeting)?;
         if record.features.questions_disabled {
-            return Err(Rejection::QuestionsDisabled);
+            return Err(QuestionRejection::Disabled.into());
         }
         let occurrence = record.occurrence;
         let asker = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
@@ -159,7 +183,7 @@ impl State {
             anonymous_asker: is_secret.then_some(participant),
         };
         if self.is_held(meeting, &question) && self.questions(meeting).count() >= HELD_FACTOR * QUESTIONS_CAP {
-            return Err(Rejection::RecordingHeld);
+            return Err(RecordingRejection::Held.into());
         }
         if !is_secret {
             self.count_contribution(meeting, participant);
@@ -212,7 +236,7 @@ impl State {
         answer: Option<&str>,
         by: Option<ParticipantId>,
     ) -> Result<Applied, Rejection> {
-        let old = self.questions.get(&(meeting, id)).cloned().ok_or(Rejection::QuestionNotFound)?;
+        let old = self.questions.get(&(meeting, id)).cloned().ok_or(QuestionRejection::NotFound)?;
         let mut question = Question { status: status.unwrap_or(old.status), ..Question::clone(&old) };
         if let Some(answer) = answer.filter(|answer| *answer != old.answer) {
             if answer.len() > QUESTION_TEXT_MAX {
@@ -246,9 +270,9 @@ impl State {
         voted: bool,
     ) -> Result<Applied, Rejection> {
         self.unless_ended(meeting)?;
-        let question = self.question(meeting, id).ok_or(Rejection::QuestionNotFound)?;
+        let question = self.question(meeting, id).ok_or(QuestionRejection::NotFound)?;
         if question.status == QuestionStatus::Dismissed {
-            return Err(Rejection::QuestionNotFound);
+            return Err(QuestionRejection::NotFound.into());
         }
         let voter = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
         if !super::participants::is_visible(voter) {

@@ -17,8 +17,8 @@ pub use pressure::MemoryPressure;
 pub use usage::Usage;
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{MeetingId, NodeId, TenantId, UserId};
-use crate::state::{Applied, Command, Properties, Rejection, State};
+use crate::model::{Author, MeetingId, NodeId, TenantId, UserId};
+use crate::state::{Applied, Command, FeatureCommand, Properties, Rejection, State};
 
 /// A limit that the operator can set. A meeting counts towards the quotas of its creator and its tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -109,9 +109,25 @@ enum_layout!(QuotaCommand {
     1 since 3: SetMemoryPressure { node, node_epoch, level },
 });
 
-impl QuotaCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for QuotaCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
         Properties::default().frees_space()
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::SetQuotas(settings) => {
+                settings.iter().for_each(|(quota, setting)| state.set_quota(*quota, *setting));
+                Ok(Applied::Done)
+            }
+            Self::SetMemoryPressure { node, node_epoch, level } => {
+                state.set_memory_pressure(*node, *node_epoch, *level)
+            }
+        }
     }
 }
 
@@ -165,18 +181,6 @@ impl State {
         self.count_changes();
         if self.evict_brief_visit(command) {
             self.count_changes();
-        }
-    }
-
-    pub(crate) fn execute_quota_command(&mut self, command: &QuotaCommand) -> Result<Applied, Rejection> {
-        match command {
-            QuotaCommand::SetQuotas(settings) => {
-                settings.iter().for_each(|(quota, setting)| self.set_quota(*quota, *setting));
-                Ok(Applied::Done)
-            }
-            QuotaCommand::SetMemoryPressure { node, node_epoch, level } => {
-                self.set_memory_pressure(*node, *node_epoch, *level)
-            }
         }
     }
 

@@ -17,6 +17,7 @@ mod joining;
 mod layouts;
 mod missing;
 mod parts;
+pub(crate) mod rejection;
 pub(crate) mod shares;
 
 #[cfg(test)]
@@ -33,7 +34,7 @@ use crate::model::{
 };
 use crate::state::features::privacy::holds::Coverage;
 use crate::state::index::is_live;
-use crate::state::{Applied, EventKind, Rejection, State};
+use crate::state::{Applied, BreakoutRejection, EventKind, Hooks, RecordingRejection, Rejection, State};
 use parts::Processed;
 
 /// The maximum number of recordings of a meeting.
@@ -50,6 +51,8 @@ const PROBLEM_MAX: usize = 1_000;
 const DELETE_BATCH: usize = 10;
 
 const DAY_MS: i64 = 24 * 3_600_000;
+
+pub(crate) const HOOKS: Hooks = Hooks { erase_participant: State::erase_from_recordings, ..Hooks::NONE };
 
 impl State {
     #[must_use]
@@ -199,7 +202,7 @@ impl State {
             RecordingCommand::Delete { meeting, recording } => {
                 let recording = self.existing_recording(*meeting, *recording)?;
                 if recording.is_held {
-                    return Err(Rejection::RecordingHeld);
+                    return Err(RecordingRejection::Held.into());
                 }
                 self.delete_recording(&recording);
                 Ok(Applied::Done)
@@ -218,12 +221,12 @@ impl State {
     }
 
     fn existing_recording(&self, meeting: MeetingId, id: RecordingId) -> Result<Recording, Rejection> {
-        self.recording(meeting, id).cloned().ok_or(Rejection::RecordingNotFound)
+        self.recording(meeting, id).cloned().ok_or_else(|| RecordingRejection::NotFound.into())
     }
 
     fn running_recording(&self, meeting: MeetingId, id: RecordingId) -> Result<Recording, Rejection> {
         self.existing_recording(meeting, id)
-            .and_then(|one| if one.status.is_running() { Ok(one) } else { Err(Rejection::RecordingEnded) })
+            .and_then(|one| if one.status.is_running() { Ok(one) } else { Err(RecordingRejection::Ended.into()) })
     }
 
     /// Returns the recording if its current assignment has this `epoch`.
@@ -266,14 +269,14 @@ impl State {
         }
         self.check_not_encrypted(meeting)?;
         if !record.features.recording_enabled {
-            return Err(Rejection::RecordingDisabled);
+            return Err(RecordingRejection::Disabled.into());
         }
         let (config, is_paused) = (record.recording.clone(), record.status == MeetingStatus::Paused);
         let room_name = match room {
             Some(room) => {
                 let open = self.breakouts(meeting).filter(|breakouts| breakouts.are_open());
-                let open = open.ok_or(Rejection::BreakoutRoomsClosed)?;
-                open.room(room).ok_or(Rejection::BreakoutRoomNotFound)?.name.clone()
+                let open = open.ok_or(BreakoutRejection::Closed)?;
+                open.room(room).ok_or(BreakoutRejection::NotFound)?.name.clone()
             }
             None => String::new(),
         };
@@ -287,7 +290,7 @@ impl State {
             return Err(Rejection::AlreadyExists);
         }
         if self.recordings(meeting).count() >= RECORDINGS_MAX {
-            return Err(Rejection::TooManyRecordings);
+            return Err(RecordingRejection::TooMany.into());
         }
         let recording = Recording {
             id,
@@ -407,7 +410,7 @@ impl State {
             ..before.clone()
         };
         if recording.is_held && patch.composes == Some(false) {
-            return Err(Rejection::RecordingHeld);
+            return Err(RecordingRejection::Held.into());
         }
         match (patch.composes, &recording.composition) {
             (Some(true), Composition::None | Composition::Failed(_)) => recording.composition = Composition::Waiting,

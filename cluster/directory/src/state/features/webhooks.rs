@@ -11,6 +11,7 @@ mod erasure;
 mod events;
 mod queue;
 mod records;
+pub(crate) mod rejection;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -24,8 +25,8 @@ pub use queue::StoredDeliveries;
 pub use records::{Delivery, DeliveryStatus, DisabledBy, EventContent, Webhook, WebhookSecret};
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{DeliveryId, TenantId, Timestamp, UserId, WebhookId, WebhookProblem};
-use crate::state::{Applied, Properties, Rejection, Secret, State};
+use crate::model::{Author, DeliveryId, MeetingId, TenantId, Timestamp, UserId, WebhookId, WebhookProblem};
+use crate::state::{Applied, FeatureCommand, Properties, Rejection, Secret, State, WebhookRejection};
 
 /// The maximum number of webhooks of a tenant.
 pub const WEBHOOKS_MAX: usize = 50;
@@ -108,7 +109,26 @@ enum_layout!(WebhookCommand {
 });
 
 impl WebhookCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+    /// The webhook that the command refers to, if there is exactly one.
+    pub(crate) fn webhook(&self) -> Option<WebhookId> {
+        match self {
+            Self::Create(webhook) => Some(webhook.id),
+            Self::Update { webhook, .. }
+            | Self::RotateSecret { webhook, .. }
+            | Self::Delete { webhook, .. }
+            | Self::Test { webhook, .. }
+            | Self::Replay { webhook, .. } => Some(*webhook),
+            Self::Record(_) | Self::DeleteOld { .. } => None,
+        }
+    }
+}
+
+impl FeatureCommand for WebhookCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        None
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Create(webhook) => Properties::audited("webhook.create").creates(webhook.id.uuid()),
             Self::Update { .. } => Properties::audited("webhook.update"),
@@ -120,16 +140,31 @@ impl WebhookCommand {
         }
     }
 
-    /// The webhook that the command refers to, if there is exactly one.
-    pub(crate) fn webhook(&self) -> Option<WebhookId> {
+    fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection> {
+        let by = author.and_then(|author| author.user.as_ref());
         match self {
-            Self::Create(webhook) => Some(webhook.id),
-            Self::Update { webhook, .. }
-            | Self::RotateSecret { webhook, .. }
-            | Self::Delete { webhook, .. }
-            | Self::Test { webhook, .. }
-            | Self::Replay { webhook, .. } => Some(*webhook),
-            Self::Record(_) | Self::DeleteOld { .. } => None,
+            Self::Create(webhook) => state.create_webhook(webhook, by),
+            Self::Update { tenant, webhook, patch } => state.update_webhook(tenant, *webhook, patch),
+            Self::RotateSecret { tenant, webhook, secret, both_until } => {
+                state.rotate_secret(tenant, *webhook, secret, *both_until)
+            }
+            Self::Delete { tenant, webhook } => {
+                state.known_webhook(tenant, *webhook)?;
+                state.delete_deliveries(*webhook);
+                state.remove_maker(Secret::Webhook(*webhook));
+                state.webhooks.remove(&(tenant.clone(), *webhook));
+                Ok(Applied::Done)
+            }
+            Self::Test { tenant, webhook } => state.test_webhook(tenant, *webhook),
+            Self::Replay { tenant, webhook, selection } => state.replay(tenant, *webhook, *selection),
+            Self::Record(attempts) => {
+                attempts.iter().for_each(|attempt| state.record_attempt(attempt));
+                Ok(Applied::Done)
+            }
+            Self::DeleteOld { before } => {
+                state.delete_old_deliveries(*before);
+                Ok(Applied::Done)
+            }
         }
     }
 }
@@ -150,39 +185,8 @@ impl State {
         self.webhooks.values().map(|webhook| &**webhook)
     }
 
-    pub(crate) fn execute_webhook_command(
-        &mut self,
-        command: &WebhookCommand,
-        by: Option<&UserId>,
-    ) -> Result<Applied, Rejection> {
-        match command {
-            WebhookCommand::Create(webhook) => self.create_webhook(webhook, by),
-            WebhookCommand::Update { tenant, webhook, patch } => self.update_webhook(tenant, *webhook, patch),
-            WebhookCommand::RotateSecret { tenant, webhook, secret, both_until } => {
-                self.rotate_secret(tenant, *webhook, secret, *both_until)
-            }
-            WebhookCommand::Delete { tenant, webhook } => {
-                self.known_webhook(tenant, *webhook)?;
-                self.delete_deliveries(*webhook);
-                self.remove_maker(Secret::Webhook(*webhook));
-                self.webhooks.remove(&(tenant.clone(), *webhook));
-                Ok(Applied::Done)
-            }
-            WebhookCommand::Test { tenant, webhook } => self.test_webhook(tenant, *webhook),
-            WebhookCommand::Replay { tenant, webhook, selection } => self.replay(tenant, *webhook, *selection),
-            WebhookCommand::Record(attempts) => {
-                attempts.iter().for_each(|attempt| self.record_attempt(attempt));
-                Ok(Applied::Done)
-            }
-            WebhookCommand::DeleteOld { before } => {
-                self.delete_old_deliveries(*before);
-                Ok(Applied::Done)
-            }
-        }
-    }
-
     fn known_webhook(&self, tenant: &TenantId, id: WebhookId) -> Result<Webhook, Rejection> {
-        self.webhook(tenant, id).cloned().ok_or(Rejection::WebhookNotFound)
+        self.webhook(tenant, id).cloned().ok_or_else(|| WebhookRejection::NotFound.into())
     }
 
     fn create_webhook(&mut self, new: &Webhook, by: Option<&UserId>) -> Result<Applied, Rejection> {
@@ -190,7 +194,7 @@ impl State {
             return Err(Rejection::AlreadyExists);
         }
         if self.webhooks(&new.tenant).count() >= WEBHOOKS_MAX {
-            return Err(Rejection::TooManyWebhooks);
+            return Err(WebhookRejection::TooMany.into());
         }
         check_texts(new)?;
         self.put_webhook(Webhook { created_at: self.now, created_by: by.cloned(), ..new.clone() });
@@ -248,7 +252,7 @@ impl State {
     fn resume_webhook(&mut self, tenant: &TenantId, id: WebhookId) -> Result<(), Rejection> {
         let webhook = self.known_webhook(tenant, id)?;
         if webhook.disabled.is_some() {
-            return Err(Rejection::WebhookDisabled);
+            return Err(WebhookRejection::Disabled.into());
         }
         if webhook.paused_until > self.now {
             self.put_webhook(Webhook { paused_until: self.now, ..webhook });

@@ -4,6 +4,7 @@
 //! second. An element can arrive several times, from several nodes and in any order; the highest version wins.
 //! `api/adr/0003-whiteboards.md` gives the reasons.
 
+pub(crate) mod rejection;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -12,12 +13,14 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    ElementId, ElementVersion, MeetingId, ParticipantId, Permission, RoomId, Source, UserId, Whiteboard,
+    Author, ElementId, ElementVersion, MeetingId, ParticipantId, Permission, RoomId, Source, UserId, Whiteboard,
     WhiteboardElement, WhiteboardId,
 };
 use crate::state::features::privacy::erasure::is_forgotten;
 use crate::state::invariant::ensure;
-use crate::state::{Applied, EventKind, MeetingList, Properties, Rejection, State};
+use crate::state::{
+    Applied, EventKind, FeatureCommand, Growth, Hooks, MeetingList, Properties, Rejection, State, WhiteboardRejection,
+};
 
 /// The maximum number of whiteboards in a meeting.
 pub const WHITEBOARDS_MAX: usize = 20;
@@ -101,9 +104,17 @@ enum_layout!(WhiteboardCommand {
     3 since 2: Draw { meeting, whiteboard, elements },
 });
 
-impl WhiteboardCommand {
-    /// The metadata of this command. Audited commands count as ordinary user actions: anyone who draws may use them.
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for WhiteboardCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        let (Self::Create { meeting, .. }
+        | Self::Update { meeting, .. }
+        | Self::Delete { meeting, .. }
+        | Self::Draw { meeting, .. }) = self;
+        Some(*meeting)
+    }
+
+    /// Audited commands count as ordinary user actions: anyone who draws may use them.
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Create { meeting, whiteboard, .. } => {
                 Properties::audited_in("whiteboard.create", *meeting).by_anyone().creates(whiteboard.uuid())
@@ -113,6 +124,61 @@ impl WhiteboardCommand {
                 Properties::audited_in("whiteboard.delete", *meeting).by_anyone().frees_space()
             }
             Self::Draw { .. } => Properties::default(),
+        }
+    }
+
+    /// [`Self::Draw`] stores what a node has already accepted and shown to others. That node calls
+    /// [`State::check_new_content`] first.
+    fn growth(&self) -> Option<Growth<'_>> {
+        let Self::Create { meeting, .. } = self else { return None };
+        Some(Growth::Content(*meeting))
+    }
+
+    fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection> {
+        let by = author.and_then(|author| author.user.as_ref());
+        // Version 2 does not store who has chosen a name.
+        let by = by.filter(|_| state.cluster_version() >= 3);
+        match self {
+            Self::Create { meeting, whiteboard, name, creator, annotates, is_shown, room } => {
+                state.create_whiteboard(Whiteboard {
+                    id: *whiteboard,
+                    meeting: *meeting,
+                    name: name.to_string(),
+                    creator: *creator,
+                    created_at: state.now,
+                    annotates: *annotates,
+                    is_shown: *is_shown || annotates.is_some(),
+                    room: *room,
+                    is_private: room.is_some(),
+                    named_by: by.filter(|_| annotates.is_none()).cloned(),
+                    changed_at: None,
+                    hidden_at: None,
+                })
+            }
+            Self::Update { meeting, whiteboard, name, is_shown, room } => {
+                state.update_whiteboard(*meeting, *whiteboard, name.as_deref(), by, *is_shown, *room)
+            }
+            Self::Delete { meeting, whiteboard } => {
+                if let Some(found) = state.whiteboard(*meeting, *whiteboard) {
+                    state.check_not_held(*meeting, found)?;
+                    state.remove_whiteboard(*meeting, *whiteboard);
+                    state.emit(EventKind::ListChanged { meeting: *meeting, list: MeetingList::Whiteboards });
+                }
+                Ok(Applied::Done)
+            }
+            Self::Draw { meeting, whiteboard, elements } => {
+                let found = state.whiteboard(*meeting, *whiteboard).ok_or(WhiteboardRejection::NotFound)?;
+                if state.is_frozen(*meeting, found) {
+                    // Succeed without effect, because nodes would keep retrying after a rejection.
+                    return Ok(Applied::Done);
+                }
+                // No further checks: hosts may have ended the meeting or revoked the permission after these elements
+                // were drawn.
+                elements.iter().for_each(|element| state.merge_element(*meeting, *whiteboard, element));
+                state.purge_tombstones(*whiteboard);
+                state.record_drawing(*meeting, *whiteboard);
+                Ok(Applied::Done)
+            }
         }
     }
 }
@@ -141,6 +207,13 @@ impl WhiteboardSize {
         self.bytes -= element.content.len();
     }
 }
+
+pub(crate) const HOOKS: Hooks = Hooks {
+    // People can draw before they join. Drawings in held recordings stay.
+    erase_participant: |state, one| state.delete_drawings_of(one.meeting, one.id),
+    erase_author: |state, meeting, person| state.erase_whiteboard_names_of(meeting, |author| person.is_user(author)),
+    ..Hooks::NONE
+};
 
 impl State {
     #[must_use]
@@ -210,57 +283,7 @@ impl State {
 
     fn check_whiteboards_enabled(&self, meeting: MeetingId) -> Result<(), Rejection> {
         let is_enabled = self.unless_ended(meeting)?.features.whiteboard_enabled;
-        if is_enabled { Ok(()) } else { Err(Rejection::WhiteboardsDisabled) }
-    }
-
-    pub(crate) fn execute_whiteboard_command(
-        &mut self,
-        command: &WhiteboardCommand,
-        by: Option<&UserId>,
-    ) -> Result<Applied, Rejection> {
-        // Version 2 does not store who has chosen a name.
-        let by = by.filter(|_| self.cluster_version() >= 3);
-        match command {
-            WhiteboardCommand::Create { meeting, whiteboard, name, creator, annotates, is_shown, room } => self
-                .create_whiteboard(Whiteboard {
-                    id: *whiteboard,
-                    meeting: *meeting,
-                    name: name.to_string(),
-                    creator: *creator,
-                    created_at: self.now,
-                    annotates: *annotates,
-                    is_shown: *is_shown || annotates.is_some(),
-                    room: *room,
-                    is_private: room.is_some(),
-                    named_by: by.filter(|_| annotates.is_none()).cloned(),
-                    changed_at: None,
-                    hidden_at: None,
-                }),
-            WhiteboardCommand::Update { meeting, whiteboard, name, is_shown, room } => {
-                self.update_whiteboard(*meeting, *whiteboard, name.as_deref(), by, *is_shown, *room)
-            }
-            WhiteboardCommand::Delete { meeting, whiteboard } => {
-                if let Some(found) = self.whiteboard(*meeting, *whiteboard) {
-                    self.check_not_held(*meeting, found)?;
-                    self.remove_whiteboard(*meeting, *whiteboard);
-                    self.emit(EventKind::ListChanged { meeting: *meeting, list: MeetingList::Whiteboards });
-                }
-                Ok(Applied::Done)
-            }
-            WhiteboardCommand::Draw { meeting, whiteboard, elements } => {
-                let found = self.whiteboard(*meeting, *whiteboard).ok_or(Rejection::WhiteboardNotFound)?;
-                if self.is_frozen(*meeting, found) {
-                    // Succeed without effect, because nodes would keep retrying after a rejection.
-                    return Ok(Applied::Done);
-                }
-                // No further checks: hosts may have ended the meeting or revoked the permission after these elements
-                // were drawn.
-                elements.iter().for_each(|element| self.merge_element(*meeting, *whiteboard, element));
-                self.purge_tombstones(*whiteboard);
-                self.record_drawing(*meeting, *whiteboard);
-                Ok(Applied::Done)
-            }
-        }
+        if is_enabled { Ok(()) } else { Err(WhiteboardRejection::Disabled.into()) }
     }
 
     fn create_whiteboard(&mut self, mut new: Whiteboard) -> Result<Applied, Rejection> {
@@ -277,7 +300,7 @@ impl State {
             // A screen can only be annotated from the sharer's room, since people in other rooms don't see it.
             let is_elsewhere = new.creator.is_some_and(|creator| room_of(creator) != room);
             if is_elsewhere || !self.index.sharing.contains(&(meeting, sharer)) {
-                return Err(Rejection::ScreenNotShared);
+                return Err(WhiteboardRejection::ScreenNotShared.into());
             }
             if self.annotation_of(meeting, sharer).is_some() {
                 return Ok(Applied::Done);
@@ -285,7 +308,7 @@ impl State {
             (new.room, new.is_private) = (room, room.is_some());
         }
         if self.whiteboards(meeting).count() >= WHITEBOARDS_MAX {
-            return Err(Rejection::TooManyWhiteboards);
+            return Err(WhiteboardRejection::TooMany.into());
         }
         self.put_whiteboard(new);
         Ok(Applied::Done)
@@ -300,7 +323,7 @@ impl State {
         is_shown: Option<bool>,
         room: Option<RoomId>,
     ) -> Result<Applied, Rejection> {
-        let old = self.whiteboards.get(&(meeting, id)).cloned().ok_or(Rejection::WhiteboardNotFound)?;
+        let old = self.whiteboards.get(&(meeting, id)).cloned().ok_or(WhiteboardRejection::NotFound)?;
         let name = name.filter(|_| old.annotates.is_none()).map_or_else(|| old.name.clone(), str::to_owned);
         let mut new = Whiteboard { name, ..Whiteboard::clone(&old) };
         match is_shown.filter(|_| old.annotates.is_none()) {
@@ -506,7 +529,7 @@ impl State {
     }
 
     /// Replaces the names that a person has given to whiteboards.
-    pub(crate) fn erase_whiteboard_names_of(&mut self, meeting: MeetingId, is_theirs: impl Fn(&UserId) -> bool) {
+    fn erase_whiteboard_names_of(&mut self, meeting: MeetingId, is_theirs: impl Fn(&UserId) -> bool) {
         let theirs = self.whiteboards(meeting).filter(|one| one.named_by.as_ref().is_some_and(&is_theirs));
         for whiteboard in theirs.cloned().collect::<Vec<Whiteboard>>() {
             self.put_whiteboard(Whiteboard { name: ANONYMOUS_NAME.to_owned(), named_by: None, ..whiteboard });

@@ -17,8 +17,8 @@ use crate::model::{
     Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, TenantId, Timestamp, UserId, is_same_address,
 };
 use crate::state::State;
-use crate::state::history::lists::list_of_status;
-use crate::state::history::people::list_of_name;
+use crate::state::archives::lists::list_of_status;
+use crate::state::archives::people::list_of_name;
 use crate::state::tables::Merge;
 
 /// The hash of a [`Term`] and the ids of a matching record, in big-endian order.

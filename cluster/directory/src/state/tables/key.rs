@@ -3,10 +3,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use crate::model::{
-    DeliveryId, ElementId, FileId, InvitationId, KeyId, MailId, MeetingId, MessageId, NodeId, ParticipantId, PollId,
-    QuestionId, RecordingId, RoomId, SubjectId, TenantId, Timestamp, UserId, WebhookId, WhiteboardId,
-};
+use crate::model::{ElementId, Id, IdKind, NodeId, SubjectId, TenantId, Timestamp, UserId};
 
 /// How many bytes of a [`Key`] are stored inline: enough for two UUIDs.
 const HEAD: usize = 32;
@@ -123,36 +120,15 @@ macro_rules! number_keys {
 
 number_keys!(u32, u64, u128);
 
-macro_rules! id_keys {
-    ($($id:ty),*) => {$(
-        impl SortKey for $id {
-            fn write(&self, to: &mut KeyWriter) {
-                to.add(self.uuid().as_bytes());
-            }
+impl<K: IdKind> SortKey for Id<K> {
+    fn write(&self, to: &mut KeyWriter) {
+        to.add(self.uuid().as_bytes());
+    }
 
-            fn compare(&self, other: &Self) -> Ordering {
-                self.uuid().as_u128().cmp(&other.uuid().as_u128())
-            }
-        }
-    )*};
+    fn compare(&self, other: &Self) -> Ordering {
+        self.uuid().as_u128().cmp(&other.uuid().as_u128())
+    }
 }
-
-id_keys!(
-    DeliveryId,
-    FileId,
-    InvitationId,
-    KeyId,
-    MailId,
-    MeetingId,
-    MessageId,
-    ParticipantId,
-    PollId,
-    QuestionId,
-    RecordingId,
-    RoomId,
-    WebhookId,
-    WhiteboardId
-);
 
 macro_rules! text_id_keys {
     ($($id:ty),*) => {$(

@@ -6,10 +6,7 @@
 use super::{KeyWriter, SortKey, Table};
 use crate::format::examples::{Examples, Lines, add, hex};
 use crate::format::{Layout, struct_layout};
-use crate::model::{
-    DeliveryId, ElementId, FileId, InvitationId, KeyId, MailId, MailPause, MeetingId, NodeId, ParticipantId, PollId,
-    QuestionId, RecordingId, RoomId, SubjectId, TenantId, Timestamp, UserId, WebhookId, WhiteboardId,
-};
+use crate::model::{ElementId, Id, IdKind, MailPause, NodeId, SubjectId, TenantId, Timestamp, UserId};
 use crate::record::{RecordError, decode, encode_value};
 use crate::state::{State, Totals, for_each_table};
 
@@ -82,31 +79,11 @@ macro_rules! number_key {
 
 number_key!(u32, u64, u128);
 
-macro_rules! uuid_key {
-    ($($id:ty),*) => {$(
-        impl RowKey for $id {
-            fn read(bytes: &mut &[u8]) -> Option<Self> {
-                take(bytes).map(|bytes| Self::from_uuid(uuid::Uuid::from_bytes(bytes)))
-            }
-        }
-    )*};
+impl<K: IdKind> RowKey for Id<K> {
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        take(bytes).map(|bytes| Self::from_uuid(uuid::Uuid::from_bytes(bytes)))
+    }
 }
-
-uuid_key!(
-    DeliveryId,
-    FileId,
-    InvitationId,
-    KeyId,
-    MailId,
-    MeetingId,
-    ParticipantId,
-    PollId,
-    QuestionId,
-    RecordingId,
-    RoomId,
-    WebhookId,
-    WhiteboardId
-);
 
 macro_rules! text_key {
     ($($id:ty),*) => {$(

@@ -24,8 +24,8 @@ pub(crate) struct Limits {
 
 /// The largest pool has 3 audio and 25 video slots. A browser's offer with 100 m-lines is about 150 KiB.
 pub(crate) const LIMITS: Limits = Limits { slots: 32, lines: 64, bytes: 256 * 1024 };
-/// LiveKit's clients need a slot for each track that they have ever subscribed to.
-pub(crate) const LIVEKIT_LIMITS: Limits = Limits { slots: 160, lines: 160, bytes: 1024 * 1024 };
+/// A client with bound slots needs one for each track that it has ever subscribed to.
+pub(crate) const BOUND_LIMITS: Limits = Limits { slots: 160, lines: 160, bytes: 1024 * 1024 };
 
 /// What a session has negotiated so far, and how much it may negotiate.
 #[derive(Debug, Clone, Copy)]

@@ -403,7 +403,7 @@ impl Client {
         self.events.iter().flat_map(|(_, event)| match event {
             SessionEvent::Slots(changes) => changes.as_slice(),
             SessionEvent::Answer { .. }
-            | SessionEvent::LiveKit(_)
+            | SessionEvent::Control(_)
             | SessionEvent::Connected
             | SessionEvent::Silent
             | SessionEvent::Switching(_)

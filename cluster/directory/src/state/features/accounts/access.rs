@@ -6,11 +6,11 @@ use std::sync::Arc;
 use crate::format::struct_layout;
 use crate::model::{
     Account, Author, KeyId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, Profile, TenantId,
-    UserId,
+    UserId, UserKind,
 };
+use crate::state::archives::deferred::{Deferred, Work};
 use crate::state::features::participants::is_present;
-use crate::state::history::deferred::{Deferred, Work};
-use crate::state::{AccountCommand, Applied, Command, PersonIdentity, Proposal, Rejection, State};
+use crate::state::{AccountCommand, AccountRejection, Applied, Command, PersonIdentity, Proposal, Rejection, State};
 
 /// The reasons shown to participants whose access ends during a call.
 const REMOVED_REASON: &str = "your account was removed";
@@ -75,7 +75,7 @@ impl State {
     }
 
     pub(crate) fn is_account_removed(&self, tenant: &TenantId, user: &UserId) -> bool {
-        user.is_account_id() && self.account(tenant, user).is_none()
+        user.kind() == UserKind::Account && self.account(tenant, user).is_none()
     }
 
     /// Executes a proposal unless its author has lost their access, and records them as the maker of its secrets.
@@ -89,11 +89,11 @@ impl State {
         // A request is authenticated before its body arrives, which its sender can delay until after their removal.
         match (author.key, &author.user) {
             (Some(key), _) if self.key(key).is_none() => return Err(Rejection::KeyNotFound),
-            (_, Some(user)) if self.is_disabled(&author.tenant, user) => return Err(Rejection::AccountDisabled),
+            (_, Some(user)) if self.is_disabled(&author.tenant, user) => return Err(AccountRejection::Disabled.into()),
             (None, Some(user))
                 if (manages_accounts || !secrets.is_empty()) && self.is_account_removed(&author.tenant, user) =>
             {
-                return Err(Rejection::AccountNotFound);
+                return Err(AccountRejection::NotFound.into());
             }
             _ => {}
         }

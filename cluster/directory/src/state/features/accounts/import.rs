@@ -11,7 +11,7 @@ use super::{ACCOUNT_TEXT_MAX, AccountCommand, INVITATIONS_CAP, text_size};
 use crate::format::struct_layout;
 use crate::model::{Invitation, InvitationId, MailQuota, TenantId, Timestamp, UserId};
 use crate::record::measure;
-use crate::state::{Applied, Rejection, State};
+use crate::state::{AccountRejection, Applied, Rejection, State};
 
 /// The maximum number of people in one import.
 pub const IMPORT_MAX: usize = 5_000;
@@ -77,7 +77,7 @@ impl State {
         if part == 0 {
             self.discard_import_parts(tenant);
         } else if self.parts_of_import(tenant, import).count() != part as usize {
-            return Err(Rejection::ImportInterrupted);
+            return Err(AccountRejection::ImportInterrupted.into());
         }
         self.import_parts.insert((tenant.clone(), part), (import, Arc::clone(people)));
         Ok(Applied::Done)
@@ -86,7 +86,7 @@ impl State {
     pub(super) fn import_users(&mut self, import: &Import, by: Option<&UserId>) -> Result<Applied, Rejection> {
         let Import { tenant, number, parts, .. } = import;
         if self.parts_of_import(tenant, *number).count() != *parts as usize {
-            return Err(Rejection::ImportInterrupted);
+            return Err(AccountRejection::ImportInterrupted.into());
         }
         let people: Vec<&InvitedPerson> =
             self.parts_of_import(tenant, *number).flatten().chain(&import.people).collect();
@@ -139,10 +139,14 @@ impl State {
             return Err(Rejection::TooLarge);
         }
         if people.iter().any(|one| self.account_at(&one.email, tenant).is_some()) {
-            return Err(Rejection::EmailTaken);
+            return Err(AccountRejection::EmailTaken.into());
         }
         let kept = self.invitations(tenant).filter(|one| one.expires_at > self.now && !replaced.contains(&one.id));
-        if kept.count() + people.len() > INVITATIONS_CAP { Err(Rejection::TooManyInvitations) } else { Ok(()) }
+        if kept.count() + people.len() > INVITATIONS_CAP {
+            Err(AccountRejection::TooManyInvitations.into())
+        } else {
+            Ok(())
+        }
     }
 
     fn parts_of_import(&self, tenant: &TenantId, import: u64) -> impl Iterator<Item = &[InvitedPerson]> {

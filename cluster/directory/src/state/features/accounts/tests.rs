@@ -2,7 +2,7 @@
 
 use crate::model::{ApiKey, Author, Invitation, InvitationId, KeyId, MailQuota, ParticipantStatus};
 use crate::state::tests::*;
-use crate::state::{AccountCommand, INVITATIONS_CAP, Import, InvitedPerson, NewAccount, Secret};
+use crate::state::{AccountCommand, AccountRejection, INVITATIONS_CAP, Import, InvitedPerson, NewAccount, Secret};
 
 fn id(n: u128) -> InvitationId {
     InvitationId::from_uuid(Uuid::from_u128(n))
@@ -58,7 +58,7 @@ fn invitation_creates_one_account_with_its_email_and_type() {
     let mut log = Log::with_node();
     assert_eq!(log.run(invite(1, Some("ada@example.org"), LATER)), Applied::Done);
     assert_eq!(log.run(accept(1, "bob")), Applied::Done);
-    assert_eq!(log.run(accept(1, "eve")), refused(Rejection::InvitationNotFound));
+    assert_eq!(log.run(accept(1, "eve")), refused(AccountRejection::InvitationNotFound.into()));
     let account = log.state.account(&campus(), &user("bob")).expect("an account");
     assert_eq!((account.email.as_str(), account.user_type.as_deref()), ("ada@example.org", Some("admin")));
     assert_eq!(account.password_revision, log.state.revision() - 1);
@@ -69,16 +69,16 @@ fn invitation_creates_one_account_with_its_email_and_type() {
 fn invitations_expire_and_can_be_revoked() {
     let mut log = Log::with_node();
     log.run(invite(1, None, 0));
-    assert_eq!(log.run(accept(1, "ada")), refused(Rejection::InvitationNotFound));
+    assert_eq!(log.run(accept(1, "ada")), refused(AccountRejection::InvitationNotFound.into()));
     log.run(invite(2, None, LATER));
     assert_eq!(log.state.invitations(&campus()).count(), 1, "expired ones are deleted");
     let revoke = |tenant: &str| {
         let tenant = tenant.parse().expect("a printable name");
         Command::Account(AccountCommand::RevokeInvitation { tenant, invitation: id(2) })
     };
-    assert_eq!(log.run(revoke("elsewhere")), refused(Rejection::InvitationNotFound));
+    assert_eq!(log.run(revoke("elsewhere")), refused(AccountRejection::InvitationNotFound.into()));
     assert_eq!(log.run(revoke("campus")), Applied::Done);
-    assert_eq!(log.run(accept(2, "ada")), refused(Rejection::InvitationNotFound));
+    assert_eq!(log.run(accept(2, "ada")), refused(AccountRejection::InvitationNotFound.into()));
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn open_invitations_per_tenant_are_limited() {
     let mut log = Log::with_node();
     let cap = u128::try_from(INVITATIONS_CAP).expect("small");
     assert!((0..cap).all(|n| log.run(invite(n, None, i64::MAX)) == Applied::Done));
-    assert_eq!(log.run(invite(cap, None, i64::MAX)), refused(Rejection::TooManyInvitations));
+    assert_eq!(log.run(invite(cap, None, i64::MAX)), refused(AccountRejection::TooManyInvitations.into()));
 }
 
 #[test]
@@ -96,8 +96,8 @@ fn email_addresses_are_unique_regardless_of_case() {
         log.run(invite(n, None, LATER));
     }
     log.run(accept(1, "ada"));
-    assert_eq!(log.run(accept(2, "ADA")), refused(Rejection::EmailTaken));
-    assert_eq!(log.run(invite(4, Some("ada@EXAMPLE.org"), LATER)), refused(Rejection::EmailTaken));
+    assert_eq!(log.run(accept(2, "ADA")), refused(AccountRejection::EmailTaken.into()));
+    assert_eq!(log.run(invite(4, Some("ada@EXAMPLE.org"), LATER)), refused(AccountRejection::EmailTaken.into()));
     let found = |email: &str, tenant: &str| {
         let tenant = tenant.parse().expect("a printable name");
         log.state.account_at(email, &tenant).map(|account| account.id.clone())
@@ -134,7 +134,7 @@ fn removing_an_account_disconnects_and_uninvites_its_user() {
     assert!(log.last_events().iter().any(removed), "{:?}", log.last_events());
     assert_eq!(log.state.connected_count(meeting(1)), 1);
     assert_eq!(log.state.invitations(&campus()).count(), 0);
-    assert_eq!(log.run(remove("bob")), refused(Rejection::AccountNotFound));
+    assert_eq!(log.run(remove("bob")), refused(AccountRejection::NotFound.into()));
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn what_a_named_key_made_before_the_upgrade_has_no_known_maker() {
 fn a_request_that_outlasts_its_authors_access_makes_no_secret() {
     let mut log = with_eve(4);
     log.run(disable("eve"));
-    assert_eq!(log.run_for(webhooks::author("eve", 1), create_key(2)), refused(Rejection::AccountDisabled));
+    assert_eq!(log.run_for(webhooks::author("eve", 1), create_key(2)), refused(AccountRejection::Disabled.into()));
     assert_eq!(log.run_for(with_key(1), create_key(2)), refused(Rejection::KeyNotFound));
 }
 
@@ -214,7 +214,10 @@ fn of_two_administrators_who_erase_each_other_one_stays() {
     let erase =
         |who: &str| Command::ForgetPerson { tenant: campus(), user: user(who), alias: user("x"), pseudonyms: vec![] };
     assert_eq!(log.run_for(webhooks::author("eve", 1), erase(bob)), Applied::Done);
-    assert_eq!(log.run_for(webhooks::author(bob, 2), erase("eve")), refused(Rejection::LastAdministrator));
+    assert_eq!(
+        log.run_for(webhooks::author(bob, 2), erase("eve")),
+        refused(AccountRejection::LastAdministrator.into())
+    );
 }
 
 #[test]
@@ -260,10 +263,10 @@ fn an_import_invites_nobody_if_another_one_interrupts_it_or_an_address_is_taken(
     for part in first.into_iter().chain(second) {
         log.run(part);
     }
-    assert_eq!(log.run(last_of_first), refused(Rejection::ImportInterrupted));
+    assert_eq!(log.run(last_of_first), refused(AccountRejection::ImportInterrupted.into()));
     log.run(invite(1, None, LATER));
     log.run(accept(1, "user0"));
-    assert_eq!(log.run(last_of_second), refused(Rejection::EmailTaken));
+    assert_eq!(log.run(last_of_second), refused(AccountRejection::EmailTaken.into()));
     assert_eq!(log.state.invitations(&campus()).count(), 0);
 
     let (user, alias) = (user("mailto:user1@example.org"), user("somebody"));

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use super::ACCOUNT_TEXT_MAX;
-use crate::model::{ADMIN, Account, ApiKey, Author, Person, TenantId, UserId};
-use crate::state::{AccountCommand, Applied, Command, Rejection, State};
+use crate::model::{ADMIN, Account, ApiKey, Author, Person, TenantId, UserId, UserKind};
+use crate::state::{AccountCommand, AccountRejection, Applied, Command, Rejection, State};
 
 impl State {
     pub(super) fn set_user_type(
@@ -14,13 +14,13 @@ impl State {
         user: &UserId,
         user_type: Option<&String>,
     ) -> Result<Applied, Rejection> {
-        let before = self.account(tenant, user).cloned().ok_or(Rejection::AccountNotFound)?;
+        let before = self.account(tenant, user).cloned().ok_or(AccountRejection::NotFound)?;
         if user_type.is_some_and(|text| text.len() > ACCOUNT_TEXT_MAX) {
             return Err(Rejection::TooLarge);
         }
         let is_demoted = is_admin(before.user_type.as_ref()) && !is_admin(user_type);
         if is_demoted && self.administrator_accounts(tenant).all(|other| other == user) {
-            return Err(Rejection::LastAdministrator);
+            return Err(AccountRejection::LastAdministrator.into());
         }
         let key = (tenant.clone(), user.clone());
         if let Some(person) = self.person(tenant, user).cloned() {
@@ -64,7 +64,8 @@ impl State {
         };
         // Any other person who may send the command is an administrator, even if only their token says so. An account
         // is looked up instead, because it may have been erased or demoted since the request was authenticated.
-        let is_by_token = author.key.is_none() && !author.user.as_ref().is_some_and(UserId::is_account_id);
+        let is_by_token =
+            author.key.is_none() && !author.user.as_ref().is_some_and(|user| user.kind() == UserKind::Account);
         if !is_locked_out || self.has_lost_access(tenant, user) || !is_own && is_by_token {
             return Ok(());
         }
@@ -73,7 +74,7 @@ impl State {
             self.account(tenant, id).is_none() && self.signs_in_here(tenant, id) && !self.is_disabled(tenant, id)
         });
         let is_last = self.administrator_accounts(tenant).chain(of_providers).all(|other| other == user);
-        if is_last { Err(Rejection::LastAdministrator) } else { Ok(()) }
+        if is_last { Err(AccountRejection::LastAdministrator.into()) } else { Ok(()) }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{ATTENDEES_MAX, HeldOccurrence, VISITS_MAX};
 use crate::state::MeetingPatch;
-use crate::state::history::tests::Objects;
+use crate::state::archives::tests::Objects;
 use crate::state::tests::*;
 
 const USERS: [&str; 4] = ["ada", "bob", "cyd", "dan"];

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::model::{Breakouts, MeetingId, Participant, ParticipantId, ParticipantStatus, RoomId};
 use crate::state::features::participants::is_visible;
 use crate::state::index::is_live;
-use crate::state::{Applied, LISTED_PARTICIPANTS_MAX, Rejection, State};
+use crate::state::{Applied, BreakoutRejection, LISTED_PARTICIPANTS_MAX, Rejection, State};
 
 /// The platform names of encoders and players. These clients are never assigned to a room automatically.
 const DEVICES: [&str; 2] = ["WHIP", "WHEP"];
@@ -27,7 +27,7 @@ impl State {
     ) -> Result<Applied, Rejection> {
         let breakouts = self.existing_breakouts(meeting)?;
         if room.is_some_and(|room| breakouts.room(room).is_none()) {
-            return Err(Rejection::BreakoutRoomNotFound);
+            return Err(BreakoutRejection::NotFound.into());
         }
         let find = |id: &ParticipantId| self.participant(meeting, *id).cloned().ok_or(Rejection::ParticipantNotFound);
         let assigned: Vec<Participant> = participants.iter().map(find).collect::<Result<_, _>>()?;
@@ -97,9 +97,9 @@ impl State {
             return Ok(Applied::Done);
         }
         let open = self.breakouts(meeting).filter(|breakouts| breakouts.are_open());
-        let breakouts = open.ok_or(Rejection::BreakoutRoomsClosed)?;
+        let breakouts = open.ok_or(BreakoutRejection::Closed)?;
         if room.is_some_and(|room| breakouts.room(room).is_none()) {
-            return Err(Rejection::BreakoutRoomNotFound);
+            return Err(BreakoutRejection::NotFound.into());
         }
         let is_host = participant.role.can_moderate();
         let may_enter = match room {
@@ -107,7 +107,7 @@ impl State {
             None => breakouts.people_may_return,
         };
         if !is_host && !may_enter {
-            return Err(Rejection::BreakoutRoomNotAllowed);
+            return Err(BreakoutRejection::NotAllowed.into());
         }
         // Remember an attendee's choice, so that they return there after a reconnect. Hosts only visit rooms.
         let assigned_room = if is_host { participant.assigned_room } else { room.or(participant.assigned_room) };
@@ -130,7 +130,7 @@ impl State {
         self.unless_ended(meeting)?;
         let participant = self.participant(meeting, id).cloned().ok_or(Rejection::ParticipantNotFound)?;
         if asks && participant.room.is_none() {
-            return Err(Rejection::NotInBreakoutRoom);
+            return Err(BreakoutRejection::NotInRoom.into());
         }
         if participant.asked_for_help_at.is_some() != asks {
             self.put_and_notify(Participant { asked_for_help_at: asks.then_some(self.now), ..participant });

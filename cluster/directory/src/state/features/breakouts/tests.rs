@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use crate::model::{BreakoutRoom, Breakouts, ChatReader, ChatScope, PublishedTrack, Source};
 use crate::state::features::chat::tests::{say, say_as};
 use crate::state::tests::*;
-use crate::state::{BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch, MeetingPatch, WhiteboardCommand};
+use crate::state::{
+    BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch, BreakoutRejection, ChatRejection, MeetingPatch,
+    WhiteboardCommand, WhiteboardRejection,
+};
 
 /// The id of breakout room `n`. Ids start at 10, because main rooms use the number of their meeting.
 fn breakout(n: u128) -> RoomId {
@@ -157,7 +160,7 @@ fn rooms_close_when_their_time_is_over() {
     log.run(close_due());
     log.run(close_due());
     assert_eq!((due(&log), log.breakouts().are_open(), log.place(2)), (0, false, None));
-    assert_eq!(log.run(closes_in(1_000)), refused(Rejection::BreakoutRoomsClosed));
+    assert_eq!(log.run(closes_in(1_000)), refused(BreakoutRejection::Closed.into()));
 }
 
 #[test]
@@ -202,25 +205,25 @@ fn people_choose_a_room_and_return_only_if_hosts_let_them() {
         update(1, BreakoutPatch { people_choose, people_may_return, ..BreakoutPatch::default() })
     };
     log.run(allow(false, false));
-    assert_eq!(log.run(enter(1, 2, Some(1))), refused(Rejection::BreakoutRoomNotAllowed));
+    assert_eq!(log.run(enter(1, 2, Some(1))), refused(BreakoutRejection::NotAllowed.into()));
     log.run(assign(1, &[2], Some(1)));
-    assert_eq!(log.run(enter(1, 2, None)), refused(Rejection::BreakoutRoomNotAllowed));
+    assert_eq!(log.run(enter(1, 2, None)), refused(BreakoutRejection::NotAllowed.into()));
     log.run(allow(false, true));
     assert_eq!((log.run(enter(1, 2, None)), log.place(2)), (Applied::Done, None));
     assert_eq!((log.run(enter(1, 2, Some(1))), log.place(2)), (Applied::Done, Some(1)), "the room is still theirs");
-    assert_eq!(log.run(enter(1, 2, Some(2))), refused(Rejection::BreakoutRoomNotAllowed));
+    assert_eq!(log.run(enter(1, 2, Some(2))), refused(BreakoutRejection::NotAllowed.into()));
     log.run(allow(true, true));
     assert_eq!((log.run(enter(1, 2, Some(2))), log.place(2)), (Applied::Done, Some(2)));
-    assert_eq!(log.run(enter(1, 2, Some(7))), refused(Rejection::BreakoutRoomNotFound));
+    assert_eq!(log.run(enter(1, 2, Some(7))), refused(BreakoutRejection::NotFound.into()));
     log.run(set_open(1, false));
-    assert_eq!(log.run(enter(1, 2, Some(2))), refused(Rejection::BreakoutRoomsClosed));
+    assert_eq!(log.run(enter(1, 2, Some(2))), refused(BreakoutRejection::Closed.into()));
 }
 
 #[test]
 fn a_host_entering_a_room_clears_its_help_requests() {
     let mut log = Log::with_rooms(3, 2);
     log.run(assign(1, &[2, 3], Some(2)));
-    assert_eq!(log.run(ask_for_help(1, 1, true)), refused(Rejection::NotInBreakoutRoom));
+    assert_eq!(log.run(ask_for_help(1, 1, true)), refused(BreakoutRejection::NotInRoom.into()));
     for p in [2, 3] {
         assert_eq!(log.run(ask_for_help(1, p, true)), Applied::Done);
     }
@@ -292,7 +295,7 @@ fn a_message_reaches_only_the_room_that_it_was_written_for() {
     let in_room = |id, to| say_in(ChatScope::BreakoutRoom(breakout(1)), say_as(id, 1, 2, to, "between us"));
     assert_eq!(log.run(in_room(1, None)), Applied::Done);
     log.run(set_open(1, false));
-    assert_eq!(log.run(in_room(2, None)), refused(Rejection::RoomChanged));
+    assert_eq!(log.run(in_room(2, None)), refused(ChatRejection::RoomChanged.into()));
     assert_eq!(log.read_by(1), (String::new(), 0));
     assert_eq!(log.run(say_in(ChatScope::MainRoom, say_as(3, 1, 2, None, "hello"))), Applied::Done);
     assert_eq!(log.run(in_room(4, Some(1))), Applied::Done, "a private message arrives wherever the two are");
@@ -306,7 +309,7 @@ fn hosts_write_to_all_rooms_without_a_chat_but_not_to_one_person() {
     let patch = Arc::new(MeetingPatch { features, ..MeetingPatch::default() });
     log.run(Command::UpdateMeeting { meeting: meeting(1), patch, expected: None });
     let call = |id, to| say_in(ChatScope::AllRooms, say_as(id, 1, 1, to, "everyone"));
-    assert_eq!(log.run(call(1, Some(2))), refused(Rejection::ChatDisabled));
+    assert_eq!(log.run(call(1, Some(2))), refused(ChatRejection::Disabled.into()));
     assert_eq!(log.run(call(2, None)), Applied::Done);
 }
 
@@ -340,19 +343,19 @@ fn deleted_rooms_are_left_and_limits_hold() {
     log.run(delete(Some(1)));
     assert_eq!((log.place(2), log.breakouts().rooms.len()), (None, 1));
     let too_many = 3..=3 + BREAKOUT_ROOMS_MAX as u128;
-    assert_eq!(log.run(create(1, too_many)), refused(Rejection::TooManyBreakoutRooms));
+    assert_eq!(log.run(create(1, too_many)), refused(BreakoutRejection::TooMany.into()));
     assert_eq!(log.run(create(1, [2])), refused(Rejection::AlreadyExists));
     log.run(delete(None));
     assert_eq!(log.state.breakouts(meeting(1)), None);
-    assert_eq!(log.run(set_open(1, true)), refused(Rejection::BreakoutRoomNotFound));
+    assert_eq!(log.run(set_open(1, true)), refused(BreakoutRejection::NotFound.into()));
 
     log.run(create(1, [3]));
     log.run(set_open(1, true));
     log.run(assign(1, &[2], Some(3)));
     log.run(enable(1, false));
     assert_eq!((log.breakouts().are_open(), log.place(2)), (false, None));
-    assert_eq!(log.run(create(1, [4])), refused(Rejection::BreakoutRoomsDisabled));
-    assert_eq!(log.run(set_open(1, true)), refused(Rejection::BreakoutRoomsDisabled));
+    assert_eq!(log.run(create(1, [4])), refused(BreakoutRejection::Disabled.into()));
+    assert_eq!(log.run(set_open(1, true)), refused(BreakoutRejection::Disabled.into()));
 }
 
 #[test]
@@ -385,7 +388,7 @@ fn only_people_who_see_a_shared_screen_draw_on_it() {
     let (meeting, participant, session) = (meeting(1), person(2), session(2));
     assert_eq!(log.run(Command::PublishTracks { meeting, participant, session, tracks }), Applied::Done);
     let annotate = |n, p| whiteboards::create(1, n, p, Some(2), true);
-    assert_eq!(log.run(annotate(1, 3)), refused(Rejection::ScreenNotShared));
+    assert_eq!(log.run(annotate(1, 3)), refused(WhiteboardRejection::ScreenNotShared.into()));
     log.run(assign(1, &[3], Some(1)));
     assert_eq!(log.run(annotate(1, 3)), Applied::Done);
     assert_eq!(log.state.annotation_of(meeting, participant).map(|one| one.room), Some(Some(breakout(1))));

@@ -1,4 +1,4 @@
-//! The history of visits to breakout rooms. It is used for attendance reports, and lets participants reread the chat of
+//! The visits to breakout rooms. They are used for attendance reports, and let participants reread the chat of
 //! rooms that they visited.
 
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::model::{Caption, MeetingId, Participant, ParticipantId, Recording};
 use crate::state::features::privacy::erasure::ANONYMOUS;
 use crate::state::features::privacy::holds::Recorded;
-use crate::state::{Applied, EventKind, Rejection, State};
+use crate::state::{Applied, EventKind, RecordingRejection, Rejection, State};
 
 impl State {
     /// Changes or deletes the selected captions of a meeting. `change` returns the replacement, or `None` to delete.
@@ -58,7 +58,7 @@ impl State {
         let speaker = participant.map(find).transpose()?;
         let is_selected = |state: &Self, one: &Caption| speaker.as_ref().is_none_or(|who| state.is_said_by(one, who));
         if self.captions(meeting).any(|(_, one)| is_selected(self, one) && self.index.is_held(meeting, one)) {
-            return Err(Rejection::RecordingHeld);
+            return Err(RecordingRejection::Held.into());
         }
         self.remove_captions(meeting, is_selected);
         Ok(Applied::Done)

@@ -4,6 +4,7 @@ use crate::model::{Caption, CaptionSource, LiveCaptions, Permission};
 use crate::state::tests::*;
 use crate::state::{
     CAPTION_TEXT_MAX, CAPTIONS_AT_ONCE, CAPTIONS_MAX, CaptionCommand, CaptionWriter, RecordingCommand, RecordingPatch,
+    RecordingRejection,
 };
 
 /// A caption from the first seconds of the meeting.
@@ -221,7 +222,7 @@ fn captions_can_be_deleted_unless_they_belong_to_a_held_recording() {
     log.run(Command::Recording(RecordingCommand::Stop { meeting, recording }));
     assert_eq!(log.run(hold(true)), Applied::Done);
     for p in [None, Some(2)] {
-        assert_eq!(log.run(delete(p)), refused(Rejection::RecordingHeld));
+        assert_eq!(log.run(delete(p)), refused(RecordingRejection::Held.into()));
     }
     assert_eq!((log.run(delete(Some(1))), log.transcript()), (Applied::Done, "During".to_owned()));
     assert_eq!(log.last_events(), [EventKind::CaptionsChanged { meeting }]);

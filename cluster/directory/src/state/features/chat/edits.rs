@@ -9,7 +9,7 @@ use super::check_size;
 use crate::model::{DeletedBy, FileId, MeetingId, Mentions, Message, MessageId, ParticipantId, Permission};
 use crate::state::features::privacy::erasure::ANONYMOUS;
 use crate::state::index::is_live;
-use crate::state::{Applied, Event, EventKind, Rejection, State};
+use crate::state::{Applied, ChatRejection, Event, EventKind, Rejection, State};
 
 impl State {
     pub(crate) fn edit_message(
@@ -21,13 +21,13 @@ impl State {
         mentions: &Mentions,
     ) -> Result<Applied, Rejection> {
         if !self.unless_ended(meeting)?.features.chat_enabled {
-            return Err(Rejection::ChatDisabled);
+            return Err(ChatRejection::Disabled.into());
         }
         self.check_permission(meeting, Some(editor), Permission::Chat)?;
         check_size(text, mentions, self.is_encrypted(meeting))?;
         let (sequence, before) = self.message_for(meeting, id, editor)?;
         if before.participant != editor {
-            return Err(Rejection::NotMessageSender);
+            return Err(ChatRejection::NotSender.into());
         }
         let mentions = self.known_mentions(meeting, mentions);
         if before.text != text || before.mentions != mentions {
@@ -53,11 +53,11 @@ impl State {
         let may_read =
             |message: &Message| message.to.is_none() || message.is_visible_to(self.chat_reader(meeting, participant));
         let found = self.message(meeting, id).filter(|(_, message)| may_read(message));
-        let (sequence, message) = found.ok_or(Rejection::MessageNotFound)?;
+        let (sequence, message) = found.ok_or(ChatRejection::MessageNotFound)?;
         let deleted_by = match participant {
             Some(me) if me == message.participant => DeletedBy::Sender,
             Some(_) | None if is_host => DeletedBy::Host,
-            Some(_) | None => return Err(Rejection::NotMessageSender),
+            Some(_) | None => return Err(ChatRejection::NotSender.into()),
         };
         if message.deleted_by.is_none() {
             self.check_not_held(meeting, message)?;
@@ -90,7 +90,7 @@ impl State {
     /// Deletes all messages and reactions of an erased participant. In a live meeting, each message leaves an anonymous
     /// tombstone, so that clients remove it even if they were briefly disconnected. Messages of a held recording are
     /// only anonymised.
-    pub(crate) fn forget_messages_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
+    pub(super) fn forget_messages_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
         // Version 1 has no tombstones.
         let is_shown = self.cluster_version() >= 2 && self.meeting(meeting).is_some_and(is_live);
         self.erase_messages_of(meeting, participant, is_shown);

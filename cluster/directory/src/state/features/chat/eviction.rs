@@ -8,7 +8,7 @@ use crate::model::{MeetingId, Message};
 use crate::state::eviction::{Evictable, List, Size};
 use crate::state::features::privacy::holds::HELD_FACTOR;
 use crate::state::index::Index;
-use crate::state::{Rejection, State};
+use crate::state::{RecordingRejection, Rejection, State};
 
 /// The hard limit on the total text size of messages with files, in bytes. It is twice the size at which eviction
 /// starts, so that other participants can still share files after one writer has filled the list.
@@ -58,7 +58,7 @@ impl State {
                 count: rest.count - list.count,
                 bytes: rest.bytes - list.bytes,
             });
-            return if is_over(held, HELD_FACTOR) { Err(Rejection::RecordingHeld) } else { Ok(()) };
+            return if is_over(held, HELD_FACTOR) { Err(RecordingRejection::Held.into()) } else { Ok(()) };
         }
         // Always accept files without text, so that one participant can't block file sharing for others.
         let has_both = self.evicts_fairly() && !message.files.is_empty() && !message.text.is_empty();

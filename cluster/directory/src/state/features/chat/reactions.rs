@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::model::{MeetingId, MessageId, MessageReactions, ParticipantId, Permission};
 use crate::state::invariant::ensure;
-use crate::state::{Applied, EventKind, REACTION_BYTES_MAX, Rejection, State};
+use crate::state::{Applied, ChatRejection, EventKind, REACTION_BYTES_MAX, Rejection, State};
 
 /// The maximum number of different emojis on a message.
 pub const MESSAGE_EMOJIS_MAX: usize = 20;
@@ -51,7 +51,7 @@ impl State {
         is_added: bool,
     ) -> Result<Applied, Rejection> {
         if !self.unless_ended(meeting)?.features.chat_enabled {
-            return Err(Rejection::ChatDisabled);
+            return Err(ChatRejection::Disabled.into());
         }
         if emoji.len() > REACTION_BYTES_MAX {
             return Err(Rejection::TooLarge);
@@ -89,10 +89,10 @@ impl State {
         let limit = |limit: usize| u32::try_from(limit).unwrap_or(u32::MAX);
         let counts = self.reactions_to(meeting, sequence).map_or(&[][..], |reactions| &reactions.counts);
         if counts.len() >= MESSAGE_EMOJIS_MAX && counts.iter().all(|(one, _)| one != emoji) {
-            return Err(Rejection::TooManyEmojis { limit: limit(MESSAGE_EMOJIS_MAX) });
+            return Err(ChatRejection::TooManyEmojis { limit: limit(MESSAGE_EMOJIS_MAX) }.into());
         }
         if self.chat_size(meeting).reactions >= CHAT_REACTIONS_MAX {
-            return Err(Rejection::TooManyChatReactions { limit: limit(CHAT_REACTIONS_MAX) });
+            return Err(ChatRejection::TooManyReactions { limit: limit(CHAT_REACTIONS_MAX) }.into());
         }
         Ok(())
     }

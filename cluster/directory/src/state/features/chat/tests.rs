@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::model::{DeletedBy, Mentions, MessageId, Person};
 use crate::state::tests::*;
-use crate::state::{MENTIONS_MAX, MESSAGE_EMOJIS_MAX, MESSAGES_CAP, MeetingPatch};
+use crate::state::{ChatRejection, MENTIONS_MAX, MESSAGE_EMOJIS_MAX, MESSAGES_CAP, MeetingPatch};
 
 fn message(n: u128) -> MessageId {
     MessageId::from_uuid(Uuid::from_u128(n))
@@ -158,10 +158,10 @@ fn a_reply_reaches_only_people_who_can_read_the_original() {
         (reply(10, 3, None, 1), Applied::Done),
         (reply(11, 3, Some(2), 1), Applied::Done),
         (reply(12, 1, Some(2), 2), Applied::Done),
-        (reply(13, 1, None, 2), refused(Rejection::MessagePrivate)),
-        (reply(14, 1, Some(3), 2), refused(Rejection::MessagePrivate)),
-        (reply(15, 3, None, 2), refused(Rejection::MessageNotFound)),
-        (reply(16, 3, None, 99), refused(Rejection::MessageNotFound)),
+        (reply(13, 1, None, 2), refused(ChatRejection::MessagePrivate.into())),
+        (reply(14, 1, Some(3), 2), refused(ChatRejection::MessagePrivate.into())),
+        (reply(15, 3, None, 2), refused(ChatRejection::MessageNotFound.into())),
+        (reply(16, 3, None, 99), refused(ChatRejection::MessageNotFound.into())),
     ] {
         assert_eq!(log.run(command.clone()), result, "{command:?}");
     }
@@ -192,7 +192,7 @@ fn senders_edit_their_messages_and_the_old_text_is_gone() {
     log.live(2);
     log.run(say(1, 1, None, "the password is swordfish"));
     log.run(say(1, 2, None, "thanks"));
-    assert_eq!(log.run(edit(2, 1, "mine now")), refused(Rejection::NotMessageSender));
+    assert_eq!(log.run(edit(2, 1, "mine now")), refused(ChatRejection::NotSender.into()));
     assert_eq!(log.run(edit(1, 1, "the password is on the swordfish board")), Applied::Done);
     assert_eq!(log.run(edit(1, 1, "ask me for the password")), Applied::Done);
     let (sequence, edited) = log.state.message(meeting(1), message(1)).expect("it is stored");
@@ -206,7 +206,7 @@ fn senders_edit_their_messages_and_the_old_text_is_gone() {
     let features = Features { chat_enabled: false, ..Features::default() };
     let patch = Arc::new(MeetingPatch { features: Some(features), ..MeetingPatch::default() });
     log.run(Command::UpdateMeeting { meeting: meeting(1), patch, expected: None });
-    assert_eq!(log.run(edit(1, 1, "again")), refused(Rejection::ChatDisabled));
+    assert_eq!(log.run(edit(1, 1, "again")), refused(ChatRejection::Disabled.into()));
 }
 
 #[test]
@@ -217,19 +217,23 @@ fn deleted_messages_leave_only_a_trace() {
     log.run(say(1, 2, Some(1), "psst"));
     log.run(say(1, 3, None, "rubbish"));
     log.run(react(2, 1, "👍", true));
-    assert_eq!(log.run(delete(2, 1, false)), refused(Rejection::NotMessageSender));
+    assert_eq!(log.run(delete(2, 1, false)), refused(ChatRejection::NotSender.into()));
     assert_eq!(log.run(delete(1, 1, false)), Applied::Done);
     assert!(!format!("{:?}", log.state).contains("swordfish"));
     assert_eq!((log.text_of(1), log.reactions_to(1)), ("", (vec![], 0)));
     for command in [edit(1, 1, "back"), react(2, 1, "👍", true), reply(10, 2, None, 1)] {
-        assert_eq!(log.run(command), refused(Rejection::MessageNotFound));
+        assert_eq!(log.run(command), refused(ChatRejection::MessageNotFound.into()));
     }
 
     assert_eq!(log.run(delete(2, 3, true)), Applied::Done);
     assert_eq!(log.run(delete(3, 3, false)), Applied::Done, "a second time has no effect");
     let deleted_by = |id| log.state.message(meeting(1), message(id)).expect("it is stored").1.deleted_by;
     assert_eq!([deleted_by(1), deleted_by(3)], [Some(DeletedBy::Sender), Some(DeletedBy::Host)]);
-    assert_eq!(log.run(delete(3, 2, true)), refused(Rejection::MessageNotFound), "hosts know no private messages");
+    assert_eq!(
+        log.run(delete(3, 2, true)),
+        refused(ChatRejection::MessageNotFound.into()),
+        "hosts know no private messages"
+    );
     assert_eq!(log.state.chat_size(meeting(1)).count, 3);
 }
 
@@ -255,11 +259,11 @@ fn reactions_are_counted_in_small_records() {
 
     log.run(react(1, 2, "👍", true));
     assert!(matches!(&log.last_events()[..], [EventKind::MessageReactionsChanged { readers: Some(_), .. }]));
-    assert_eq!(log.run(react(3, 2, "👍", true)), refused(Rejection::MessageNotFound), "it is private");
+    assert_eq!(log.run(react(3, 2, "👍", true)), refused(ChatRejection::MessageNotFound.into()), "it is private");
     for number in 2..MESSAGE_EMOJIS_MAX {
         assert_eq!(log.run(react(3, 1, &number.to_string(), true)), Applied::Done);
     }
-    let refusal = Rejection::TooManyEmojis { limit: 20 };
+    let refusal = ChatRejection::TooManyEmojis { limit: 20 }.into();
     assert_eq!(log.run(react(3, 1, "one more", true)), refused(refusal));
     assert_eq!(log.run(react(3, 1, "👍", true)), Applied::Done, "others have chosen it already");
 }

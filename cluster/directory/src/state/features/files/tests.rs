@@ -4,7 +4,10 @@ use crate::model::{
     DeletedBy, FileId, FileInfo, Mentions, MessageId, ObjectId, ObjectPlace, Permission, StorageQuota, StoredObject,
 };
 use crate::state::tests::*;
-use crate::state::{FileCommand, MeetingPatch, OBJECTS_MAX, ObjectCommand, StorageUse, WhiteboardCommand};
+use crate::state::{
+    ChatRejection, FileCommand, FileRejection, MeetingPatch, OBJECTS_MAX, ObjectCommand, StorageUse, WhiteboardCommand,
+    WhiteboardRejection,
+};
 
 pub(crate) const NO_LIMIT: StorageQuota = StorageQuota { per_meeting: 0, per_tenant: 0 };
 
@@ -90,10 +93,10 @@ impl Log {
 fn a_file_is_seen_by_those_who_can_read_its_message_and_deleted_with_it() {
     let mut log = Log::with_files();
     assert!(log.can_see(1, Some(1)) && !log.can_see(1, Some(2)) && !log.can_see(1, None), "not sent yet");
-    assert_eq!(log.run(send(1, 1, 1, None, "Look", &[2])), refused(Rejection::FileNotFound), "of somebody else");
-    assert_eq!(log.run(send(1, 1, 1, None, "", &[1, 1])), refused(Rejection::FileNotFound));
+    assert_eq!(log.run(send(1, 1, 1, None, "Look", &[2])), refused(FileRejection::NotFound.into()), "of somebody else");
+    assert_eq!(log.run(send(1, 1, 1, None, "", &[1, 1])), refused(FileRejection::NotFound.into()));
     assert_eq!(log.run(send(1, 1, 1, None, "Look", &[1])), Applied::Done);
-    assert_eq!(log.run(send(1, 2, 1, None, "Again", &[1])), refused(Rejection::FileNotFound), "sent before");
+    assert_eq!(log.run(send(1, 2, 1, None, "Again", &[1])), refused(FileRejection::NotFound.into()), "sent before");
     assert_eq!(log.run(send(1, 3, 2, Some(1), "", &[2])), Applied::Done);
     assert!(log.can_see(1, None) && log.can_see(2, Some(1)) && !log.can_see(2, Some(3)) && !log.can_see(2, None));
     let (meeting, message) = (meeting(1), MessageId::from_uuid(Uuid::from_u128(1)));
@@ -112,8 +115,12 @@ fn owners_and_hosts_delete_files_and_nobody_else() {
     let mut log = Log::with_files();
     log.run(send(1, 1, 1, None, "Look", &[1]));
     log.run(send(1, 2, 2, Some(1), "", &[2]));
-    assert_eq!(log.run(delete(1, 1, 2, false)), refused(Rejection::NotFileOwner));
-    assert_eq!(log.run(delete(1, 2, 3, true)), refused(Rejection::FileNotFound), "hosts can't see private messages");
+    assert_eq!(log.run(delete(1, 1, 2, false)), refused(FileRejection::NotOwner.into()));
+    assert_eq!(
+        log.run(delete(1, 2, 3, true)),
+        refused(FileRejection::NotFound.into()),
+        "hosts can't see private messages"
+    );
     assert_eq!(log.run(delete(1, 1, 3, true)), Applied::Done);
     assert_eq!(log.run(delete(1, 2, 2, false)), Applied::Done);
     let left: Vec<_> = log.state.messages(meeting(1)).map(|(_, one)| (&*one.text, one.deleted_by)).collect();
@@ -161,18 +168,18 @@ fn images_on_a_whiteboard_are_for_everybody_and_deleted_with_it() {
     if let Command::File(FileCommand::Add { whiteboard, .. }) = &mut image {
         *whiteboard = Some(on);
     }
-    assert_eq!(log.run(image.clone()), refused(Rejection::WhiteboardNotFound));
+    assert_eq!(log.run(image.clone()), refused(WhiteboardRejection::NotFound.into()));
     log.run(whiteboards::create(1, 1, 1, None, true));
     let features = log.state.meeting(meeting).expect("a meeting").features;
     let patch =
         MeetingPatch { features: Some(Features { chat_enabled: false, ..features }), ..MeetingPatch::default() };
     log.run(Command::UpdateMeeting { meeting, patch: Arc::new(patch), expected: None });
-    assert_eq!(log.run(upload(1, 4, 1, 10, NO_LIMIT)), refused(Rejection::ChatDisabled));
+    assert_eq!(log.run(upload(1, 4, 1, 10, NO_LIMIT)), refused(ChatRejection::Disabled.into()));
     assert_eq!(log.run(image), Applied::Done, "a whiteboard needs no chat");
     assert!(log.can_see(3, Some(2)) && log.can_see(3, None));
     let patch = MeetingPatch { features: Some(features), ..MeetingPatch::default() };
     log.run(Command::UpdateMeeting { meeting, patch: Arc::new(patch), expected: None });
-    assert_eq!(log.run(send(1, 1, 1, None, "", &[3])), refused(Rejection::FileNotFound));
+    assert_eq!(log.run(send(1, 1, 1, None, "", &[3])), refused(FileRejection::NotFound.into()));
     log.run(Command::File(FileCommand::DeleteUnsent { before: log.state.now() }));
     assert_eq!(log.files(), [3]);
     log.run(Command::Whiteboard(WhiteboardCommand::Delete { meeting, whiteboard: on }));

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{ClientChange, DispatchChange, LIVEKIT_KEYS_MAX, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand};
 use crate::model::{KeyId, LiveKitClient, LiveKitKey, LiveKitRoom, MeetingStatus};
-use crate::state::DesertedMeetings;
 use crate::state::tests::*;
+use crate::state::{DesertedMeetings, LiveKitRejection};
 
 fn key(n: u128) -> KeyId {
     KeyId::from_uuid(Uuid::from_u128(n))
@@ -116,7 +116,7 @@ fn keys_are_limited_and_are_revoked_with_their_creator() {
     for n in 1..LIVEKIT_KEYS_MAX as u128 {
         assert_eq!(log.run(create_key(n, "cyd")), Applied::Done);
     }
-    assert_eq!(log.run(create_key(1_000, "bob")), refused(Rejection::TooManyLiveKitKeys));
+    assert_eq!(log.run(create_key(1_000, "bob")), refused(LiveKitRejection::TooManyKeys.into()));
     log.run(join(1, 1, Some("cyd"), Role::Attendee));
     log.run(forget("cyd"));
     assert_eq!(log.state.livekit_keys().map(|one| one.id).collect::<Vec<_>>(), [key(0)]);

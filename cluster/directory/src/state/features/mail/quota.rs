@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use crate::model::{MailCount, MailQuota, TenantId, Timestamp, UserId};
-use crate::state::{Rejection, State};
+use crate::state::{MailRejection, Rejection, State};
 
 /// The period that a quota applies to. It starts with a user's first email.
 const DAY: Duration = Duration::from_hours(24);
@@ -25,11 +25,11 @@ impl State {
         let own = self.current_mail_counts(tenant).filter(|(of, _)| *of == user);
         if let Some(until) = exceeded(quota.per_user, new, own) {
             let retry_after = self.seconds_until(until);
-            return Err(Rejection::UserMailQuotaReached { limit: quota.per_user, retry_after });
+            return Err(MailRejection::UserQuotaReached { limit: quota.per_user, retry_after }.into());
         }
         if let Some(until) = exceeded(quota.per_tenant, new, self.current_mail_counts(tenant)) {
             let retry_after = self.seconds_until(until);
-            return Err(Rejection::TenantMailQuotaReached { limit: quota.per_tenant, retry_after });
+            return Err(MailRejection::TenantQuotaReached { limit: quota.per_tenant, retry_after }.into());
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::model::{Mail, MailId, MailKind, MailPause, MailQuota, MailStatus, Meeting};
 use crate::state::features::meetings::tests::invitations::invitee;
 use crate::state::tests::*;
-use crate::state::{Invitee, MAILS_CAP, MeetingPatch};
+use crate::state::{FeatureRejection, Invitee, MAILS_CAP, MailRejection, MeetingPatch};
 
 pub(crate) fn invite_by_mail(m: u128, p: u128, who: Option<&str>, email: &str) -> Command {
     let people = Arc::new([invitee(p, who, email, Role::Attendee)]);
@@ -241,14 +241,27 @@ fn mail_quotas_apply_to_the_user_and_the_tenant_and_end_after_a_day() {
     assert!(matches!(invite_as(&mut log, "ada", 0..8), Applied::Mailed { written: 8, dropped: 0, .. }));
     let records = log.state.participants(meeting(1)).count();
     let refused = invite_as(&mut log, "ada", 20..23);
-    let Applied::Rejected(Rejection::UserMailQuotaReached { limit: 10, retry_after }) = refused else {
+    let Applied::Rejected(Rejection::Feature(FeatureRejection::Mail(MailRejection::UserQuotaReached {
+        limit: 10,
+        retry_after,
+    }))) = refused
+    else {
         panic!("{refused:?}")
     };
     assert!((86_000..=86_400).contains(&retry_after), "{retry_after}");
     assert_eq!(log.state.participants(meeting(1)).count(), records, "nobody was invited");
     assert!(matches!(invite_as(&mut log, "bob", 20..27), Applied::Mailed { written: 7, .. }));
     let refused = invite_as(&mut log, "cyd", 30..31);
-    assert!(matches!(refused, Applied::Rejected(Rejection::TenantMailQuotaReached { limit: 15, .. })), "{refused:?}");
+    assert!(
+        matches!(
+            refused,
+            Applied::Rejected(Rejection::Feature(FeatureRejection::Mail(MailRejection::TenantQuotaReached {
+                limit: 15,
+                ..
+            })))
+        ),
+        "{refused:?}"
+    );
     log.index += 86_400;
     assert!(matches!(invite_as(&mut log, "ada", 40..50), Applied::Mailed { written: 10, .. }));
 }

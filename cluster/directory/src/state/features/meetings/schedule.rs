@@ -3,10 +3,10 @@
 //! What took place until then becomes an earlier occurrence, as in a series.
 
 use crate::format::enum_layout;
-use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Participant, Timestamp};
+use crate::model::{Author, Meeting, MeetingId, MeetingStatus, MeetingType, Participant, Timestamp};
 use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
-use crate::state::{Applied, Properties, Rejection, State};
+use crate::state::{Applied, FeatureCommand, Properties, Rejection, State};
 
 /// A rehearsal ends when it has been empty for this many milliseconds. A host may need that long to set up devices.
 const ABANDONED_MS: u64 = 120_000;
@@ -32,20 +32,51 @@ enum_layout!(ScheduleCommand {
 });
 
 impl ScheduleCommand {
-    pub(crate) const fn meeting(&self) -> MeetingId {
+    const fn meeting_id(&self) -> MeetingId {
         let (Self::Start { meeting }
         | Self::End { meeting }
         | Self::EndAbandoned { meeting }
         | Self::Reopen { meeting }) = self;
         *meeting
     }
+}
 
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for ScheduleCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        Some(self.meeting_id())
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Start { meeting } => Properties::audited_in("meeting.start", *meeting),
             Self::End { meeting } => Properties::audited_in("meeting.end", *meeting).frees_space(),
             Self::EndAbandoned { .. } => Properties::default().frees_space(),
             Self::Reopen { meeting } => Properties::audited_in("meeting.reopen", *meeting),
+        }
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        let id = self.meeting_id();
+        let meeting = state.meeting(id).ok_or(Rejection::MeetingNotFound)?;
+        let (is_early, was_live) = (is_early(meeting, state.now), is_live(meeting));
+        match self {
+            Self::Start { .. } => {
+                state.start_meeting(id)?;
+                if is_early && !was_live {
+                    state.rehearsals.insert(id, state.now);
+                }
+                Ok(Applied::Done)
+            }
+            Self::End { .. } if !is_early => state.end_meeting(id),
+            Self::EndAbandoned { .. } if !state.is_abandoned_rehearsal(id, state.now) => Ok(Applied::Done),
+            Self::End { .. } | Self::EndAbandoned { .. } => {
+                state.end_occurrence(id, MeetingStatus::Scheduled)?;
+                if was_live {
+                    state.demote_guest_co_hosts(id);
+                }
+                Ok(Applied::Done)
+            }
+            Self::Reopen { .. } => state.reopen(meeting.clone()),
         }
     }
 }
@@ -63,31 +94,6 @@ impl State {
             && self.meeting(id).is_some_and(|meeting| is_early(meeting, now))
             && self.audience(id) == 0
             && self.participants(id).all(is_gone)
-    }
-
-    pub(crate) fn execute_schedule_command(&mut self, command: &ScheduleCommand) -> Result<Applied, Rejection> {
-        let id = command.meeting();
-        let meeting = self.meeting(id).ok_or(Rejection::MeetingNotFound)?;
-        let (is_early, was_live) = (is_early(meeting, self.now), is_live(meeting));
-        match command {
-            ScheduleCommand::Start { .. } => {
-                self.start_meeting(id)?;
-                if is_early && !was_live {
-                    self.rehearsals.insert(id, self.now);
-                }
-                Ok(Applied::Done)
-            }
-            ScheduleCommand::End { .. } if !is_early => self.end_meeting(id),
-            ScheduleCommand::EndAbandoned { .. } if !self.is_abandoned_rehearsal(id, self.now) => Ok(Applied::Done),
-            ScheduleCommand::End { .. } | ScheduleCommand::EndAbandoned { .. } => {
-                self.end_occurrence(id, MeetingStatus::Scheduled)?;
-                if was_live {
-                    self.demote_guest_co_hosts(id);
-                }
-                Ok(Applied::Done)
-            }
-            ScheduleCommand::Reopen { .. } => self.reopen(meeting.clone()),
-        }
     }
 
     fn reopen(&mut self, mut meeting: Meeting) -> Result<Applied, Rejection> {

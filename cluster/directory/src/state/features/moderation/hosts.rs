@@ -8,16 +8,17 @@
 use std::sync::Arc;
 
 use crate::model::{
-    Meeting, MeetingId, MeetingType, Participant, ParticipantId, ParticipantStatus, Role, Succession, Timestamp, UserId,
+    Meeting, MeetingId, MeetingType, Participant, ParticipantId, ParticipantStatus, Role, Succession, Timestamp,
+    UserId, UserKind,
 };
 use crate::state::{Applied, Rejection, State};
 
 /// How long a successor has only co-host rights before being promoted to host, in milliseconds.
 const SUCCESSION_MS: i64 = 10 * 60 * 1000;
 
-/// Whether a participant can use the permissions of a host. LiveKit's clients have no controls for them.
+/// Whether a participant can use the permissions of a host. An application's users have no controls for them.
 fn can_host(participant: &Participant) -> bool {
-    participant.account().is_some_and(|user| user.livekit_identity().is_none())
+    participant.account().is_some_and(|user| !matches!(user.kind(), UserKind::ApplicationUser(_)))
 }
 
 impl State {
@@ -156,7 +157,7 @@ impl State {
     }
 
     /// The acting hosts who are due for promotion to host, longest serving first.
-    pub fn due_successors(&self, now: Timestamp) -> impl Iterator<Item = &Participant> {
+    pub(super) fn due_successors(&self, now: Timestamp) -> impl Iterator<Item = &Participant> {
         self.index
             .successions
             .iter()

@@ -6,8 +6,8 @@ mod spotlight;
 
 use super::WAITING_GUESTS_MAX_V3;
 use crate::model::{MeetingStatus, ParticipantStatus, PublishedTrack, Recurrence, Source};
-use crate::state::MeetingPatch;
 use crate::state::tests::*;
+use crate::state::{AccountRejection, MeetingPatch};
 
 /// A guest joins. `waits` is whether a host has to admit them.
 pub(crate) fn join_as_guest(meeting_n: u128, person_n: u128, waits: bool) -> Command {
@@ -275,5 +275,5 @@ fn denied_participant_cannot_join_by_email_link() {
     assert_eq!(log.run(host_command(1, 5, true, 2)), Applied::Participants(vec![person(5)]));
     assert_eq!(status(&log, 5), ParticipantStatus::Removed);
     let by_mail = join(1, 6, Some("mailto:bob@example.org"), Role::Attendee);
-    assert_eq!(log.run(by_mail), refused(Rejection::InvitationNotFound));
+    assert_eq!(log.run(by_mail), refused(AccountRejection::InvitationNotFound.into()));
 }

@@ -1,7 +1,7 @@
 //! Choices of nodes for meetings.
 
 use super::Reservations;
-use crate::state::history::tests::Objects;
+use crate::state::archives::tests::Objects;
 use crate::state::tests::*;
 
 /// Nodes 1 to 3, and live meetings 1 to 6.

@@ -8,7 +8,7 @@ const ERASED_QUESTION: &str = "Erased poll";
 
 impl State {
     /// Deletes the drafts that a person has written, and the texts of their other polls.
-    pub(crate) fn erase_polls_of(&mut self, meeting: MeetingId, is_theirs: impl Fn(&UserId) -> bool) {
+    pub(super) fn erase_polls_of(&mut self, meeting: MeetingId, is_theirs: impl Fn(&UserId) -> bool) {
         let theirs = self.polls(meeting).filter(|poll| poll.authors.iter().any(&is_theirs));
         for poll in theirs.cloned().collect::<Vec<Poll>>() {
             if poll.status == PollStatus::Draft {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::model::{Poll, PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor, Tally};
 use crate::state::tests::*;
-use crate::state::{Ballot, MeetingPatch, POLLS_MAX, PollCommand, PollPatch};
+use crate::state::{Ballot, MeetingPatch, POLLS_MAX, PollCommand, PollPatch, PollRejection};
 
 pub(crate) fn poll(n: u128) -> PollId {
     PollId::from_uuid(Uuid::from_u128(n))
@@ -83,8 +83,8 @@ fn everybody_has_one_vote_and_can_change_it() {
     assert!(!log.state.has_voted(&log.first_poll(), person(1)));
 
     for (choices, who, rejection) in [
-        (&[3][..], 1, Rejection::VoteInvalid),
-        (&[0, 1], 1, Rejection::VoteInvalid),
+        (&[3][..], 1, PollRejection::VoteInvalid.into()),
+        (&[0, 1], 1, PollRejection::VoteInvalid.into()),
         (&[0], 9, Rejection::ParticipantNotFound),
     ] {
         assert_eq!(log.run(vote(1, 1, who, choices)), refused(rejection));
@@ -126,14 +126,14 @@ fn votes_count_only_while_the_poll_is_open() {
     let mut log = Log::with_poll(2, PollKind::Multiple, false);
     log.run(vote(1, 1, 1, &[0, 1]));
     assert_eq!(log.run(set_status(1, 1, PollStatus::Closed)), Applied::Done);
-    assert_eq!(log.run(vote(1, 1, 2, &[0])), refused(Rejection::PollNotOpen));
-    assert_eq!(log.run(set_status(1, 1, PollStatus::Draft)), refused(Rejection::PollNotDraft));
+    assert_eq!(log.run(vote(1, 1, 2, &[0])), refused(PollRejection::NotOpen.into()));
+    assert_eq!(log.run(set_status(1, 1, PollStatus::Draft)), refused(PollRejection::NotDraft.into()));
     assert_eq!(log.run(set_status(1, 1, PollStatus::Open)), Applied::Done);
     assert_eq!(log.run(vote(1, 1, 2, &[0])), Applied::Done);
     assert_eq!(log.results(), (2, vec![2, 1, 0]));
 
     log.run(Command::Poll(PollCommand::Delete { meeting: meeting(1), poll: poll(1) }));
-    assert_eq!(log.run(vote(1, 1, 2, &[1])), refused(Rejection::PollNotFound));
+    assert_eq!(log.run(vote(1, 1, 2, &[1])), refused(PollRejection::NotFound.into()));
     assert_eq!(log.run(create(1, 1, content(PollKind::Single, false))), Applied::Done);
     assert_eq!(log.results(), (0, vec![]), "deleted votes don't return");
 }
@@ -142,22 +142,22 @@ fn votes_count_only_while_the_poll_is_open() {
 fn only_drafts_can_be_rewritten_but_results_can_be_shared_later() {
     let mut log = Log::with_poll(1, PollKind::Single, false);
     let reworded = || PollPatch { question: Some("When?".to_owned()), ..PollPatch::default() };
-    assert_eq!(log.run(update(1, 1, reworded())), refused(Rejection::PollNotDraft));
+    assert_eq!(log.run(update(1, 1, reworded())), refused(PollRejection::NotDraft.into()));
     let shared = PollPatch { results_for: Some(ResultsFor::Everyone), ..PollPatch::default() };
     assert_eq!(log.run(update(1, 1, shared)), Applied::Done);
     assert_eq!(log.first_poll().content.results_for, ResultsFor::Everyone);
 
     let (draft, open) = (Arc::new(content(PollKind::Ranking, false)), false);
     log.run(Command::Poll(PollCommand::Create { meeting: meeting(1), poll: poll(2), content: draft, open }));
-    assert_eq!(log.run(vote(1, 2, 1, &[0, 1, 2])), refused(Rejection::PollNotOpen));
-    assert_eq!(log.run(set_status(1, 2, PollStatus::Closed)), refused(Rejection::PollNotOpen));
+    assert_eq!(log.run(vote(1, 2, 1, &[0, 1, 2])), refused(PollRejection::NotOpen.into()));
+    assert_eq!(log.run(set_status(1, 2, PollStatus::Closed)), refused(PollRejection::NotOpen.into()));
     assert_eq!(log.run(update(1, 2, reworded())), Applied::Done);
     let options = |texts: &[&str], is_correct| {
         let option = |text: &&str| PollOption { text: (*text).to_owned(), is_correct };
         PollPatch { options: Some(texts.iter().map(option).collect()), ..PollPatch::default() }
     };
     for impossible in [options(&["One"], false), options(&["One", "One"], false), options(&["One", "Two"], true)] {
-        assert_eq!(log.run(update(1, 2, impossible)), refused(Rejection::PollInvalid));
+        assert_eq!(log.run(update(1, 2, impossible)), refused(PollRejection::Invalid.into()));
     }
     assert_eq!(log.run(update(1, 2, options(&["a", &"b".repeat(30_000)], false))), refused(Rejection::TooLarge));
 }
@@ -212,7 +212,7 @@ fn polls_of_an_earlier_occurrence_are_over() {
     assert!(is_latest(&log), "prepared before the meeting");
     log.run(Command::EndMeeting { meeting: meeting(1) });
     assert!(is_latest(&log), "the next one hasn't started");
-    assert_eq!(log.run(set_status(1, 1, PollStatus::Open)), refused(Rejection::PollOver));
+    assert_eq!(log.run(set_status(1, 1, PollStatus::Open)), refused(PollRejection::Over.into()));
     log.run(Command::StartMeeting { meeting: meeting(1) });
     assert!(!is_latest(&log));
     log.run(Command::EndMeeting { meeting: meeting(1) });
@@ -226,7 +226,7 @@ fn number_of_polls_is_limited() {
     for number in 2..=POLLS_MAX {
         log.run(create(1, number as u128, content(PollKind::Single, false)));
     }
-    assert_eq!(log.run(create(1, 0, content(PollKind::Single, false))), refused(Rejection::TooManyPolls));
+    assert_eq!(log.run(create(1, 0, content(PollKind::Single, false))), refused(PollRejection::TooMany.into()));
 }
 
 #[test]

@@ -11,8 +11,7 @@ const UNLINK_BATCH: usize = if cfg!(test) { 5 } else { 2_000 };
 
 impl State {
     /// Whether ended meetings still have anonymous votes stored. [`super::PollCommand::UnlinkVotes`] deletes a batch.
-    #[must_use]
-    pub fn has_votes_to_unlink(&self) -> bool {
+    pub(super) fn has_votes_to_unlink(&self) -> bool {
         !self.polls_to_unlink.is_empty()
     }
 

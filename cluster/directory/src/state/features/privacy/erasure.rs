@@ -22,9 +22,10 @@ use crate::model::{
     Device, Mail, MailId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Pseudonym,
     Role, SubjectId, TenantId, UserId, is_same_address,
 };
+use crate::state::archives::deferred::{Deferred, Work};
+use crate::state::features::HOOKS;
 use crate::state::features::accounts::access::Cause;
 use crate::state::features::chat::is_anonymous_trace;
-use crate::state::history::deferred::{Deferred, Work};
 use crate::state::{Applied, Event, EventKind, Rejection, State};
 
 /// The name that replaces an erased person's name.
@@ -308,8 +309,7 @@ impl State {
             self.anonymise_participant(record, pseudonyms);
         }
         for meeting in self.meetings_naming_person(&identity).into_iter().chain(records.iter().map(|one| one.meeting)) {
-            self.erase_polls_of(meeting, |author| identity.is_user(author));
-            self.erase_whiteboard_names_of(meeting, |author| identity.is_user(author));
+            HOOKS.iter().for_each(|hooks| (hooks.erase_author)(self, meeting, &identity));
         }
         let separate =
             if by_identity { BTreeSet::new() } else { self.anonymise_whip_participants(&identity, &records) };
@@ -358,8 +358,7 @@ impl State {
         for record in &records {
             self.anonymise_participant(record, pseudonyms);
         }
-        self.erase_polls_of(meeting, |author| identity.is_user(author));
-        self.erase_whiteboard_names_of(meeting, |author| identity.is_user(author));
+        HOOKS.iter().for_each(|hooks| (hooks.erase_author)(self, meeting, &identity));
         self.anonymise_events(&identity, &records, &BTreeSet::new());
         self.anonymise_meetings(&identity, [meeting].into(), &records, alias);
         self.anonymise_deliveries(&identity, Some(meeting), &records, &BTreeSet::new(), alias);
@@ -388,35 +387,17 @@ impl State {
         clients.into_iter().cloned().collect()
     }
 
-    /// Deletes a participant's messages, reactions, files and drawings, except in held recordings.
-    pub(crate) fn erase_contributions(&mut self, record: &Participant) {
-        let (meeting, id) = (record.meeting, record.id);
-        if self.may_have_written(record) || self.chat_size(meeting).reactions > 0 {
-            self.forget_messages_of(meeting, id);
-        }
-        // Always delete files and drawings, because people can create them before they join.
-        self.delete_files_without_message_of(meeting, id);
-        self.delete_drawings_of(meeting, id);
-    }
-
     /// Removes a person from a meeting. If they had joined or are blocked, an anonymous participant record remains.
     fn anonymise_participant(&mut self, record: &Participant, pseudonyms: &[Pseudonym]) {
         let (meeting, id) = (record.meeting, record.id);
         let blocked_as = if self.index.blocked.contains(&(meeting, id)) { pseudonyms.to_vec() } else { Vec::new() };
-        self.erase_contributions(record);
-        self.erase_from_recordings(record);
-        self.forget_captions_of(record);
-        self.remove_consent(meeting, id);
-        self.remove_absences(meeting, id);
-        self.erase_attendance(meeting, id);
-        self.remove_quality(meeting, id);
+        HOOKS.iter().for_each(|hooks| (hooks.erase_participant)(self, record));
         let has_held_files = self.files(meeting).any(|file| file.participant == id && self.is_file_held(file));
         if record.joined_at.is_none() && blocked_as.is_empty() && !has_held_files {
             self.remove_participant(meeting, id);
             return;
         }
-        self.unlink_votes_of(meeting, id);
-        self.delete_questions_of(meeting, id);
+        HOOKS.iter().for_each(|hooks| (hooks.unlink_participant)(self, record));
         self.end_participation(record.clone(), Some(FORGOTTEN_REASON));
         if let Some(gone) = self.participant(meeting, id).cloned() {
             self.put_participant(Participant {

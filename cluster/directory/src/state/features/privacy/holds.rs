@@ -8,8 +8,9 @@ use crate::model::{
     Caption, ChatReader, File, MeetingId, Message, Participant, Poll, PollStatus, Question, Recording, RoomId,
     Timestamp, Whiteboard,
 };
+use crate::state::features::{captions, chat, files, whiteboards};
 use crate::state::index::Index;
-use crate::state::{Rejection, State};
+use crate::state::{RecordingRejection, Rejection, State};
 
 /// Held entries can't be evicted, so a list rejects new entries once it reaches this multiple of its normal limit.
 pub(crate) const HELD_FACTOR: usize = 3;
@@ -107,15 +108,15 @@ impl State {
 
     /// Checks that an item may be edited or deleted.
     pub(crate) fn check_not_held(&self, meeting: MeetingId, item: &impl Recorded) -> Result<(), Rejection> {
-        if self.is_held(meeting, item) { Err(Rejection::RecordingHeld) } else { Ok(()) }
+        if self.is_held(meeting, item) { Err(RecordingRejection::Held.into()) } else { Ok(()) }
     }
 
     /// Checks that an item may be added, voted on, reacted to or drawn on.
     ///
     /// # Errors
-    /// [`Rejection::RecordingHeld`] if it belongs to a held recording that has ended.
+    /// [`crate::state::RecordingRejection::Held`] if it belongs to a held recording that has ended.
     pub fn check_not_frozen(&self, meeting: MeetingId, item: &impl Recorded) -> Result<(), Rejection> {
-        if self.is_frozen(meeting, item) { Err(Rejection::RecordingHeld) } else { Ok(()) }
+        if self.is_frozen(meeting, item) { Err(RecordingRejection::Held.into()) } else { Ok(()) }
     }
 
     /// Whether a file is in a message, or on a whiteboard, that belongs to a held recording.
@@ -135,8 +136,9 @@ impl State {
     pub(crate) fn erase_released(&mut self, meeting: MeetingId) {
         let erased: Vec<Participant> = self.participants(meeting).filter(|one| one.is_erased).cloned().collect();
         for participant in &erased {
-            self.erase_contributions(participant);
-            self.forget_captions_of(participant);
+            for hooks in [chat::HOOKS, files::HOOKS, whiteboards::HOOKS, captions::HOOKS] {
+                (hooks.erase_participant)(self, participant);
+            }
             self.delete_questions_of(meeting, participant.id);
         }
         if self.erase_texts_of_polls(meeting) || !erased.is_empty() {

@@ -5,7 +5,7 @@ use super::periods::{COMPACT_PERIODS_MAX, PERIODS_MAX, RECENT_PERIODS};
 use super::{DETAILED_SESSIONS_MAX, QUALITY_BATCH_MAX, QualityReport, append_period};
 use crate::model::{LayerSeconds, MediaTransport, MoveCause, QualityPeriod, QualityProblem, Traffic};
 use crate::record::{VALUE_MAX, measure};
-use crate::state::history::tests::Objects;
+use crate::state::archives::tests::Objects;
 use crate::state::tests::*;
 use crate::state::{Quota, QuotaCommand, QuotaSetting};
 

@@ -2,7 +2,7 @@
 
 use crate::model::{Features, QuestionId, QuestionStatus};
 use crate::state::tests::*;
-use crate::state::{MeetingPatch, QUESTIONS_CAP, QuestionCommand};
+use crate::state::{MeetingPatch, QUESTIONS_CAP, QuestionCommand, QuestionRejection};
 
 fn question(n: u128) -> QuestionId {
     QuestionId::from_uuid(Uuid::from_u128(n))
@@ -47,13 +47,13 @@ fn questions_are_asked_voted_for_and_answered() {
         assert_eq!(log.run(vote(1, 1, who, voted)), Applied::Done);
         assert_eq!(log.state.question_votes(question(1)), votes, "{who} {voted}");
     }
-    assert_eq!(log.run(vote(1, 9, 1, true)), refused(Rejection::QuestionNotFound));
+    assert_eq!(log.run(vote(1, 9, 1, true)), refused(QuestionRejection::NotFound.into()));
 
     log.run(answer(1, 1, 3, QuestionStatus::Answered, Some("Because.")));
     let answered = log.state.question(meeting(1), question(1)).expect("asked");
     assert_eq!((answered.answer.as_str(), answered.answered_by), ("Because.", Some(person(3))));
     log.run(answer(1, 1, 2, QuestionStatus::Dismissed, None));
-    assert_eq!(log.run(vote(1, 1, 2, true)), refused(Rejection::QuestionNotFound));
+    assert_eq!(log.run(vote(1, 1, 2, true)), refused(QuestionRejection::NotFound.into()));
     log.run(answer(1, 1, 2, QuestionStatus::Answered, None));
     let restored = log.state.question(meeting(1), question(1)).expect("asked");
     assert_eq!((restored.answer.as_str(), restored.answered_by), ("Because.", Some(person(3))), "the answer stays");
@@ -72,7 +72,7 @@ fn hosts_can_turn_questions_off() {
     let features = Features { questions_disabled: true, ..Features::default() };
     let patch = Arc::new(MeetingPatch { features: Some(features), ..MeetingPatch::default() });
     log.run(Command::UpdateMeeting { meeting: meeting(1), patch, expected: None });
-    assert_eq!(log.run(ask(1, 1, 1, false, "Why?")), refused(Rejection::QuestionsDisabled));
+    assert_eq!(log.run(ask(1, 1, 1, false, "Why?")), refused(QuestionRejection::Disabled.into()));
 }
 
 #[test]

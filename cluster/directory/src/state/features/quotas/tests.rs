@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::{MemoryPressure, Quota, QuotaCommand, QuotaSetting, Usage};
 use crate::model::PollKind;
-use crate::state::history::tests::Objects;
+use crate::state::archives::tests::Objects;
 use crate::state::tests::*;
 use crate::state::{MeetingPatch, RowError};
 

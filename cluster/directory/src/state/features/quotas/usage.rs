@@ -7,7 +7,7 @@ use std::ops::{Add, Sub};
 use super::Quota;
 use crate::model::{MeetingId, MeetingStatus, TenantId, UserId};
 use crate::state::State;
-use crate::state::history::lists::list_of_status;
+use crate::state::archives::lists::list_of_status;
 
 /// What a set of meetings stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::JoinedParts;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Composition, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, RoomId, StorageQuota,
+    Author, Composition, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, RoomId, StorageQuota,
     StoredObject, Timestamp,
 };
-use crate::state::Properties;
+use crate::state::{Applied, FeatureCommand, Growth, Properties, Rejection, State};
 
 /// A command about recordings.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -174,9 +174,31 @@ enum_layout!(RecordingCommand {
     16 since 3: JoinParts { meeting, recording, joined },
 });
 
-impl RecordingCommand {
-    /// The metadata of this command. Stopping a recording and reporting its problems work even on a nearly full disk.
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for RecordingCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        match self {
+            Self::Start { meeting, .. }
+            | Self::Pause { meeting, .. }
+            | Self::Resume { meeting, .. }
+            | Self::Stop { meeting, .. }
+            | Self::Assign { meeting, .. }
+            | Self::AddPart { meeting, .. }
+            | Self::Report { meeting, .. }
+            | Self::ReplacePart { meeting, .. }
+            | Self::Finish { meeting, .. }
+            | Self::Fail { meeting, .. }
+            | Self::SetComposition { meeting, .. }
+            | Self::Update { meeting, .. }
+            | Self::Erase { meeting, .. }
+            | Self::Delete { meeting, .. }
+            | Self::Complete { meeting, .. }
+            | Self::JoinParts { meeting, .. } => Some(*meeting),
+            Self::DeleteExpired => None,
+        }
+    }
+
+    /// Stopping a recording and reporting its problems work even on a nearly full disk.
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Start { meeting, .. } => Properties::audited_in("recording.start", *meeting),
             Self::Pause { meeting, .. } => Properties::audited_in("recording.pause", *meeting).frees_space(),
@@ -206,5 +228,14 @@ impl RecordingCommand {
             | Self::JoinParts { .. }
             | Self::DeleteExpired => Properties::default().frees_space(),
         }
+    }
+
+    fn growth(&self) -> Option<Growth<'_>> {
+        let Self::Start { meeting, .. } = self else { return None };
+        Some(Growth::Content(*meeting))
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        state.execute_recording_command(self)
     }
 }

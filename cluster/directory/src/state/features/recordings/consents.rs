@@ -7,10 +7,10 @@
 
 use crate::format::enum_layout;
 use crate::model::{
-    Consent, ConsentAnswer, ConsentSource, Meeting, MeetingId, ParticipantId, ParticipantStatus, Timestamp,
+    Author, Consent, ConsentAnswer, ConsentSource, Meeting, MeetingId, ParticipantId, ParticipantStatus, Timestamp,
 };
 use crate::state::index::is_live;
-use crate::state::{Applied, EventKind, MeetingList, Properties, Rejection, State};
+use crate::state::{Applied, EventKind, FeatureCommand, Hooks, MeetingList, Properties, Rejection, State};
 
 /// A command about consent to being recorded.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,8 +21,13 @@ pub enum ConsentCommand {
 
 enum_layout!(ConsentCommand { 0 since 2: Answer { meeting, participant, answer, given_by } });
 
-impl ConsentCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+impl FeatureCommand for ConsentCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        let Self::Answer { meeting, .. } = self;
+        Some(*meeting)
+    }
+
+    fn properties(&self) -> Properties<'_> {
         let Self::Answer { meeting, participant, answer, .. } = self;
         let whom = std::slice::from_ref(participant);
         match answer {
@@ -32,7 +37,27 @@ impl ConsentCommand {
             }
         }
     }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        let Self::Answer { meeting, participant, answer, given_by } = *self;
+        let occurrence = state.unless_ended(meeting)?.occurrence;
+        let status = state.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?.status;
+        if status == ParticipantStatus::Removed {
+            return Err(Rejection::ParticipantRemoved);
+        }
+        let is_new = state.consent(meeting, participant).is_none_or(|before| before.answer != answer);
+        if is_new {
+            let consent = Consent { answer, at: state.now, given_by, occurrence };
+            state.consents.insert((meeting, participant), consent);
+            state.add_to_proofs(meeting, participant, consent);
+            state.consents_changed(meeting);
+        }
+        Ok(Applied::Done)
+    }
 }
+
+pub(crate) const HOOKS: Hooks =
+    Hooks { erase_participant: |state, one| state.remove_consent(one.meeting, one.id), ..Hooks::NONE };
 
 impl State {
     /// Whether a participant's media may currently be recorded. Consent is checked when the media arrives, so media
@@ -73,23 +98,6 @@ impl State {
         self.running_recordings_of(meeting).next().is_some()
             || self.live_captions(meeting).is_some()
             || will_be_recorded()
-    }
-
-    pub(crate) fn execute_consent_command(&mut self, command: &ConsentCommand) -> Result<Applied, Rejection> {
-        let ConsentCommand::Answer { meeting, participant, answer, given_by } = *command;
-        let occurrence = self.unless_ended(meeting)?.occurrence;
-        let status = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?.status;
-        if status == ParticipantStatus::Removed {
-            return Err(Rejection::ParticipantRemoved);
-        }
-        let is_new = self.consent(meeting, participant).is_none_or(|before| before.answer != answer);
-        if is_new {
-            let consent = Consent { answer, at: self.now, given_by, occurrence };
-            self.consents.insert((meeting, participant), consent);
-            self.add_to_proofs(meeting, participant, consent);
-            self.consents_changed(meeting);
-        }
-        Ok(Applied::Done)
     }
 
     /// Deletes the answer of a participant.

@@ -8,7 +8,7 @@ use crate::model::{
     StoredObject,
 };
 use crate::state::objects::ContentOf;
-use crate::state::{Applied, Rejection, State};
+use crate::state::{Applied, RecordingRejection, Rejection, State};
 
 /// The result of processing a recording; see [`RecordingCommand::Finish`](super::RecordingCommand::Finish).
 pub(super) struct Processed<'c> {
@@ -42,7 +42,7 @@ impl State {
     ) -> Result<Applied, Rejection> {
         match recording.status {
             RecordingStatus::Active | RecordingStatus::Paused | RecordingStatus::Processing => {}
-            RecordingStatus::Ready | RecordingStatus::Failed => return Err(Rejection::RecordingEnded),
+            RecordingStatus::Ready | RecordingStatus::Failed => return Err(RecordingRejection::Ended.into()),
         }
         self.check_recorded_storage(recording.meeting, object.size, quota)?;
         self.put_recorded_object(&recording, part.file, object)?;
@@ -62,7 +62,7 @@ impl State {
         new: Option<&(RecordedPart, Arc<StoredObject>)>,
     ) -> Result<Applied, Rejection> {
         if recording.is_held {
-            return Err(Rejection::RecordingHeld);
+            return Err(RecordingRejection::Held.into());
         }
         let key = ((recording.meeting, recording.id), number);
         let old = self.recorded_parts.get(&key).copied();

@@ -3,9 +3,9 @@
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    MeetingId, Recording, RecordingId, RecordingShare, RecordingStatus, ShareAudience, TenantId, Timestamp,
+    Author, MeetingId, Recording, RecordingId, RecordingShare, RecordingStatus, ShareAudience, TenantId, Timestamp,
 };
-use crate::state::{Applied, Properties, Rejection, Secret, State};
+use crate::state::{Applied, FeatureCommand, Properties, RecordingRejection, Rejection, Secret, State};
 
 /// A command about the share of a recording.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,7 +32,19 @@ enum_layout!(ShareCommand {
 });
 
 impl ShareCommand {
-    pub(crate) fn properties(&self) -> Properties<'_> {
+    pub(crate) const fn recording(&self) -> RecordingId {
+        let (Self::Share { recording, .. } | Self::Withdraw { recording, .. }) = self;
+        *recording
+    }
+}
+
+impl FeatureCommand for ShareCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        let (Self::Share { meeting, .. } | Self::Withdraw { meeting, .. }) = self;
+        Some(*meeting)
+    }
+
+    fn properties(&self) -> Properties<'_> {
         match self {
             Self::Share { meeting, audience, .. } => {
                 let name = match audience {
@@ -48,9 +60,32 @@ impl ShareCommand {
         }
     }
 
-    pub(crate) const fn recording(&self) -> RecordingId {
-        let (Self::Share { recording, .. } | Self::Withdraw { recording, .. }) = self;
-        *recording
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match *self {
+            Self::Share { meeting, recording, audience, expires_at, secret } => {
+                if !state.recording(meeting, recording).ok_or(RecordingRejection::NotFound)?.can_be_shared() {
+                    return Err(RecordingRejection::NotShareable.into());
+                }
+                let tenant = state.meeting(meeting).ok_or(Rejection::MeetingNotFound)?.tenant.clone();
+                let old = state.recording_share(meeting, recording);
+                let kept = old.filter(|old| old.audience == audience && old.is_open(state.now));
+                let (revision, secret) = kept.map_or((state.revision, secret), |kept| (kept.revision, kept.secret));
+                // Invitees know the meeting's id, and their browsers find their invitation by it.
+                let hides_meeting = audience != ShareAudience::Invitees && state.cluster_version() >= 4;
+                let hides_meeting = kept.map_or(hides_meeting, |kept| kept.hides_meeting);
+                let share = RecordingShare { hides_meeting, tenant, audience, expires_at, revision, secret };
+                state.recording_shares.insert((meeting, recording), share);
+                if revision == state.revision {
+                    state.remove_maker(Secret::Share { meeting, recording });
+                }
+            }
+            Self::Withdraw { meeting, recording } => {
+                state.recording(meeting, recording).ok_or(RecordingRejection::NotFound)?;
+                state.recording_shares.remove(&(meeting, recording));
+                state.remove_maker(Secret::Share { meeting, recording });
+            }
+        }
+        Ok(Applied::Done)
     }
 }
 
@@ -78,33 +113,5 @@ impl State {
         let open = self.recording_shares.iter().filter(move |(_, one)| one.tenant == *tenant && one.is_open(now));
         let shared = open.filter_map(|((meeting, id), share)| Some((self.recording(*meeting, *id)?, share)));
         shared.filter(|(recording, _)| recording.status == RecordingStatus::Ready)
-    }
-
-    pub(crate) fn execute_share_command(&mut self, command: &ShareCommand) -> Result<Applied, Rejection> {
-        match *command {
-            ShareCommand::Share { meeting, recording, audience, expires_at, secret } => {
-                if !self.recording(meeting, recording).ok_or(Rejection::RecordingNotFound)?.can_be_shared() {
-                    return Err(Rejection::RecordingNotShareable);
-                }
-                let tenant = self.meeting(meeting).ok_or(Rejection::MeetingNotFound)?.tenant.clone();
-                let old = self.recording_share(meeting, recording);
-                let kept = old.filter(|old| old.audience == audience && old.is_open(self.now));
-                let (revision, secret) = kept.map_or((self.revision, secret), |kept| (kept.revision, kept.secret));
-                // Invitees know the meeting's id, and their browsers find their invitation by it.
-                let hides_meeting = audience != ShareAudience::Invitees && self.cluster_version() >= 4;
-                let hides_meeting = kept.map_or(hides_meeting, |kept| kept.hides_meeting);
-                let share = RecordingShare { hides_meeting, tenant, audience, expires_at, revision, secret };
-                self.recording_shares.insert((meeting, recording), share);
-                if revision == self.revision {
-                    self.remove_maker(Secret::Share { meeting, recording });
-                }
-            }
-            ShareCommand::Withdraw { meeting, recording } => {
-                self.recording(meeting, recording).ok_or(Rejection::RecordingNotFound)?;
-                self.recording_shares.remove(&(meeting, recording));
-                self.remove_maker(Secret::Share { meeting, recording });
-            }
-        }
-        Ok(Applied::Done)
     }
 }

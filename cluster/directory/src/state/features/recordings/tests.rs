@@ -12,8 +12,9 @@ use crate::model::{
 };
 use crate::state::tests::*;
 use crate::state::{
-    BreakoutCommand, BreakoutPatch, Change, ConsentCommand, MeetingList, MeetingPatch, RECORDED_OBJECTS_MAX,
-    RECORDINGS_MAX, RecordingCommand, RecordingPatch, RowError, ShareCommand, StorageUse,
+    BreakoutCommand, BreakoutPatch, BreakoutRejection, Change, ConsentCommand, MeetingList, MeetingPatch,
+    RECORDED_OBJECTS_MAX, RECORDINGS_MAX, RecordingCommand, RecordingPatch, RecordingRejection, RowError, ShareCommand,
+    StorageUse,
 };
 
 const NO_LIMIT: StorageQuota = StorageQuota { per_meeting: 0, per_tenant: 0 };
@@ -270,7 +271,7 @@ fn a_room_has_one_recording_at_a_time() {
     assert_eq!((log.state.recordings(meeting(1)).count(), log.state.totals().recordings), (2, 2));
     let (meeting, recording) = (meeting(1), recording(1));
     let resume = Command::Recording(RecordingCommand::Resume { meeting, recording });
-    assert_eq!(log.run(resume), refused(Rejection::RecordingEnded));
+    assert_eq!(log.run(resume), refused(RecordingRejection::Ended.into()));
 }
 
 #[test]
@@ -281,14 +282,14 @@ fn recordings_need_a_live_meeting_that_allows_them() {
     log.run(Command::CreateMeeting(Arc::new(new_meeting(1))));
     assert_eq!(log.run(start(1, 1, None)), refused(Rejection::MeetingNotLive));
     log.run(Command::StartMeeting { meeting: meeting(1) });
-    assert_eq!(log.run(start(1, 1, Some(11))), refused(Rejection::BreakoutRoomsClosed));
+    assert_eq!(log.run(start(1, 1, Some(11))), refused(BreakoutRejection::Closed.into()));
     log.run(start(1, 1, None));
 
     let features = Some(Features { recording_enabled: false, ..Features::default() });
     let patch = Arc::new(MeetingPatch { features, ..MeetingPatch::default() });
     log.run(Command::UpdateMeeting { meeting: meeting(1), patch, expected: None });
     assert_eq!(log.the_recording(1).status, RecordingStatus::Processing, "it ends when a host forbids it");
-    assert_eq!(log.run(start(1, 2, None)), refused(Rejection::RecordingDisabled));
+    assert_eq!(log.run(start(1, 2, None)), refused(RecordingRejection::Disabled.into()));
 }
 
 #[test]
@@ -298,7 +299,7 @@ fn the_number_of_recordings_is_limited() {
         log.run(start(1, n, None));
         log.stop_recording(n);
     }
-    assert_eq!(log.run(start(1, 99, None)), refused(Rejection::TooManyRecordings));
+    assert_eq!(log.run(start(1, 99, None)), refused(RecordingRejection::TooMany.into()));
     log.run(delete(0));
     assert_eq!(log.run(start(1, 99, None)), Applied::Recording { recording: recording(99) });
 }
@@ -357,7 +358,7 @@ fn breakout_rooms_have_recordings_of_their_own_until_they_close() {
     let mut log = Log::to_record(2);
     breakouts::visit_room(&mut log, 1, 2, "Poets");
     log.run(start(1, 1, None));
-    assert_eq!(log.run(start(1, 2, Some(9))), refused(Rejection::BreakoutRoomNotFound));
+    assert_eq!(log.run(start(1, 2, Some(9))), refused(BreakoutRejection::NotFound.into()));
     assert_eq!(log.run(start(1, 2, Some(11))), Applied::Recording { recording: recording(2) });
     for n in [1, 2] {
         log.assign_recorder(n);
@@ -407,7 +408,11 @@ fn only_the_assigned_node_adds_media() {
     assert_eq!(log.finish(1, 50, &[]), Applied::Done);
     assert_eq!(log.finish(1, 51, &[]), refused(Rejection::AssignmentNotCurrent), "there is nothing left to do");
     log.assign_recorder(1);
-    assert_eq!(log.add_part(1, 3, 10, NO_LIMIT), refused(Rejection::RecordingEnded), "only a composition is missing");
+    assert_eq!(
+        log.add_part(1, 3, 10, NO_LIMIT),
+        refused(RecordingRejection::Ended.into()),
+        "only a composition is missing"
+    );
     assert_eq!(log.finish(1, 51, &[]), refused(Rejection::RecordChanged));
 }
 
@@ -465,9 +470,9 @@ fn recordings_are_deleted_in_time_unless_they_are_held() {
     log.run(update(1, 1, past));
     log.run(hold(1, true));
     log.run(Command::Recording(RecordingCommand::DeleteExpired));
-    assert_eq!(log.run(delete(1)), refused(Rejection::RecordingHeld));
+    assert_eq!(log.run(delete(1)), refused(RecordingRejection::Held.into()));
     log.run(Command::EndMeeting { meeting: meeting(1) });
-    assert_eq!(log.run(Command::DeleteMeeting { meeting: meeting(1) }), refused(Rejection::RecordingHeld));
+    assert_eq!(log.run(Command::DeleteMeeting { meeting: meeting(1) }), refused(RecordingRejection::Held.into()));
     assert!(log.state.keeps_meeting(meeting(1), delete_at));
     log.run(hold(1, false));
     log.state.use_newest_cluster_version();
@@ -588,7 +593,7 @@ fn a_recording_that_relies_on_consent_from_before_the_notice_cannot_be_shared() 
 
 #[test]
 fn a_recording_from_before_the_notice_about_sharing_cannot_be_shared() {
-    for (version, expected) in [(2, refused(Rejection::RecordingNotShareable)), (3, Applied::Done)] {
+    for (version, expected) in [(2, refused(RecordingRejection::NotShareable.into())), (3, Applied::Done)] {
         let mut log = Log::with_node();
         log.state.cluster_version = version;
         log.live(1);

@@ -134,7 +134,7 @@ impl State {
     pub(crate) fn notify_of_participant(&mut self, event: WebhookEvent, meeting: MeetingId, id: ParticipantId) {
         let Some(participant) = self.participants.get(&(meeting, id)).map(Arc::clone) else { return };
         // In LiveKit's format, a join includes the client's metadata, which follows the session.
-        let is_early = event == WebhookEvent::ParticipantJoined && participant.livekit_identity().is_some();
+        let is_early = event == WebhookEvent::ParticipantJoined && participant.application_identity().is_some();
         let is_receiver = |webhook: &Webhook| !is_early || webhook.livekit_key.is_none();
         self.notify_some(event, meeting, &EventContent::Participant(participant), is_receiver);
     }

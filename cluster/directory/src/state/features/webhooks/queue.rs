@@ -14,7 +14,7 @@ use crate::model::{DeliveryId, MeetingId, TenantId, Timestamp, WebhookId};
 use crate::record::measure;
 use crate::state::eviction::{Group, Size, Writer};
 use crate::state::index::Index;
-use crate::state::{Applied, Rejection, State};
+use crate::state::{Applied, Rejection, State, WebhookRejection};
 
 /// The scale factor for the limits, which are a thousand times lower in tests.
 const KILOBYTE: u64 = if cfg!(test) { 1 } else { 1_000 };
@@ -164,7 +164,9 @@ impl State {
     ) -> Result<Applied, Rejection> {
         self.resume_webhook(tenant, webhook)?;
         let selected: Vec<Delivery> = match selection {
-            ReplaySelection::One(id) => vec![self.delivery(webhook, id).ok_or(Rejection::DeliveryNotFound)?.clone()],
+            ReplaySelection::One(id) => {
+                vec![self.delivery(webhook, id).ok_or(WebhookRejection::DeliveryNotFound)?.clone()]
+            }
             ReplaySelection::FailedSince(time) => {
                 let is_selected = |one: &&Delivery| one.status == DeliveryStatus::Failed && one.at >= time;
                 self.deliveries_before(webhook, None).filter(is_selected).cloned().collect()

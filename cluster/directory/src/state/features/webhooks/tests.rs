@@ -9,7 +9,7 @@ use crate::model::{
 use crate::state::tests::*;
 use crate::state::{
     AttemptResult, Delivery, DeliveryAttempt, DeliveryStatus, DisabledBy, EventContent, PollCommand, PollPatch,
-    ReplaySelection, Webhook, WebhookCommand, WebhookEvent, WebhookPatch, WebhookSecret,
+    ReplaySelection, Webhook, WebhookCommand, WebhookEvent, WebhookPatch, WebhookRejection, WebhookSecret,
 };
 
 pub(crate) fn webhook(n: u128) -> WebhookId {
@@ -269,7 +269,7 @@ fn a_receiver_that_is_gone_gets_nothing_until_it_is_enabled() {
     log.attempt(&first, AttemptResult::Gone);
     assert_eq!(log.webhook(1).disabled, Some(DisabledBy::Receiver));
     log.run(Command::PauseMeeting { meeting: meeting(1), paused: true });
-    assert_eq!(log.run(test(1)), refused(Rejection::WebhookDisabled));
+    assert_eq!(log.run(test(1)), refused(WebhookRejection::Disabled.into()));
     log.run(update(1, WebhookPatch { is_enabled: Some(true), ..WebhookPatch::default() }));
     log.run(Command::PauseMeeting { meeting: meeting(1), paused: false });
     assert_eq!(log.events_for(1), ["meeting.created", "meeting.started", "meeting.resumed"]);
@@ -289,7 +289,7 @@ fn failed_events_can_be_replayed_in_their_order() {
     assert_eq!(ids.len(), 3);
     let since = log.state.delivery(webhook(1), ids[1]).expect("it is kept").at;
     let unknown = ReplaySelection::One(DeliveryId::from_uuid(Uuid::nil()));
-    assert_eq!(log.run(replay(1, unknown)), refused(Rejection::DeliveryNotFound));
+    assert_eq!(log.run(replay(1, unknown)), refused(WebhookRejection::DeliveryNotFound.into()));
     assert_eq!(log.run(replay(1, ReplaySelection::FailedSince(since))), Applied::Replayed { deliveries: 2 });
     for id in &ids[1..] {
         let first = log.next(1).remove(0);

@@ -8,6 +8,7 @@ use crate::model::{ElementId, ElementVersion, Permission, PublishedTrack, Source
 use crate::state::tests::*;
 use crate::state::{
     DrawnElement, MeetingList, MeetingPatch, WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX, WhiteboardCommand,
+    WhiteboardRejection,
 };
 
 pub(crate) fn board(n: u128) -> WhiteboardId {
@@ -140,14 +141,14 @@ fn hosts_decide_who_draws() {
     let features = Some(Features { whiteboard_enabled: false, ..Features::default() });
     let patch = MeetingPatch { features, ..MeetingPatch::default() };
     log.run(Command::UpdateMeeting { meeting: meeting(1), patch: Arc::new(patch), expected: None });
-    assert_eq!(log.state.check_drawing(meeting(1), person(2)), Err(Rejection::WhiteboardsDisabled));
+    assert_eq!(log.state.check_drawing(meeting(1), person(2)), Err(WhiteboardRejection::Disabled.into()));
 }
 
 #[test]
 fn annotations_last_as_long_as_the_screen_is_shared() {
     let mut log = Log::with_node();
     log.live(2);
-    assert_eq!(log.run(create(1, 1, 2, Some(1), false)), refused(Rejection::ScreenNotShared));
+    assert_eq!(log.run(create(1, 1, 2, Some(1), false)), refused(WhiteboardRejection::ScreenNotShared.into()));
     log.share_screen(1, true);
     assert_eq!(log.run(create(1, 1, 2, Some(1), false)), Applied::Done);
     assert_eq!(log.run(create(1, 2, 1, Some(1), false)), Applied::Done, "somebody else was a moment faster");
@@ -171,7 +172,7 @@ fn whiteboards_and_their_elements_are_limited() {
     for number in 1..=WHITEBOARDS_MAX {
         assert_eq!(log.run(create(1, number as u128, 1, None, false)), Applied::Done);
     }
-    assert_eq!(log.run(create(1, 99, 1, None, false)), refused(Rejection::TooManyWhiteboards));
+    assert_eq!(log.run(create(1, 99, 1, None, false)), refused(WhiteboardRejection::TooMany.into()));
 
     let many = |number, content: &str| (0..50).map(|id| drawn(id, number, 1, 1, content)).collect::<Vec<_>>();
     log.run(draw(1, 1, many(1, "{}")));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::model::ParticipantStatus;
 use crate::state::tests::*;
-use crate::state::{Attendance, Invitee};
+use crate::state::{AccountRejection, Attendance, Invitee};
 
 pub(crate) fn invitee(p: u128, who: Option<&str>, email: &str, role: Role) -> Invitee {
     Invitee {
@@ -58,13 +58,13 @@ fn account_takes_over_an_email_invitation() {
     let joined = |p, role| Applied::Joined { participant: person(p), role };
     let mut log = Log::with_node();
     log.live(0);
-    assert_eq!(log.run(by_mail(5)), refused(Rejection::InvitationNotFound), "not invited");
+    assert_eq!(log.run(by_mail(5)), refused(AccountRejection::InvitationNotFound.into()), "not invited");
     log.run(add(1, 5, None, "bob", Role::CoHost));
     assert_eq!(log.run(by_mail(6)), joined(5, Role::Presenter), "in version 1, co-hosts need an account");
     assert_eq!(log.run(account(6)), joined(5, Role::Presenter));
-    assert_eq!(log.run(by_mail(6)), refused(Rejection::InvitationNotFound), "now used by his account");
+    assert_eq!(log.run(by_mail(6)), refused(AccountRejection::InvitationNotFound.into()), "now used by his account");
     log.run(remove(&[5]));
-    assert_eq!(log.run(by_mail(6)), refused(Rejection::InvitationNotFound));
+    assert_eq!(log.run(by_mail(6)), refused(AccountRejection::InvitationNotFound.into()));
     assert_eq!(log.run(account(6)), refused(Rejection::ParticipantRemoved));
 
     log.run(add(1, 7, None, "cyd", Role::Attendee));

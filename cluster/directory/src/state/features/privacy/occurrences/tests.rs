@@ -1,8 +1,8 @@
 //! The expiry of old occurrences.
 
 use crate::model::{Caption, PollKind};
+use crate::state::archives::tests::Objects;
 use crate::state::features::attendance::OCCURRENCES_MAX;
-use crate::state::history::tests::Objects;
 use crate::state::tests::*;
 use crate::state::{CaptionWriter, PollCommand, RecordingCommand, RecordingPatch};
 

@@ -2,7 +2,7 @@
 
 use crate::model::{Caption, ConsentAnswer, PollKind, PollStatus, QuestionStatus};
 use crate::state::tests::*;
-use crate::state::{CAPTIONS_MAX, CaptionWriter, WhiteboardCommand};
+use crate::state::{CAPTIONS_MAX, CaptionWriter, RecordingRejection, WhiteboardCommand};
 
 impl Log {
     /// A held recording that has ended, with one contribution of each kind from Bob.
@@ -56,7 +56,7 @@ fn content_of_a_held_recording_cannot_be_changed() {
         Command::Whiteboard(WhiteboardCommand::Delete { meeting: meeting(1), whiteboard: whiteboards::board(1) }),
     ];
     for change in &changes {
-        assert_eq!(log.run(change.clone()), refused(Rejection::RecordingHeld), "{change:?}");
+        assert_eq!(log.run(change.clone()), refused(RecordingRejection::Held.into()), "{change:?}");
     }
     log.run(whiteboards::draw(1, 1, vec![whiteboards::drawn(1, 2, 1, 2, "Forged")]));
     assert_eq!(log.evidence(), [true; 6]);
@@ -67,7 +67,7 @@ fn content_of_a_held_recording_cannot_be_changed() {
     assert_eq!(log.first_poll().status, PollStatus::Closed);
     log.run(recordings::hold(1, false));
     for change in changes {
-        assert_ne!(log.run(change), refused(Rejection::RecordingHeld));
+        assert_ne!(log.run(change), refused(RecordingRejection::Held.into()));
     }
 }
 
@@ -87,7 +87,7 @@ fn a_running_recording_that_is_held_has_a_limit() {
     log.run(recordings::start(1, 1, None));
     log.run(recordings::hold(1, true));
     log.flood((0..3 * CAPTIONS_MAX).map(|_| captions::write(1, 2, "Kept")));
-    assert_eq!(log.run(captions::write(1, 2, "Too much")), refused(Rejection::RecordingHeld));
+    assert_eq!(log.run(captions::write(1, 2, "Too much")), refused(RecordingRejection::Held.into()));
     assert_eq!(log.state.caption_count(meeting(1)), 3 * CAPTIONS_MAX);
 }
 

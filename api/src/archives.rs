@@ -1,0 +1,345 @@
+//! A [`Directory`] for which archived meetings work like resident ones.
+//!
+//! Reads load the archive from the object storage and need no quorum. A command about an archived meeting restores the
+//! meeting through the log first. The segments of a series are read and restored only if they hold what is needed.
+
+mod cache;
+mod subject;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Bytes;
+use futures_util::future::BoxFuture;
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use plenary_directory::changes::Changes;
+use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
+use plenary_directory::model::{Author, MeetingId, StoredObject, Timestamp};
+use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, Content, ContentKind, Need, Rejection, State};
+use tokio::sync::watch;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+
+use self::cache::Cache;
+use self::subject::{Found, Subject};
+use crate::ports::storage::{Storage, StorageError};
+
+/// How often to try again if a meeting is archived anew while it is being read or restored.
+const ATTEMPTS: usize = 4;
+
+/// The number of chunks of an archive that are proposed concurrently. Other commands wait behind at most that many.
+const CHUNKS_IN_FLIGHT: usize = 8;
+
+/// The error for an archive that can't be read.
+const UNREADABLE: ProposeError = ProposeError::Rejected(Rejection::Archived);
+
+/// How long a request waits for archives, including the wait behind other loads. It is longer than the storage needs
+/// to give up on a silent node and ask the next one.
+const DEADLINE: Duration = Duration::from_secs(12);
+
+/// How long a live call waits for an archive that it can do without.
+const SHORT_DEADLINE: Duration = Duration::from_secs(1);
+
+/// Each of this many bytes adds a second to the [`DEADLINE`].
+const BYTES_PER_SECOND: u64 = 500_000;
+
+/// The number of segments of one series that are fetched concurrently.
+const FETCHES_IN_FLIGHT: usize = 8;
+
+/// What a task does if the archives that it asks for can't be read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum IfUnreadable {
+    Fail,
+    /// It runs with the resident rows. Of a meeting that is archived as a whole, that is only the record.
+    Continue,
+    /// Like `Continue`, and it waits no longer than [`SHORT_DEADLINE`].
+    ContinueSoon,
+}
+
+/// Why a meeting was not archived.
+#[derive(Debug, thiserror::Error)]
+pub enum SealError {
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+    #[error(transparent)]
+    Directory(#[from] ProposeError),
+}
+
+/// The directory, with the archives in the object storage.
+pub struct Archives {
+    directory: Arc<dyn Directory>,
+    storage: Arc<dyn Storage>,
+    cache: Cache,
+}
+
+impl std::fmt::Debug for Archives {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Archives").finish_non_exhaustive()
+    }
+}
+
+impl Archives {
+    #[must_use]
+    pub fn new(directory: Arc<dyn Directory>, storage: Arc<dyn Storage>) -> Self {
+        Self { directory, storage, cache: Cache::default() }
+    }
+
+    /// Archives what can be archived of a meeting at `now`. Content that changes in the meantime stays resident.
+    ///
+    /// # Errors
+    /// When an archive can't be stored, or there is no quorum.
+    pub async fn archive(&self, meeting: MeetingId, now: Timestamp) -> Result<(), SealError> {
+        let mut state = self.directory.read_local();
+        if state.meeting(meeting).is_some_and(|record| state.has_leftover_segments(record)) {
+            self.restore(&state.archives_for(meeting, Need::Everything)).await?;
+            state = self.directory.read_local();
+        }
+        let Some(record) = state.meeting(meeting) else { return Ok(()) };
+        for kind in state.kinds_to_seal(record, now) {
+            self.seal_segment(meeting, kind).await?;
+        }
+        if state.can_archive(record, now) { self.seal(meeting).await } else { Ok(()) }
+    }
+
+    async fn seal(&self, meeting: MeetingId) -> Result<(), SealError> {
+        let state = self.directory.read_local();
+        let Ok(Some(bytes)) = spawn_blocking(move || state.archive_bytes(meeting)).await else { return Ok(()) };
+        let object = self.write(bytes).await?;
+        self.directory.propose(Some(meeting), Command::Archive(ArchiveCommand::Seal { meeting, object })).await?;
+        Ok(())
+    }
+
+    async fn seal_segment(&self, meeting: MeetingId, kind: ContentKind) -> Result<(), SealError> {
+        let state = self.directory.read_local();
+        if state.check_restore(meeting, Need::All(kind)).is_ok() {
+            // If this fails, the new content gets a segment of its own.
+            drop(self.restore(&state.segments_to_merge(meeting, kind)).await);
+        }
+        let state = self.directory.read_local();
+        let Ok(Some(bytes)) = spawn_blocking(move || state.segment_bytes(meeting, kind)).await else { return Ok(()) };
+        let seal = ArchiveCommand::SealSegment { meeting, kind, object: self.write(bytes).await? };
+        self.directory.propose(Some(meeting), Command::Archive(seal)).await?;
+        Ok(())
+    }
+
+    async fn write(&self, bytes: Vec<u8>) -> Result<Arc<StoredObject>, StorageError> {
+        let size = Some(bytes.len() as u64);
+        Ok(Arc::new(self.storage.write(stream::iter([Ok(Bytes::from(bytes))]).boxed(), size).await?))
+    }
+
+    /// Makes the content of archives resident again.
+    ///
+    /// # Errors
+    /// [`Rejection::Archived`] if an archive can't be read, or the reason why a chunk was not committed.
+    pub async fn restore(&self, archives: &[ArchiveObject]) -> Result<(), ProposeError> {
+        for archive in archives {
+            self.restore_one(archive, None).await?;
+        }
+        Ok(())
+    }
+
+    /// Restores what a client's request needs, unless memory is too low for that.
+    pub(crate) async fn restore_for(&self, meeting: MeetingId, need: Need) -> Result<(), ProposeError> {
+        let archives = self.directory.read_local().archives_for(meeting, need);
+        for (place, archive) in archives.iter().enumerate() {
+            // This future is large and rarely needed. Without the box, every write would copy it.
+            Box::pin(self.restore_one(archive, (place == 0).then_some(need))).await?;
+        }
+        Ok(())
+    }
+
+    /// If the restore is `requested` by a client, memory is checked once it is its turn. An earlier check would let any
+    /// number of concurrent requests pass.
+    async fn restore_one(&self, archive: &ArchiveObject, requested: Option<Need>) -> Result<(), ProposeError> {
+        let (meeting, size) = (archive.meeting, archive.object.size);
+        let _permit = timeout(deadline(size), self.cache.permit(size)).await.map_err(|_| UNREADABLE)?;
+        if !self.directory.read_local().has_archive(meeting, archive.sealed) {
+            return Ok(());
+        }
+        if let Some(need) = requested {
+            self.directory.read_local().check_restore(meeting, need).map_err(ProposeError::Rejected)?;
+        }
+        let Ok(Some(bytes)) = timeout(deadline(size), self.fetch(archive)).await else {
+            return self.newer_state(meeting, std::slice::from_ref(archive)).await.map(drop);
+        };
+        let chunks: Vec<ArchiveCommand> = ArchiveCommand::restore(archive, &bytes).collect();
+        drop(bytes);
+        let propose = |chunk| self.directory.propose(Some(meeting), Command::Archive(chunk)).map(|done| done.map(drop));
+        stream::iter(chunks).map(Ok).try_for_each_concurrent(CHUNKS_IN_FLIGHT, propose).await?;
+        metrics::counter!("plenary_history_restores_total").increment(1);
+        Ok(())
+    }
+
+    /// Runs work about one meeting. All states that it reads from this directory contain that meeting and the needed
+    /// content, even if they are archived or become so in the meantime. Tasks that the work spawns are not covered.
+    pub(crate) async fn about<T>(
+        &self,
+        meeting: MeetingId,
+        need: Need,
+        if_unreadable: IfUnreadable,
+        work: impl Future<Output = T>,
+    ) -> Result<T, ProposeError> {
+        let state = self.directory.read_local();
+        let kinds = state.kinds_for(meeting, need);
+        let find = self.find(state, meeting, &kinds);
+        let found = match if_unreadable {
+            IfUnreadable::ContinueSoon => timeout(SHORT_DEADLINE, find).await.unwrap_or(Err(UNREADABLE)),
+            IfUnreadable::Fail | IfUnreadable::Continue => find.await,
+        };
+        let subject = match found {
+            Ok(found) => Subject::new(meeting, kinds, found),
+            Err(error) if if_unreadable == IfUnreadable::Fail => return Err(error),
+            Err(_) => Subject::without_archives(meeting, self.directory.read_local()),
+        };
+        Ok(subject.scope(work).await)
+    }
+
+    /// Drops the content that has not been read recently.
+    pub fn expire_cache(&self) {
+        self.cache.expire();
+    }
+
+    /// Returns `state` or a newer one, with the content that is archived in that state.
+    async fn find(
+        &self,
+        mut state: Arc<State>,
+        meeting: MeetingId,
+        kinds: &[ContentKind],
+    ) -> Result<Found, ProposeError> {
+        for _ in 0..ATTEMPTS {
+            let archives = state.archives_with(meeting, kinds);
+            if archives.is_empty() {
+                return Ok(Found { state, content: None });
+            }
+            let outdated: Vec<ArchiveObject> = archives.iter().filter(|one| state.is_outdated(one)).cloned().collect();
+            let size = archives.iter().map(|one| one.object.size).sum();
+            let load = self.cache.get_or_load(&archives, size, Box::pin(self.load(&archives)));
+            state = if !outdated.is_empty() {
+                for archive in &outdated {
+                    self.restore_one(archive, Some(Need::Everything)).await?;
+                }
+                self.directory.read_local()
+            } else if let Ok(Some(content)) = timeout(deadline(size), load).await {
+                return Ok(Found { state, content: Some(content) });
+            } else {
+                self.newer_state(meeting, &archives).await?
+            };
+        }
+        Err(UNREADABLE)
+    }
+
+    /// The newest state, if one of these archives has gone or moved there. The object of an archive is deleted as soon as
+    /// another node restores it, which this node may not have seen yet.
+    async fn newer_state(&self, meeting: MeetingId, unreadable: &[ArchiveObject]) -> Result<Arc<State>, ProposeError> {
+        let state = self.directory.read_linearizable().await.map_err(|_| UNREADABLE)?;
+        let current = state.archives_for(meeting, Need::Everything);
+        if unreadable.iter().any(|one| !current.contains(one)) {
+            return Ok(state);
+        }
+        metrics::counter!("plenary_history_read_failures_total").increment(1);
+        tracing::warn!(%meeting, "no copy of the archive of a meeting can be read");
+        Err(UNREADABLE)
+    }
+
+    async fn load(&self, archives: &[ArchiveObject]) -> Option<Content> {
+        let fetches: Vec<_> = archives.iter().map(|one| self.fetch(one)).collect();
+        let mut fetched = stream::iter(fetches).buffered(FETCHES_IN_FLIGHT);
+        let mut all: Option<Content> = None;
+        for archive in archives {
+            let (bytes, object) = (fetched.next().await??, archive.object.clone());
+            let add = move || {
+                let content = Content::decode(&object, &bytes)?;
+                let Some(mut all) = all else { return Some(content) };
+                all.append(&content);
+                Some(all)
+            };
+            all = Some(spawn_blocking(add).await.ok()??);
+        }
+        all
+    }
+
+    async fn fetch(&self, ArchiveObject { meeting, object, .. }: &ArchiveObject) -> Option<Vec<u8>> {
+        let read = async {
+            let content = self.storage.read(object.clone(), 0..object.size).await?;
+            content.map_ok(Vec::from).try_concat().await.map_err(StorageError::Interrupted)
+        };
+        let object = object.id;
+        read.await.inspect_err(|error| tracing::debug!(%meeting, %object, %error, "could not read an archive")).ok()
+    }
+
+    /// Like [`Subject::view`], but loads the archives that belong to this state, so that a consistent read is as new as
+    /// it promises.
+    async fn with_current_subject(&self, state: Arc<State>) -> Arc<State> {
+        let Some((meeting, kinds)) = Subject::to_reload(&state) else { return Subject::view(state) };
+        match Box::pin(self.find(Arc::clone(&state), meeting, &kinds)).await {
+            Ok(found) => Subject::update(found),
+            Err(_) => Subject::view(state),
+        }
+    }
+}
+
+fn deadline(bytes: u64) -> Duration {
+    DEADLINE + Duration::from_secs(bytes / BYTES_PER_SECOND)
+}
+
+impl Directory for Archives {
+    fn propose_for(
+        &self,
+        author: Option<Arc<Author>>,
+        meeting: Option<MeetingId>,
+        command: Command,
+    ) -> BoxFuture<'_, Result<Written, ProposeError>> {
+        let Some(subject) = command.meeting() else { return self.directory.propose_for(author, meeting, command) };
+        Box::pin(async move {
+            for _ in 0..ATTEMPTS {
+                self.restore_for(subject, command.need()).await?;
+                match self.directory.propose_for(author.clone(), meeting, command.clone()).await {
+                    // This node may not have applied the entry that sealed the meeting yet.
+                    Err(ProposeError::Rejected(Rejection::Archived)) => drop(self.directory.read_linearizable().await),
+                    result => {
+                        // Remember the written content, in case the meeting is archived again before it is read.
+                        drop(self.with_current_subject(self.directory.read_local()).await);
+                        return result;
+                    }
+                }
+            }
+            Err(UNREADABLE)
+        })
+    }
+
+    fn read_local(&self) -> Arc<State> {
+        Subject::view(self.directory.read_local())
+    }
+
+    fn read_at_least(&self, revision: u64) -> BoxFuture<'_, Result<Arc<State>, ReadError>> {
+        Box::pin(async move { Ok(self.with_current_subject(self.directory.read_at_least(revision).await?).await) })
+    }
+
+    fn read_linearizable(&self) -> BoxFuture<'_, Result<Arc<State>, ReadError>> {
+        Box::pin(async move { Ok(self.with_current_subject(self.directory.read_linearizable().await?).await) })
+    }
+
+    fn with_meeting(
+        &self,
+        state: Arc<State>,
+        meeting: MeetingId,
+        need: Need,
+    ) -> BoxFuture<'_, Result<Arc<State>, ProposeError>> {
+        Box::pin(async move {
+            let state = state.whole();
+            Ok(self.find(Arc::clone(state), meeting, &state.kinds_for(meeting, need)).await?.view(meeting))
+        })
+    }
+
+    fn changes(&self) -> &Changes {
+        self.directory.changes()
+    }
+
+    fn revisions(&self) -> watch::Receiver<u64> {
+        self.directory.revisions()
+    }
+
+    fn status(&self) -> RaftStatus {
+        self.directory.status()
+    }
+}

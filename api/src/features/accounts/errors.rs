@@ -1,0 +1,39 @@
+//! The errors for rejected commands about accounts.
+
+use plenary_directory::state::AccountRejection;
+
+use crate::http::problem::{Code, Problem};
+
+impl From<AccountRejection> for Problem {
+    fn from(rejection: AccountRejection) -> Self {
+        match rejection {
+            AccountRejection::NotFound => Self::new(
+                Code::AccountNotFound,
+                "there is no account with this id: take the `user_id` from GET /api/accounts",
+            ),
+            AccountRejection::Disabled => {
+                Self::new(Code::AccountDisabled, "your account is disabled: ask an administrator to enable it")
+            }
+            AccountRejection::EmailTaken => Self::new(
+                Code::EmailTaken,
+                "there is already an account with this email address: sign in, or use another address",
+            ),
+            AccountRejection::InvitationNotFound => Self::new(
+                Code::InvitationNotFound,
+                "this invitation was already used, was revoked or has expired: ask an administrator for a new one",
+            ),
+            AccountRejection::LastAdministrator => Self::new(
+                Code::Conflict,
+                "this is the last account of an administrator: make another account an administrator first",
+            ),
+            AccountRejection::ImportInterrupted => Self::new(
+                Code::Conflict,
+                "nobody was imported, because users were imported or removed at the same time: import the file again",
+            ),
+            AccountRejection::TooManyInvitations => Self::new(
+                Code::Conflict,
+                "there are too many open invitations: revoke some with DELETE /api/auth/invitations/:id",
+            ),
+        }
+    }
+}

@@ -1,0 +1,255 @@
+//! Archives: meetings whose rows have left the state for an archive in the object storage.
+//!
+//! ```text
+//! resident ── Seal ──► archived ── Restore, in chunks ──► resident
+//! ```
+//!
+//! An archived meeting keeps one [`Archive`] row, its recordings and the records of its objects. [`State::meeting`]
+//! doesn't find it, and commands about it are rejected with [`Rejection::Archived`] until it is restored. Readers don't
+//! restore it: they combine the archive's content with the state ([`State::with_content`]).
+//!
+//! A series stays resident, and archives only its content ([`segments`]).
+
+mod command;
+pub(crate) mod content;
+pub(crate) mod deferred;
+pub(crate) mod lists;
+pub(crate) mod participation;
+pub(crate) mod people;
+pub(crate) mod segments;
+
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+pub use command::ArchiveCommand;
+use uuid::Uuid;
+
+use super::features::participants::is_present;
+use super::index::is_live;
+use super::invariant::ensure;
+use super::{Command, MemoryPressure, Rejection, State};
+use crate::format::struct_layout;
+use crate::model::{
+    FileId, Meeting, MeetingId, MeetingStatus, MeetingType, Recording, StoredObject, TenantId, Timestamp, UserId,
+};
+use crate::record::{decode, decode_start};
+
+/// The file id under which [`State::object`] finds the archive of a meeting.
+pub const ARCHIVE_FILE: FileId = FileId::from_uuid(Uuid::max());
+
+/// A meeting that never started is archived this many milliseconds after its planned end or its last change.
+const UNSTARTED_MS: u64 = 24 * 3_600_000;
+
+/// Files that were uploaded and not sent with a message are deleted after this many milliseconds.
+pub(crate) const UNSENT_FILES_KEPT_MS: i64 = 24 * 3_600_000;
+
+/// What stays in memory of an archived meeting: enough to list it, search it, expire it and find it by person.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Archive {
+    /// The object with the meeting's rows.
+    pub object: StoredObject,
+    /// The log index of the entry that sealed it.
+    sealed: u64,
+    /// The encoded [`Meeting`], which takes a quarter of the memory of the decoded one.
+    record: Vec<u8>,
+    /// The first of the meeting's [`people`].
+    people: Vec<u64>,
+    /// See [`Meeting::over_since`].
+    over_since: Option<Timestamp>,
+    /// When the oldest file that was never sent was uploaded.
+    unsent_since: Option<Timestamp>,
+    /// For a series, the end of the oldest occurrence that has content which can expire.
+    pub(crate) oldest_expirable: Option<Timestamp>,
+    /// The number of participant records.
+    pub participants: u32,
+    /// The number of public chat messages.
+    pub messages: u32,
+    /// The size of the archived rows as quotas count it, in bytes.
+    pub(crate) bytes: u64,
+}
+
+struct_layout!(Archive {
+    object,
+    sealed,
+    record,
+    people,
+    over_since,
+    unsent_since,
+    oldest_expirable,
+    participants,
+    messages,
+    bytes,
+});
+
+/// The object of an archive or of a segment.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ArchiveObject {
+    pub meeting: MeetingId,
+    /// The log index of the entry that sealed it, which identifies it.
+    pub sealed: u64,
+    pub object: StoredObject,
+}
+
+impl Archive {
+    /// The record of the meeting when it was sealed.
+    pub(crate) fn meeting(&self) -> Meeting {
+        decode(&self.record).expect("the record was encoded when the meeting was sealed, and its row has a checksum")
+    }
+
+    /// The tenant and the creator of the meeting. This is several times faster than decoding the whole record.
+    pub(crate) fn owner(&self) -> (TenantId, UserId) {
+        let (_, owner): (MeetingId, _) = decode_start(&self.record).expect("a meeting begins with these fields");
+        owner
+    }
+}
+
+impl State {
+    /// The archive of a meeting; `None` if the meeting is resident or unknown.
+    #[must_use]
+    pub fn archive(&self, id: MeetingId) -> Option<&Archive> {
+        self.archives.get(&id)
+    }
+
+    /// Whether a stored object is an archive or a segment.
+    #[must_use]
+    pub fn is_archive(&self, meeting: MeetingId, file: FileId) -> bool {
+        segments::is_archive_file(file) && self.object(meeting, file).is_some()
+    }
+
+    /// Whether the archive or segment that was sealed at this log index still exists.
+    #[must_use]
+    pub fn has_archive(&self, meeting: MeetingId, sealed: u64) -> bool {
+        self.archive(meeting).is_some_and(|one| one.sealed == sealed) || self.segments.contains_key(&(meeting, sealed))
+    }
+
+    /// Whether an erasure or removal has not reached an archive or segment, which must therefore be restored instead of
+    /// read.
+    #[must_use]
+    pub fn is_outdated(&self, archive: &ArchiveObject) -> bool {
+        self.archive(archive.meeting).is_some_and(|whole| self.has_deferred_work(whole))
+            || self.erasures_since((archive.meeting, archive.sealed)).next().is_some()
+    }
+
+    /// The numbers of resident and of archived meetings.
+    #[must_use]
+    pub fn meeting_counts(&self) -> (usize, usize) {
+        (self.meetings.len(), self.archives.len())
+    }
+
+    /// The number of erasures and deleted accounts that have not reached all archives yet.
+    #[must_use]
+    pub fn deferred_work_count(&self) -> usize {
+        let in_segments: BTreeSet<u64> = self.segment_erasures.keys().map(|((_, cause), _)| *cause).collect();
+        let is_counted = |cause: &u64| self.deferred.prefixed(cause, None).next().is_some();
+        self.deferred.len() + in_segments.iter().filter(|cause| !is_counted(cause)).count()
+    }
+
+    /// The record of a meeting, resident or archived.
+    #[must_use]
+    pub fn listed_meeting(&self, id: MeetingId) -> Option<Cow<'_, Meeting>> {
+        let archived = || self.archive(id).map(|archive| Cow::Owned(self.without_erased(archive)));
+        self.meeting(id).map(Cow::Borrowed).or_else(archived)
+    }
+
+    /// Whether a meeting exists, resident or archived.
+    #[must_use]
+    pub fn has_meeting(&self, id: MeetingId) -> bool {
+        self.meetings.contains_key(&id) || self.archives.contains_key(&id)
+    }
+
+    /// Whether a meeting can be archived at `now`: it is over, nobody waits for it, and no work on it is pending.
+    #[must_use]
+    pub fn can_archive(&self, meeting: &Meeting, now: Timestamp) -> bool {
+        let id = meeting.id;
+        let is_abandoned = || {
+            let since = meeting.over_since().unwrap_or(meeting.updated_at);
+            meeting.meeting_type != MeetingType::Recurring && now.millis_since(since) > UNSTARTED_MS
+        };
+        let has_work = |one: &Recording| {
+            let is_incomplete = self.missing_parts(one).any(|(_, part)| !self.is_lost(one, part));
+            one.needs_processing() || one.needs_joining() || one.needs_composition() || is_incomplete
+        };
+        // Cluster version 3 also archives meetings that can start again.
+        let has_ended = if self.cluster_version() >= 4 {
+            meeting.status == MeetingStatus::Ended
+        } else {
+            meeting.ended_at.is_some()
+        };
+        self.cluster_version() >= 3
+            && !is_live(meeting)
+            && (has_ended || is_abandoned())
+            && self.segments(id).next().is_none()
+            && !self.has_expired_recording(id, now)
+            && !self.participants(id).any(|one| is_present(one) || one.wait.is_some())
+            && self.audience_nodes(id).next().is_none()
+            && !self.recordings(id).any(has_work)
+            && self.polls_to_unlink.prefixed(&id, None).next().is_none()
+            && !self.unsent_since(id).is_some_and(|since| is_unsent_too_long(since, now))
+    }
+
+    fn has_expired_recording(&self, meeting: MeetingId, now: Timestamp) -> bool {
+        self.recordings(meeting).any(|one| !one.is_held && one.delete_at.is_some_and(|at| at <= now))
+    }
+
+    /// The meetings with archives that have to be restored at `now`, because work on their content is due. A meeting can
+    /// appear more than once.
+    pub fn archives_to_restore(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
+        let interrupted = self.restored_chunks.keys().map(|(meeting, _)| *meeting);
+        let expired = self.recordings_expired_at(now).map(|recording| recording.meeting);
+        let unsent = self.index.archived.with_unsent_files().filter(move |id| {
+            self.archive(*id).and_then(|archive| archive.unsent_since).is_some_and(|at| is_unsent_too_long(at, now))
+        });
+        let series = self.segment_chunks.keys().chain(self.segment_erasures.keys()).map(|((series, _), _)| *series);
+        let can_migrate = self.cluster_version() >= 4 && self.memory_pressure() != MemoryPressure::Critical;
+        let old = self.series_to_migrate().take_while(move |_| can_migrate);
+        let all = interrupted.chain(self.archives_with_deferred_work()).chain(series).chain(expired).chain(unsent);
+        all.chain(old).filter(move |id| !self.archives_due(*id, now).is_empty())
+    }
+
+    /// What to restore of a meeting from [`Self::archives_to_restore`].
+    #[must_use]
+    pub fn archives_due(&self, meeting: MeetingId, now: Timestamp) -> Vec<ArchiveObject> {
+        match self.archive(meeting) {
+            Some(_) => self.archives_with(meeting, &[]),
+            None => self.segments_to_restore(meeting, now),
+        }
+    }
+
+    /// Whether a meeting has segments although it is no longer a series that can start again. They are restored, so
+    /// that it moves into one archive like any ended meeting.
+    #[must_use]
+    pub fn has_leftover_segments(&self, meeting: &Meeting) -> bool {
+        !self.uses_segments(meeting) && self.segments(meeting.id).next().is_some()
+    }
+
+    /// The archived meetings that were over before `time`, with the time since when, in no particular order.
+    pub(crate) fn archives_over_before(&self, time: Timestamp) -> impl Iterator<Item = (Timestamp, MeetingId)> {
+        let over = self.archives.iter().filter_map(|(id, archive)| Some((archive.over_since?, *id)));
+        over.filter(move |(since, _)| *since < time)
+    }
+
+    fn unsent_since(&self, meeting: MeetingId) -> Option<Timestamp> {
+        self.files(meeting).filter(|file| file.is_unsent()).map(|file| file.uploaded_at).min()
+    }
+
+    /// Rejects a command about an archived meeting, or about content in a segment.
+    pub(super) fn check_resident(&self, command: &Command) -> Result<(), Rejection> {
+        let is_archived = command.meeting().is_some_and(|id| !self.archives_for(id, command.need()).is_empty());
+        if is_archived && !planted!(LateWriteToArchive) { Err(Rejection::Archived) } else { Ok(()) }
+    }
+
+    pub(crate) fn check_archives(&self) -> Result<(), String> {
+        self.check_segments()?;
+        let is_both = self.meetings.keys().any(|id| self.archives.contains_key(id));
+        ensure(!is_both, || "a meeting is either resident or archived".to_owned())?;
+        let mut parts = self.restored_chunks.keys().chain(self.archived_people.keys());
+        ensure(parts.all(|(id, _)| self.archives.contains_key(id)), || "chunks belong to archives".to_owned())
+    }
+}
+
+fn is_unsent_too_long(since: Timestamp, now: Timestamp) -> bool {
+    since.millis().saturating_add(UNSENT_FILES_KEPT_MS) < now.millis()
+}

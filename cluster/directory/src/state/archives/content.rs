@@ -1,0 +1,129 @@
+//! The content of an archive: a complete [`State`] with one meeting, encoded as a list of rows.
+//!
+//! The rows and index entries of a meeting move in bulk. No other meeting shares their keys, so they can be added and
+//! removed without knowing what they mean.
+
+use std::sync::Arc;
+
+use super::command::is_content_of;
+use crate::model::{MeetingId, StoredObject};
+use crate::record::{decode, encode};
+use crate::state::tables::Merge;
+use crate::state::{Row, RowError, State};
+
+/// The rows of one meeting or of segments, with their index.
+#[derive(Debug)]
+pub struct Content(pub(super) State);
+
+impl Content {
+    /// Decodes an archive. Returns `None` if the bytes don't match the object's hash.
+    #[must_use]
+    pub fn decode(object: &StoredObject, bytes: &[u8]) -> Option<Self> {
+        let rows: Vec<Row> = is_content_of(object, bytes).then(|| decode(bytes).ok())??;
+        State::from_rows_uncounted(rows.into_iter().map(Ok::<_, RowError>)).ok().map(Self)
+    }
+}
+
+/// Declares the tables whose rows move into the archive, by the first component of their keys, and the indexes that are
+/// derived from these tables.
+macro_rules! archived_tables {
+    (
+        by_meeting: $($table:ident),+;
+        by_parent: $($child:ident of $parent:ident),+;
+        indexes: $($index:ident),+;
+    ) => {
+        impl State {
+            /// Copies the rows of a meeting from `whole`.
+            fn copy_moved_rows(&mut self, whole: &Self, meeting: MeetingId) {
+                $(self.$table.copy_prefixed(&whole.$table, &meeting);)+
+                $(for (_, parent) in self.$parent.keys() {
+                    self.$child.copy_prefixed(&whole.$child, parent);
+                })+
+                if let Some(record) = whole.meeting(meeting) {
+                    self.rooms.copy_prefixed(&whole.rooms, &record.room);
+                }
+            }
+
+            fn merge(&mut self, content: &Self, merge: tables::Merge) {
+                $(self.$table.merge(&content.$table, merge);)+
+                $(self.$child.merge(&content.$child, merge);)+
+                self.rooms.merge(&content.rooms, merge);
+                $(self.index.$index.merge(&content.index.$index, merge);)+
+            }
+        }
+    };
+}
+pub(in crate::state) use archived_tables;
+
+impl State {
+    /// The bytes of a meeting's archive. The same rows always give the same bytes. `None` if the meeting is not resident.
+    #[must_use]
+    pub fn archive_bytes(&self, meeting: MeetingId) -> Option<Vec<u8>> {
+        self.meeting(meeting)?;
+        self.rows_of(meeting).encoded_rows()
+    }
+
+    pub(super) fn encoded_rows(&self) -> Option<Vec<u8>> {
+        let empty = Self::default();
+        let rows = self.changes_since(&empty).map(|change| change.ok().and_then(|one| Some((one.key, one.after?))));
+        Some(encode(&rows.collect::<Option<Vec<Row>>>()?))
+    }
+
+    /// The content of a resident meeting.
+    #[must_use]
+    pub fn content_of(&self, meeting: MeetingId) -> Content {
+        Content(self.rows_of(meeting).with_rebuilt_index())
+    }
+
+    /// A state with the rows of one meeting, and no index.
+    fn rows_of(&self, meeting: MeetingId) -> Self {
+        let mut rows = Self { cluster_version: self.cluster_version, ..Self::default() };
+        rows.copy_moved_rows(self, meeting);
+        // These rows stay in memory. The archive has a copy, because the index of the moved rows depends on them.
+        rows.recordings.copy_prefixed(&self.recordings, &meeting);
+        rows.objects.copy_prefixed(&self.objects, &meeting);
+        rows
+    }
+
+    /// The record of an archived meeting without its rows, for deleting a meeting whose archive is lost.
+    #[must_use]
+    pub fn content_without_rows(&self, meeting: MeetingId) -> Content {
+        let mut rows = Self::default();
+        if let Some(record) = self.listed_meeting(meeting) {
+            rows.meetings.insert(meeting, Arc::new(record.into_owned()));
+        }
+        Content(rows.with_rebuilt_index())
+    }
+
+    /// A view for reading one archived meeting as if it were resident. The view lacks the content of all other meetings,
+    /// which is why it takes constant time.
+    #[must_use]
+    pub fn with_content(self: &Arc<Self>, content: &Content) -> Arc<Self> {
+        let mut view = Self::clone(self);
+        view.merge(&content.0, Merge::Replace);
+        for meeting in content.0.meetings.keys() {
+            view.archives.remove(meeting);
+        }
+        view.index.whole = Some(Arc::clone(self));
+        Arc::new(view)
+    }
+
+    /// The state that a view was made from, or else this state.
+    #[must_use]
+    pub fn whole(self: &Arc<Self>) -> &Arc<Self> {
+        self.index.whole.as_ref().unwrap_or(self)
+    }
+
+    pub(super) fn remove_content(&mut self, content: &Content) {
+        self.merge(&content.0, Merge::Remove);
+    }
+
+    pub(super) fn add_content(&mut self, mut content: Content) {
+        if content.0.meetings().any(|meeting| meeting.updated_at > self.now) {
+            // The cluster time was set back while the meeting was archived.
+            (content.0.now, content.0.revision) = (self.now, self.revision);
+            content.0.clamp_times_in_meetings(self.now);
+        }
+        self.merge(&content.0, Merge::Add);
+    }
+}

@@ -1,0 +1,244 @@
+//! The archives of a series. The series and its participants stay resident, so that a start or a join never reads the
+//! storage. The content of its past occurrences moves into **segments**: archives that each hold one [`ContentKind`].
+//!
+//! A row is either resident or in exactly one segment. Readers add segments to a copy of the state ([`rows`]). A command
+//! that changes old content is rejected until the segments of that kind are restored ([`needs`]).
+
+pub(crate) mod erasure;
+pub(crate) mod needs;
+mod rows;
+
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use uuid::Uuid;
+
+use super::command::is_content_of;
+use super::content::Content;
+use super::{ARCHIVE_FILE, ArchiveObject};
+use crate::format::{enum_layout, struct_layout};
+use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, StoredObject, Timestamp, WhiteboardId};
+use crate::state::features::attendance::ATTENDEES_MAX;
+use crate::state::features::chat::BYTES_CAP;
+use crate::state::invariant::ensure;
+use crate::state::{CAPTIONS_MAX, EventKind, MESSAGES_CAP, QUESTIONS_CAP, Rejection, State};
+
+/// A segment of fewer bytes is merged with the next one of its kind, so that a series has few objects and rows.
+const SMALL_BYTES: u64 = if cfg!(test) { 200 } else { 64 * 1024 };
+
+/// What a segment holds. Kinds are kept apart, so that reading the chat doesn't load years of captions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ContentKind {
+    /// Messages and their reactions. The records of their files stay resident.
+    Chat,
+    Captions,
+    /// Closed polls and their votes.
+    Polls,
+    Questions,
+    Attendance,
+    Quality,
+    /// All elements of one whiteboard.
+    Drawing(WhiteboardId),
+}
+
+enum_layout!(ContentKind {
+    0 since 4: Chat,
+    1 since 4: Captions,
+    2 since 4: Polls,
+    3 since 4: Questions,
+    4 since 4: Attendance,
+    5 since 4: Quality,
+    6 since 4: Drawing(whiteboard),
+});
+
+/// What stays in memory of a segment. Its object is recorded like that of a file, under [`file_of`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Segment {
+    kind: ContentKind,
+    /// The end of the latest occurrence when it was sealed. None of its content is newer.
+    pub(crate) until: Timestamp,
+    /// The number of messages, captions, polls, questions or attendees, or the compressed bytes of a drawing.
+    entries: u64,
+    /// The size of its rows as quotas count it, in bytes.
+    pub(crate) bytes: u64,
+    /// The end of the oldest occurrence that had content which can expire, when it was sealed.
+    pub(crate) oldest_expirable: Option<Timestamp>,
+}
+
+struct_layout!(Segment { kind, until, entries, bytes, oldest_expirable });
+
+/// The file id of the segment that was sealed at a log index. No real file has such an id, since those are UUIDv7.
+pub(super) const fn file_of(sealed: u64) -> FileId {
+    FileId::from_uuid(Uuid::from_u64_pair(u64::MAX, sealed))
+}
+
+/// Whether a file id is that of an archive or of a segment.
+#[must_use]
+pub const fn is_archive_file(file: FileId) -> bool {
+    file.uuid().as_u64_pair().0 == u64::MAX
+}
+
+impl State {
+    /// Whether a meeting stays resident, and archives its content in segments.
+    #[must_use]
+    pub fn uses_segments(&self, meeting: &Meeting) -> bool {
+        let is_series = meeting.meeting_type == MeetingType::Recurring && meeting.status != MeetingStatus::Ended;
+        is_series && self.cluster_version() >= 4
+    }
+
+    /// The segments of a series, oldest first, each with the log index at which it was sealed.
+    pub(crate) fn segments(&self, series: MeetingId) -> impl DoubleEndedIterator<Item = (u64, &Segment)> {
+        self.segments.prefixed(&series, None).map(|((_, sealed), segment)| (*sealed, segment))
+    }
+
+    fn segments_of(&self, series: MeetingId, kind: ContentKind) -> impl Iterator<Item = (u64, &Segment)> {
+        self.segments(series).filter(move |(_, segment)| segment.kind == kind)
+    }
+
+    /// The number of segments of all series.
+    #[must_use]
+    pub fn segment_count(&self) -> usize {
+        self.segments.len()
+    }
+
+    /// Whether a series has archived content of this kind.
+    #[must_use]
+    pub fn has_archived(&self, series: MeetingId, kind: ContentKind) -> bool {
+        self.segments_of(series, kind).next().is_some()
+    }
+
+    /// Whether a series has archived content of this kind, and this state is not a view that includes segments.
+    #[must_use]
+    pub fn lacks_archived(&self, series: MeetingId, kind: ContentKind) -> bool {
+        self.index.whole.is_none() && self.has_archived(series, kind)
+    }
+
+    /// The number of archived messages, captions, polls, questions or attendees of a series.
+    pub(crate) fn archived_entries(&self, series: MeetingId, kind: ContentKind) -> usize {
+        let sum: u64 = self.segments_of(series, kind).map(|(_, segment)| segment.entries).sum();
+        usize::try_from(sum).unwrap_or(usize::MAX)
+    }
+
+    /// The compressed size of the archived whiteboard content of a series, in bytes.
+    pub(crate) fn archived_drawn_bytes(&self, series: MeetingId) -> usize {
+        let drawings = self.segments(series).filter(|(_, segment)| matches!(segment.kind, ContentKind::Drawing(_)));
+        usize::try_from(drawings.map(|(_, segment)| segment.entries).sum::<u64>()).unwrap_or(usize::MAX)
+    }
+
+    /// The archives that hold these kinds of a meeting's content, oldest first: its one archive, or its segments.
+    #[must_use]
+    pub fn archives_with(&self, meeting: MeetingId, kinds: &[ContentKind]) -> Vec<ArchiveObject> {
+        if let Some(archive) = self.archive(meeting) {
+            return vec![ArchiveObject { meeting, sealed: archive.sealed, object: archive.object.clone() }];
+        }
+        let wanted = kinds.iter().flat_map(|kind| self.segments_of(meeting, *kind));
+        let with_object = |(sealed, _)| {
+            Some(ArchiveObject { meeting, sealed, object: self.object(meeting, file_of(sealed))?.clone() })
+        };
+        wanted.filter_map(with_object).collect()
+    }
+
+    /// The segments to restore before more content of their kind is sealed: the small ones, or all of them if the
+    /// series is over a limit, because only resident content is evicted.
+    #[must_use]
+    pub fn segments_to_merge(&self, series: MeetingId, kind: ContentKind) -> Vec<ArchiveObject> {
+        let mut all = self.archives_with(series, &[kind]);
+        let (entries, bytes) =
+            (self.archived_entries(series, kind), all.iter().map(|one| one.object.size).sum::<u64>());
+        let is_over = match kind {
+            ContentKind::Chat => entries > MESSAGES_CAP || bytes > BYTES_CAP as u64,
+            ContentKind::Captions => entries > CAPTIONS_MAX,
+            ContentKind::Questions => entries > QUESTIONS_CAP,
+            ContentKind::Attendance => entries > ATTENDEES_MAX,
+            // Its limit applies to each participant.
+            ContentKind::Quality => all.len() > 1,
+            ContentKind::Polls | ContentKind::Drawing(_) => false,
+        };
+        all.retain(|one| is_over || one.object.size < SMALL_BYTES);
+        all
+    }
+
+    /// Replaces resident rows with the segment that holds them, unless they have changed since it was written.
+    pub(super) fn seal_segment(&mut self, id: MeetingId, kind: ContentKind, object: &Arc<StoredObject>) {
+        let series = self.meeting(id).filter(|one| self.kinds_to_seal(one, self.now).contains(&kind));
+        let found = series.and_then(|series| Some((self.past_rows(series, kind)?, self.oldest_to_expire(series))));
+        let is_current = |rows: &Self| rows.encoded_rows().is_some_and(|bytes| is_content_of(object, &bytes));
+        let Some(((rows, until), oldest_expirable)) =
+            found.filter(|((rows, _), _)| planted!(SealStaleArchive) || is_current(rows))
+        else {
+            return self.emit(EventKind::NewObjectDeleted { meeting: id, file: ARCHIVE_FILE, object: object.id });
+        };
+        self.remove_past_rows(id, &rows);
+        self.trim_outbox_texts();
+        let (entries, bytes) = (rows.entry_count() as u64, self.removed_bytes(id));
+        self.segments.insert((id, self.revision), Segment { kind, until, entries, bytes, oldest_expirable });
+        self.objects.insert((id, file_of(self.revision)), Arc::clone(object));
+    }
+
+    /// Stores a chunk of a segment. The last missing chunk makes its rows resident again.
+    pub(super) fn add_segment_chunk(
+        &mut self,
+        key @ (id, sealed): (MeetingId, u64),
+        number: u32,
+        bytes: &Arc<[u8]>,
+    ) -> Result<(), Rejection> {
+        let Some(object) = self.objects.get(&(id, file_of(sealed))).cloned() else { return Ok(()) };
+        self.segment_chunks.insert((key, number), Arc::clone(bytes));
+        let chunks: Vec<&[u8]> = self.segment_chunks.prefixed(&key, None).map(|(_, chunk)| &**chunk).collect();
+        if chunks.iter().map(|chunk| chunk.len() as u64).sum::<u64>() < object.size {
+            return Ok(());
+        }
+        let content = Content::decode(&object, &chunks.concat());
+        self.remove_segment_chunks(key);
+        let Content(rows) = content.ok_or(Rejection::Archived)?;
+        self.add_past_rows(id, &rows);
+        self.index_holds(id);
+        self.erase_in_restored(key, &rows);
+        self.remove_segment(key);
+        self.trim_chat(id);
+        self.trim_captions(id);
+        self.trim_questions(id);
+        self.evict_occurrences(id);
+        Ok(())
+    }
+
+    fn remove_segment_chunks(&mut self, key: (MeetingId, u64)) {
+        for chunk in self.segment_chunks.prefixed(&key, None).map(|(chunk, _)| *chunk).collect::<Vec<_>>() {
+            self.segment_chunks.remove(&chunk);
+        }
+    }
+
+    /// Forgets a segment. The nodes then delete its object.
+    pub(super) fn remove_segment(&mut self, key @ (id, sealed): (MeetingId, u64)) {
+        self.segments.remove(&key);
+        self.remove_segment_chunks(key);
+        if let Some(object) = self.objects.remove(&(id, file_of(sealed))) {
+            self.announce_deletion(id, file_of(sealed), &object);
+        }
+        self.finish_segment_erasures(id);
+        if !self.has_archived(id, ContentKind::Chat) {
+            // Now it is known which files were sent with the messages of a segment that was given up.
+            let orphans = self.files(id).filter(|one| one.message.is_some_and(|at| self.message_at(id, at).is_none()));
+            for file in orphans.map(|one| one.info.id).collect::<Vec<_>>() {
+                self.remove_file(id, file);
+            }
+        }
+    }
+
+    pub(crate) fn delete_segments(&mut self, series: MeetingId) {
+        for sealed in self.segments(series).map(|(sealed, _)| sealed).collect::<Vec<_>>() {
+            self.remove_segment((series, sealed));
+        }
+    }
+
+    pub(super) fn check_segments(&self) -> Result<(), String> {
+        let is_complete = |(id, sealed): &(MeetingId, u64)| {
+            self.meetings.contains_key(id) && self.objects.contains_key(&(*id, file_of(*sealed)))
+        };
+        ensure(self.segments.keys().all(is_complete), || "a segment has a resident meeting and an object".to_owned())?;
+        let mut chunks = self.segment_chunks.keys();
+        ensure(chunks.all(|(key, _)| self.segments.contains_key(key)), || "chunks belong to segments".to_owned())
+    }
+}

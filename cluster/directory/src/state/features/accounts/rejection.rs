@@ -1,0 +1,37 @@
+//! Why a command about accounts is rejected.
+
+use crate::format::enum_layout;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum AccountRejection {
+    /// The account doesn't exist or belongs to another tenant.
+    #[error("account not found")]
+    NotFound,
+    #[error("account is disabled")]
+    Disabled,
+    /// Another account of the tenant has this email address.
+    #[error("email address already taken")]
+    EmailTaken,
+    /// The invitation doesn't exist, has expired, or was used or revoked.
+    #[error("invitation not found")]
+    InvitationNotFound,
+    /// The tenant would have no account of an administrator left.
+    #[error("account is the last administrator")]
+    LastAdministrator,
+    /// Another import or an erasure has discarded parts of this import.
+    #[error("import was interrupted")]
+    ImportInterrupted,
+    /// The tenant has reached the limit of open invitations.
+    #[error("too many invitations are open")]
+    TooManyInvitations,
+}
+
+enum_layout!(AccountRejection {
+    28: NotFound,
+    29: EmailTaken,
+    30: InvitationNotFound,
+    31: TooManyInvitations,
+    211 since 3: LastAdministrator,
+    212 since 3: ImportInterrupted,
+    220 since 4: Disabled,
+});
