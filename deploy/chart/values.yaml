@@ -1,4 +1,4 @@
-# docs/operators/kubernetes.md explains these values.
+# docs/operators/kubernetes.md says how to install and scale this chart.
 
 image:
   repository: plenary
