@@ -45,7 +45,7 @@ import type {
 } from './protocol/messages';
 import type { ReplyTo } from './protocol/signal';
 import { openSocket } from './protocol/socket';
-import { Api, browserName, uniqueKey, type Call, type Method, type RequestOptions } from './rest/api';
+import { Api, browserName, uniqueKey, type Method, type RequestArguments, type RequestOptions } from './rest/api';
 import { withRetries } from './rest/retry';
 import type { MeetingData, Untyped } from './rest/routes';
 import type { UploadOptions } from './rest/upload';
@@ -335,7 +335,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   }
 
   /** @internal */
-  rest<M extends Method, P extends string>(...call: Call<M, P>): Promise<MeetingData<M, P>>;
+  rest<M extends Method, P extends string>(...request: RequestArguments<M, P>): Promise<MeetingData<M, P>>;
   /**
    * Sends a REST API request. `path` is relative to the meeting, such as `chat`, or empty for the meeting itself. GET,
    * PUT and DELETE are retried while the call moves to another node. Throws an `ApiError`.

@@ -107,7 +107,7 @@ export interface RequestOptions {
   atLeast?: number | undefined;
 }
 
-export type Call<M, P> = [method: M, path: P, body?: object, options?: RequestOptions];
+export type RequestArguments<M, P> = [method: M, path: P, body?: object, options?: RequestOptions];
 
 interface SendOptions extends RequestOptions {
   /** The token to send, if any, in place of the user token and the room token. */
@@ -224,7 +224,7 @@ export class Api {
   }
 
   /** @internal */
-  request<M extends Method, P extends string>(...call: Call<M, P>): Promise<ResponseData<M, P>>;
+  request<M extends Method, P extends string>(...request: RequestArguments<M, P>): Promise<ResponseData<M, P>>;
   /**
    * Sends a request to any path, such as `api/me`. The body is sent as JSON, unless it is a file. Returns the `data` of
    * the response, which can also be a list.
@@ -247,7 +247,10 @@ export class Api {
   }
 
   /** @internal */
-  inMeeting<M extends Method, P extends string>(meeting: string, ...call: Call<M, P>): Promise<MeetingData<M, P>>;
+  inMeeting<M extends Method, P extends string>(
+    meeting: string,
+    ...request: RequestArguments<M, P>
+  ): Promise<MeetingData<M, P>>;
   /**
    * Sends a request to a path relative to a meeting, or to the meeting itself if the path is empty. A paginated
    * response has the next page's cursor in `next_cursor`.

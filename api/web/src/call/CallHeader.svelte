@@ -28,7 +28,7 @@
   <EncryptionBadge encryption={call.encryption} onopen={() => (call.openDialog = 'encryption')} />
   <button
     type="button"
-    class="people bare-button quiet hover-fill"
+    class="people borderless quiet hover-fill"
     aria-label={count}
     aria-expanded={call.openPanel === 'people'}
     title={count}

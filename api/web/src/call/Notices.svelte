@@ -27,13 +27,13 @@
 <div class="notices" class:beside={start > 0} style:--start="{start}px" role="status" data-region data-testid="notices">
   {#each shown as notice (notice.key)}
     <div class="notice outlined flex-row">
-      <button type="button" class="body bare-button grows" onclick={() => open(notice)}>
+      <button type="button" class="body borderless flex-fill" onclick={() => open(notice)}>
         <span><strong>{notice.title}</strong> {notice.text}</span>
       </button>
       {#if covered > 0}<small class="quiet">{text.controls.moreNotices(covered)}</small>{/if}
       <button
         type="button"
-        class="dismiss bare-button centres"
+        class="dismiss borderless centred"
         aria-label={text.controls.dismissNotice}
         onclick={() => notices.dismiss(notice.key)}
       >

@@ -18,7 +18,7 @@
 </script>
 
 <video
-  class="covers"
+  class="fill-parent"
   bind:this={video}
   autoplay
   playsinline

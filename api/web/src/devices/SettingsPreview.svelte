@@ -7,7 +7,7 @@
   let { media }: { media: LocalMedia } = $props();
 </script>
 
-<div class="centres" data-testid="settings-preview">
+<div class="centred" data-testid="settings-preview">
   {#if media.camera}
     <CameraView track={media.camera} />
   {:else if media.isOn('camera')}

@@ -110,7 +110,13 @@
     {#if hasHeader}<CallHeader {call} bind:indicatorWidth />{/if}
     <Notices {notices} bind:openPanel={call.openPanel} start={recordings.current === undefined ? 0 : indicatorWidth} />
     <div class="middle" class:sheet={SHEET.current}>
-      <main class="flex-column grows" bind:this={main} tabindex="-1" aria-label={text.call.participants} data-region>
+      <main
+        class="flex-column flex-fill"
+        bind:this={main}
+        tabindex="-1"
+        aria-label={text.call.participants}
+        data-region
+      >
         {#if !hasHeader}<h1 class="visually-hidden">{call.meetingName}</h1>{/if}
         <div class="banners"><CallBanners {call} /></div>
         <div class="tiles">

@@ -29,7 +29,7 @@
 <div>
   <button
     type="button"
-    class="bare-button flex-row hover-fill"
+    class="borderless flex-row hover-fill"
     aria-haspopup="menu"
     aria-expanded={isOpen}
     data-testid="account"

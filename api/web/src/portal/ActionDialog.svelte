@@ -42,7 +42,7 @@
   <form class="stack" onsubmit={(event) => void submit(event)}>
     {@render children()}
     {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-    <div class="button-row">
+    <div class="control-row">
       {#each choices as { label, testid, isSevere } (testid)}
         <button class="button small" class:danger={isSevere} data-testid={testid}>{label}</button>
       {/each}

@@ -21,7 +21,7 @@
         <h2>{title}</h2>
         {#if description}<p class="quiet">{description}</p>{/if}
       </div>
-      {#if actions}<div class="button-row">{@render actions()}</div>{/if}
+      {#if actions}<div class="control-row">{@render actions()}</div>{/if}
     </div>
   {/if}
   {@render children()}

@@ -9,10 +9,10 @@
 </script>
 
 <div class="empty" data-testid="empty">
-  <span class="icon centres"><Icon name={icon} /></span>
+  <span class="icon centred"><Icon name={icon} /></span>
   <p class="title">{title}</p>
   {#if hint}<p class="quiet">{hint}</p>{/if}
-  {#if children}<div class="button-row">{@render children()}</div>{/if}
+  {#if children}<div class="control-row">{@render children()}</div>{/if}
 </div>
 
 <style>
@@ -43,7 +43,7 @@
     font-size: 0.92rem;
   }
 
-  .button-row {
+  .control-row {
     justify-content: center;
     margin-top: 0.6rem;
   }

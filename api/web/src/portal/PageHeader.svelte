@@ -10,7 +10,7 @@
     <h1><bdi>{title}</bdi></h1>
     {#if description}<p class="quiet">{description}</p>{/if}
   </div>
-  {#if children}<div class="button-row">{@render children()}</div>{/if}
+  {#if children}<div class="control-row">{@render children()}</div>{/if}
 </div>
 
 <style>

@@ -35,7 +35,7 @@
     {#if hasField}<input class="text-input" bind:value maxlength="100" autocomplete="off" data-testid="answer" />{/if}
   </label>
   {#if item.hint}<p class="panel-hint">{item.hint}</p>{/if}
-  <div class="button-row">
+  <div class="control-row">
     <button type="submit" class="button small" class:danger={item.isSevere} data-testid="confirm">{item.label}</button>
     <button type="button" class="button plain small" onclick={oncancel}>{text.controls.cancel}</button>
   </div>

@@ -10,7 +10,7 @@
 </script>
 
 <span
-  class="initials centres"
+  class="initials centred"
   aria-hidden="true"
   style:background={colour?.background}
   style:color={colour?.text}

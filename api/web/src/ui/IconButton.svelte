@@ -11,7 +11,7 @@
     /** The size of the icon. */
     size?: number;
     testid?: string;
-    /** Classes from `styles/blocks.css`. */
+    /** Classes from `styles/blocks.css`, instead of the default background on hover. */
     look?: string;
   }
 

@@ -54,7 +54,7 @@
       {words.reload}
     </button>
   {/if}
-  {#if error !== ''}<p class="quiet error-text" role="alert">{error}</p>{/if}
+  {#if error !== ''}<p class="error-text" role="alert">{error}</p>{/if}
 </div>
 
 <style>

@@ -33,8 +33,8 @@
   {#if media.camera}
     <CameraView track={media.camera} />
   {:else}
-    <div class="placeholder covers">
-      {#if name.trim() !== ''}<span class="initials centres" aria-hidden="true">{initials(name)}</span>{/if}
+    <div class="placeholder fill-parent">
+      {#if name.trim() !== ''}<span class="initials centred" aria-hidden="true">{initials(name)}</span>{/if}
       <p>{note}</p>
     </div>
   {/if}

@@ -71,7 +71,7 @@
       {#each TABS as { name, icon }, index (name)}
         <button
           type="button"
-          class="bare-button quiet"
+          class="borderless quiet"
           role="tab"
           id="settings-{name}"
           aria-selected={name === current}

@@ -19,7 +19,7 @@
   });
 </script>
 
-<video class="covers" bind:this={video} playsinline muted aria-hidden="true" class:own={own !== undefined}></video>
+<video class="fill-parent" bind:this={video} playsinline muted aria-hidden="true" class:own={own !== undefined}></video>
 
 <style>
   video {

@@ -23,7 +23,7 @@
   <p class="quiet">{link.includes('#') ? words.hintWithKey : words.hint}</p>
   <p class="link" dir="ltr" data-testid="invitation-link">{link}</p>
   {#if !link.includes('#')}<EncryptionNote about="passphrase" />{/if}
-  <div class="button-row">
+  <div class="control-row">
     <button type="button" class="button small" data-testid="copy-invitation" onclick={() => void copier.copy(link)}>
       <Icon name={copier.isCopied ? 'check' : 'copy'} size={18} />
       <span aria-live="polite">{copier.isCopied ? text.call.linkCopied : text.call.copyLink}</span>

@@ -44,7 +44,7 @@
 </script>
 
 <div>
-  <div class="tools button-row">
+  <div class="tools control-row">
     <input
       type="search"
       class="text-input"

@@ -120,13 +120,13 @@
       {#if SHEET.current}
         <button
           type="button"
-          class="handle bare-button"
+          class="handle borderless"
           aria-label={height > HALF ? text.controls.shrinkPanel : text.controls.enlargePanel}
           data-testid="resize-panel"
           onclick={() => (height = height > HALF ? HALF : FULL)}
         ></button>
       {/if}
-      <h2 class="grows" tabindex="-1" bind:this={heading}>{panel.title}</h2>
+      <h2 class="flex-fill" tabindex="-1" bind:this={heading}>{panel.title}</h2>
       <ActionMenu
         label={text.controls.panelOptions(panel.title)}
         actions={actions?.() ?? []}

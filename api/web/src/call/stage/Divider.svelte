@@ -40,7 +40,7 @@
 </script>
 
 <div
-  class="divider centres"
+  class="divider centred"
   class:flat={isFlat}
   class:dragged
   role="slider"

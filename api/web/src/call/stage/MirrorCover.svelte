@@ -5,7 +5,7 @@
   let { onshow }: { onshow: () => void } = $props();
 </script>
 
-<div class="covers" data-testid="mirror-cover">
+<div class="fill-parent" data-testid="mirror-cover">
   <p><strong>{text.tiles.entireScreen}</strong></p>
   <p class="quiet">{text.tiles.mirror}</p>
   <button type="button" class="button plain small" data-testid="show-own-screen" onclick={onshow}>

@@ -70,7 +70,7 @@
 <!-- A click focuses the picture, so that the keys work. Keyboard users reach the same keys through the buttons. -->
 <!-- svelte-ignore a11y_no_static_element_interactions -->
 <div
-  class="surface covers"
+  class="surface fill-parent"
   tabindex="-1"
   onkeydown={(event) => !isOwn && event.target === event.currentTarget && onkeydown(event)}
   class:zoomable={!isOwn}

@@ -88,7 +88,7 @@
   const slots = $derived(new Map(call.slots.map((slot) => [slot.key, slot])));
 </script>
 
-<div class="stage grows" bind:this={stage} data-testid="stage">
+<div class="stage flex-fill" bind:this={stage} data-testid="stage">
   {#each tiles as tile, index (tile.key)}
     {@const rect = rects[index]}
     {#if rect && !tile.whiteboard}

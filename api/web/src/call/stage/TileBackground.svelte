@@ -24,7 +24,7 @@
 </script>
 
 <div
-  class="tile centres"
+  class="tile centred"
   class:raised
   style:inset-inline-start="{rect.left}px"
   style:top="{rect.top}px"

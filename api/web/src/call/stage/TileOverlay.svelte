@@ -85,8 +85,8 @@
   style:height="{rect.height}px"
 >
   {@render layer?.()}
-  {#if videoNotice}<span class="notice centres covers over-video">{videoNotice}</span>{/if}
-  {#if audioNotice}<span class="notice audio centres covers over-video">{audioNotice}</span>{/if}
+  {#if videoNotice}<span class="notice centred fill-parent over-video">{videoNotice}</span>{/if}
+  {#if audioNotice}<span class="notice audio centred fill-parent over-video">{audioNotice}</span>{/if}
   {#if away}<span class="away flex-row">
       <Icon name="clock" size={18} /><span class="truncate">{text.tiles.away}</span>
     </span>{/if}

@@ -98,7 +98,7 @@
     {#if result}
       {@const rows = linkRows(result.people)}
       <p class="quiet">{words.linksHint}</p>
-      <div class="button-row">
+      <div class="control-row">
         <button
           type="button"
           class="button small"
@@ -118,7 +118,7 @@
       {:else if invited.length > 0}
         <p class="quiet">{words.noMailServer}</p>
       {/if}
-      <div class="button-row">
+      <div class="control-row">
         {#if people.some((person) => isInvited(person) || person.status === 'invited')}
           <button
             type="button"

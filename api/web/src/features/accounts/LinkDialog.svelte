@@ -18,7 +18,7 @@
       data-testid="personal-link"
       onfocus={({ currentTarget }) => currentTarget.select()}
     />
-    <div class="button-row">
+    <div class="control-row">
       <CopyButton value={link} label={words.copy} />
       <button type="button" class="button plain small" onclick={onclose}>{words.done}</button>
     </div>

@@ -156,7 +156,7 @@
       {#if action === 'erase' && user.sign_in === 'provider'}<li>{words.erase.returns}</li>{/if}
     </ul>
     {#if action === 'erase'}
-      <label class="check-label">
+      <label class="control-label">
         <input type="checkbox" required data-testid="understood" />{words.erase.understood}
       </label>
     {/if}

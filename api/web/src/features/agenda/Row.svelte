@@ -19,7 +19,7 @@
 
 <li class="flex-row" data-testid={testid}>
   {#if lead}<div class="lead">{@render lead()}</div>{/if}
-  <div class="content wrap-row grows">
+  <div class="content wrap-row flex-fill">
     <div class="text">
       <a {href} dir="auto" data-testid="open">{title}</a>
       <p class="quiet">{facts.filter(Boolean).join(' · ')}</p>

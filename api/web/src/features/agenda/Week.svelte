@@ -62,7 +62,7 @@
 {#if list.isIncomplete}<p class="error-text" role="status">{agendaText.upcoming.incomplete}</p>{/if}
 <div class="controls wrap-row">
   <h3 aria-live="polite" data-testid="week-name">{name(first)} – {name(addDays(first, 6), 'numeric')}</h3>
-  <div class="button-row">
+  <div class="control-row">
     <button type="button" class="button plain small" onclick={() => show(current)}>{words.current}</button>
     {#each [[-7, words.previous, 'back'] as const, [7, words.next, 'next'] as const] as [step, label, icon] (step)}
       <button

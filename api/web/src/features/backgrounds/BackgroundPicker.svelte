@@ -94,7 +94,7 @@
     onclick={() => choose(choice)}
   >
     {@render content()}
-    {#if backgrounds.choice === choice}<span class="chosen centres"><Icon name="check" size={14} /></span>{/if}
+    {#if backgrounds.choice === choice}<span class="chosen centred"><Icon name="check" size={14} /></span>{/if}
   </button>
 {/snippet}
 
@@ -123,12 +123,12 @@
     </button>
     <p class="error" class:visually-hidden={error === ''} role="alert" data-testid="background-error">{error}</p>
     {#each own as image, index (image.id)}
-      {#snippet content()}<img class="covers" alt="" {@attach (element) => show(element, image.file)} />{/snippet}
+      {#snippet content()}<img class="fill-parent" alt="" {@attach (element) => show(element, image.file)} />{/snippet}
       <div class="own">
         {@render option(image.id, backgroundsText.ownImage(index + 1), content, 'own')}
         <button
           type="button"
-          class="remove centres"
+          class="remove centred"
           aria-label={backgroundsText.removeImage(index + 1)}
           title={backgroundsText.removeImage(index + 1)}
           data-testid="background-remove"
@@ -139,7 +139,7 @@
       </div>
     {/each}
     {#each IMAGES as name (name)}
-      {#snippet content()}<img class="covers" src={BUILT_IN[name]} alt="" />{/snippet}
+      {#snippet content()}<img class="fill-parent" src={BUILT_IN[name]} alt="" />{/snippet}
       {@render option(name, backgroundsText.choices[name], content)}
     {/each}
   </div>

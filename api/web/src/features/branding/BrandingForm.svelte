@@ -101,7 +101,7 @@
       </label>
       <div class="field" role="group" aria-labelledby="brand-logo">
         <span id="brand-logo">{words.logo}</span>
-        <div class="button-row">
+        <div class="control-row">
           <input
             bind:this={fileField}
             type="file"

@@ -48,6 +48,6 @@
       {#each HOWS as one (one)}<option value={one}>{words.hows[one]}</option>{/each}
     </select>
   </label>
-  {#if requests.error !== ''}<p class="quiet error-text" role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   <button class="button" data-testid="create-rooms">{words.create}</button>
 </form>

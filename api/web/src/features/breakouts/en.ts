@@ -16,7 +16,7 @@ export const breakoutsText = translated('breakouts', {
   none: 'There are no breakout rooms.',
   notOpen: "The rooms aren't open yet. You'll be moved to your room when the host opens them.",
   you: (name: string) => `${name} (you)`,
-  people: (count: number) => people(count),
+  people,
   names: (names: readonly string[]) => list(names),
   more: (count: number) => `and ${number(count)} more`,
   join: 'Join',

@@ -18,7 +18,7 @@
     <!-- A long text is clipped at the top, so that the latest words stay visible. -->
     <div class="lines">
       {#each lines as line, index (index)}
-        <p class="breaks-words" class:interim={line.isInterim} dir="auto">
+        <p class="break-anywhere" class:interim={line.isInterim} dir="auto">
           {#if line.name !== lines[index - 1]?.name}<strong><bdi>{line.name}</bdi>:</strong>{/if}{line.text}
         </p>
       {/each}

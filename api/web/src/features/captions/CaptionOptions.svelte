@@ -74,7 +74,7 @@
     {:else if isHost && !encryption?.isOn}
       <p class="panel-hint">{words.notLive}</p>
     {/if}
-    {#if requests.error !== ''}<p class="panel-hint error-text" role="alert">{requests.error}</p>{/if}
+    {#if requests.error !== ''}<p class="panel-error" role="alert">{requests.error}</p>{/if}
   </div>
 </Section>
 

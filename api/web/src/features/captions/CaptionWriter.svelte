@@ -59,7 +59,7 @@
 <form class="tight-stack" onsubmit={send}>
   <label class="speaker flex-row panel-hint">
     <span>{words.speaker}</span>
-    <select class="bare-button grows" bind:value={choice} data-testid="caption-speaker">
+    <select class="borderless flex-fill" bind:value={choice} data-testid="caption-speaker">
       <option value={ACTIVE_SPEAKER}>{words.activeSpeaker}</option>
       {#each people as member (member.id)}<option value={member.id}>{roster.nameOf(member)}</option>{/each}
       <option value={NOBODY}>{words.nobody}</option>
@@ -67,7 +67,7 @@
   </label>
   <div class="line">
     <input
-      class="framed grows"
+      class="framed flex-fill"
       dir="auto"
       bind:value={line}
       {oninput}

@@ -70,7 +70,7 @@
   {:else}
     {#if entry.reply_to}<Quote {chat} id={entry.reply_to} />{/if}
     <div class="body">
-      <div class="text grows">
+      <div class="text flex-fill">
         {#if entry.message !== ''}<MessageText {roster} {entry} />{/if}
         {#if entry.files.length > 0}<MessageFiles
             files={entry.files}
@@ -84,7 +84,7 @@
       {#if Object.values(may).includes(true)}
         <button
           type="button"
-          class="more bare-button centres quiet hover-fill"
+          class="more borderless centred quiet hover-fill"
           aria-label={chatText.actions(sender)}
           aria-expanded={isOpen}
           data-testid="message-more"
@@ -101,7 +101,7 @@
           <li class="inset-focus">
             <button
               type="button"
-              class="bare-button"
+              class="borderless"
               aria-pressed={entry.mine.includes(reaction)}
               disabled={!may.react && !entry.mine.includes(reaction)}
               onclick={() => attempt(chat.client.react(entry.id, reaction, !entry.mine.includes(reaction)))}

@@ -177,7 +177,7 @@
   {/if}
   {#if chat.editing || chat.replyTo}
     <div class="about flex-row panel-hint" data-testid="about">
-      <span class="truncate grows">
+      <span class="truncate flex-fill">
         {chat.editing ? chatText.editing : chatText.replyingTo(chat.replyTo ? chat.senderOf(chat.replyTo) : '')}
       </span>
       <IconButton icon="close" size={16} label={chatText.cancel} look="" onclick={() => chat.cancel()} />
@@ -194,7 +194,7 @@
     }}
   >
     <textarea
-      class="bare-button grows"
+      class="borderless flex-fill"
       rows={Math.min(MAX_ROWS, chat.draft.split('\n').length)}
       dir="auto"
       enterkeyhint="send"

@@ -45,7 +45,7 @@
   <li data-testid="outgoing">
     {@render header(to)}
     {#if message !== ''}<MessageText entry={{ message, mentions: [] }} />{/if}
-    {#each files as { id, name } (id)}<p class="breaks-words" dir="auto">{name}</p>{/each}
+    {#each files as { id, name } (id)}<p class="break-anywhere" dir="auto">{name}</p>{/each}
     {#if error}
       <small class="small-print error-text" role="alert">{chatText.notSent} {chatError(error)}</small>
       <button type="button" data-testid="send-again" onclick={() => retry(key)}>{chatText.sendAgain}</button>

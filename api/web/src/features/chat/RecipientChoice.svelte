@@ -103,7 +103,7 @@
           {#if member}
             <PersonName {roster} {member} />
           {:else}
-            <span class="everyone centres">
+            <span class="everyone centred">
               <Icon name="people" size={20} />
             </span>{chatText.everyone}
           {/if}

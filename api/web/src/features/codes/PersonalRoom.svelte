@@ -24,12 +24,12 @@
   <Loaded promise={request}>
     {#snippet children({ code, meeting_id })}
       {@const link = linkTo(location.origin, code)}
-      <p class="link breaks-words" dir="ltr">
+      <p class="link break-anywhere" dir="ltr">
         <span class="quiet">{link.slice(link.indexOf('//') + 2, -code.length)}</span><strong data-testid="room-code">
           {code}
         </strong>
       </p>
-      <div class="button-row">
+      <div class="control-row">
         <a class="button small" href={link} data-testid="open-room">{meeting_id === null ? words.open : words.enter}</a>
         <CopyButton value={link} label={words.copy} testid="copy-room-link" />
         <ConfirmButton

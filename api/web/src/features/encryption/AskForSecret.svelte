@@ -53,7 +53,7 @@
   <Message title={isOptional ? encryptionText.title : words.title} details={isOptional ? '' : words.hint}>
     <div class="form">
       <SecretForm {meeting} code={preview?.code} {problem} onenter={(secret) => encryption.use(secret)} />
-      <div class="button-row">
+      <div class="control-row">
         {#if preview?.isHost && !isOptional}
           <NewSecretButton replaces onchoose={(secret) => encryption.use(secret)} />
         {/if}
@@ -79,7 +79,7 @@
     width: min(28rem, 85vw);
   }
 
-  .button-row {
+  .control-row {
     justify-content: center;
   }
 </style>

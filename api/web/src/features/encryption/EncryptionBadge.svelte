@@ -13,7 +13,7 @@
 {#if encryption.isOn}
   <button
     type="button"
-    class="bare-button"
+    class="borderless"
     class:warns
     aria-label={label}
     title={label}

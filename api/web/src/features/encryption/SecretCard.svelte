@@ -35,7 +35,7 @@
     <p class="quiet">{create.keepCopy}</p>
     {#if 'passphrase' in secret}<strong dir="auto" data-testid="passphrase">{secret.passphrase}</strong>{/if}
   {/if}
-  <div class="button-row">
+  <div class="control-row">
     {#if secret && 'passphrase' in secret}<CopyButton value={secret.passphrase} label={planned.copyPassphrase} />{/if}
     {#if isHost}<NewSecretButton replaces onchoose={use} />{/if}
   </div>

@@ -16,7 +16,7 @@
   const isWeak = $derived(!isStrong(choice.passphrase));
 </script>
 
-<fieldset class="bare-fieldset small-stack">
+<fieldset class="bare-box small-stack">
   <legend class="visually-hidden">{words.kind}</legend>
   {#each KINDS as { kind, label, hint } (kind)}
     <label class="kind small-stack">
@@ -45,7 +45,7 @@
     <small class="field-hint" {id} class:weak={isWeak}>{requirement}</small>
   </div>
 {/if}
-<ul class="bare-list bare-fieldset small-stack field-hint">
+<ul class="bare-list bare-box small-stack field-hint">
   <li class="small-stack"><Icon name="send" size={18} /><strong>{words.sendYourself}</strong></li>
   <li class="small-stack"><Icon name="key" size={18} />{words.keepCopy}</li>
   <li class="small-stack"><Icon name="unlock" size={18} />{words.limits}</li>

@@ -28,7 +28,7 @@
   }
 </script>
 
-<form class="button-row" onsubmit={submit}>
+<form class="control-row" onsubmit={submit}>
   <label class="field">
     <span>{words.field}</span>
     <!-- Some browsers send text to a service for spell checking. -->

@@ -22,10 +22,10 @@
   {#each attachments.list as attachment (attachment)}
     {@const { file, sent, stored, error } = attachment}
     <li class="flex-row">
-      <div class="icon centres">
+      <div class="icon centred">
         {#if hasPicture(attachment)}<Picture {file} alt="" />{:else}<Icon name="file" size={20} />{/if}
       </div>
-      <div class="about flex-column grows">
+      <div class="about flex-column flex-fill">
         <bdi class="truncate">{file.name}</bdi>
         {#if error !== undefined}
           <small class="small-print error-text" role="alert">{fileError(error)}</small>

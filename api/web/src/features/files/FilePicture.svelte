@@ -38,7 +38,7 @@
 {#if !isBroken}
   <button
     type="button"
-    class="framed centres"
+    class="framed centred"
     aria-label={filesText.enlarge(file.name)}
     disabled={content === undefined}
     data-testid="picture"

@@ -54,7 +54,7 @@
         <div class="file framed">
           <button
             type="button"
-            class="bare-button flex-row grows hover-fill"
+            class="borderless flex-row flex-fill hover-fill"
             aria-label={filesText.saveOf(`${file.name} ${filesText.size(file.size)}`)}
             title={filesText.save}
             data-testid="save-file"
@@ -67,7 +67,7 @@
           {#if ondelete}
             <button
               type="button"
-              class="delete bare-button flex-row quiet hover-fill"
+              class="delete borderless flex-row quiet hover-fill"
               aria-label={filesText.deleteOf(file.name)}
               title={filesText.deleteOf(file.name)}
               data-testid="delete-file"

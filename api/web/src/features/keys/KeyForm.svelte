@@ -45,7 +45,7 @@
   </div>
   {@render children?.()}
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-  <div class="button-row">
+  <div class="control-row">
     <button type="submit" class="button small" data-testid="save-{kind}">{words.create}</button>
     <button type="button" class="button plain small" onclick={oncancel}>{portalText.administration.cancel}</button>
   </div>

@@ -36,6 +36,11 @@
     void keys.list.reload();
     keys.addButton?.focus();
   }
+
+  function close(): void {
+    keys.closeForm();
+    keys.hideSecret();
+  }
 </script>
 
 <PageHeader {title} description={words.intro}>
@@ -55,12 +60,12 @@
       label={words.secret(keys.created.name)}
       hint={words.secretHint}
       secret={keys.created.key}
-      ondone={() => keys.close()}
+      ondone={close}
     />
   {/key}
 {/if}
 {#if keys.isAdding}<Card title={words.add}>
-    <ApiKeyForm api={session.api} onsave={(draft) => keys.add(client.create(draft))} oncancel={() => keys.close()} />
+    <ApiKeyForm api={session.api} onsave={(draft) => keys.add(client.create(draft))} oncancel={close} />
   </Card>{/if}
 {#if keys.requests.error !== ''}<p class="error-text" role="alert">{keys.requests.error}</p>{/if}
 <Card>

@@ -41,7 +41,7 @@
       {#snippet children(rows)}
         <Table label={words.title} {columns} {rows} key={({ path }) => path} testid="unattributed-secrets">
           {#snippet row(secret)}
-            <td><bdi class="breaks-words">{secret.name || portalText.portal.noValue}</bdi></td>
+            <td><bdi class="break-anywhere">{secret.name || portalText.portal.noValue}</bdi></td>
             <td>{words.kinds[secret.kind]}</td>
             <td>{date(secret.created_at)}</td>
             <td>

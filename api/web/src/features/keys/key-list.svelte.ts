@@ -30,10 +30,14 @@ export class KeyList<Key extends { id: string }, Created extends { id: string }>
       this.addButton?.focus();
     });
 
-  /** Closes the form, the secret, or both. */
-  close({ form = true, secret = true } = {}): void {
-    if (form) this.isAdding = false;
-    if (secret) this.created = undefined;
+  closeForm(): void {
+    this.isAdding = false;
+    this.requests.error = '';
+    this.addButton?.focus();
+  }
+
+  hideSecret(): void {
+    this.created = undefined;
     this.addButton?.focus();
   }
 }

@@ -42,23 +42,19 @@
         label={words.secret(keys.created.name)}
         hint={words.secretHint}
         secret={environmentOf(keys.created, location.origin + ROOT)}
-        ondone={() => keys.close({ form: false })}
+        ondone={() => keys.hideSecret()}
       />
     {/key}
   {/if}
   {#if keys.isAdding}
-    <KeyForm
-      kind="livekit-key"
-      onsave={(name) => keys.add(client.create(name))}
-      oncancel={() => keys.close({ secret: false })}
-    />
+    <KeyForm kind="livekit-key" onsave={(name) => keys.add(client.create(name))} oncancel={() => keys.closeForm()} />
   {/if}
   {#if keys.requests.error !== ''}<p class="error-text" role="alert">{keys.requests.error}</p>{/if}
   <PagedTable list={keys.list} label={words.title} {columns} key={({ id }) => id} testid="livekit-keys">
     {#snippet empty()}<p class="quiet">{words.none}</p>{/snippet}
     {#snippet row(key)}
       <td>{key.name}</td>
-      <td><code class="breaks-words">{key.id}</code></td>
+      <td><code class="break-anywhere">{key.id}</code></td>
       <td>{date(key.created_at)}</td>
       <td>
         <RevokeButton kind="livekit-key" question={words.revokeQuestion(key.name)} onconfirm={() => keys.revoke(key)} />

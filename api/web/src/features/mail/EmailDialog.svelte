@@ -13,7 +13,7 @@
   <div class="stack">
     <p class="quiet">{words.fromTo(email.from, email.to)}</p>
     <p class="text" data-testid="email-text">{email.text}</p>
-    <div class="button-row"><CopyButton value={email.text} label={words.copy} /></div>
+    <div class="control-row"><CopyButton value={email.text} label={words.copy} /></div>
   </div>
 </Dialog>
 

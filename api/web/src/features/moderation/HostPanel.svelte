@@ -35,10 +35,10 @@
   }
 </script>
 
-{#if requests.error !== ''}<p class="error quiet" role="alert">{requests.error}</p>{/if}
+{#if requests.error !== ''}<p class="error" role="alert">{requests.error}</p>{/if}
 <section>
   <h3 class="panel-hint">{words.audio}</h3>
-  <div class="button-row">
+  <div class="control-row">
     <button
       type="button"
       class="button small"

@@ -74,7 +74,7 @@
   {/if}
   <form class="flex-row" onsubmit={write}>
     <input
-      class="text-input grows"
+      class="text-input flex-fill"
       dir="auto"
       bind:this={field}
       bind:value={message}

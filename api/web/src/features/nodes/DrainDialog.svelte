@@ -24,7 +24,7 @@
       </select>
     </label>
     <p class="quiet">{words.deadlineHint}</p>
-    <div class="button-row">
+    <div class="control-row">
       <button type="button" class="button danger" data-testid="drain-now" onclick={() => ondrain(seconds)}>
         {words.drain(node.id)}
       </button>

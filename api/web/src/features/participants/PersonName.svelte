@@ -22,7 +22,7 @@
 </script>
 
 <Avatar participant={member.id} name={member.name} />
-<span class="who grows">
+<span class="who flex-fill">
   <span class="name truncate" title={name} data-testid="person-name"><bdi>{name}</bdi></span>
   {#if details.length > 0}<span class="truncate small-print">{peopleText.details(details)}</span>{/if}
 </span>

@@ -66,7 +66,7 @@
 </script>
 
 <form
-  class="bare-fieldset one-column"
+  class="bare-box one-column"
   bind:this={form}
   data-testid="poll-form"
   onsubmit={(event) => {
@@ -88,7 +88,7 @@
       {/each}
     </select>
   </label>
-  <fieldset class="bare-fieldset one-column">
+  <fieldset class="bare-box one-column">
     <legend class="field-hint">{words.options}</legend>
     {#each poll.options as one, index (one.id)}
       <div class="option flex-row">
@@ -119,7 +119,7 @@
         />
         <button
           type="button"
-          class="remove bare-button centres"
+          class="remove borderless centred"
           aria-label={words.remove(nameOf(one, index))}
           disabled={poll.options.length <= 2}
           onclick={() => void remove(index)}
@@ -140,11 +140,11 @@
     <p class="visually-hidden" role="status">{announcement}</p>
   </fieldset>
   {#if poll.kind !== 'ranking'}
-    <label class="check-label">
+    <label class="control-label">
       <input type="checkbox" bind:checked={poll.isQuiz} data-testid="poll-quiz" />{words.quiz}
     </label>
   {/if}
-  <label class="check-label">
+  <label class="control-label">
     <input type="checkbox" bind:checked={poll.anonymous} data-testid="poll-anonymous" />{words.anonymous}
   </label>
   <label class="field">

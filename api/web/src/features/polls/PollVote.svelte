@@ -40,13 +40,13 @@
   }
 </script>
 
-<form class="bare-fieldset tight-stack" onsubmit={submit} data-testid="vote">
-  <fieldset class="bare-fieldset tight-stack">
+<form class="bare-box tight-stack" onsubmit={submit} data-testid="vote">
+  <fieldset class="bare-box tight-stack">
     <legend class="quiet">{pollsText.how[poll.kind]}</legend>
     {#if isRanking}
       <ol class="bare-list tight-stack">
         {#each chosen as option, place (option)}
-          <li class="check-label framed">
+          <li class="control-label framed">
             <span class="wrap-text"><bdi>{nameOf(option)}</bdi></span>
             <MoveButtons
               name={nameOf(option)}
@@ -60,7 +60,7 @@
       <p class="visually-hidden" role="status">{announcement}</p>
     {:else}
       {#each poll.options as option, index (index)}
-        <label class="check-label framed">
+        <label class="control-label framed">
           <input
             type={poll.kind === 'single' ? 'radio' : 'checkbox'}
             name="choice-{poll.id}"
@@ -72,7 +72,7 @@
       {/each}
     {/if}
   </fieldset>
-  <div class="button-row">
+  <div class="control-row">
     <button class="button small" data-testid="submit-vote" disabled={chosen.length === 0}>{pollsText.vote}</button>
     {#if oncancel}<button type="button" class="button plain small" onclick={oncancel}>
         {text.activities.cancel}

@@ -40,7 +40,7 @@
 </script>
 
 <Card title={words.download} description={words.downloadHint}>
-  <div class="button-row">
+  <div class="control-row">
     <button type="button" class="button plain small" data-testid="export-data" onclick={download}>
       <Icon name="download" size={18} />{isExporting ? words.preparing : words.downloadButton}
     </button>
@@ -49,7 +49,7 @@
 </Card>
 
 <Card title={words.erase} description={words.eraseHint}>
-  <div class="button-row">
+  <div class="control-row">
     <button type="button" class="button plain small erase" data-testid="erase-data" onclick={() => (isAsking = true)}>
       <Icon name="delete" size={18} />{words.eraseButton}
     </button>
@@ -66,7 +66,7 @@
       </ul>
       <label><input type="checkbox" required data-testid="erase-understood" />{words.eraseUnderstood}</label>
       {#if erasing.error !== ''}<p class="error-text" role="alert">{erasing.error}</p>{/if}
-      <div class="button-row end">
+      <div class="control-row end">
         <button type="button" class="button plain small" onclick={() => (isAsking = false)}>{words.cancel}</button>
         <button class="button danger small" data-testid="confirm-erase">{words.eraseConfirm}</button>
       </div>

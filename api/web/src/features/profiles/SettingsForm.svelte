@@ -27,7 +27,7 @@
 
 <form class="stack" {onsubmit} oninput={() => (isSaved = false)}>
   {@render children()}
-  <div class="button-row">
+  <div class="control-row">
     <button class="button small" data-testid={button.testid}>{button.label}</button>
     <p role="status" data-testid={confirmation.testid}>{isSaved ? confirmation.text : ''}</p>
   </div>
@@ -41,7 +41,7 @@
     gap: 1rem 0.75rem;
   }
 
-  .button-row {
+  .control-row {
     gap: 0.8rem;
     align-items: center;
   }

@@ -72,13 +72,13 @@
 
 <article aria-labelledby="question-{question.id}" data-testid="question" data-status={question.status}>
   {#if questions === undefined}
-    <span class="votes centres" role="img" aria-label={questionsText.votes(question.votes)}>
+    <span class="votes centred" role="img" aria-label={questionsText.votes(question.votes)}>
       <Icon name="up" size={18} />{question.votes}
     </span>
   {:else}
     <button
       type="button"
-      class="votes centres"
+      class="votes centred"
       aria-pressed={question.voted === true}
       aria-label={questionsText.vote(question.votes)}
       disabled={question.status === 'dismissed'}
@@ -88,7 +88,7 @@
       <Icon name="up" size={18} />{question.votes}
     </button>
   {/if}
-  <div class="content grows tight-stack">
+  <div class="content flex-fill tight-stack">
     <header>
       <p class="name wrap-text quiet">
         <bdi>{name}</bdi>{#if question.status === 'dismissed'}{` · ${questionsText.dismissed}`}{/if}
@@ -112,7 +112,7 @@
       <p class="answer"><strong>{questionsText.answeredLive}</strong></p>
     {/if}
     {#if questions && isHost && answer !== undefined}
-      <form class="grows tight-stack" onsubmit={(event) => void sendAnswer(event)}>
+      <form class="flex-fill tight-stack" onsubmit={(event) => void sendAnswer(event)}>
         <textarea
           class="text-area"
           dir="auto"

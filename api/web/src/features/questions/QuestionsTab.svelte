@@ -86,7 +86,7 @@
 {#if !questions.isEnabled}
   <p class="quiet" data-testid="questions-off">{isHost ? words.offForHosts : words.off}</p>
 {:else if !isHost || wantsToAsk}
-  <form class="button-row" onsubmit={(event) => void ask(event)}>
+  <form class="control-row" onsubmit={(event) => void ask(event)}>
     <label class="field">
       <span>{words.ask}</span>
       <textarea
@@ -98,14 +98,14 @@
         maxlength="2000"
         data-testid="question-text"></textarea>
     </label>
-    <label class="check check-label">
+    <label class="check control-label">
       <input
         type="checkbox"
         bind:checked={questions.draft.anonymous}
         data-testid="question-anonymous"
       />{words.anonymous}
     </label>
-    <div class="button-row">
+    <div class="control-row">
       <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === ''}>
         {words.send}
       </button>
@@ -115,7 +115,7 @@
     </div>
   </form>
 {/if}
-{#if requests.error !== ''}<p class="quiet error-text" role="alert">{requests.error}</p>{/if}
+{#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 <p class="visually-hidden quiet" role="status">{announcement}</p>
 {#each shown as question (question.id)}
   <QuestionCard {questions} {question} {isHost} />

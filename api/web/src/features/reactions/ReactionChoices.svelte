@@ -11,7 +11,7 @@
   {#each REACTIONS as reaction (reaction)}
     <button
       type="button"
-      class="bare-button hover-fill inset-focus"
+      class="borderless hover-fill inset-focus"
       {role}
       aria-label={reactionsText.names[reaction]}
       title={reactionsText.names[reaction]}

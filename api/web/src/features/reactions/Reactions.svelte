@@ -9,7 +9,7 @@
   const name = (participant: string | undefined): string => roster.participants.get(participant ?? '')?.name ?? '';
 </script>
 
-<div class="reactions covers" role="status" data-testid="reactions">
+<div class="reactions fill-parent" role="status" data-testid="reactions">
   {#each reactions.list as shown (shown.key)}
     <span style:left="{shown.left}%">
       {shown.reaction}

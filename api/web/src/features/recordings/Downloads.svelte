@@ -44,7 +44,7 @@
   <li>
     <button
       type="button"
-      class="check-label"
+      class="control-label"
       aria-label={words.download(size === undefined ? title : `${title} ${size}`)}
       data-testid="download"
       data-file={name}

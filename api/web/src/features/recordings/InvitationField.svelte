@@ -17,7 +17,7 @@
   }
 </script>
 
-<form class="button-row" {onsubmit}>
+<form class="control-row" {onsubmit}>
   <label class="field">
     <span>{words.label}</span>
     <input required autocomplete="off" aria-invalid={isInvalid} data-testid="invitation-link" bind:value={pasted} />

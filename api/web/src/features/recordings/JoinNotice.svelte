@@ -42,7 +42,7 @@
   {#if notice?.consentNeeded}
     <fieldset class="outlined" data-testid="recording-notice">
       <legend>{notice.isActive ? words.active : notice.liveCaptions ? words.captions : words.later}</legend>
-      <label class="check-label">
+      <label class="control-label">
         <input
           type="radio"
           name="recording"
@@ -51,7 +51,7 @@
           onchange={() => choose(true)}
         />{words.agree}
       </label>
-      <label class="check-label">
+      <label class="control-label">
         <input
           type="radio"
           name="recording"

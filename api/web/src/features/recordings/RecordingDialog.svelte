@@ -48,12 +48,12 @@
   <div class="content">
     <p>{headline}</p>
     {#if recordings.problem}
-      <p class="error-text breaks-words" role="alert" data-testid="recording-problem">
+      <p class="error-text break-anywhere" role="alert" data-testid="recording-problem">
         {withDetails(recordingText.problem, recordings.problem)}
       </p>
     {/if}
     {#if isHost && current}
-      <div class="buttons button-row">
+      <div class="buttons control-row">
         {#if isPaused}
           <button
             type="button"
@@ -87,7 +87,7 @@
     {:else if isHost}
       <p class="quiet">{words.startHint} {recordingText.sharing}</p>
       <!-- svelte-ignore a11y_autofocus -->
-      <div class="buttons button-row">
+      <div class="buttons control-row">
         <button
           type="button"
           class="button small"
@@ -99,12 +99,12 @@
         </button>
       </div>
     {/if}
-    {#if requests.error !== ''}<p class="error-text breaks-words" role="alert">{requests.error}</p>{/if}
+    {#if requests.error !== ''}<p class="error-text break-anywhere" role="alert">{requests.error}</p>{/if}
 
     {#if roster.self && (current || recordings.wasRecorded || recordings.consent || permissions.settings.live_captions !== undefined)}
       <fieldset data-testid="own-consent">
         <legend class="panel-hint">{words.own}</legend>
-        <label class="check-label">
+        <label class="control-label">
           <input
             type="radio"
             class="checkbox"
@@ -114,7 +114,7 @@
             onchange={() => void requests.run(recordings.answer(true))}
           />{words.agree}
         </label>
-        <label class="check-label">
+        <label class="control-label">
           <input
             type="radio"
             class="checkbox"
@@ -142,7 +142,7 @@
       {/if}
     {/if}
     {#if isHost && current}<Answers {recordings} {roster} />{/if}
-    <button type="button" class="link bare-button" data-testid="all-recordings" onclick={() => recordings.open()}>
+    <button type="button" class="link borderless" data-testid="all-recordings" onclick={() => recordings.open()}>
       {words.all}
     </button>
   </div>

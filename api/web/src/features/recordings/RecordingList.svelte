@@ -68,7 +68,7 @@
 <ul class="bare-list small-stack" data-testid="recordings">
   {#each list ?? [] as one (one.id)}
     <li class="outlined flex-row">
-      <a class="grows" href="{page}/recordings/{one.id}" data-testid="recording" data-status={one.status}>
+      <a class="flex-fill" href="{page}/recordings/{one.id}" data-testid="recording" data-status={one.status}>
         <Icon name={one.status === 'ready' ? 'play' : 'clock'} />
         <span>{nameOf(one)}</span>
         <small class="quiet">

@@ -87,7 +87,7 @@
     {:else if needsAccount || failure !== undefined}
       {@const isAnonymous = !entry.isKnown && (needsAccount || status === 404)}
       <PageHeader {title} description={hint} />
-      <div class="button-row">
+      <div class="control-row">
         {#if needsAccount || isAnonymous}
           <a
             class="button"

@@ -61,7 +61,7 @@
       onconfirm={() => void remove()}
     />
   {/if}
-  {#if requests.error !== ''}<p class="quiet error-text" role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 </div>
 
 <style>

@@ -62,7 +62,7 @@
     }}
   >
     <p class="quiet">{words.intro} {words.noEmail}</p>
-    <fieldset class="bare-fieldset">
+    <fieldset class="bare-box">
       <legend class="field-hint">{words.who}</legend>
       {#each AUDIENCES as one (one)}
         <label>
@@ -88,7 +88,7 @@
       {/if}
     </p>
     {#if share && !isChanged}
-      <div class="link button-row">
+      <div class="link control-row">
         <input
           class="text-input"
           readonly
@@ -103,7 +103,7 @@
       <p class="quiet">{words.newLink}</p>
     {/if}
     {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-    <div class="button-row">
+    <div class="control-row">
       {#if isChanged}
         <button class="button small" data-testid="save-share">{share ? words.save : words.share}</button>
       {/if}

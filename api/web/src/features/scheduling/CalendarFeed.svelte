@@ -55,7 +55,7 @@
       {:else if createdAt !== null}
         <p>{words.since(date(createdAt))}</p>
       {/if}
-      <div class="button-row">
+      <div class="control-row">
         {#if url !== ''}
           <CopyButton value={url} label={words.copy} />
           <a class="button plain small" href={url.replace(/^https?:/u, 'webcal:')}>{words.open}</a>

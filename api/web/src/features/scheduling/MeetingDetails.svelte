@@ -142,7 +142,7 @@
         {/if}
       </dl>
       {#if !hasEnded}
-        <div class="button-row">
+        <div class="control-row">
           <CopyButton value={link} label={words.copyLink} testid="copy-link" />
           <CopyButton
             value={invitationText({ meeting, next, organizer, link, password: saved?.password })}

@@ -145,7 +145,7 @@
     />
     <FeatureFields bind:form />
   </div>
-  <div class="actions button-row">
+  <div class="actions control-row">
     <button class="button" aria-disabled={isSaving} data-testid="schedule-save">
       {stored ? words.save : words.schedule}
     </button>

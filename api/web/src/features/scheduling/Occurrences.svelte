@@ -69,7 +69,7 @@
             {/if}
           </div>
           {#if details.canEdit}
-            <div class="button-row">
+            <div class="control-row">
               {#if row.isCancelled}
                 {@render action(words.restore, row, 'restore-occurrence', () => restore(row))}
               {:else}

@@ -10,7 +10,7 @@
   const label = $derived(labelOf(person));
 </script>
 
-<span class="person flex-row grows">
+<span class="person flex-row flex-fill">
   <Avatar participant={person.email ?? person.id} name={label} />
   <span class="wrap-text">
     {label}

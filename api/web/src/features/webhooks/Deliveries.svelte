@@ -68,7 +68,7 @@
 </script>
 
 <div class="deliveries one-column">
-  <div class="bar button-row" role="group" aria-label={words.show}>
+  <div class="bar control-row" role="group" aria-label={words.show}>
     {#each [false, true] as onlyFailed (onlyFailed)}
       <button
         type="button"

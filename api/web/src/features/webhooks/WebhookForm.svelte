@@ -60,7 +60,7 @@
       data-testid="webhook-description"
     />
   </label>
-  <fieldset class="bare-fieldset">
+  <fieldset class="bare-box">
     <legend class="field-hint">{words.which}</legend>
     <label class="flex-row">
       <input type="radio" name="events-{id}" bind:group={getsAll} value={true} data-testid="all-events" />{words.all}
@@ -78,13 +78,13 @@
               data-testid="event-{name}"
               onchange={() => (events = toggled(events, name))}
             />
-            <span>{words.events[name]}<br /><code class="small-print breaks-words">{name}</code></span>
+            <span>{words.events[name]}<br /><code class="small-print break-anywhere">{name}</code></span>
           </label>
         {/each}
       </div>
     {/if}
   </fieldset>
-  {#if requests.error !== ''}<p class="error-text breaks-words" role="alert">{requests.error}</p>{/if}
+  {#if requests.error !== ''}<p class="error-text break-anywhere" role="alert">{requests.error}</p>{/if}
   <div class="actions">
     <button class="button small" data-testid="save-webhook">{webhook === undefined ? words.create : words.save}</button>
     {#if oncancel}<button type="button" class="button plain small" onclick={oncancel}>{words.cancel}</button>{/if}

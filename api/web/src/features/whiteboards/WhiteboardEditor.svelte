@@ -132,13 +132,13 @@
   data-drawable={over === undefined || canDraw || undefined}
 >
   {#if failed}
-    <p class="covers" role="alert">
+    <p class="fill-parent" role="alert">
       {words.failed} <button type="button" class="button small" onclick={retry}>{words.tryAgain}</button>
     </p>
   {:else if editor === undefined && over === undefined}
-    <p class="covers" role="status">{words.loading}</p>
+    <p class="fill-parent" role="status">{words.loading}</p>
   {/if}
-  <div class="covers" bind:this={element} data-testid="whiteboard-editor"></div>
+  <div class="fill-parent" bind:this={element} data-testid="whiteboard-editor"></div>
 </div>
 
 <style>

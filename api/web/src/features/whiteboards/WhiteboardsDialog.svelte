@@ -53,14 +53,14 @@
           <!-- svelte-ignore a11y_autofocus -->
           <button
             type="button"
-            class="bare-button grows hover-fill"
+            class="borderless flex-fill hover-fill"
             autofocus={index === 0}
             aria-label={words.open(room === undefined ? whiteboard.name : `${whiteboard.name}, ${room}`)}
             data-testid="open-whiteboard"
             onclick={() => open(whiteboard.id)}
           >
             <Icon name="whiteboard" size={20} />
-            <span class="breaks-words">{whiteboard.name}</span>
+            <span class="break-anywhere">{whiteboard.name}</span>
             {#if whiteboards.shown?.id === whiteboard.id}
               <em class="panel-hint">{words.shown}</em>
             {:else if room !== undefined}

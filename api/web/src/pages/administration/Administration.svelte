@@ -39,7 +39,7 @@
     {:else}
       <div class="stack" data-testid="not-administrator">
         <PageHeader title={words.onlyAdministrators} description={words.onlyAdministratorsHint(nameOf(session.me))} />
-        <div class="button-row">
+        <div class="control-row">
           <a class="button" href={ROOT}>{text.app.home}</a>
           <button type="button" class="button plain" data-testid="sign-in" onclick={signIn}>
             {words.otherAccount}

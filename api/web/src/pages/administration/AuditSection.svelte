@@ -9,15 +9,17 @@
 
   const FILES = import.meta.glob<AuditLabels>('../../features/*/en-audit.ts', { eager: true });
   /** The order in the list of actions. Other features follow these. */
-  const FIRST = [
-    'meetings participants moderation recordings captions chat files polls questions whiteboards breakouts',
-    'accounts privacy scheduling codes branding keys livekit webhooks mail nodes',
-  ].flatMap((names) => names.split(' ').map((name) => `../../features/${name}/en-audit.ts`));
+  const ORDER = `meetings participants moderation recordings captions chat files polls questions whiteboards breakouts
+    accounts privacy scheduling codes branding keys livekit webhooks mail nodes`.split(/\s+/);
+  const rank = (path: string): number => {
+    const place = ORDER.findIndex((name) => path.includes(`/${name}/`));
+    return place < 0 ? ORDER.length : place;
+  };
 
   const english: AuditLabels = { groups: {}, actions: {} };
-  for (const file of [...FIRST, ...Object.keys(FILES)]) {
-    Object.assign(english.groups, FILES[file]?.groups);
-    Object.assign(english.actions, FILES[file]?.actions);
+  for (const [, { groups, actions }] of Object.entries(FILES).sort(([one], [other]) => rank(one) - rank(other))) {
+    Object.assign(english.groups, groups);
+    Object.assign(english.actions, actions);
   }
 </script>
 

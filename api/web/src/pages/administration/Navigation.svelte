@@ -15,7 +15,7 @@
 <nav aria-label={words.title}>
   <button
     type="button"
-    class="bare-button"
+    class="borderless"
     aria-expanded={isOpen}
     aria-controls={id}
     data-testid="admin-sections"

@@ -36,7 +36,7 @@
           data-testid="recording"
           data-status={recording.status}
         >
-          <span class="icon centres accent-colours">
+          <span class="icon centred accent-colours">
             <Icon name={recording.status === 'ready' ? 'play' : recording.status === 'failed' ? 'warning' : 'clock'} />
           </span>
           <span>

@@ -41,7 +41,7 @@
     <Card title={kind === 'guest' ? words.guest(entry.name) : words[kind]} testid="recap-limits">
       <p class="quiet">{words.hints[kind]}</p>
       {#if kind !== 'stranger'}
-        <div class="button-row">
+        <div class="control-row">
           <button type="button" class="button" data-testid="sign-in" onclick={signIn}>{text.landing.signIn}</button>
           {#each entry.isKnown ? [] : rememberedPeople(meeting) as one (one.participant)}
             <button type="button" class="button plain" data-testid="continue-as" onclick={() => void entry.choose(one)}>

@@ -49,7 +49,7 @@
           {/each}
         {/snippet}
         <Loaded promise={recap.exportWhiteboard(whiteboard.id, 'svg')}>
-          {#snippet children(file)}<div class="framed centres"><Picture {file} alt={whiteboard.name} /></div>{/snippet}
+          {#snippet children(file)}<div class="framed centred"><Picture {file} alt={whiteboard.name} /></div>{/snippet}
         </Loaded>
       </Card>
     {/each}

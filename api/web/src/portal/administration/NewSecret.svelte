@@ -31,7 +31,7 @@
     {/if}
   </label>
   <p>{hint}</p>
-  <div class="button-row">
+  <div class="control-row">
     <CopyButton value={secret} label={words.copy} testid="copy-secret" />
     <button type="button" class="button plain small" data-testid="secret-done" onclick={ondone}>{words.done}</button>
   </div>
