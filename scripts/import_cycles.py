@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Finds import cycles between the top-level modules of each crate, and between its features.
 
-`features` is itself a top-level module, so shared code that features use can import none of them. Test code may import anything.
+`features` is itself a top-level module, so shared code that features use can import none of them. Test code may
+import anything.
 
 Prints each cycle with the imports that form it, and exits with 1 if there is one.
 """

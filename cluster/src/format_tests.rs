@@ -24,6 +24,7 @@ use plenary_directory::state::{
 use crate::raft::wire::{ObserverReport, examples_of_messages};
 use crate::types::{Entry, SnapshotMeta, TypeConfig};
 
+/// Enums of format 4 and later need no line here, because [`add`] finds them inside these types.
 fn all(version: u8) -> Lines {
     let mut lines = Lines::new();
     let to = &mut lines;

@@ -334,7 +334,10 @@ impl Target {
                 if let Some(body) = declared_body("post", list) {
                     target.id = match list.strip_prefix("/api/meeting/{meeting_id}/") {
                         Some(list) => scene.create(world, "host", list, body).await,
-                        None => text(&post(list, body).await.json()["data"]["id"]),
+                        None => {
+                            let owner = http_token(world, scene, "admin");
+                            text(&world.ask("POST", list, owner.as_deref(), Some(&body)).await.json()["data"]["id"])
+                        }
                     };
                 }
             }

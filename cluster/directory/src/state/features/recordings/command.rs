@@ -46,7 +46,7 @@ pub enum RecordingCommand {
         node: NodeId,
     },
     /// Appends a few seconds of media. Rejected with
-    /// [`Rejection::AlreadyExists`](crate::state::Rejection::AlreadyExists) if the part was already added.
+    /// [`Rejection::AlreadyExists`] if the part was already added.
     AddPart {
         meeting: MeetingId,
         recording: RecordingId,
