@@ -23,6 +23,8 @@ export { read as subsetToBase64, read as toBase64 };
 export const Commands = {};
 `;
 
+const MENU_LABEL = '/src/features/whiteboards/editor/menu-label.ts';
+
 const LANGUAGES = ['en', ...translations.map((tag) => tag.split('-')[0])];
 
 const CHANGES: Change[] = [
@@ -44,7 +46,7 @@ const CHANGES: Change[] = [
   // Excalidraw's menu button has no accessible name.
   {
     find: /"data-testid":"main-menu-trigger"/gu,
-    replace: '$&,"aria-label":pageTexts.whiteboards.editorMenu',
+    replace: '$&,"aria-label":editorMenuLabel',
     count: 1,
   },
   // The editor's footer is not the footer of the page.
@@ -69,7 +71,7 @@ export function excalidraw(): Plugin {
           found[index] = (found[index] ?? 0) + (code.match(find)?.length ?? 0);
           code = code.replace(find, replace);
         });
-        if (code.includes('pageTexts')) code = `import { text as pageTexts } from '/src/text/index.ts';${code}`;
+        if (code.includes('editorMenuLabel')) code = `import { editorMenuLabel } from '${MENU_LABEL}';${code}`;
         return { code, map: null };
       },
     },
