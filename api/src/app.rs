@@ -23,7 +23,7 @@ use crate::archives::Archives;
 use crate::auth::audit::AuditContext;
 use crate::auth::pseudonyms::Pseudonyms;
 use crate::auth::request_key::RequestKey;
-use crate::auth::{Passwords, Tokens};
+use crate::auth::{Passwords, SigningSecrets, Tokens};
 use crate::balance::clients::Clients;
 use crate::balance::load::{Load, Loads, Placement};
 use crate::batching::Batching;
@@ -124,6 +124,7 @@ pub(crate) struct Inner {
     /// The key for the request hashes that are stored to recognise retries.
     pub(crate) request_key: RequestKey,
     pub(crate) pseudonyms: Pseudonyms,
+    pub(crate) signing_secrets: SigningSecrets,
     /// The path of `Settings::url`, such as `/video`, which prefixes all paths that browsers see. Usually empty.
     pub(crate) path_prefix: String,
     proxies: Proxies,
@@ -172,6 +173,7 @@ impl App {
         Self(Arc::new(Inner {
             archives: Arc::new(Archives::new(Arc::clone(&services.directory), Arc::clone(&services.storage))),
             codes: Arc::new(Codes::new(&settings.secret, Arc::clone(&services.directory))),
+            signing_secrets: SigningSecrets::new(&settings.secret),
             settings,
             services,
             tokens,

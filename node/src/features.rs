@@ -11,6 +11,7 @@ pub(crate) mod privacy;
 pub(crate) mod quality;
 pub(crate) mod quotas;
 pub(crate) mod recordings;
+pub(crate) mod signing_secrets;
 pub(crate) mod webhooks;
 pub(crate) mod whiteboards;
 

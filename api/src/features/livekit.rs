@@ -69,14 +69,16 @@ async fn create(
     aws_lc_rs::rand::fill(&mut bytes).map_err(|_| Problem::internal())?;
     let (id, secret) = (KeyId::from_uuid(Uuid::now_v7()), URL_SAFE_NO_PAD.encode(bytes));
     let (created_at, created_by) = (app.services.clock.now(), Some(user.id.clone()));
-    let key = LiveKitKey { id, tenant: user.tenant.clone(), name, secret, created_at, created_by };
+    let (tenant, plain_secret) = (user.tenant.clone(), secret.clone());
+    let key = LiveKitKey { id, tenant, name, plain_secret, sealed_secret: None, created_at, created_by };
+    let key = app.signing_secrets.protect_key(&app.directory().read_local(), key);
     let command = Command::LiveKit(LiveKitCommand::CreateKey(key.clone()));
     let written = app.propose(user.audit_context(), None, command).await?;
     let state = app.directory().read_local();
     if user.created_id(&state).is_some_and(|made| made != id.uuid()) {
         return Err(Problem::shown_once("the secret"));
     }
-    let data = CreatedLiveKitKey { key: KeyView::new(state.livekit_key(id).unwrap_or(&key)), secret: key.secret };
+    let data = CreatedLiveKitKey { key: KeyView::new(state.livekit_key(id).unwrap_or(&key)), secret };
     let message = "Key created. Save its secret now: it can't be shown again";
     Ok(Created(ApiResponse::new(written.revision, data).with_message(message)))
 }

@@ -11,6 +11,7 @@ mod access;
 mod agent;
 mod client;
 mod entry;
+mod key;
 mod protobuf;
 mod resume;
 mod rooms;

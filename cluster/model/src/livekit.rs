@@ -14,8 +14,10 @@ pub struct LiveKitKey {
     pub tenant: TenantId,
     /// The name of the application.
     pub name: String,
-    /// Stored as it is, like the secrets of webhooks, because nodes sign with it too.
-    pub secret: String,
+    /// The secret before cluster version 4. Empty once it is encrypted.
+    pub plain_secret: String,
+    /// The encrypted secret.
+    pub sealed_secret: Option<Vec<u8>>,
     pub created_at: Timestamp,
     /// Removing this administrator revokes the key.
     pub created_by: Option<UserId>,

@@ -1,24 +1,12 @@
 //! Encrypts private keys with the cluster's secret, which is neither in the log nor in snapshots.
-//!
-//! ```text
-//! key    = HKDF-SHA-256(the cluster's secret, salt, label)    RFC 5869
-//! sealed = | salt | AES-256-GCM(key, plain text) |
-//! ```
 
-use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use aws_lc_rs::hkdf;
+use plenary_api::auth::sealing;
 
 use crate::link::{ClusterKeys, ClusterSecret};
 
-/// The size of the salt, in bytes.
-const SALT: usize = 32;
-
 /// Encrypts `plain` with the current secret. `label` says what it is for, and is needed to open it.
 pub(super) fn seal(keys: &ClusterKeys, label: &str, plain: &[u8]) -> Vec<u8> {
-    let (salt, mut sealed): ([u8; SALT], _) = (rand::random(), plain.to_vec());
-    let key = derive(keys.secret(), &salt, label);
-    key.seal_in_place_append_tag(nonce(), Aad::empty(), &mut sealed).expect("a private key is short");
-    [&salt[..], &sealed].concat()
+    sealing::seal(keys.secret().as_bytes(), &full_label(label), plain)
 }
 
 /// Decrypts with any secret that this node knows, so that a certificate stays in use while the keys are replaced.
@@ -33,20 +21,11 @@ pub(super) fn is_exposed(keys: &ClusterKeys, label: &str, sealed: &[u8]) -> bool
 }
 
 fn open_with(secret: &ClusterSecret, label: &str, sealed: &[u8]) -> Option<Vec<u8>> {
-    let (salt, sealed) = sealed.split_at_checked(SALT)?;
-    let mut buffer = sealed.to_vec();
-    derive(secret, salt, label).open_in_place(nonce(), Aad::empty(), &mut buffer).ok().map(|plain| plain.to_vec())
+    sealing::open(secret.as_bytes(), &full_label(label), sealed)
 }
 
-fn derive(secret: &ClusterSecret, salt: &[u8], label: &str) -> LessSafeKey {
-    let extracted = hkdf::Salt::new(hkdf::HKDF_SHA256, salt).extract(secret.as_bytes());
-    let info = [b"plenary certificate\0".as_slice(), label.as_bytes()];
-    LessSafeKey::new(UnboundKey::from(extracted.expand(&info, &AES_256_GCM).expect("a key is short enough for HKDF")))
-}
-
-/// The nonce can be constant, because each salt gives a new key that encrypts one text.
-fn nonce() -> Nonce {
-    Nonce::assume_unique_for_key([0; NONCE_LEN])
+fn full_label(label: &str) -> String {
+    format!("plenary certificate\0{label}")
 }
 
 #[cfg(test)]
@@ -61,7 +40,7 @@ mod tests {
         let sealed = seal(&keys, "a.test", b"private");
         assert_eq!(open(&keys, "a.test", &sealed).as_deref(), Some(&b"private"[..]));
         assert_eq!((open(&keys, "b.test", &sealed), open(&other, "a.test", &sealed)), (None, None));
-        assert_eq!(open(&keys, "a.test", &sealed[..SALT - 1]), None);
+        assert_eq!(open(&keys, "a.test", &sealed[..31]), None);
     }
 
     #[test]

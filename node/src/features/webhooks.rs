@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_api::LiveKitEvent;
+use plenary_api::auth::SigningSecrets;
 use plenary_api::features::webhooks::payload;
 use plenary_directory::changes::Topic;
 use plenary_directory::clock::Clock;
@@ -60,6 +61,7 @@ type Lane = (WebhookId, Option<MeetingId>);
 /// Sends events to webhooks.
 pub(crate) struct WebhookSender {
     directory: Arc<dyn Directory>,
+    secrets: SigningSecrets,
     clock: Clock,
     receivers: Arc<Receivers>,
     schedule: Schedule,
@@ -70,9 +72,15 @@ pub(crate) struct WebhookSender {
 }
 
 impl WebhookSender {
-    pub(crate) fn new(config: &config::Webhooks, directory: Arc<dyn Directory>, clock: Clock) -> Self {
+    pub(crate) fn new(
+        config: &config::Webhooks,
+        directory: Arc<dyn Directory>,
+        secrets: SigningSecrets,
+        clock: Clock,
+    ) -> Self {
         Self {
             directory,
+            secrets,
             clock,
             receivers: Arc::new(Receivers::new(config.receiver_rules())),
             schedule: Schedule::new(config),
@@ -190,16 +198,16 @@ impl WebhookSender {
     }
 
     fn start(&mut self, state: &Arc<State>, webhook: Webhook, delivery: Delivery) {
-        let (directory, state) = (Arc::clone(&self.directory), Arc::clone(state));
+        let (directory, state, secrets) = (Arc::clone(&self.directory), Arc::clone(state), self.secrets.clone());
         let (receivers, schedule, clock) = (Arc::clone(&self.receivers), self.schedule, self.clock.clone());
         let lane = (webhook.id, delivery.meeting);
         let task = self.running.spawn(async move {
             let request = match webhook.livekit_key {
-                Some(key) => LiveKitEvent::new(&state, &delivery, key, clock.now())
-                    .map(|event| Request::for_livekit(&webhook, delivery.id, event, clock.now()))
+                Some(key) => LiveKitEvent::new(&state, &delivery, key, &secrets, clock.now())
+                    .map(|event| Request::for_livekit(&webhook, &secrets, delivery.id, event, clock.now()))
                     .ok_or("the webhook's LiveKit key has been revoked"),
                 None => (payload(&*directory, state, &delivery).await)
-                    .map(|body| Request::new(&webhook, delivery.id, body.to_string(), clock.now()))
+                    .map(|body| Request::new(&webhook, &secrets, delivery.id, body.to_string(), clock.now()))
                     .map_err(|_| "the archive of the meeting could not be read"),
             };
             let outcome = match request {

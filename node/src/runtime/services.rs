@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use parking_lot::Mutex;
-use plenary_api::auth::{CodeKey, Keyring, Tokens};
+use plenary_api::auth::{CodeKey, Keyring, SigningSecrets, Tokens};
 use plenary_api::{Archives, Server};
 use plenary_cluster::raft::Registration;
 use plenary_directory::directory::Directory;
@@ -30,6 +30,7 @@ use crate::features::quality::live::LiveQuality;
 use crate::features::quality::monitor::QualityMonitor;
 use crate::features::quotas;
 use crate::features::recordings::{self, Recorder};
+use crate::features::signing_secrets;
 use crate::features::webhooks::WebhookSender;
 use crate::features::whiteboards;
 use crate::link::StreamKind;
@@ -213,9 +214,13 @@ impl Parts {
         if let Some(mailer) = Mailer::from_config(&self.config, tokens, codes, Arc::clone(archives), clock.clone())? {
             tasks.spawn("mail", |cancelled| mailer.run(cancelled));
         }
-        let sender = WebhookSender::new(&self.config.webhooks, Arc::clone(archives), clock);
+        let sender = WebhookSender::new(&self.config.webhooks, Arc::clone(archives), self.signing_secrets(), clock);
         tasks.spawn("webhooks", |cancelled| sender.run(cancelled));
         Ok(())
+    }
+
+    fn signing_secrets(&self) -> SigningSecrets {
+        SigningSecrets::new(self.identity.keys().first_secret().as_bytes())
     }
 
     /// Opens the object storage and starts replication.
@@ -284,6 +289,8 @@ impl Parts {
         let (metrics, data_dir) = (self.metrics.clone(), self.config.data_dir.clone());
         tasks.spawn("metrics", |cancelled| telemetry::maintain_metrics(metrics, data_dir, cancelled));
         tasks.spawn("quotas", |cancelled| quotas::run(self.directory(), self.config.quotas.clone(), cancelled));
+        let secrets = self.signing_secrets();
+        tasks.spawn("signing secrets", |cancelled| signing_secrets::migrate(self.directory(), secrets, cancelled));
         tasks.spawn("time jumps", |cancelled| time_jump::log(self.directory(), self.raft.agreed_clock(), cancelled));
         if let Some(period) = self.config.retention.meeting_period() {
             let clock = self.raft.agreed_clock();

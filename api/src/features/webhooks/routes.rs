@@ -99,7 +99,7 @@ async fn create(
         url: new.url,
         description: new.description,
         events: new.events,
-        secrets: vec![new_secret()?],
+        secrets: vec![new_secret(&app, id)?],
         created_at: Timestamp::default(),
         created_by: None,
         disabled: None,
@@ -113,7 +113,7 @@ async fn create(
     let revision = propose(&app, &user, WebhookCommand::Create(Arc::new(webhook))).await?;
     let state = app.directory().read_local();
     let created = user.created_id(&state).map_or(id, WebhookId::from_uuid);
-    let data = state.webhook(&user.tenant, created).map(|webhook| WebhookWithSecret::new(&state, webhook));
+    let data = state.webhook(&user.tenant, created).map(|webhook| WebhookWithSecret::new(&app, &state, webhook));
     Ok(Created(ApiResponse::new(revision, data).with_message("Webhook created")))
 }
 
@@ -167,10 +167,10 @@ async fn rotate_secret(
     let overlap = i64::try_from(body.read(read_overlap)?.as_millis()).map_err(|_| Problem::internal())?;
     let (tenant, webhook) = (user.tenant.clone(), parse(&id)?);
     let both_until = Timestamp::from_millis(app.services.clock.now().millis().saturating_add(overlap));
-    let command = WebhookCommand::RotateSecret { tenant, webhook, secret: new_secret()?, both_until };
+    let command = WebhookCommand::RotateSecret { tenant, webhook, secret: new_secret(&app, webhook)?, both_until };
     let revision = propose(&app, &user, command).await?;
     let state = app.directory().read_local();
-    let data = state.webhook(&user.tenant, webhook).map(|webhook| WebhookWithSecret::new(&state, webhook));
+    let data = state.webhook(&user.tenant, webhook).map(|webhook| WebhookWithSecret::new(&app, &state, webhook));
     Ok(ApiResponse::new(revision, data).with_message("Secret replaced"))
 }
 
@@ -183,8 +183,8 @@ pub(crate) fn parse(id: &str) -> Result<WebhookId, Problem> {
     input::id(id).ok_or_else(|| WebhookRejection::NotFound.into())
 }
 
-fn new_secret() -> Result<WebhookSecret, Problem> {
+fn new_secret(app: &App, webhook: WebhookId) -> Result<WebhookSecret, Problem> {
     let mut key = [0; 32];
     aws_lc_rs::rand::fill(&mut key).map_err(|_| Problem::internal())?;
-    Ok(WebhookSecret { key, expires_at: None })
+    Ok(app.signing_secrets.protect_webhook(&app.directory().read_local(), webhook, key))
 }

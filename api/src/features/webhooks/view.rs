@@ -8,6 +8,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
+use crate::app::App;
+
 /// A webhook, without its secret.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Webhook")]
@@ -83,8 +85,9 @@ pub(crate) struct WebhookWithSecret {
 }
 
 impl WebhookWithSecret {
-    pub(super) fn new(state: &State, webhook: &Webhook) -> Self {
-        let secret = webhook.secrets.first().map(|secret| format!("whsec_{}", STANDARD.encode(secret.key)));
+    pub(super) fn new(app: &App, state: &State, webhook: &Webhook) -> Self {
+        let key = webhook.secrets.first().and_then(|secret| app.signing_secrets.of_webhook(webhook.id, secret));
+        let secret = key.map(|key| format!("whsec_{}", STANDARD.encode(key)));
         Self { webhook: WebhookView::new(state, webhook), secret }
     }
 }

@@ -10,6 +10,7 @@ use plenary_directory::state::{Command, State};
 use url::{Host, Url, form_urlencoded};
 use uuid::Uuid;
 
+use super::key::Key;
 use super::token::{self, Claims, DEVELOPMENT_KEY};
 use crate::app::App;
 use crate::auth::DEFAULT_TENANT;
@@ -21,7 +22,7 @@ use crate::http::problem::{Code, Problem};
 /// The holder of a valid access token.
 #[derive(Debug, Clone)]
 pub(super) struct Access {
-    pub(super) key: LiveKitKey,
+    pub(super) key: Key,
     pub(super) claims: Claims,
     pub(super) address: ClientAddress,
 }
@@ -68,7 +69,7 @@ async fn authenticate(app: &App, parts: &Parts, address: ClientAddress) -> Resul
             "has an API key that is not a LiveKit key of this cluster: create one with POST /api/livekit/keys",
         )
     };
-    let key = key.ok_or_else(unknown)?;
+    let key = Key::open(key.ok_or_else(unknown)?, &app.signing_secrets).ok_or_else(Problem::internal)?;
     let claims = token::verify(token.trim(), &key, app.services.clock.now())?;
     Ok(Access { key, claims, address })
 }
@@ -113,7 +114,8 @@ fn development_key() -> LiveKitKey {
         id: KeyId::from_uuid(Uuid::nil()),
         tenant: DEFAULT_TENANT.parse().expect("the default tenant has a printable name"),
         name: DEVELOPMENT_KEY.to_owned(),
-        secret: "secret".to_owned(),
+        plain_secret: "secret".to_owned(),
+        sealed_secret: None,
         created_at: Timestamp::default(),
         created_by: None,
     }

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use livekit_protocol::{ParticipantPermission, RoomConfiguration, TrackSource};
-use plenary_directory::model::{LiveKitKey, Timestamp};
+use plenary_directory::model::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::key::Key;
 use crate::http::problem::{Code, Problem};
 
 /// The API key under which `plenary dev --livekit` accepts tokens. It stands for the key with the nil id.
@@ -103,12 +104,12 @@ pub(super) fn issuer(token: &str) -> Result<String, Problem> {
     read.map(|read| read.claims.iss).map_err(|fault| invalid(&format!("is not a LiveKit access token ({fault})")))
 }
 
-pub(super) fn verify(token: &str, key: &LiveKitKey, now: Timestamp) -> Result<Claims, Problem> {
+pub(super) fn verify(token: &str, key: &Key, now: Timestamp) -> Result<Claims, Problem> {
     let mut rules = Validation::new(Algorithm::HS256);
     // Times are checked below, with the cluster's clock.
     (rules.validate_exp, rules.validate_aud) = (false, false);
     rules.required_spec_claims.clear();
-    let claims = jsonwebtoken::decode::<Claims>(token, &DecodingKey::from_secret(key.secret.as_bytes()), &rules)
+    let claims = jsonwebtoken::decode::<Claims>(token, &DecodingKey::from_secret(key.secret()), &rules)
         .map_err(|_| invalid("has a wrong signature: sign it with HS256 and the secret of its key"))?
         .claims;
     let now = now.millis().div_euclid(1_000);
@@ -125,14 +126,14 @@ pub(super) fn verify(token: &str, key: &LiveKitKey, now: Timestamp) -> Result<Cl
 }
 
 /// Signs a token that is valid for ten minutes from `now`.
-pub(super) fn sign(claims: Claims, key: &LiveKitKey, now: Timestamp) -> String {
+pub(super) fn sign(claims: Claims, key: &Key, now: Timestamp) -> String {
     let iss = if key.id.uuid().is_nil() { DEVELOPMENT_KEY.to_owned() } else { key.id.to_string() };
     let mut claims = serde_json::json!(Claims { iss, ..claims });
     // Some libraries only accept integers as times.
     let now = now.millis().div_euclid(1_000);
     claims["nbf"] = (now - LEEWAY).into();
     claims["exp"] = now.saturating_add_unsigned(LIFETIME.as_secs()).into();
-    jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(key.secret.as_bytes()))
+    jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(key.secret()))
         .expect("HS256 signs with any secret")
 }
 

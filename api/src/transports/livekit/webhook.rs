@@ -7,8 +7,10 @@ use livekit_protocol::WebhookEvent;
 use plenary_directory::model::{KeyId, Timestamp};
 use plenary_directory::state::{Delivery, EventContent, State};
 
+use super::key::Key;
 use super::token::{self, Claims};
 use super::view;
+use crate::auth::SigningSecrets;
 
 /// An event that is ready to be sent.
 #[derive(Debug)]
@@ -24,7 +26,13 @@ impl LiveKitEvent {
 
     /// Describes and signs an event. `None` if the key has been revoked.
     #[must_use]
-    pub fn new(state: &State, delivery: &Delivery, key: KeyId, now: Timestamp) -> Option<Self> {
+    pub fn new(
+        state: &State,
+        delivery: &Delivery,
+        key: KeyId,
+        secrets: &SigningSecrets,
+        now: Timestamp,
+    ) -> Option<Self> {
         let listed = delivery.meeting.and_then(|id| state.listed_meeting(id)).map(|one| view::room(state, &one));
         let mut event = WebhookEvent {
             event: delivery.event.livekit_name().unwrap_or_else(|| delivery.event.name()).to_owned(),
@@ -41,6 +49,7 @@ impl LiveKitEvent {
         }
         let body = serde_json::to_string(&event).ok()?;
         let claims = Claims { sha256: STANDARD.encode(digest(&SHA256, body.as_bytes())), ..Claims::default() };
-        Some(Self { body, authorization: token::sign(claims, state.livekit_key(key)?, now) })
+        let key = Key::open(state.livekit_key(key)?.clone(), secrets)?;
+        Some(Self { body, authorization: token::sign(claims, &key, now) })
     }
 }

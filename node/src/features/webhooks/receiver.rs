@@ -10,9 +10,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use chrono::DateTime;
 use plenary_api::LiveKitEvent;
+use plenary_api::auth::SigningSecrets;
 use plenary_api::settings::ReceiverRules;
 use plenary_directory::model::{DeliveryId, Timestamp};
-use plenary_directory::state::{RESPONSE_TEXT_MAX, Webhook, WebhookSecret};
+use plenary_directory::state::{RESPONSE_TEXT_MAX, Webhook};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, RETRY_AFTER};
 use reqwest::redirect::Policy;
@@ -39,21 +40,34 @@ pub(super) struct Request {
 }
 
 impl Request {
-    pub(super) fn new(webhook: &Webhook, id: DeliveryId, body: String, sent_at: Timestamp) -> Self {
+    pub(super) fn new(
+        webhook: &Webhook,
+        secrets: &SigningSecrets,
+        id: DeliveryId,
+        body: String,
+        sent_at: Timestamp,
+    ) -> Self {
         let valid = webhook.secrets.iter().filter(|secret| secret.is_valid(sent_at));
-        let signatures: Vec<String> = valid.map(|secret| signature(secret, id, sent_at, &body)).collect();
+        let keys = valid.filter_map(|secret| secrets.of_webhook(webhook.id, secret));
+        let signatures: Vec<String> = keys.map(|key| signature(&key, id, sent_at, &body)).collect();
         Self { url: webhook.url.clone(), id, signature: signatures.join(" "), sent_at, body, authorization: None }
     }
 
-    pub(super) fn for_livekit(webhook: &Webhook, id: DeliveryId, event: LiveKitEvent, sent_at: Timestamp) -> Self {
-        Self { authorization: Some(event.authorization), ..Self::new(webhook, id, event.body, sent_at) }
+    pub(super) fn for_livekit(
+        webhook: &Webhook,
+        secrets: &SigningSecrets,
+        id: DeliveryId,
+        event: LiveKitEvent,
+        sent_at: Timestamp,
+    ) -> Self {
+        Self { authorization: Some(event.authorization), ..Self::new(webhook, secrets, id, event.body, sent_at) }
     }
 }
 
 /// Signs an event (Standard Webhooks, "Signature scheme").
-fn signature(secret: &WebhookSecret, id: DeliveryId, sent_at: Timestamp, body: &str) -> String {
+fn signature(key: &[u8], id: DeliveryId, sent_at: Timestamp, body: &str) -> String {
     let content = format!("{id}.{}.{body}", seconds(sent_at));
-    let tag = sign(&Key::new(HMAC_SHA256, &secret.key), content.as_bytes());
+    let tag = sign(&Key::new(HMAC_SHA256, key), content.as_bytes());
     format!("v1,{}", STANDARD.encode(tag))
 }
 
@@ -175,11 +189,11 @@ mod tests {
     #[test]
     fn signatures_are_those_of_the_specification() {
         // From the tests of the Standard Webhooks libraries, with a key of Plenary's length.
-        let secret = WebhookSecret { key: [7; 32], expires_at: None };
+        let key = [7; 32];
         let id = DeliveryId::from_uuid(uuid::Uuid::from_u128(1));
         let (sent_at, body) = (Timestamp::from_millis(1_649_367_553_999), r#"{"type":"webhook.test"}"#);
-        let webhook = standardwebhooks::Webhook::from_bytes(secret.key.to_vec()).expect("a key");
+        let webhook = standardwebhooks::Webhook::from_bytes(key.to_vec()).expect("a key");
         let expected = webhook.sign(&id.to_string(), 1_649_367_553, body.as_bytes()).expect("a signature");
-        assert_eq!(signature(&secret, id, sent_at, body), expected);
+        assert_eq!(signature(&key, id, sent_at, body), expected);
     }
 }

@@ -10,7 +10,7 @@ use axum::{Router, serve};
 use parking_lot::Mutex;
 use plenary_directory::local::Local;
 use plenary_directory::model::{DeliveryId, RoomId};
-use plenary_directory::state::{DeliveryStatus, DisabledBy, NewMeeting, WebhookSecret};
+use plenary_directory::state::{DeliveryStatus, DisabledBy, NewMeeting};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use tokio::net::TcpListener;
@@ -70,6 +70,10 @@ struct World {
     _server: JoinSet<()>,
 }
 
+fn secrets() -> SigningSecrets {
+    SigningSecrets::new(b"the first secret")
+}
+
 fn webhook() -> WebhookId {
     WebhookId::from_uuid(Uuid::from_u128(1))
 }
@@ -108,7 +112,7 @@ impl World {
             url: format!("http://{host}:{}/events", self.port),
             description: String::new(),
             events: None,
-            secrets: vec![WebhookSecret { key: KEY, expires_at: None }],
+            secrets: vec![secrets().protect_webhook(&self.directory.read_local(), webhook(), KEY)],
             created_at: Timestamp::default(),
             created_by: None,
             disabled: None,
@@ -132,7 +136,7 @@ impl World {
     fn sender(&self, private_networks: &[&str]) -> WebhookSender {
         let private_networks = private_networks.iter().map(|one| one.parse().expect("a network")).collect();
         let config = config::Webhooks { private_networks, allow_http: true, ..config::Webhooks::default() };
-        WebhookSender::new(&config, Arc::clone(&self.directory) as _, clock(&self.now))
+        WebhookSender::new(&config, Arc::clone(&self.directory) as _, secrets(), clock(&self.now))
     }
 
     /// Advances the clock until no event is pending or the webhook is disabled.

@@ -39,6 +39,11 @@ pub enum LiveKitCommand {
         tenant: TenantId,
         key: KeyId,
     },
+    /// Replaces the secret of a key with its encrypted form.
+    SealSecret {
+        key: KeyId,
+        sealed: Vec<u8>,
+    },
     /// Creates and starts the meeting of a room, unless the tenant has a room of that name.
     OpenRoom {
         room: Arc<LiveKitRoom>,
@@ -111,6 +116,7 @@ enum_layout!(LiveKitCommand {
     4 since 3: EndIdleRoom { meeting },
     5 since 3: ChangeClient { meeting, participant, session, change },
     6 since 3: ChangeDispatch { meeting, dispatch, change },
+    7 since 4: SealSecret { key, sealed },
 });
 enum_layout!(ClientChange {
     0 since 3: Introduce(client),
@@ -124,7 +130,7 @@ enum_layout!(DispatchChange {
     2 since 3: Claim { job },
     3 since 3: Settle { job, is_accepted },
 });
-struct_layout!(LiveKitKey { id, tenant, name, secret, created_at, created_by });
+struct_layout!(LiveKitKey { id, tenant, name, plain_secret, created_at, created_by } since 4 { sealed_secret });
 struct_layout!(LiveKitRoom { name, key, empty_timeout, departure_timeout, metadata, dispatches });
 struct_layout!(Dispatch { id, agent_name, metadata, job });
 struct_layout!(AgentJob { id, claimed_at, is_accepted });
@@ -140,7 +146,7 @@ impl FeatureCommand for LiveKitCommand {
             Self::CreateKey(key) => Properties::audited("livekit_key.create").creates(key.id.uuid()),
             Self::RevokeKey { .. } => Properties::audited("livekit_key.revoke").frees_space(),
             Self::OpenRoom { meeting, .. } => Properties::audited_in("meeting.create", meeting.id),
-            Self::EndIdleRoom { .. } => Properties::default().frees_space(),
+            Self::SealSecret { .. } | Self::EndIdleRoom { .. } => Properties::default().frees_space(),
             Self::ChangeDispatch { meeting, change: DispatchChange::Create { .. }, .. } => {
                 Properties::audited_in("agent.dispatch", *meeting)
             }
@@ -179,6 +185,13 @@ impl FeatureCommand for LiveKitCommand {
                 state.livekit_key(*key).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?;
                 state.livekit_keys.remove(key);
                 state.remove_maker(Secret::LiveKitKey(*key));
+            }
+            Self::SealSecret { key, sealed } => {
+                let plain = state.livekit_key(*key).ok_or(Rejection::KeyNotFound)?.clone();
+                let sealed = LiveKitKey { plain_secret: String::new(), sealed_secret: Some(sealed.clone()), ..plain };
+                state.livekit_keys.insert(*key, sealed);
+                // Purges the earlier log entries and rows, which have the secret.
+                state.forgot_at = state.revision;
             }
             Self::OpenRoom { room, meeting } => state.open_livekit_room(room, meeting)?,
             Self::SetRoomMetadata { meeting, metadata } => state.set_room_metadata(*meeting, metadata)?,

@@ -54,6 +54,14 @@ pub enum WebhookCommand {
         /// Until this time, events are also signed with the previous secrets.
         both_until: Timestamp,
     },
+    /// Replaces a secret with its encrypted form.
+    SealSecret {
+        tenant: TenantId,
+        webhook: WebhookId,
+        /// See [`WebhookSecret::plain_digest`]. A position would change with a concurrent rotation.
+        digest: [u8; 32],
+        sealed: Vec<u8>,
+    },
     Delete {
         tenant: TenantId,
         webhook: WebhookId,
@@ -106,6 +114,7 @@ enum_layout!(WebhookCommand {
     5 since 2: Replay { tenant, webhook, selection },
     6 since 2: Record(attempts),
     7 since 2: DeleteOld { before },
+    8 since 4: SealSecret { tenant, webhook, digest, sealed },
 });
 
 impl WebhookCommand {
@@ -115,6 +124,7 @@ impl WebhookCommand {
             Self::Create(webhook) => Some(webhook.id),
             Self::Update { webhook, .. }
             | Self::RotateSecret { webhook, .. }
+            | Self::SealSecret { webhook, .. }
             | Self::Delete { webhook, .. }
             | Self::Test { webhook, .. }
             | Self::Replay { webhook, .. } => Some(*webhook),
@@ -136,7 +146,7 @@ impl FeatureCommand for WebhookCommand {
             Self::Delete { .. } => Properties::audited("webhook.delete").frees_space(),
             Self::Test { .. } => Properties::audited("webhook.test"),
             Self::Replay { .. } => Properties::audited("webhook.replay"),
-            Self::Record(_) | Self::DeleteOld { .. } => Properties::default().frees_space(),
+            Self::SealSecret { .. } | Self::Record(_) | Self::DeleteOld { .. } => Properties::default().frees_space(),
         }
     }
 
@@ -148,6 +158,7 @@ impl FeatureCommand for WebhookCommand {
             Self::RotateSecret { tenant, webhook, secret, both_until } => {
                 state.rotate_secret(tenant, *webhook, secret, *both_until)
             }
+            Self::SealSecret { tenant, webhook, digest, sealed } => state.seal_secret(tenant, *webhook, digest, sealed),
             Self::Delete { tenant, webhook } => {
                 state.known_webhook(tenant, *webhook)?;
                 state.delete_deliveries(*webhook);
@@ -239,6 +250,23 @@ impl State {
         webhook.secrets.insert(0, secret.clone());
         webhook.secrets.truncate(SECRETS_MAX);
         self.put_webhook(webhook);
+        Ok(Applied::Done)
+    }
+
+    fn seal_secret(
+        &mut self,
+        tenant: &TenantId,
+        id: WebhookId,
+        digest: &[u8; 32],
+        sealed: &[u8],
+    ) -> Result<Applied, Rejection> {
+        let mut webhook = self.known_webhook(tenant, id)?;
+        if let Some(secret) = webhook.secrets.iter_mut().find(|secret| secret.plain_digest() == *digest) {
+            (secret.plain_key, secret.sealed_key) = ([0; 32], Some(sealed.to_vec()));
+            self.put_webhook(webhook);
+            // Purges the earlier log entries and rows, which have the secret.
+            self.forgot_at = self.revision;
+        }
         Ok(Applied::Done)
     }
 

@@ -12,8 +12,15 @@ fn key(n: u128) -> KeyId {
 }
 
 fn create_key(n: u128, by: &str) -> Command {
-    let (name, secret, created_at) = ("App".to_owned(), "secret".to_owned(), Timestamp::default());
-    let record = LiveKitKey { id: key(n), tenant: campus(), name, secret, created_at, created_by: Some(user(by)) };
+    let record = LiveKitKey {
+        id: key(n),
+        tenant: campus(),
+        name: "App".to_owned(),
+        plain_secret: "secret".to_owned(),
+        sealed_secret: None,
+        created_at: Timestamp::default(),
+        created_by: Some(user(by)),
+    };
     Command::LiveKit(LiveKitCommand::CreateKey(record))
 }
 

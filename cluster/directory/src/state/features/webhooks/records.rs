@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use sha2::{Digest, Sha256};
+
 use super::WebhookEvent;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
@@ -95,7 +97,10 @@ pub enum DisabledBy {
 /// A key that signs events. It is shared with the receiver.
 #[derive(Clone, PartialEq, Eq)]
 pub struct WebhookSecret {
-    pub key: [u8; 32],
+    /// The key before cluster version 4. All zeros once it is encrypted.
+    pub plain_key: [u8; 32],
+    /// The encrypted key.
+    pub sealed_key: Option<Vec<u8>>,
     /// The end of the key's grace period after a rotation.
     pub expires_at: Option<Timestamp>,
 }
@@ -104,6 +109,12 @@ impl WebhookSecret {
     #[must_use]
     pub fn is_valid(&self, now: Timestamp) -> bool {
         self.expires_at.is_none_or(|end| end > now)
+    }
+
+    /// Names an unencrypted secret in a command without revealing it.
+    #[must_use]
+    pub fn plain_digest(&self) -> [u8; 32] {
+        Sha256::digest(self.plain_key).into()
     }
 }
 
@@ -190,7 +201,7 @@ struct_layout!(Webhook {
     livekit_key,
 });
 enum_layout!(DisabledBy { 0 since 2: Administrator, 1 since 2: Receiver, 2 since 2: AccountRemoval });
-struct_layout!(WebhookSecret { key, expires_at });
+struct_layout!(WebhookSecret { plain_key, expires_at } since 4 { sealed_key });
 struct_layout!(Delivery {
     id,
     tenant,

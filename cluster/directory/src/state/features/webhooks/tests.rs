@@ -17,7 +17,7 @@ pub(crate) fn webhook(n: u128) -> WebhookId {
 }
 
 fn secret(byte: u8) -> WebhookSecret {
-    WebhookSecret { key: [byte; 32], expires_at: None }
+    WebhookSecret { plain_key: [byte; 32], sealed_key: None, expires_at: None }
 }
 
 fn new_webhook(n: u128) -> Webhook {
@@ -336,12 +336,31 @@ fn a_replaced_secret_signs_for_a_while() {
     log.run(rotate(2, 10_000));
     let valid = |log: &Log, at| {
         let at = Timestamp::from_millis(at);
-        log.webhook(1).secrets.iter().filter(|one| one.is_valid(at)).map(|one| one.key[0]).collect::<Vec<_>>()
+        log.webhook(1).secrets.iter().filter(|one| one.is_valid(at)).map(|one| one.plain_key[0]).collect::<Vec<_>>()
     };
     assert_eq!((valid(&log, 9_999), valid(&log, 10_000)), (vec![2, 1], vec![2]));
     log.run(rotate(3, 0));
     assert_eq!(valid(&log, 5_000), [3], "at once");
     assert_eq!(log.webhook(1).secrets.len(), 1, "expired ones are deleted");
+}
+
+#[test]
+fn a_secret_is_encrypted_in_its_place_after_a_concurrent_rotation() {
+    let mut log = Log::with_node();
+    log.run(Command::SetClusterVersion { version: 4 });
+    log.run(create(1));
+    let (webhook, both_until) = (webhook(1), Timestamp::from_millis(10_000));
+    log.run(Command::Webhook(WebhookCommand::RotateSecret {
+        tenant: campus(),
+        webhook,
+        secret: secret(2),
+        both_until,
+    }));
+    let digest = secret(1).plain_digest();
+    log.run(Command::Webhook(WebhookCommand::SealSecret { tenant: campus(), webhook, digest, sealed: vec![9] }));
+    let sealed = WebhookSecret { plain_key: [0; 32], sealed_key: Some(vec![9]), expires_at: Some(both_until) };
+    assert_eq!(log.webhook(1).secrets, [secret(2), sealed]);
+    assert_eq!(log.state.forgot_at(), log.index, "no disk keeps it");
 }
 
 #[test]
