@@ -17,6 +17,7 @@ pub(crate) mod fetch;
 pub(crate) mod last_success;
 mod lock;
 pub(crate) mod manifest;
+pub(crate) mod passphrase;
 pub(crate) mod place;
 pub(crate) mod progress;
 pub(crate) mod prune;

@@ -2,6 +2,7 @@
 //! The API, the configuration loader and the command line share them. This crate has no I/O.
 
 pub mod encoding;
+pub mod file;
 pub mod json;
 pub mod spelling;
 pub mod text;

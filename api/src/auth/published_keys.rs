@@ -64,8 +64,8 @@ impl PublishedKeys {
     /// # Errors
     /// If `json` is neither a key set nor a key. The previous keys remain in use.
     pub fn replace(&self, json: &[u8]) -> Result<usize, serde_json::Error> {
-        // Some editors put a byte order mark at the beginning of a file.
-        let json: Value = serde_json::from_slice(json.strip_prefix(b"\xef\xbb\xbf").unwrap_or(json))
+        let json: Value = plenary_input::file::text(json)
+            .and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string()))
             .map_err(|error| serde_json::Error::custom(format!("{NO_KEY_SET}: {error}")))?;
         let keys = match (json["keys"].as_array(), json["kty"].as_str()) {
             (Some(keys), _) => keys.clone(),

@@ -75,6 +75,16 @@ async fn a_logo_is_served_so_that_its_scripts_never_run() {
 }
 
 #[tokio::test]
+async fn a_logo_may_be_an_svg_file_in_utf_16() {
+    let world = World::new();
+    for (root, status) in [("svg", StatusCode::OK), ("html", StatusCode::BAD_REQUEST)] {
+        let text = format!("\u{feff}<?xml version=\"1.0\" encoding=\"UTF-16\"?>\r\n<{root}/>");
+        let file: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        assert_eq!(change(&world, json!({"logo": BASE64_STANDARD.encode(file)})).await.status, status);
+    }
+}
+
+#[tokio::test]
 async fn unsafe_or_oversized_values_are_refused_and_the_largest_branding_fits_into_the_store() {
     let world = World::new();
     for (body, path) in [

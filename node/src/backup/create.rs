@@ -16,6 +16,7 @@ use uuid::Uuid;
 use super::CONCURRENT_OBJECTS;
 use super::lock::{self, Mode};
 use super::manifest::{Entry, Manifest, Name, amount};
+use super::passphrase::Passphrase;
 use super::place::{Place, WriteError};
 use super::progress::Progress;
 use super::repository::Repository;
@@ -44,7 +45,7 @@ pub(crate) struct Created {
 pub(crate) async fn create(
     data_dir: &Path,
     place: impl FnOnce() -> anyhow::Result<Place>,
-    passphrase: Option<&[u8]>,
+    passphrase: Option<&Passphrase>,
     progress: &Progress,
 ) -> anyhow::Result<Created> {
     // Close this connection immediately. The first pass can take hours, and the node would keep its state in memory.

@@ -11,7 +11,7 @@
 
 use std::io;
 
-use anyhow::{anyhow, ensure};
+use anyhow::{anyhow, bail, ensure};
 use argon2::{Algorithm, Argon2, Params, Version};
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::{hkdf, hmac};
@@ -21,6 +21,8 @@ use plenary_api::ports::storage::Content;
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncReadExt;
 use tokio_util::io::StreamReader;
+
+use super::passphrase::Passphrase;
 
 /// The size of the plain text in a chunk, in bytes. The last chunk is always smaller, and may be empty.
 const CHUNK: u64 = 64 << 10;
@@ -49,18 +51,23 @@ pub(super) struct Key([u8; 32]);
 
 impl Key {
     /// Derives the key for a new repository.
-    pub(super) fn create(passphrase: &[u8]) -> anyhow::Result<(Self, Parameters)> {
-        let salt = random()?;
-        let key = Self::derive(passphrase, &salt)?;
+    pub(super) fn create(passphrase: &Passphrase) -> anyhow::Result<(Self, Parameters)> {
+        let (passphrase, salt) = (passphrase.bytes(), random()?);
+        ensure!(!passphrase.is_empty(), "the passphrase is empty: write it into the file");
+        let key = Self::derive(&passphrase, &salt)?;
         let check = key.check();
         Ok((key, Parameters { salt, check }))
     }
 
     /// Derives the key of an existing repository.
-    pub(super) fn open(passphrase: &[u8], parameters: &Parameters) -> anyhow::Result<Self> {
-        let key = Self::derive(passphrase, &parameters.salt)?;
-        ensure!(key.check() == parameters.check, "the passphrase is wrong, or this file is damaged");
-        Ok(key)
+    pub(super) fn open(passphrase: &Passphrase, parameters: &Parameters) -> anyhow::Result<Self> {
+        for candidate in passphrase.candidates() {
+            let key = Self::derive(&candidate, &parameters.salt)?;
+            if key.check() == parameters.check {
+                return Ok(key);
+            }
+        }
+        bail!("the passphrase is wrong, or this file is damaged")
     }
 
     fn derive(passphrase: &[u8], salt: &[u8]) -> anyhow::Result<Self> {
@@ -144,6 +151,17 @@ fn random<const N: usize>() -> io::Result<[u8; N]> {
 mod tests {
     use super::*;
     use crate::backup::place::{content_of, read_all};
+
+    #[test]
+    fn a_key_whose_passphrase_began_with_a_byte_order_mark_is_still_opened() {
+        let salt = [1; 16];
+        let key = Key::derive("\u{feff}seven lamps".as_bytes(), &salt).unwrap();
+        for file in ["\u{feff}seven lamps\r\n", "seven lamps\n"] {
+            let passphrase = Passphrase::of_file(file.into()).unwrap();
+            assert_eq!(Key::open(&passphrase, &Parameters { salt, check: key.check() }).unwrap().0, key.0);
+        }
+        assert!(Key::create(&Passphrase::of_file("\u{feff}\r\n".into()).unwrap()).is_err());
+    }
 
     #[tokio::test]
     async fn only_the_unchanged_file_is_decrypted() {

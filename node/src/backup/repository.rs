@@ -27,6 +27,7 @@ use uuid::Uuid;
 use super::encryption::{Key, Parameters, encrypted_size};
 use super::lock::{self, Mode};
 use super::manifest::{Entry, Manifest, Name};
+use super::passphrase::Passphrase;
 use super::place::{Place, WriteError, content_of, read_all};
 
 /// The version of the layout above.
@@ -54,7 +55,7 @@ pub(crate) struct Repository {
 
 impl Repository {
     /// Opens an existing repository.
-    pub(crate) async fn open(place: Place, passphrase: Option<&[u8]>) -> anyhow::Result<Self> {
+    pub(crate) async fn open(place: Place, passphrase: Option<&Passphrase>) -> anyhow::Result<Self> {
         let description = read_description(&place).await?;
         let Description { cluster, encryption, .. } = description.with_context(|| {
             format!("{place}/{DESCRIPTION} is missing: there is no backup here, or this copy of it is incomplete")
@@ -74,7 +75,11 @@ impl Repository {
     }
 
     /// Opens the repository of a cluster, and creates it if the place is empty.
-    pub(super) async fn open_or_create(place: Place, passphrase: Option<&[u8]>, cluster: Uuid) -> anyhow::Result<Self> {
+    pub(super) async fn open_or_create(
+        place: Place,
+        passphrase: Option<&Passphrase>,
+        cluster: Uuid,
+    ) -> anyhow::Result<Self> {
         if read_description(&place).await?.is_none() {
             create(&place, passphrase, cluster).await?;
         }
@@ -207,7 +212,7 @@ impl Repository {
 }
 
 /// Creates a repository. The place must be empty, because a prune could delete other files, such as a node's objects.
-async fn create(place: &Place, passphrase: Option<&[u8]>, cluster: Uuid) -> anyhow::Result<()> {
+async fn create(place: &Place, passphrase: Option<&Passphrase>, cluster: Uuid) -> anyhow::Result<()> {
     let is_harmless = |name: &&String| name.starts_with('.') || ["lost+found", lock::FOLDER].contains(&name.as_str());
     if let Some(other) = place.top_level().await?.iter().find(|name| !is_harmless(name)) {
         bail!("{place} contains {other}, but no {DESCRIPTION}: use an empty folder or prefix for backups");

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::Timestamp;
+use plenary_input::file;
 use rustls::client::verify_server_name;
 use rustls::crypto::aws_lc_rs::sign::any_supported_type;
 use rustls::pki_types::pem::{self, PemObject};
@@ -44,10 +45,10 @@ pub(super) struct Certificate {
 impl Certificate {
     /// Parses a chain in any order, and its key. Both may be the same text.
     pub(super) fn from_pem(chain: &[u8], key: &[u8]) -> Result<Self, PemError> {
-        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(clean(chain).as_bytes()).collect();
+        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(file::pem(chain).as_bytes()).collect();
         let chain = chain.map_err(|_| PemError::DamagedCertificate);
         // The headers of an encrypted key also break the parsing of a chain in the same file, so report the key first.
-        let key = parse_key(&clean(key));
+        let key = parse_key(&file::pem(key));
         if matches!(key, Err(PemError::EncryptedKey)) {
             return Err(PemError::EncryptedKey);
         }
@@ -99,13 +100,6 @@ impl Certificate {
         let parsed = ParsedCertificate::try_from(self.leaf()).ok().zip(ServerName::try_from(domain).ok());
         parsed.is_some_and(|(leaf, name)| verify_server_name(&leaf, &name).is_ok())
     }
-}
-
-/// Removes what editors and `cat` leave in PEM files: byte order marks, indentation, and a missing line break between
-/// two blocks.
-fn clean(pem: &[u8]) -> String {
-    let text = String::from_utf8_lossy(pem).replace('\u{feff}', "").replace("----------", "-----\n-----");
-    text.lines().flat_map(|line| [line.trim(), "\n"]).collect()
 }
 
 fn parse_key(pem: &str) -> Result<Arc<dyn SigningKey>, PemError> {

@@ -48,8 +48,9 @@ impl Audit {
             }
             AuditCommand::Verify { file: None } => summary(&self.fetch_entries()?),
             AuditCommand::Verify { file: Some(file) } => {
+                let bytes = std::fs::read(file).map_err(|error| anyhow::anyhow!("{}: {error}", file.display()))?;
                 let text =
-                    std::fs::read_to_string(file).map_err(|error| anyhow::anyhow!("{}: {error}", file.display()))?;
+                    plenary_input::file::text(&bytes).map_err(|fault| anyhow::anyhow!("{} {fault}", file.display()))?;
                 self.verify(&text)
             }
         }

@@ -92,7 +92,7 @@ impl Backup {
         let (data_dir, passphrase) = (self.node.path()?, options.passphrase()?);
         let place = || options.place(Place::new_folder);
         let created = options
-            .with_progress(async |progress| create(&data_dir, place, passphrase.as_deref(), progress).await)
+            .with_progress(async |progress| create(&data_dir, place, passphrase.as_ref(), progress).await)
             .await?;
         let line = format!("backup {} has the state and {}; copied {}", created.name, created.total, created.copied);
         options.report(&created, &[line])?;

@@ -148,7 +148,8 @@ impl Load {
         let plan = self.plan()?;
         if let Some(path) = &self.ca {
             let pem = std::fs::read(path).with_context(|| format!("--ca: can't read {}", path.display()))?;
-            trust_authorities(&pem).with_context(|| format!("--ca: {}", path.display()))?;
+            trust_authorities(plenary_input::file::pem(&pem).as_bytes())
+                .with_context(|| format!("--ca: {}", path.display()))?;
         }
         let create = |path: &PathBuf| {
             std::fs::File::create(path).with_context(|| format!("--json: can't write {}", path.display()))

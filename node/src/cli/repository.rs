@@ -4,11 +4,12 @@ use std::io::{self, IsTerminal, Write as _};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, bail};
 use clap::Args;
 use serde::Serialize;
 
 use super::say;
+use crate::backup::passphrase::Passphrase;
 use crate::backup::place::Place;
 use crate::backup::progress::Progress;
 use crate::backup::repository::Repository;
@@ -51,17 +52,17 @@ impl RepositoryOptions {
         }
     }
 
-    pub(super) fn passphrase(&self) -> anyhow::Result<Option<Vec<u8>>> {
+    pub(super) fn passphrase(&self) -> anyhow::Result<Option<Passphrase>> {
         let Some(file) = &self.passphrase_file else { return Ok(None) };
-        let text = std::fs::read(file).with_context(|| format!("--passphrase-file: {}", file.display()))?;
-        let line = text.strip_suffix(b"\r\n").or_else(|| text.strip_suffix(b"\n")).unwrap_or(&text);
-        ensure!(!line.is_empty(), "--passphrase-file: {} is empty", file.display());
-        Ok(Some(line.to_vec()))
+        let content = std::fs::read(file).with_context(|| format!("--passphrase-file: {}", file.display()))?;
+        Passphrase::of_file(content)
+            .map(Some)
+            .with_context(|| format!("--passphrase-file: {} is empty", file.display()))
     }
 
     /// Opens an existing repository.
     pub(super) async fn open(&self) -> anyhow::Result<Repository> {
-        Repository::open(self.place(Place::folder)?, self.passphrase()?.as_deref()).await
+        Repository::open(self.place(Place::folder)?, self.passphrase()?.as_ref()).await
     }
 
     /// Runs `work`, and prints its progress meanwhile.

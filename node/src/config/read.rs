@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
+use plenary_input::file;
 use serde::de::value::StringDeserializer;
 use serde::de::{self, DeserializeSeed, Deserializer, Expected, IntoDeserializer, MapAccess, SeqAccess, Visitor};
 use serde::forward_to_deserialize_any;
@@ -228,9 +229,9 @@ impl Reader {
         let Value::Table(entries) = &self.entry.value else { return Ok(self) };
         let Some(named) = entries.get(FILE_ENDING) else { return Ok(self) };
         let path = self.inner(named.clone(), "").text()?;
-        let secret = std::fs::read_to_string(&path).map_err(|error| de::Error::custom(format!("{path}: {error}")))?;
-        let secret = secret.strip_suffix('\n').map_or(secret.as_str(), |line| line.strip_suffix('\r').unwrap_or(line));
-        self.entry.value = Value::Text(secret.to_owned());
+        let bytes = std::fs::read(&path).map_err(|error| de::Error::custom(format!("{path}: {error}")))?;
+        let secret = file::secret(&bytes).map_err(|fault| de::Error::custom(format!("{path} {fault}")))?;
+        self.entry.value = Value::Text(secret);
         Ok(self)
     }
 }

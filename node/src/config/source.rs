@@ -6,6 +6,8 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 
+use plenary_input::encoding::utf_16_lossy;
+
 use super::names;
 use super::text::Text;
 use super::tree::{Entry, Place, Value, file_path};
@@ -13,6 +15,9 @@ use crate::data_folder;
 
 /// The prefix of variables that set keys: `PLENARY__HTTP__LISTEN` sets `http.listen`.
 const PREFIX: &str = "PLENARY__";
+
+/// Names the file with the trusted root certificates.
+const ROOTS_VARIABLE: &str = "SSL_CERT_FILE";
 
 /// The name of the variable that sets a key.
 pub(super) fn variable(key: &str) -> String {
@@ -40,6 +45,9 @@ pub(super) fn gather(
     let mut warnings = Vec::new();
     for (name, text) in variables {
         let Some(name) = name.to_str() else { continue };
+        if name == ROOTS_VARIABLE {
+            warnings.extend(check_roots(Path::new(&text)));
+        }
         let upper = name.to_uppercase();
         let Some(key) = upper.strip_prefix(PREFIX) else {
             warnings.extend(names::misspelt(name));
@@ -52,6 +60,14 @@ pub(super) fn gather(
         root.set(&keys, text, &place).map_err(|problem| format!("{name}: {problem}"))?;
     }
     Ok((root, warnings))
+}
+
+/// The TLS libraries read this file themselves, and silently skip certificates in UTF-16 or after a byte-order mark.
+fn check_roots(path: &Path) -> Option<String> {
+    let bytes = std::fs::read(path).ok()?;
+    let is_skipped = utf_16_lossy(&bytes).is_some() || String::from_utf8_lossy(&bytes).contains("\u{feff}-----BEGIN");
+    let fix = "save it as UTF-8 without a byte-order mark";
+    is_skipped.then(|| format!("{ROOTS_VARIABLE}: certificates in {} are ignored: {fix}", path.display()))
 }
 
 fn read_file(path: &Path) -> Result<Entry, String> {

@@ -4,6 +4,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use plenary_directory::model::{Branding, LegalLink, Logo};
 use plenary_directory::state::LOGO_BYTES_MAX;
+use plenary_input::encoding::utf_16_lossy;
 use quick_xml::Reader;
 use quick_xml::events::Event;
 use url::Url;
@@ -89,7 +90,8 @@ fn decode_logo(text: &str) -> Result<Logo, (&'static str, String)> {
 
 /// Whether the first element is `svg`. Drawing programs put declarations and comments before it.
 fn is_svg(bytes: &[u8]) -> bool {
-    let mut reader = Reader::from_reader(bytes);
+    let text = utf_16_lossy(bytes);
+    let mut reader = Reader::from_reader(text.as_deref().map_or(bytes, str::as_bytes));
     let mut events = std::iter::from_fn(|| reader.read_event().ok().filter(|event| *event != Event::Eof));
     let first = events.find(|event| matches!(event, Event::Start(_) | Event::Empty(_)));
     matches!(first, Some(Event::Start(tag) | Event::Empty(tag)) if tag.local_name().as_ref() == b"svg")

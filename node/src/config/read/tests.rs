@@ -157,6 +157,29 @@ fn invalid_values_are_reported_with_location_key_and_fix() {
 }
 
 #[test]
+fn a_secret_file_may_come_from_windows() {
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
+    let (text, path) = ("\u{feff}s3cret\r\n", file.path().to_str().expect("a path"));
+    for bytes in [text.as_bytes().to_vec(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
+        std::fs::write(path, bytes).expect("written");
+        let config = load("[turn]\nurls = \"turn:a\"\n", &[("PLENARY__TURN__SECRET_FILE", path)]).expect("valid");
+        assert_eq!((config.turn.secret.0.as_str(), config.warnings.len()), ("s3cret", 0));
+    }
+}
+
+#[test]
+fn trusted_roots_that_the_tls_library_would_skip_cause_a_warning() {
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
+    let (text, path) = ("-----BEGIN CERTIFICATE-----\r\n", file.path().to_str().expect("a path"));
+    let marked = format!("\u{feff}{text}");
+    let wide = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for (bytes, warnings) in [(text.as_bytes().to_vec(), 0), (format!("{text}{marked}").into_bytes(), 1), (wide, 1)] {
+        std::fs::write(path, bytes).expect("written");
+        assert_eq!(load("", &[("SSL_CERT_FILE", path)]).expect("valid").warnings.len(), warnings);
+    }
+}
+
+#[test]
 fn a_secret_is_taken_as_it_stands() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let file = folder.path().join("secret");
