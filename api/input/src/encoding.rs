@@ -10,22 +10,33 @@ use encoding_rs::{DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_12
 /// # Errors
 /// A message with the position of the first invalid byte and how to fix it.
 pub fn decode<'a>(bytes: &'a [u8], charset: Option<&str>) -> Result<Cow<'a, str>, String> {
+    decode_and_name(bytes, charset).map(|(text, _)| text)
+}
+
+/// Like [`decode`], and also returns the name of the encoding.
+pub(crate) fn decode_and_name<'a>(
+    bytes: &'a [u8],
+    charset: Option<&str>,
+) -> Result<(Cow<'a, str>, &'static str), String> {
     if let Some(text) = utf_32(bytes) {
-        return text.map(Cow::Owned);
+        return Ok((text?.into(), "UTF-32"));
     }
-    if let Some((encoding, mark)) = detect(bytes) {
-        return decode_as(encoding, bytes, mark);
-    }
-    let utf_8 = std::str::from_utf8(bytes);
-    let Some(charset) = charset else {
-        return utf_8.map(Cow::Borrowed).or_else(|_| decode_as(UTF_8, bytes, 0));
+    let (encoding, mark) = match (detect(bytes), charset) {
+        (Some(detected), _) => detected,
+        (None, Some(charset)) => (declared(bytes, charset)?, 0),
+        (None, None) => (UTF_8, 0),
     };
-    match (Encoding::for_label_no_replacement(charset.as_bytes()), utf_8) {
+    Ok((decode_as(encoding, bytes, mark)?, encoding.name()))
+}
+
+/// The encoding of a text for which `charset` is declared.
+fn declared(bytes: &[u8], charset: &str) -> Result<&'static Encoding, String> {
+    match (Encoding::for_label_no_replacement(charset.as_bytes()), std::str::from_utf8(bytes)) {
         // Some HTTP libraries always declare ISO-8859-1. Prefer valid UTF-8, which as Latin-1 would read `GrÃ¼ÃŸe`.
-        (Some(encoding), Ok(text)) if encoding == WINDOWS_1252 => Ok(Cow::Borrowed(text)),
-        // Use the declared charset unless it is UTF-16: real UTF-16 would have been detected above.
-        (Some(encoding), _) if encoding.output_encoding() == encoding => decode_as(encoding, bytes, 0),
-        (_, Ok(text)) => Ok(Cow::Borrowed(text)),
+        (Some(encoding), Ok(_)) if encoding == WINDOWS_1252 => Ok(UTF_8),
+        // Use the declared charset unless it is UTF-16: real UTF-16 would have been detected.
+        (Some(encoding), _) if encoding.output_encoding() == encoding => Ok(encoding),
+        (_, Ok(_)) => Ok(UTF_8),
         (_, Err(_)) => Err(format!("is not UTF-8, and its charset `{charset}` is not known: send UTF-8")),
     }
 }

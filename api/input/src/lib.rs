@@ -1,6 +1,7 @@
 //! Lenient readers for text that people and programs send: character encodings, JSON, Unicode forms and misspelt names.
 //! The API, the configuration loader and the command line share them. This crate has no I/O.
 
+pub mod code_page;
 pub mod encoding;
 pub mod file;
 pub mod json;

@@ -899,6 +899,16 @@ export interface HeldOccurrenceList {
   occurrences: HeldOccurrence[];
 }
 
+/** A column of an imported file. */
+export interface ImportColumn {
+  field: ImportField;
+  /** The heading, or else the first value. Empty if the whole column is. */
+  label: string;
+}
+
+/** What a column of an imported file contains. `status`: whether the person's account is in use. */
+export type ImportField = 'email' | 'name' | 'first_name' | 'last_name' | 'role' | 'status' | 'ignored';
+
 /** What an import does with a row. `new`: the person is invited. `changed`: their invitation is replaced, because it has another name or type. `invited`: they keep their invitation. `exists`: they are a user already. `duplicate`: an earlier row has the same person. */
 export type ImportStatus = 'new' | 'changed' | 'invited' | 'exists' | 'duplicate';
 
@@ -2213,6 +2223,18 @@ export interface SignedOut {
   provider_url: string | null;
 }
 
+/** Why an import skips a row. `inactive`: the file says that the person is suspended or has left. `no_email`: the row has no address. `guest_without_email`: it has only the sign-in name of a guest in Microsoft 365. */
+export type SkipReason = 'inactive' | 'no_email' | 'guest_without_email';
+
+/** A row of an imported file that names nobody to invite. */
+export interface SkippedRow {
+  email: string | null;
+  name: string | null;
+  reason: SkipReason;
+  /** The number of the row, as spreadsheet programs show it. */
+  row: number;
+}
+
 export interface SpeechRecognition {
   enabled: boolean;
   /** The spoken language, such as `en` (RFC 5646); `null` to detect it automatically. */
@@ -2466,12 +2488,22 @@ export interface User {
 
 /** The result of an import, or of its dry run. */
 export interface UserImport {
+  /** All columns in the order of the file. */
+  columns: ImportColumn[];
+  /** The encoding in which the file was read, such as `UTF-8` or `windows-1250`. */
+  encoding: string;
+  /** What must be corrected before the file can be imported. Empty without `list_faults`. */
+  faults: string[];
   /** The headings of the columns that were not used. */
   ignored_columns: string[];
+  /** The encoding was guessed from the content, so check the names. */
+  is_encoding_guessed: boolean;
   /** The people with the status `new` or `changed` get an email. */
   is_mailed: boolean;
   /** The people in the order of the file. */
   people: ImportedUser[];
+  /** The rows that are not in `people`, because they name nobody to invite. */
+  skipped: SkippedRow[];
 }
 
 export interface UserSearchResult {

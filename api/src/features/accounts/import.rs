@@ -1,8 +1,10 @@
 //! `POST /api/auth/invitations/import`: invites all people in a CSV file, or none of them.
 
 mod columns;
+mod layout;
 mod people;
 mod rows;
+mod vocabulary;
 
 #[cfg(test)]
 mod tests;
@@ -12,6 +14,7 @@ use std::sync::Arc;
 
 use axum::body::{Body, Bytes, to_bytes};
 use axum::http::HeaderMap;
+use encoding_rs::Encoding;
 use plenary_directory::model::{Invitation, TenantId, Timestamp};
 use plenary_directory::state::{Command, INVITATIONS_CAP, Import, InvitedPerson, State};
 use plenary_protocol::FieldError;
@@ -19,7 +22,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use self::people::{Fault, PeopleFile};
+use self::columns::ImportField;
+use self::people::{Fault, ImportColumn, PeopleFile, SkippedRow};
 use super::invitations::{mail_quota, read_send_email};
 use super::users::SignInMethod;
 use crate::app::App;
@@ -42,16 +46,29 @@ const LIFETIME_MS: i64 = 30 * 24 * 3_600_000;
 /// The maximum number of faulty rows that an error lists.
 const MAX_FAULTS: usize = 20;
 
+/// The maximum length of the parameter `columns`, in characters. It has room for a field in each column of a file.
+const MAX_COLUMNS_LENGTH: usize = 6000;
+
 const DESCRIPTION: &str = "The body is a CSV file with at most 5,000 people, and columns for the email address and \
     optionally the name and the role (the user type). If a row is faulty, nobody is invited, and `errors` names the \
-    rows. People who are users already are skipped. The invitations expire after 30 days. Importing a file again \
-    changes nothing, and returns the links of the caller's invitations that are still open.";
+    rows. Users, suspended people and rows without an address are skipped. The invitations expire after 30 days. \
+    Importing a file again changes nothing, and returns the links of the caller's invitations that are still open.";
 
 /// The result of an import, or of its dry run.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct UserImport {
     /// The people in the order of the file.
     people: Vec<ImportedUser>,
+    /// The rows that are not in `people`, because they name nobody to invite.
+    skipped: Vec<SkippedRow>,
+    /// What must be corrected before the file can be imported. Empty without `list_faults`.
+    faults: Vec<String>,
+    /// The encoding in which the file was read, such as `UTF-8` or `windows-1250`.
+    encoding: String,
+    /// The encoding was guessed from the content, so check the names.
+    is_encoding_guessed: bool,
+    /// All columns in the order of the file.
+    columns: Vec<ImportColumn>,
     /// The headings of the columns that were not used.
     ignored_columns: Vec<String>,
     /// The people with the status `new` or `changed` get an email.
@@ -86,7 +103,10 @@ pub(crate) enum ImportStatus {
 
 struct Options {
     is_dry_run: bool,
+    lists_faults: bool,
     sends_email: bool,
+    encoding: Option<&'static Encoding>,
+    columns: Option<Vec<ImportField>>,
 }
 
 pub(super) fn endpoint() -> Endpoint {
@@ -104,22 +124,23 @@ async fn import(
     headers: HeaderMap,
     body: Body,
 ) -> Result<ApiResponse<UserImport>, Problem> {
-    let Options { is_dry_run, sends_email } = parameters(query, |fields| Some(read_options(fields)))?;
+    let options = parameters(query, |fields| Some(read_options(fields)))?;
+    let (is_dry_run, mail) = (options.is_dry_run, mail_quota(&app, options.sends_email));
     let (bytes, charset) = (read_body(body).await?, encoding::parameter(&headers, "charset"));
     let (before, now) = (app.directory().read_linearizable().await?, app.services.clock.now());
     let (state, tenant) = (Arc::clone(&before), admin.tenant.clone());
-    let read = move || {
-        let PeopleFile { people, ignored_columns } = people::read(&bytes, charset.as_deref()).map_err(refusal)?;
-        Ok::<_, Problem>((plan(&state, &tenant, people, now)?, ignored_columns))
-    };
-    let (people, ignored_columns) = app.background.run(read).await??;
-    let mail = mail_quota(&app, sends_email);
-    let mut result = UserImport { people, ignored_columns, is_mailed: mail.is_some() };
+    let read =
+        move || UserImport::read(&bytes, charset.as_deref(), options, |people| plan(&state, &tenant, people, now));
+    let mut result = UserImport { is_mailed: mail.is_some(), ..app.background.run(read).await?? };
     if is_dry_run {
         return Ok(ApiResponse::new(before.revision(), result).with_message("Dry run: nobody was invited"));
     }
     let people: Vec<InvitedPerson> = result.people.iter().filter_map(ImportedUser::to_invite).collect();
-    let (message, mut revision) = (format!("People invited: {}", people.len()), before.revision());
+    let message = match result.skipped.len() {
+        0 => format!("People invited: {}", people.len()),
+        skipped => format!("People invited: {}. Rows skipped: {skipped}", people.len()),
+    };
+    let mut revision = before.revision();
     if !people.is_empty() {
         let (tenant, number) = (admin.tenant.clone(), Uuid::new_v4().as_u64_pair().1);
         let expires_at = Timestamp::from_millis(now.millis().saturating_add(LIFETIME_MS));
@@ -138,6 +159,34 @@ async fn import(
         person.link = invitation.map(|one| site.link(&app, &app.tokens.invitation_path(one.id)));
     }
     Ok(ApiResponse::new(revision, result).with_message(message))
+}
+
+impl UserImport {
+    /// Reads a file, and lets `plan` decide about its people.
+    fn read(
+        bytes: &[u8],
+        charset: Option<&str>,
+        options: Options,
+        plan: impl FnOnce(Vec<(usize, InvitedPerson)>) -> Result<Vec<ImportedUser>, Problem>,
+    ) -> Result<Self, Problem> {
+        let decoded = rows::decode(bytes, options.encoding, charset).map_err(|cause| refusal(Fault::of_file(cause)))?;
+        let PeopleFile { people, skipped, columns, ignored_columns, faults } =
+            people::read(&decoded.text, options.columns).map_err(refusal)?;
+        let mut faults = errors(faults);
+        if !(options.is_dry_run && options.lists_faults) {
+            Problem::of_fields(std::mem::take(&mut faults))?;
+        }
+        Ok(Self {
+            people: plan(people)?,
+            skipped,
+            faults: faults.into_iter().map(|fault| fault.message).collect(),
+            encoding: decoded.encoding.to_owned(),
+            is_encoding_guessed: decoded.is_guessed,
+            columns,
+            ignored_columns,
+            is_mailed: false,
+        })
+    }
 }
 
 impl ImportedUser {
@@ -193,8 +242,12 @@ async fn read_body(body: Body) -> Result<Bytes, Problem> {
     })
 }
 
-/// The error for a file with faults. It lists the first of them.
-fn refusal(faults: Vec<Fault>) -> Problem {
+fn refusal(fault: Fault) -> Problem {
+    Problem::of_fields(errors(vec![fault])).err().unwrap_or_else(Problem::internal)
+}
+
+/// The errors for the first faults of a file.
+fn errors(faults: Vec<Fault>) -> Vec<FieldError> {
     let error = |path: String, message| FieldError { path, code: "malformed".to_owned(), message };
     let more = faults.len().checked_sub(MAX_FAULTS).filter(|more| *more > 0);
     let more = more.map(|more| error("file".to_owned(), format!("further rows with faults: {more}")));
@@ -202,11 +255,46 @@ fn refusal(faults: Vec<Fault>) -> Problem {
         Some(row) => error(format!("rows.{row}"), format!("row {row}: {cause}")),
         None => error("file".to_owned(), cause),
     });
-    Problem::of_fields(errors.chain(more).collect()).err().unwrap_or_else(Problem::internal)
+    errors.chain(more).collect()
 }
 
 fn read_options(fields: &mut Fields<'_>) -> Options {
     fields.protect(&["dry_run"]);
     fields.about("dry_run", "Whether to only report what the import would do. Default: `false`.");
-    Options { is_dry_run: fields.boolean("dry_run").unwrap_or(false), sends_email: read_send_email(fields) }
+    fields
+        .about("list_faults", "Whether a dry run lists faulty rows in `faults` instead of failing. Default: `false`.");
+    Options {
+        is_dry_run: fields.boolean("dry_run").unwrap_or(false),
+        lists_faults: fields.boolean("list_faults").unwrap_or(false),
+        sends_email: read_send_email(fields),
+        encoding: read_encoding(fields),
+        columns: read_columns(fields),
+    }
+}
+
+fn read_encoding(fields: &mut Fields<'_>) -> Option<&'static Encoding> {
+    fields.about("encoding", "The encoding of a file without a byte-order mark. Default: it is detected.");
+    let encoding = Encoding::for_label_no_replacement(fields.text("encoding", 1..=40)?.as_bytes());
+    if encoding.is_none() {
+        fields.add_error("encoding", "unknown_value", "`encoding` is not known: send one such as `windows-1250`");
+    }
+    encoding
+}
+
+fn read_columns(fields: &mut Fields<'_>) -> Option<Vec<ImportField>> {
+    fields.about(
+        "columns",
+        "The content of each column from the left, separated by commas: `email`, `name`, `first_name`, `last_name`, \
+         `role`, `status` or `ignored`. Further columns are ignored. Default: the content is detected.",
+    );
+    let list = fields.text("columns", 1..=MAX_COLUMNS_LENGTH)?;
+    let field = |written: &str| {
+        let known = ImportField::LABELS.into_iter().find(|(label, _)| label.eq_ignore_ascii_case(written.trim()));
+        if known.is_none() {
+            let labels = ImportField::LABELS.map(|(label, _)| label).join("`, `");
+            fields.add_error("columns", "unknown_value", format!("`columns` has {written:?}: send one of `{labels}`"));
+        }
+        known.map(|(_, field)| field)
+    };
+    list.split(',').map(field).collect()
 }

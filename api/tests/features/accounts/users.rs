@@ -1,6 +1,6 @@
 //! What administrators do with users: importing them, listing them, and changing their types.
 
-use axum::http::StatusCode;
+use axum::http::{Request, StatusCode};
 use plenary_api::auth::CodeKey;
 use plenary_api::features::mail::Writer;
 use plenary_api::settings::Settings;
@@ -77,6 +77,40 @@ async fn an_import_invites_everybody_once_and_its_dry_run_nobody() {
     assert_eq!(invited["data"]["name"], "Zoë Müller");
     let zoe = token(&accept(&world, link, "zoe@example.org").await);
     assert_eq!(world.ask("GET", "/api/me", Some(&zoe), None).await.json()["data"]["user_type"], "student");
+}
+
+#[tokio::test]
+async fn a_preview_shows_how_a_file_is_read_and_the_administrator_corrects_it() {
+    let world = World::new();
+    // Saved by Excel on a Mac.
+    let file: &[u8] = b"Email;Pupil;Status\nzoe@example.org;M\x9fller;\n;Cy;\nbob@example.org;Bob;Suspended\n";
+    let send = async |query: &str| {
+        let path = format!("/api/auth/invitations/import?{query}");
+        let request = Request::post(path).header("authorization", format!("Bearer {}", admin(&world)));
+        world.send(request.header("content-type", "text/csv").body(file.into()).unwrap()).await
+    };
+    let preview = send("dry_run=true").await.json()["data"].take();
+    assert_eq!(preview["is_encoding_guessed"], true);
+    assert_eq!(column(&preview["columns"], "label"), json!(["Email", "Pupil", "Status"]));
+    assert_eq!(column(&preview["columns"], "field"), json!(["email", "ignored", "status"]));
+    let skipped = json!([
+        {"row": 3, "email": null, "name": null, "reason": "no_email"},
+        {"row": 4, "email": "bob@example.org", "name": null, "reason": "inactive"},
+    ]);
+    assert_eq!(preview["skipped"], skipped);
+
+    let wrong = "columns=email,name,status&encoding=utf-8";
+    let preview = send(&format!("{wrong}&dry_run=true&list_faults=true")).await.json()["data"].take();
+    assert!(preview["faults"][0].as_str().unwrap().starts_with("row 2: the name"), "{preview}");
+    for query in ["dry_run=true", "list_faults=true"] {
+        assert_eq!(send(&format!("{wrong}&{query}")).await.paths(), ["rows.2"]);
+    }
+    assert_eq!(send("encoding=ansi").await.paths(), ["encoding"]);
+    assert_eq!(send("columns=email,pupil").await.paths(), ["columns"]);
+
+    let result = send("columns=email,name,status&encoding=mac").await.json()["data"].take();
+    assert_eq!([&result["encoding"], &result["is_encoding_guessed"]], [&json!("macintosh"), &json!(false)]);
+    assert_eq!(column(&get(&world, "/api/auth/invitations").await, "name"), json!(["Müller"]));
 }
 
 #[tokio::test]

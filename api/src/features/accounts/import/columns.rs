@@ -1,102 +1,178 @@
-//! Finds the columns with addresses, names and roles, by their headings or else by their content.
+//! Finds out what each column contains, by its heading or else by its content.
 
-use plenary_directory::model::words;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::rows::Row;
+use super::vocabulary::{
+    ACTIVE, EMAIL, FIRST_NAME, FULL_NAME, GUEST_EMAIL, INACTIVE, LAST_NAME, NAME_BESIDE_FIRST_NAME, NO, POSSIBLE_EMAIL,
+    PRINCIPAL_NAME, ROLE, SECOND_LAST_NAME, STATUS, Terms, folded,
+};
 
-// The headings are folded and have no spaces or punctuation. Earlier ones win if a file has several of them.
-const ADDRESS: &str = "email emailaddress emailadresse mail mailaddress mailadresse primaryemail email1value workemail \
-    useremail memberemail studentemail emails courriel adresseemail correo correoelectronico userprincipalname \
-    benutzerprinzipalname upn username benutzername address adresse";
-const FULL_NAME: &str = "displayname anzeigename fullname vollstandigername vorundnachname name membername \
-    studentname nomcomplet nom nombre";
-const FIRST_NAME: &str = "firstname givenname forename first vorname vornamen rufname prenom nombre";
-const LAST_NAME: &str = "lastname surname familyname last nachname familienname zuname apellido apellidos";
-/// Beside a column of first names, these headings mean the last name.
-const NAME_BESIDE_FIRST_NAME: &str = "name nom";
-const ROLE: &str = "role rolle userrole benutzerrolle roles rollen role1 usertype benutzertyp accounttype type typ rol";
+/// What a column of an imported file contains. `status`: whether the person's account is in use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ImportField {
+    Email,
+    Name,
+    FirstName,
+    LastName,
+    Role,
+    Status,
+    Ignored,
+}
 
-/// The number of bytes of a heading that are compared.
-const MAX_HEADING_BYTES: usize = 200;
+impl ImportField {
+    pub(super) const LABELS: [(&str, Self); 7] = [
+        ("email", Self::Email),
+        ("name", Self::Name),
+        ("first_name", Self::FirstName),
+        ("last_name", Self::LastName),
+        ("role", Self::Role),
+        ("status", Self::Status),
+        ("ignored", Self::Ignored),
+    ];
+}
 
-/// The positions of the columns that an import uses.
+/// The folded parts of each heading. Google and Microsoft add remarks in brackets: `Name [displayName] Required`.
 #[derive(Debug, Default)]
+pub(super) struct Headings(Vec<Vec<String>>);
+
+impl Headings {
+    pub(super) fn of(header: &Row) -> Self {
+        Self(header.cells().map(|heading| heading.split(['[', ']', '(', ')']).take(2).map(folded).collect()).collect())
+    }
+
+    /// The columns that have one of these headings, in the order of the terms.
+    fn named(&self, terms: &'static Terms) -> impl Iterator<Item = usize> {
+        terms.all().iter().filter_map(|term| self.0.iter().position(|parts| parts.contains(term)))
+    }
+
+    fn is(&self, column: usize, terms: &Terms) -> bool {
+        self.0.get(column).is_some_and(|parts| parts.iter().any(|part| terms.has(part)))
+    }
+
+    /// The field of each column. `None` if no heading is known. The column of addresses needs no known heading, since
+    /// `rows` reveal it.
+    pub(super) fn fields(&self, rows: &[Row]) -> Option<Vec<ImportField>> {
+        let mut fields = vec![ImportField::Ignored; self.0.len()];
+        let (names, role) = (self.names(), self.named(&ROLE).next());
+        let is_known = role.is_some() || !names.is_empty();
+        let has_addresses = |column: &usize| rows.iter().any(|row| row.cell(*column).contains('@'));
+        let named = || [&EMAIL, &PRINCIPAL_NAME, &POSSIBLE_EMAIL].into_iter().flat_map(|terms| self.named(terms));
+        let by_content = || (0..self.0.len()).find(has_addresses).filter(|_| is_known);
+        let address = named().find(has_addresses).or_else(by_content).or_else(|| named().next())?;
+        for (column, field) in names.into_iter().chain(role.map(|role| (role, ImportField::Role))) {
+            fields[column] = field;
+        }
+        for column in [&STATUS, &ACTIVE, &INACTIVE].into_iter().flat_map(|terms| self.named(terms)) {
+            fields[column] = ImportField::Status;
+        }
+        // In Microsoft's exports, no single column has everybody's address.
+        if let Some(principal) = self.named(&PRINCIPAL_NAME).next() {
+            self.named(&GUEST_EMAIL).chain([principal]).for_each(|column| fields[column] = ImportField::Email);
+        }
+        fields[address] = ImportField::Email;
+        Some(fields)
+    }
+
+    fn names(&self) -> Vec<(usize, ImportField)> {
+        let first = self.named(&FIRST_NAME).next();
+        let beside_first =
+            || self.named(&NAME_BESIDE_FIRST_NAME).find(|last| first.is_some_and(|first| first != *last));
+        let last = self.named(&LAST_NAME).next().or_else(beside_first);
+        let full = self.named(&FULL_NAME).find(|full| last.is_none() || ![first, last].contains(&Some(*full)));
+        let parts = [
+            (first, ImportField::FirstName),
+            (last, ImportField::LastName),
+            (self.named(&SECOND_LAST_NAME).next(), ImportField::LastName),
+        ];
+        let uses_parts = full.is_none() || first.is_some() && last.is_some();
+        let columns = parts.into_iter().filter(|_| uses_parts).chain([(full, ImportField::Name)]);
+        columns.filter_map(|(column, field)| Some((column?, field))).collect()
+    }
+}
+
+/// The column with the most addresses.
+pub(super) fn address_column(rows: &[Row]) -> usize {
+    let addresses = |column: &usize| rows.iter().filter(|row| row.cell(*column).contains('@')).count();
+    (0..width(rows)).rev().max_by_key(addresses).unwrap_or(0)
+}
+
+pub(super) fn width(rows: &[Row]) -> usize {
+    rows.iter().map(|row| row.cells().len()).max().unwrap_or(0)
+}
+
+/// The columns that are not empty, apart from that of the addresses.
+pub(super) fn other_columns(rows: &[Row], address: usize) -> impl Iterator<Item = usize> {
+    (0..width(rows)).filter(move |column| *column != address && rows.iter().any(|row| !row.cell(*column).is_empty()))
+}
+
+/// Infers the fields of a file without headings. Its columns are the address, the name and the role; or the name in one
+/// or two columns, the address and the role. `None` if they are ambiguous.
+pub(super) fn fields_by_content(rows: &[Row], address: usize) -> Option<Vec<ImportField>> {
+    use ImportField::{FirstName, LastName, Name, Role};
+    let (before, after): (Vec<usize>, Vec<usize>) = other_columns(rows, address).partition(|column| *column < address);
+    let has = |column: usize, is_it: fn(&str) -> bool| rows.iter().any(|row| is_it(row.cell(column)));
+    let meanings: &[ImportField] = match (&before[..], &after[..]) {
+        ([] | [_], [] | [_]) => &[Name, Role],
+        // Single words are more likely to be first and last names than names and roles.
+        ([], &[name, _]) if has(name, |cell| cell.contains(' ')) => &[Name, Role],
+        ([_, _], [] | [_]) => &[FirstName, LastName, Role],
+        _ => return None,
+    };
+    let mut fields = only_addresses(rows, address);
+    for (column, field) in before.into_iter().chain(after).zip(meanings) {
+        if has(column, |cell| cell.starts_with(|letter: char| letter.is_ascii_digit())) {
+            return None;
+        }
+        fields[column] = *field;
+    }
+    Some(fields)
+}
+
+pub(super) fn only_addresses(rows: &[Row], address: usize) -> Vec<ImportField> {
+    (0..width(rows)).map(|column| if column == address { ImportField::Email } else { ImportField::Ignored }).collect()
+}
+
+/// Reads the fields of a row.
 pub(super) struct Columns {
-    pub(super) address: usize,
-    /// The columns whose cells make up the name, in that order.
-    pub(super) name: Vec<usize>,
-    /// The column with the whole name, for rows in which `name` is empty.
-    pub(super) other_name: Option<usize>,
-    pub(super) role: Option<usize>,
+    /// The columns that are used. Those with addresses are in the order in which they are tried.
+    used: Vec<(usize, ImportField)>,
+    /// The columns in which any value but "no" means that the account is not in use.
+    inactive_flags: Vec<usize>,
+    /// The columns in which "no" means that.
+    active_flags: Vec<usize>,
 }
 
 impl Columns {
-    /// Reads a row of headings. `None` if it has no heading that is known. The column of addresses needs no known
-    /// heading, since `rows` reveal it.
-    pub(super) fn of_header(header: &Row, rows: &[Row]) -> Option<Self> {
-        let find = |headings| columns_named(header, headings).next();
-        let has_addresses = |column: &usize| rows.iter().any(|row| row.cell(*column).contains('@'));
-        let (first, last) = (find(FIRST_NAME), find(LAST_NAME));
-        let last = last.or_else(|| find(NAME_BESIDE_FIRST_NAME).filter(|_| first.is_some()));
-        let full = find(FULL_NAME).filter(|full| last.is_none() || ![first, last].contains(&Some(*full)));
-        let parts = [first, last].into_iter().flatten().collect();
-        let (name, other_name) = match full {
-            Some(full) if first.is_none() || last.is_none() => (vec![full], None),
-            full => (parts, full),
-        };
-        let role = find(ROLE);
-        let is_known = role.is_some() || !name.is_empty();
-        let by_content = || (0..header.cells().len()).find(has_addresses).filter(|_| is_known);
-        let address =
-            columns_named(header, ADDRESS).find(has_addresses).or_else(by_content).or_else(|| find(ADDRESS))?;
-        Some(Self { address, name, other_name, role })
+    pub(super) fn new(fields: &[ImportField], headings: &Headings) -> Self {
+        let mut used: Vec<_> = fields.iter().copied().enumerate().filter(|one| one.1 != ImportField::Ignored).collect();
+        used.sort_by_cached_key(|(column, _)| [&GUEST_EMAIL, &PRINCIPAL_NAME].map(|terms| headings.is(*column, terms)));
+        let flags = |terms| (0..fields.len()).filter(|column| headings.is(*column, terms)).collect();
+        Self { used, inactive_flags: flags(&INACTIVE), active_flags: flags(&ACTIVE) }
     }
 
-    /// Infers the columns of a file without headings. Its columns are the address, the name and the role; or the name
-    /// in one or two columns, the address and the role.
-    ///
-    /// # Errors
-    /// Why the columns are ambiguous.
-    pub(super) fn of_content(rows: &[Row]) -> Result<Self, String> {
-        let width = rows.iter().map(|row| row.cells().len()).max().unwrap_or(0);
-        let used: Vec<usize> =
-            (0..width).filter(|column| rows.iter().any(|row| !row.cell(*column).is_empty())).collect();
-        let addresses = |column: &usize| rows.iter().filter(|row| row.cell(*column).contains('@')).count();
-        let address = used.iter().copied().rev().max_by_key(addresses).unwrap_or(0);
-        let (before, after): (Vec<usize>, Vec<usize>) =
-            used.into_iter().filter(|column| *column != address).partition(|column| *column < address);
-        let has = |column: usize, is_it: fn(&str) -> bool| rows.iter().any(|row| is_it(row.cell(column)));
-        let (name, role) = match (&before[..], &after[..]) {
-            ([], [] | [_]) => (after, None),
-            // Single words are more likely to be first and last names than names and roles.
-            ([], &[name, role]) if has(name, |cell| cell.contains(' ')) => (vec![name], Some(role)),
-            ([_] | [_, _], [] | [_]) => (before, after.first().copied()),
-            _ => return Err(ambiguous()),
-        };
-        let is_number = |cell: &str| cell.starts_with(|letter: char| letter.is_ascii_digit());
-        if name.iter().chain(&role).any(|column| has(*column, is_number)) {
-            return Err(ambiguous());
-        }
-        Ok(Self { address, name, other_name: None, role })
+    /// The cells of a field that are not empty.
+    pub(super) fn cells<'r>(&self, row: &'r Row, field: ImportField) -> impl Iterator<Item = &'r str> {
+        self.of(field).map(|column| row.cell(column)).filter(|cell| !cell.is_empty())
     }
 
-    pub(super) fn uses(&self, column: usize) -> bool {
-        column == self.address || self.name.contains(&column) || [self.other_name, self.role].contains(&Some(column))
+    /// Whether the person is suspended or has left.
+    pub(super) fn is_inactive(&self, row: &Row) -> bool {
+        self.of(ImportField::Status).any(|column| {
+            let value = folded(row.cell(column));
+            // Programs write 0.0 in a column of numbers that has empty cells.
+            let is_no = NO.has(&value) || row.cell(column).replace(',', ".").parse() == Ok(0.0_f64);
+            if self.inactive_flags.contains(&column) {
+                !value.is_empty() && !is_no && !ACTIVE.has(&value)
+            } else {
+                INACTIVE.has(&value) || self.active_flags.contains(&column) && is_no
+            }
+        })
     }
-}
 
-fn ambiguous() -> String {
-    "the meaning of the columns is not clear: add a first row with the headings Email, Name and Role".to_owned()
-}
-
-/// The columns that have one of these headings, in the order of the headings.
-fn columns_named(header: &Row, headings: &'static str) -> impl Iterator<Item = usize> {
-    let spellings: Vec<Vec<String>> = header.cells().map(spellings).collect();
-    headings.split(' ').filter_map(move |heading| spellings.iter().position(|all| all.iter().any(|one| one == heading)))
-}
-
-/// The folded parts of a heading. Google and Microsoft add remarks in brackets: `Name [displayName] Required`.
-fn spellings(heading: &str) -> Vec<String> {
-    let heading = &heading[..heading.floor_char_boundary(MAX_HEADING_BYTES)];
-    heading.split(['[', ']', '(', ')']).take(2).map(|part| words(part).concat()).collect()
+    fn of(&self, field: ImportField) -> impl Iterator<Item = usize> {
+        self.used.iter().filter(move |(_, used)| *used == field).map(|(column, _)| *column)
+    }
 }

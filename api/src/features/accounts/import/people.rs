@@ -4,8 +4,11 @@ use std::collections::HashMap;
 
 use plenary_directory::model::{ADMIN, words};
 use plenary_directory::state::{IMPORT_MAX, InvitedPerson};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-use super::columns::Columns;
+use super::columns::{Columns, Headings, ImportField};
+use super::layout::Layout;
 use super::rows::{self, Row};
 use crate::input::address::{self, MAX_LENGTH, Mailbox};
 use crate::input::text;
@@ -13,15 +16,48 @@ use crate::input::text;
 /// The maximum length of a name or a role, in characters.
 const MAX_TEXT_LENGTH: usize = 100;
 
-/// The number of rows in which the header is looked for. The rows above it are titles.
-const MAX_HEADER_ROW: usize = 20;
+/// Marks the principal name of a guest in Microsoft's exports, such as `ada_example.org#EXT#@north.onmicrosoft.com`. It
+/// is no mailbox, and not always made from the guest's present address.
+const GUEST_MARK: &str = "#EXT#@";
 
-/// The content of a file without faults.
-#[derive(Debug, PartialEq, Eq)]
+/// The content of a file.
+#[derive(Debug, Default)]
 pub(super) struct PeopleFile {
     /// The people with the numbers of their rows. A person can be in several rows.
     pub(super) people: Vec<(usize, InvitedPerson)>,
+    pub(super) skipped: Vec<SkippedRow>,
+    pub(super) columns: Vec<ImportColumn>,
     pub(super) ignored_columns: Vec<String>,
+    /// The file can be imported only if there are none.
+    pub(super) faults: Vec<Fault>,
+}
+
+/// A column of an imported file.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct ImportColumn {
+    /// The heading, or else the first value. Empty if the whole column is.
+    pub(super) label: String,
+    pub(super) field: ImportField,
+}
+
+/// A row of an imported file that names nobody to invite.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct SkippedRow {
+    /// The number of the row, as spreadsheet programs show it.
+    pub(super) row: usize,
+    pub(super) email: Option<String>,
+    pub(super) name: Option<String>,
+    pub(super) reason: SkipReason,
+}
+
+/// Why an import skips a row. `inactive`: the file says that the person is suspended or has left. `no_email`: the row
+/// has no address. `guest_without_email`: it has only the sign-in name of a guest in Microsoft 365.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum SkipReason {
+    Inactive,
+    NoEmail,
+    GuestWithoutEmail,
 }
 
 /// A reason to refuse a file.
@@ -33,58 +69,83 @@ pub(super) struct Fault {
     pub(super) cause: String,
 }
 
-pub(super) fn read(bytes: &[u8], charset: Option<&str>) -> Result<PeopleFile, Vec<Fault>> {
-    let of_file = |cause: String| vec![Fault { row: None, cause }];
-    let rows = rows::read(bytes, charset).map_err(of_file)?;
-    let (header, columns, rows) = split(&rows).map_err(of_file)?;
-    // Lists that were joined from several files repeat the header.
-    let rows: Vec<&Row> =
-        rows.iter().filter(|row| header.is_none_or(|header| header.cells().ne(row.cells()))).collect();
-    if rows.len() > IMPORT_MAX {
-        let count = rows.len();
-        return Err(of_file(format!(
-            "the file has {count} rows, and the limit is {IMPORT_MAX}: split it into several files"
-        )));
+impl Fault {
+    pub(super) const fn of_file(cause: String) -> Self {
+        Self { row: None, cause }
     }
-    let (mut people, mut faults) = (Vec::new(), Vec::new());
-    for row in rows {
-        match person(row, &columns, header) {
-            Ok(person) => people.push((row.number, person)),
-            Err(cause) => faults.push(Fault { row: Some(row.number), cause }),
+}
+
+/// Reads a decoded file. `chosen` replaces the fields that the headings suggest.
+///
+/// # Errors
+/// If the text is no table with addresses.
+pub(super) fn read(text: &str, chosen: Option<Vec<ImportField>>) -> Result<PeopleFile, Fault> {
+    let rows = rows::read(text).map_err(Fault::of_file)?;
+    let mut layout = Layout::of(&rows).ok_or_else(|| {
+        Fault::of_file("the file has no email addresses: add a column Email with the address of each person".to_owned())
+    })?;
+    if let Some(mut chosen) = chosen {
+        chosen.resize(layout.fields.len(), ImportField::Ignored);
+        (layout.fields, layout.is_ambiguous) = (chosen, false);
+    }
+    let mut file = PeopleFile::with_columns(&layout);
+    if layout.is_ambiguous {
+        let fix = "choose what each contains, or add a first row with the headings Email, Name and Role";
+        file.faults.push(Fault::of_file(format!("the meaning of the columns is not clear: {fix}")));
+    } else if layout.fields.contains(&ImportField::Email) {
+        file.add_rows(&layout);
+    } else {
+        file.faults.push(Fault::of_file("no column is chosen for the email addresses: choose one".to_owned()));
+    }
+    Ok(file)
+}
+
+impl PeopleFile {
+    fn with_columns(&Layout { header, rows, ref fields, .. }: &Layout<'_>) -> Self {
+        let mut file = Self::default();
+        for (column, field) in fields.iter().copied().enumerate() {
+            let label = header.into_iter().chain(rows).map(|row| row.cell(column)).find(|cell| !cell.is_empty());
+            file.columns.push(ImportColumn { label: shown(label.unwrap_or_default()), field });
+            let heading = header.map(|header| header.cell(column)).filter(|heading| !heading.is_empty());
+            file.ignored_columns.extend(heading.filter(|_| field == ImportField::Ignored).map(str::to_owned));
         }
+        file
     }
-    faults.extend(conflicts(&people));
-    faults.sort_by_key(|fault| fault.row);
-    let headings = header.into_iter().flat_map(|header| header.cells().enumerate());
-    let ignored = headings.filter(|(column, heading)| !columns.uses(*column) && !heading.is_empty());
-    let ignored_columns = ignored.map(|(_, heading)| heading.to_owned()).collect();
-    if faults.is_empty() { Ok(PeopleFile { people, ignored_columns }) } else { Err(faults) }
+
+    fn add_rows(&mut self, &Layout { header, rows, ref fields, .. }: &Layout<'_>) {
+        let columns = Columns::new(fields, &header.map(Headings::of).unwrap_or_default());
+        // Lists that were joined from several files repeat the header.
+        for row in rows.iter().filter(|row| header.is_none_or(|header| header.cells().ne(row.cells()))) {
+            if let Err(cause) = check_cells(row, header).and_then(|()| self.add_row(row, &columns)) {
+                self.faults.push(Fault { row: Some(row.number), cause });
+            }
+        }
+        self.faults.extend(conflicts(&self.people));
+        if self.people.len() > IMPORT_MAX {
+            let (count, fix) = (std::mem::take(&mut self.people).len(), "split it into several files");
+            self.faults
+                .push(Fault::of_file(format!("the file has {count} people, and the limit is {IMPORT_MAX}: {fix}")));
+        }
+        self.faults.sort_by_key(|fault| fault.row);
+    }
+
+    fn add_row(&mut self, row: &Row, columns: &Columns) -> Result<(), String> {
+        let (address, name) = (address_cell(columns.cells(row, ImportField::Email)), name(row, columns));
+        match if columns.is_inactive(row) { Err(SkipReason::Inactive) } else { address } {
+            Ok(cell) => {
+                let role = columns.cells(row, ImportField::Role).next();
+                self.people.push((row.number, person(cell, name, role)?));
+            }
+            Err(reason) => {
+                let (email, name) = (address.ok().map(shown), name.as_deref().map(shown));
+                self.skipped.push(SkippedRow { row: row.number, email, name, reason });
+            }
+        }
+        Ok(())
+    }
 }
 
-/// Finds the header, the columns and the rows with people.
-fn split(rows: &[Row]) -> Result<(Option<&Row>, Columns, &[Row]), String> {
-    let Some(first) = rows.iter().position(Row::has_at_sign) else {
-        return Err("the file has no email addresses: add a column Email with the address of each person".to_owned());
-    };
-    // If a title happens to look like a heading, the real header has more known headings.
-    let candidates = rows.iter().enumerate().take(MAX_HEADER_ROW).filter(|(_, row)| !row.has_at_sign());
-    let headers =
-        candidates.filter_map(|(at, row)| Some((row, Columns::of_header(row, &rows[at + 1..])?, &rows[at + 1..])));
-    // A title may contain an address, but a row of people above the header would be lost.
-    let is_title = |row: &Row| row.cells().all(|cell| address::read_one(cell).is_none());
-    let headers = headers.filter(|(header, ..)| rows.iter().take_while(|row| row.number < header.number).all(is_title));
-    let known =
-        |header: &Row, columns: &Columns| (0..header.cells().len()).filter(|column| columns.uses(*column)).count();
-    if let Some((header, columns, rows)) = headers.rev().max_by_key(|(header, columns, _)| known(header, columns)) {
-        return Ok((Some(header), columns, rows));
-    }
-    // Rows with one cell above the first address are titles. Other rows are people whose address is missing.
-    let is_title = |row: &&Row| row.cells().filter(|cell| !cell.is_empty()).count() == 1;
-    let rows = &rows[rows[..first].iter().take_while(is_title).count()..];
-    Ok((None, Columns::of_content(rows)?, rows))
-}
-
-fn person(row: &Row, columns: &Columns, header: Option<&Row>) -> Result<InvitedPerson, String> {
+fn check_cells(row: &Row, header: Option<&Row>) -> Result<(), String> {
     if row.swallows_rows {
         return Err("a quotation mark is not closed: add the second one, or delete it".to_owned());
     }
@@ -92,12 +153,51 @@ fn person(row: &Row, columns: &Columns, header: Option<&Row>) -> Result<InvitedP
         let fix = "put quotation marks around a name that contains a comma, or add the missing heading";
         return Err(format!("it has more cells than the header: {fix}"));
     }
-    let Mailbox { name: name_in_address, address: email } = mailbox(row.cell(columns.address))?;
-    let parts: Vec<&str> =
-        columns.name.iter().map(|column| row.cell(*column)).filter(|part| !part.is_empty()).collect();
-    let other = columns.other_name.map_or("", |column| row.cell(column));
-    let name = [&parts.join(" "), other, &name_in_address].into_iter().find(|name| !name.is_empty()).map(str::to_owned);
-    let user_type = columns.role.map(|column| row.cell(column)).filter(|role| !role.is_empty()).map(user_type);
+    Ok(())
+}
+
+/// The first of these cells that should be the person's address.
+fn address_cell<'r>(cells: impl Iterator<Item = &'r str>) -> Result<&'r str, SkipReason> {
+    let mut reason = SkipReason::NoEmail;
+    // People type a dash or a question mark where they have no address.
+    for cell in cells.filter(|cell| cell.contains(char::is_alphanumeric)) {
+        let cell = primary_proxy_address(cell).unwrap_or(cell);
+        if cell.to_ascii_uppercase().contains(GUEST_MARK) {
+            reason = SkipReason::GuestWithoutEmail;
+        } else if reason == SkipReason::NoEmail || address::read_one(cell).is_some() {
+            return Ok(cell);
+        }
+    }
+    Err(reason)
+}
+
+/// Exchange marks the primary address with upper case: `smtp:old@example.org+SMTP:ada@example.org`.
+fn primary_proxy_address(cell: &str) -> Option<&str> {
+    let (_, rest) = cell.split_once("SMTP:")?;
+    let domain = rest.find('@')?;
+    Some(rest[domain..].find(['+', ';', ',', ' ']).map_or(rest, |end| &rest[..domain + end]))
+}
+
+/// The first and last name, or else the full name.
+fn name(row: &Row, columns: &Columns) -> Option<String> {
+    let [first, last, full] = [ImportField::FirstName, ImportField::LastName, ImportField::Name]
+        .map(|field| columns.cells(row, field).collect::<Vec<_>>().join(" "));
+    // Chinese, Japanese and Korean names begin with the family name.
+    let is_han_or_hangul = |letter| matches!(letter, '\u{3400}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}');
+    let parts = if last.starts_with(is_han_or_hangul) { [last, first] } else { [first, last] };
+    let is_partial = parts.iter().any(String::is_empty);
+    let name = if is_partial && !full.is_empty() { full } else { parts.join(" ").trim().to_owned() };
+    Some(name).filter(|name| !name.is_empty())
+}
+
+fn person(cell: &str, name: Option<String>, role: Option<&str>) -> Result<InvitedPerson, String> {
+    let mailbox = address::read_one(cell).filter(|mailbox| mailbox.address.chars().count() <= MAX_LENGTH);
+    let Mailbox { name: name_in_address, address: email } = mailbox.ok_or_else(|| {
+        let fix = "write one address, such as ada@example.org, or delete the row";
+        format!("{:?} is not an email address: {fix}", shown(cell))
+    })?;
+    let name = name.or_else(|| Some(name_in_address).filter(|name| !name.is_empty()));
+    let user_type = role.map(user_type);
     for (what, text) in [("name", &name), ("role", &user_type)] {
         let text = text.as_deref().unwrap_or_default();
         if text.chars().count() > MAX_TEXT_LENGTH {
@@ -112,14 +212,9 @@ fn person(row: &Row, columns: &Columns, header: Option<&Row>) -> Result<InvitedP
     Ok(InvitedPerson { email, name, user_type })
 }
 
-fn mailbox(cell: &str) -> Result<Mailbox, String> {
-    if cell.is_empty() {
-        return Err("the email address is missing: add it, or delete the row".to_owned());
-    }
-    address::read_one(cell).filter(|mailbox| mailbox.address.chars().count() <= MAX_LENGTH).ok_or_else(|| {
-        let shown: String = cell.chars().take(MAX_TEXT_LENGTH).collect();
-        format!("{shown:?} is not an email address: write one address, such as ada@example.org, or delete the row")
-    })
+/// The part of a cell that a response quotes.
+fn shown(cell: &str) -> String {
+    cell.chars().take(MAX_TEXT_LENGTH).collect()
 }
 
 /// The user type for a role. It is in lower case, so that `Teacher` and `teacher` are the same type.

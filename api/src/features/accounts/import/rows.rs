@@ -4,8 +4,9 @@ use std::borrow::Cow;
 use std::io::Read;
 
 use csv::{ReaderBuilder, StringRecord};
+use encoding_rs::Encoding;
 use plenary_directory::state::IMPORT_MAX;
-use plenary_input::encoding::{decode, windows_1252};
+use plenary_input::code_page::{Decoded, decode_or_guess, decode_with};
 
 use crate::input::text;
 
@@ -36,7 +37,7 @@ pub(super) struct Row {
     /// All cells in one text, and where each of them ends. A string for each cell would take many times the file's size.
     text: Box<str>,
     ends: Box<[u32]>,
-    /// A cell continues in the next line and has an address there, which happens if a closing quote is missing.
+    /// A stray quotation mark has made other rows part of a cell.
     pub(super) swallows_rows: bool,
     /// The row has content after its first [`MAX_CELLS`] cells, which is left out.
     is_too_wide: bool,
@@ -60,16 +61,35 @@ impl Row {
     }
 }
 
-/// Reads the rows that are not empty.
+/// Decodes a file. `chosen` is the administrator's choice, and `charset` is what their program has declared.
 ///
 /// # Errors
-/// Why the file is not a CSV file or is too large, and the fix.
-pub(super) fn read(bytes: &[u8], charset: Option<&str>) -> Result<Vec<Row>, String> {
+/// Why the file is not a text file, and the fix.
+pub(super) fn decode<'b>(
+    bytes: &'b [u8],
+    chosen: Option<&'static Encoding>,
+    charset: Option<&str>,
+) -> Result<Decoded<'b>, String> {
     if WORKBOOKS.iter().any(|start| bytes.starts_with(start)) {
         let fix = "in your spreadsheet program, choose Save As or Download, and then the format CSV";
         return Err(format!("the file is a workbook, such as .xlsx or .ods, and not a CSV file: {fix}"));
     }
-    let mut text = decoded(bytes, charset)?;
+    let fix = "save it in the format CSV UTF-8";
+    let decoded = match chosen {
+        Some(encoding) => decode_with(bytes, encoding),
+        None => decode_or_guess(bytes, charset).map_err(|row| {
+            format!("row {row} has characters in an encoding that the rest of the file doesn't have: {fix}")
+        })?,
+    };
+    if decoded.text.contains('\0') { Err(format!("the file is not a text file: {fix}")) } else { Ok(decoded) }
+}
+
+/// Reads the rows that are not empty.
+///
+/// # Errors
+/// Why the file is too large, and the fix.
+pub(super) fn read(text: &str) -> Result<Vec<Row>, String> {
+    let mut text = Cow::Borrowed(text);
     for line_break in ["\r\n", "\r"] {
         if text.contains(line_break) {
             text = text.replace(line_break, "\n").into();
@@ -102,20 +122,6 @@ pub(super) fn read(bytes: &[u8], charset: Option<&str>) -> Result<Vec<Row>, Stri
     Ok(found)
 }
 
-fn decoded<'b>(bytes: &'b [u8], charset: Option<&str>) -> Result<Cow<'b, str>, String> {
-    let fix = "save it in the format CSV UTF-8";
-    let text = decode(bytes, charset).or_else(|_| {
-        // Excel on Windows saves Windows-1252. That is no explanation if other characters of the file are in UTF-8.
-        let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
-        if bytes.utf8_chunks().all(|chunk| chunk.valid().is_ascii()) {
-            return Ok(windows_1252(bytes));
-        }
-        let row = valid.matches('\n').count() + 1;
-        Err(format!("row {row} has characters in an encoding that the rest of the file doesn't have: {fix}"))
-    })?;
-    if text.contains('\0') { Err(format!("the file is not a text file: {fix}")) } else { Ok(text) }
-}
-
 /// The separator that leaves the most addresses alone in their cells, and otherwise gives the most cells.
 fn separator_of(text: &str) -> u8 {
     let sample = text.trim_start();
@@ -144,8 +150,8 @@ fn rows(text: &str, separator: u8) -> impl Iterator<Item = Row> {
         // The reader skips empty lines, which spreadsheet programs count as rows.
         let start = record.position().and_then(|position| usize::try_from(position.byte()).ok()).unwrap_or(0);
         number += 1 + text.bytes().skip(start).take_while(|byte| *byte == b'\n').count();
-        let swallows =
-            |cell: &str| cell.lines().skip(1).any(|line| line.contains('@') && line.contains(char::from(separator)));
+        let end = usize::try_from(reader.position().byte()).unwrap_or(0);
+        let written = text.get(start..end).unwrap_or_default().trim_matches('\n');
         let (mut cells, mut ends) = (String::new(), Vec::with_capacity(record.len().min(MAX_CELLS)));
         for written in record.iter().take(MAX_CELLS) {
             cells.push_str(&cell(written));
@@ -153,7 +159,7 @@ fn rows(text: &str, separator: u8) -> impl Iterator<Item = Row> {
         }
         Some(Row {
             number,
-            swallows_rows: record.as_slice().contains('\n') && record.iter().any(swallows),
+            swallows_rows: record.as_slice().contains('\n') && swallows_rows(written, &record, separator),
             text: cells.into(),
             ends: ends.into(),
             is_too_long,
@@ -161,6 +167,24 @@ fn rows(text: &str, separator: u8) -> impl Iterator<Item = Row> {
         })
     });
     rows.filter(|row| row.is_too_wide || row.is_too_long || !row.text.is_empty())
+}
+
+/// Whether a record of several lines is really several rows. A note with line breaks is properly quoted, and its lines
+/// don't look like rows. `written` is the record as it stands in the file.
+fn swallows_rows(written: &str, record: &StringRecord, separator: u8) -> bool {
+    let shape = |line: &str| {
+        let cells = || line.split(char::from(separator));
+        Some((cells().position(|cell| cell.contains('@'))?, cells().count()))
+    };
+    let mut lines = written.lines().map(shape);
+    // Two stray marks, such as ditto marks, make a properly quoted cell of the rows between them.
+    let whole_row = lines.next().flatten().filter(|(_, cells)| *cells >= record.len());
+    if whole_row.is_some() && lines.any(|line| line == whole_row) {
+        return true;
+    }
+    let mut multi_line = record.iter().filter(|cell| cell.trim_end().contains('\n'));
+    let quoted = |cell: &str| format!("\"{}\"", cell.replace('"', "\"\""));
+    multi_line.try_fold(written, |rest, cell| Some(rest.split_once(&quoted(cell))?.1)).is_none()
 }
 
 /// Removes white space, the quotes of a cell that began with a space, and Excel's notation for text (`="…"`).

@@ -1,18 +1,33 @@
 //! Files as spreadsheet programs and user directories save them.
 
-use super::people::{Fault, read};
+use encoding_rs::{Encoding, GBK, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1254, WINDOWS_1256};
+
+use super::columns::ImportField::{Email, FirstName, Ignored, LastName, Name};
+use super::people::{self, Fault, PeopleFile};
+use super::rows::decode;
 
 const CLEAN: [&str; 2] = ["zoe@example.org|Zoë Müller|teacher", "bob@example.org|Bob Ray|"];
 
-fn people(file: impl AsRef<[u8]>) -> Vec<String> {
-    let people = read(file.as_ref(), None).expect("the file has no faults").people.into_iter();
+fn read(file: impl AsRef<[u8]>) -> PeopleFile {
+    let decoded = decode(file.as_ref(), None, None).map_err(Fault::of_file);
+    let file = decoded.and_then(|decoded| people::read(&decoded.text, None));
+    file.unwrap_or_else(|fault| PeopleFile { faults: vec![fault], ..PeopleFile::default() })
+}
+
+/// The people, and then the skipped rows.
+fn listed(file: PeopleFile) -> Vec<String> {
+    assert_eq!(file.faults, []);
     let text = Option::unwrap_or_default;
-    people.map(|(_, one)| format!("{}|{}|{}", one.email, text(one.name), text(one.user_type))).collect()
+    let people = file.people.into_iter().map(|(_, one)| [one.email, text(one.name), text(one.user_type)].join("|"));
+    people.chain(file.skipped.into_iter().map(|one| format!("{}: {:?}", one.row, one.reason))).collect()
+}
+
+fn people(file: impl AsRef<[u8]>) -> Vec<String> {
+    listed(read(file))
 }
 
 fn faults(file: impl AsRef<[u8]>) -> Vec<String> {
-    let faults = read(file.as_ref(), None).expect_err("the file has faults").into_iter();
-    faults.map(|Fault { row, cause }| format!("{}: {cause}", row.unwrap_or(0))).collect()
+    read(file).faults.into_iter().map(|Fault { row, cause }| format!("{}: {cause}", row.unwrap_or(0))).collect()
 }
 
 #[test]
@@ -55,9 +70,141 @@ fn exports_of_user_directories_are_read() {
     ] {
         assert_eq!(people(file), ["zoe@example.org|Zoë Müller|"], "{file}");
     }
-    let file = read(b"email,Class,role\nada@example.org,7b,Administrator", None).unwrap();
+    let file = read("email,Class,role\nada@example.org,7b,Administrator");
     assert_eq!(file.ignored_columns, ["Class"]);
     assert_eq!(file.people[0].1.user_type.as_deref(), Some("admin"));
+}
+
+#[test]
+fn code_pages_are_detected() {
+    let lists: [(&'static Encoding, &[&str]); 8] = [
+        (WINDOWS_1252, &["João Gonçalves", "Søren Kjær", "Begoña Díaz"]),
+        (WINDOWS_1250, &["Michał Dąbrowski", "Paweł Zając"]),
+        (WINDOWS_1250, &["Jiří Dvořák", "Věra Šťastná"]),
+        (WINDOWS_1251, &["Иван Петров", "Анна Смирнова"]),
+        (WINDOWS_1254, &["Ayşe Yılmaz", "Çağrı Doğan"]),
+        (WINDOWS_1256, &["ليلى أحمد", "محمد علي"]),
+        (SHIFT_JIS, &["山田 花子", "佐藤 太郎", "伊藤 さくら"]),
+        // The bytes of the last name are also valid UTF-8.
+        (GBK, &["李明", "王芳", "张伟", "刘洋", "陈静", "杨磊", "谢英"]),
+    ];
+    for (encoding, names) in lists {
+        let rows = |separator: &str| -> Vec<String> {
+            let row = |(number, name)| format!("p{number}@example.org{separator}{name}{separator}");
+            names.iter().enumerate().map(row).collect()
+        };
+        let text = format!("Email;Name;Role\r\n{}", rows(";").join("\r\n"));
+        let bytes = encoding.encode(&text).0;
+        assert_eq!(people(&bytes), rows("|"));
+        let decoded = decode(&bytes, None, None).unwrap();
+        assert_eq!((decoded.encoding, decoded.is_guessed), (encoding.name(), true));
+    }
+}
+
+#[test]
+fn headings_are_understood_in_all_languages_of_the_web_client() {
+    for header in [
+        "E-Mail,Name,Rolle",
+        "Correo,Nombre,Rol",
+        "E-mail,Nom,Rôle",
+        "E-mail,Nome,Função",
+        "メールアドレス,名前,役割",
+        "邮箱,姓名,角色",
+        "البريد الإلكتروني,الاسم,الدور",
+    ] {
+        assert_eq!(people(format!("{header}\nzoe@example.org,Zoë Müller,teacher")), CLEAN[..1], "{header}");
+    }
+    for header in [
+        "Nom de famille,Prénom,Adresse de courriel",
+        "Nom,Prénom,Courriel",
+        "Apellido(s),Nombre,Dirección de correo",
+        "Sobrenome,Nome,Endereço de e-mail",
+        "姓,名,メールアドレス",
+        "名字,名前,ﾒｰﾙｱﾄﾞﾚｽ",
+        "姓氏,名字,电子邮件地址",
+        "اسم العائلة,الاسم الاول,عنوان البريد الالكتروني",
+    ] {
+        let file = format!("{header}\nMüller,Zoë,zoe@example.org\n山田,花子,hanako@example.org");
+        assert_eq!(people(file), ["zoe@example.org|Zoë Müller|", "hanako@example.org|山田 花子|"], "{header}");
+    }
+    let file = "Primer apellido,Segundo apellido,Nombre,Correo\nGarcía,López,Ana,ana@example.org";
+    assert_eq!(people(file), ["ana@example.org|Ana García López|"]);
+}
+
+#[test]
+fn suspended_and_departed_people_are_skipped() {
+    for (heading, active, inactive) in [
+        ("Status [READ ONLY]", "Active", "Suspended"),
+        ("Status [READ ONLY]", "", "Archived"),
+        ("Statut", "Enseignant", "Désactivé"),
+        ("Block credential", "False", "True"),
+        ("Block credential", "FALSCH", "WAHR"),
+        ("Soft deletion time stamp", "", "2026-05-23 19:59:03Z"),
+        ("accountEnabled", "True", "False"),
+        ("Block sign in (Yes/No) [accountEnabled] Required", "No", "Yes"),
+        ("suspended", "0", "1"),
+        ("suspended", "0.0", "1.0"),
+        ("deleted", "", "1"),
+    ] {
+        // A suspended account neither conflicts with a later one at its address, nor needs a valid address.
+        let file =
+            format!("email,name,{heading}\na@example.org,Old,{inactive}\na@example.org,Ada,{active}\nb,,{inactive}");
+        assert_eq!(people(file), ["a@example.org|Ada|", "2: Inactive", "4: Inactive"], "{heading}");
+    }
+}
+
+#[test]
+fn people_in_microsoft_exports_get_an_address_that_receives_email() {
+    let entra = "userPrincipalName,displayName,mail,alternateEmailAddress\n\
+        ada@example.org,Ada,ada.king@example.org,\n\
+        bob@example.org,Bob,,private@example.net\n\
+        cy_example.net#EXT#@north.onmicrosoft.com,Cy,cy@example.net,\n\
+        di_example.net#EXT#@north.onmicrosoft.com,Di,,di@example.net\n\
+        ed_example.net#EXT#@north.onmicrosoft.com,Ed,,";
+    let expected = ["ada.king@example.org|Ada|", "bob@example.org|Bob|", "cy@example.net|Cy|", "di@example.net|Di|"];
+    assert_eq!(people(entra), [&expected[..], &["6: GuestWithoutEmail"]].concat());
+    let admin_center = "Display name,Proxy addresses,User principal name\n\
+        Ada,SMTP:king@example.org,ada@example.org\n\
+        Cy,smtp:old@example.net+SMTP:cy+work@example.net+X500:/o=North,cy_example.net#EXT#@north.onmicrosoft.com\n\
+        Di,X500:/o=North,di_example.net#ext#@north.onmicrosoft.com";
+    assert_eq!(people(admin_center), ["ada@example.org|Ada|", "cy+work@example.net|Cy|", "4: GuestWithoutEmail"]);
+}
+
+#[test]
+fn rows_without_an_address_are_skipped_and_do_not_count_as_people() {
+    let file = "name,email\nCy,\nAda,ada@example.org\nDi,-\n2 pupils";
+    assert_eq!(people(file), ["ada@example.org|Ada|", "2: NoEmail", "4: NoEmail", "5: NoEmail"]);
+    assert_eq!(people("Cy,Young,\nAda,King,ada@example.org"), ["ada@example.org|Ada King|", "1: NoEmail"]);
+    assert_eq!(read(format!("name,email\n{}Ada,ada@example.org", "Cy,\n".repeat(5000))).people.len(), 1);
+}
+
+#[test]
+fn a_quoted_cell_may_have_several_lines_unless_they_are_rows() {
+    let note = "\"North \"\"School\"\"\r\nRoom 4, office@example.org\"";
+    let file = format!("Name,Email,Notes\r\nAda,ada@example.org,{note}\r\nCy,,{note}\r\nBob,bob@example.org,");
+    assert_eq!(people(file), ["ada@example.org|Ada|", "bob@example.org|Bob|", "3: NoEmail"]);
+    assert_eq!(people(format!("Name,Email,Notes,Class\nAda,ada@example.org,{note},7b")), ["ada@example.org|Ada|"]);
+    for file in [
+        "Name,Email,Class\nAda,ada@example.org,\"7b\nBob,bob@example.org\n",
+        "Name,Email,Class\nAda,ada@example.org,\"7b\n\"Ray, Bob\",bob@example.org,7b\n",
+        "Name,Email,Class\nAda,ada@example.org,\"\nBob,bob@example.org,\"\n",
+        "Name,Class,Email\nAda,\",ada@example.org\nBob,\",bob@example.org\n",
+    ] {
+        assert_eq!(faults(file), ["2: a quotation mark is not closed: add the second one, or delete it"], "{file}");
+    }
+}
+
+#[test]
+fn chosen_columns_replace_the_detected_ones() {
+    let file = "Nazwisko;Imię;Klasa;Adres\nKról;Ada;7b;ada@example.org";
+    let detected: Vec<_> = read(file).columns.into_iter().map(|column| (column.label, column.field)).collect();
+    assert_eq!([&detected[0], &detected[3]], [&("Nazwisko".to_owned(), Ignored), &("Adres".to_owned(), Email)]);
+    assert!(faults(file)[0].contains("choose what each contains"));
+    let with = |file, fields: &[_]| people::read(file, Some(fields.to_vec())).unwrap();
+    assert_eq!(listed(with(file, &[LastName, FirstName, Ignored, Email])), ["ada@example.org|Ada Król|"]);
+    assert!(with(file, &[Name, Name, Name, Name, Email]).faults[0].cause.contains("no column is chosen"));
+    assert_eq!(listed(with("email,suspended\nada@example.org,1", &[Email])), ["ada@example.org||"]);
+    assert!(faults("bob(at)example.org,Bob\nada@example.org,Ada")[0].starts_with("1: "), "this is no header");
 }
 
 #[test]
@@ -66,11 +213,11 @@ fn a_fault_names_its_row_and_cause() {
                 ADA@example.org,Ada Byron\r\ndee@example.org,Ray, Dee\r\neve@example.org,\"Eve\r\nfay@example.org,Fay\r\n";
     let expected = [
         "6: \"bob(at)example.org\" is not an email address",
-        "7: the email address is missing",
         "8: ADA@example.org is also in row 4",
         "9: it has more cells than the header",
         "10: a quotation mark is not closed",
     ];
+    assert_eq!(read(file).skipped[0].row, 7);
     let found = faults(file);
     assert_eq!(found.len(), expected.len(), "{found:?}");
     assert!(found.iter().zip(expected).all(|(found, expected)| found.starts_with(expected)), "{found:?}");
