@@ -134,7 +134,9 @@ export { StoredRecordings } from './features/recordings/stored-recordings';
 export type {
   CreatedInvitation,
   CurrentUser,
+  ImportColumn,
   ImportedUser,
+  ImportField,
   ImportStatus,
   Invitation,
   InvitationPreview,
@@ -149,6 +151,8 @@ export type {
   RecordingShare,
   RoleName,
   ShareAudience,
+  SkippedRow,
+  SkipReason,
   StoredRecording,
   TenantUser,
   TranscriptLine,

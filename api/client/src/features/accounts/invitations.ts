@@ -1,6 +1,6 @@
 // Invitations to create an account.
 import type { Api } from '../../rest/api';
-import type { CreatedInvitation, Invitation, InvitationPreview, UserImport } from '../../rest/generated';
+import type { CreatedInvitation, ImportField, Invitation, InvitationPreview, UserImport } from '../../rest/generated';
 
 const PATH = 'api/auth/invitations';
 
@@ -15,6 +15,12 @@ export interface NewInvitation {
 export interface ImportOptions {
   /** Only reports what the import would do. */
   isDryRun?: boolean;
+  /** Lets a dry run list faulty rows in `faults` instead of failing. */
+  listsFaults?: boolean;
+  /** Replaces the detected encoding, such as `windows-1250`. */
+  encoding?: string;
+  /** Replaces the detected content of the columns, from the left. */
+  columns?: readonly ImportField[];
   /** Sends the links by email, if the cluster has a mail server. */
   sendsEmail?: boolean;
 }
@@ -34,9 +40,13 @@ export class Invitations {
   }
 
   /** Invites all people in a CSV file, or none. The `details` of an error name the faulty rows. */
-  async import(file: Blob, { isDryRun = false, sendsEmail = false }: ImportOptions = {}): Promise<UserImport> {
-    const path = `${PATH}/import?dry_run=${String(isDryRun)}&send_email=${String(sendsEmail)}` as const;
-    return this.api.request('POST', path, file);
+  async import(file: Blob, options: ImportOptions = {}): Promise<UserImport> {
+    const { isDryRun = false, sendsEmail = false, listsFaults = false, encoding, columns } = options;
+    const query = new URLSearchParams({ dry_run: String(isDryRun), send_email: String(sendsEmail) });
+    if (listsFaults) query.set('list_faults', 'true');
+    if (encoding !== undefined) query.set('encoding', encoding);
+    if (columns !== undefined) query.set('columns', columns.join());
+    return this.api.request('POST', `${PATH}/import?${query.toString()}` as const, file);
   }
 
   async revoke(invitation: string): Promise<void> {

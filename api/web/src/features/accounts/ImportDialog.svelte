@@ -1,12 +1,14 @@
 <script lang="ts">
-  // Imports users from a CSV file: choose the file, check the preview, and download the links.
-  import { ApiError, type ImportedUser, type Invitations, type UserImport } from '@plenary/client';
+  // Imports users from a CSV file: choose the file, check and correct the preview, and download the links.
+  import { ApiError, type ImportedUser, type ImportOptions, type Invitations, type UserImport } from '@plenary/client';
 
   import { errorMessage } from '../../rest/errors';
   import Dialog from '../../ui/Dialog.svelte';
   import { saveFile } from '../../ui/save-file';
   import { tableOptions } from '../../ui/table-options';
   import { invitationsText, usersText } from './en-portal';
+  import { encodingLabel, ENCODINGS } from './encodings';
+  import ImportColumns from './ImportColumns.svelte';
   import ImportPreview from './ImportPreview.svelte';
   import { csvFile, linkRows, TEMPLATE } from './links-file';
   import { ADMIN } from './roles';
@@ -18,41 +20,74 @@
   /** The codes for which only the server's message says what is wrong with the file. */
   const ABOUT_FILE = ['VALIDATION_FAILED', 'PAYLOAD_TOO_LARGE', 'CONFLICT'];
 
-  let preview = $state.raw<(UserImport & { file: Blob }) | undefined>();
+  let file = $state.raw<Blob | undefined>();
+  let corrections = $state.raw<Pick<ImportOptions, 'encoding' | 'columns'>>({});
+  let preview = $state.raw<UserImport | undefined>();
   let result = $state.raw<UserImport | undefined>();
   let sendsEmail = $state(true);
-  let isBusy = $state(false);
+  let activity = $state<'reading' | 'inviting' | undefined>();
   let faults = $state.raw<string[]>([]);
   let error = $state('');
+  /** Counts the requests, so that the response to an outdated preview is dropped. */
+  let latest = 0;
 
   const isInvited = ({ status }: ImportedUser): boolean => status === 'new' || status === 'changed';
   const invited = $derived((result ?? preview)?.people.filter(isInvited) ?? []);
   const administrators = $derived(invited.filter(({ user_type: type }) => type === ADMIN).length);
+  const isImportable = $derived(preview?.faults.length === 0);
+  /** The response has the last word, because a byte-order mark overrides the choice. */
+  const encoding = $derived(
+    (activity === undefined ? preview?.encoding : undefined) ?? corrections.encoding ?? preview?.encoding ?? '',
+  );
 
-  async function run(request: () => Promise<void>): Promise<void> {
-    if (isBusy) return;
-    [isBusy, faults, error] = [true, [], ''];
+  function showFailure(cause: unknown): void {
+    const isAboutFile = cause instanceof ApiError && ABOUT_FILE.includes(cause.code);
+    faults = [];
+    if (isAboutFile) faults = cause.details.length > 0 ? cause.details : [cause.message];
+    error = isAboutFile ? words.refused : errorMessage(cause);
+  }
+
+  async function read(content: Blob | Promise<Blob>): Promise<void> {
+    const request = ++latest;
+    activity = 'reading';
     try {
-      await request();
+      const copy = await content;
+      if (request !== latest) return;
+      file = copy;
+      const options = { ...corrections, isDryRun: true, listsFaults: true, sendsEmail: true };
+      const response = await invitations.import(copy, options);
+      if (request !== latest) return;
+      [preview, faults, error] = [response, response.faults, response.faults.length > 0 ? words.refused : ''];
     } catch (cause) {
-      const isAboutFile = cause instanceof ApiError && ABOUT_FILE.includes(cause.code);
-      if (isAboutFile) faults = cause.details.length > 0 ? cause.details : [cause.message];
-      error = isAboutFile ? words.refused : errorMessage(cause);
+      if (request !== latest) return;
+      preview = undefined;
+      showFailure(cause);
     }
-    isBusy = false;
+    activity = undefined;
   }
 
-  async function read(chosen: File | undefined): Promise<void> {
-    preview = undefined;
+  function choose(chosen: File | undefined): void {
     if (chosen === undefined) return;
+    [file, preview, corrections, faults, error] = [undefined, undefined, {}, [], ''];
     // Keep a copy, so that the import has the content of the preview even if the file is saved again.
-    const file = new Blob([await chosen.arrayBuffer()], { type: 'text/csv' });
-    preview = { ...(await invitations.import(file, { isDryRun: true, sendsEmail: true })), file };
+    void read(chosen.arrayBuffer().then((bytes) => new Blob([bytes], { type: 'text/csv' })));
   }
 
-  async function invite(file: Blob): Promise<void> {
-    result = await invitations.import(file, { sendsEmail });
-    oninvited();
+  function correct(change: typeof corrections): void {
+    corrections = { ...corrections, ...change };
+    if (file !== undefined) void read(file);
+  }
+
+  async function invite(): Promise<void> {
+    if (activity !== undefined || file === undefined) return;
+    [activity, faults, error] = ['inviting', [], ''];
+    try {
+      result = await invitations.import(file, { ...corrections, sendsEmail });
+      oninvited();
+    } catch (cause) {
+      showFailure(cause);
+    }
+    activity = undefined;
   }
 
   function download(rows: string[][], name: string): void {
@@ -72,18 +107,40 @@
         type="file"
         aria-label={words.file}
         data-testid="import-file"
+        disabled={activity === 'inviting'}
         onclick={({ currentTarget }) => (currentTarget.value = '')}
-        onchange={({ currentTarget }) => void run(() => read(currentTarget.files?.[0]))}
+        onchange={({ currentTarget }) => choose(currentTarget.files?.[0])}
       />
+      {#if file && (preview !== undefined || error !== '')}
+        <div class="stack settings" inert={activity === 'inviting'}>
+          <label class="field encoding">
+            <span>{words.encoding}</span>
+            <select data-testid="import-encoding" bind:value={() => encoding, (value) => correct({ encoding: value })}>
+              {#if !ENCODINGS.includes(encoding)}<option value={encoding}>{encoding}</option>{/if}
+              {#each ENCODINGS as name (name)}<option value={name}>{encodingLabel(name)}</option>{/each}
+            </select>
+          </label>
+          {#if preview?.is_encoding_guessed}
+            <p class="guessed warn-colours" data-testid="encoding-guessed">{words.encodingGuessed}</p>
+          {/if}
+          {#if preview}
+            <ImportColumns
+              columns={preview.columns}
+              chosen={corrections.columns}
+              onchange={(columns) => correct({ columns })}
+            />
+          {/if}
+        </div>
+      {/if}
     {/if}
     <p class="summary" role="status" data-testid="import-summary">
       {#if result}
         {words.invited(invited.length)}
         {result.is_mailed && invited.length > 0 ? words.mailed : ''}
-      {:else if preview}
-        {words.summary(invited.length, preview.people.length - invited.length)}
+      {:else if preview && isImportable}
+        {words.summary(invited.length, preview.people.length + preview.skipped.length - invited.length)}
         {administrators > 0 ? words.administrators(administrators) : ''}
-      {:else if isBusy}
+      {:else if activity === 'reading'}
         {words.reading}
       {/if}
     </p>
@@ -111,28 +168,29 @@
         <button type="button" class="button plain small" onclick={onclose}>{invitationsText.done}</button>
       </div>
     {:else if preview}
-      {@const { file, people, ignored_columns: ignored, is_mailed: canMail } = preview}
-      {#if ignored.length > 0}<p class="quiet wrap-text">{words.ignored(ignored)}</p>{/if}
-      {#if invited.length > 0 && canMail}
-        <label><input type="checkbox" data-testid="send-emails" bind:checked={sendsEmail} />{words.send}</label>
-      {:else if invited.length > 0}
+      {@const { people, skipped, is_mailed: canMail } = preview}
+      {#if isImportable && invited.length > 0 && canMail}
+        <label class="send">
+          <input type="checkbox" data-testid="send-emails" bind:checked={sendsEmail} />{words.send}
+        </label>
+      {:else if isImportable && invited.length > 0}
         <p class="quiet">{words.noMailServer}</p>
       {/if}
       <div class="control-row">
-        {#if people.some((person) => isInvited(person) || person.status === 'invited')}
+        {#if isImportable && people.some((person) => isInvited(person) || person.status === 'invited')}
           <button
             type="button"
             class="button small"
-            aria-busy={isBusy}
+            aria-busy={activity !== undefined}
             data-testid="confirm-import"
-            onclick={() => void run(() => invite(file))}
+            onclick={() => void invite()}
           >
             {words.submit(invited.length)}
           </button>
         {/if}
         <button type="button" class="button plain small" onclick={onclose}>{usersText.cancel}</button>
       </div>
-      <ImportPreview {people} />
+      {#if people.length + skipped.length > 0}<ImportPreview {people} {skipped} />{/if}
     {/if}
   </div>
 </Dialog>
@@ -146,6 +204,19 @@
 
   .wide {
     width: 54rem;
+  }
+
+  .settings {
+    gap: 0.8rem;
+  }
+
+  .encoding {
+    max-width: 34rem;
+  }
+
+  .guessed {
+    padding: 0.65rem 0.8rem;
+    border-radius: var(--radius-s);
   }
 
   .summary {
@@ -183,13 +254,13 @@
     text-transform: uppercase;
   }
 
-  label {
+  .send {
     display: flex;
     align-items: center;
     gap: 0.6rem;
   }
 
-  label input {
+  .send input {
     flex: none;
     width: 18px;
     height: 18px;

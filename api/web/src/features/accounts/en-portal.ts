@@ -1,5 +1,5 @@
 // English texts for signing in, and for managing users and invitations.
-import { list, number, people } from '../../text/english';
+import { number, people } from '../../text/english';
 import { translated } from '../../text/translation';
 
 export const signInText = translated('signIn', {
@@ -151,7 +151,17 @@ export const invitationsText = translated('invitations', {
     summary: (invited: number, skipped: number) =>
       `${people(invited)} will be invited.${skipped > 0 ? ` Skipped rows: ${number(skipped)}.` : ''}`,
     administrators: (count: number) => `Administrators among them: ${number(count)}.`,
-    ignored: (columns: readonly string[]) => `Columns that aren't used: ${list(columns)}`,
+    encoding: 'Encoding',
+    encodingGuessed:
+      "The file doesn't name its encoding. Check the names below, and choose another encoding if they look wrong.",
+    columns: 'Columns',
+    unusedColumns: 'Unused columns',
+    fields: { first_name: 'First name', last_name: 'Last name', status: 'Account status', ignored: 'Not used' },
+    reasons: {
+      inactive: 'Suspended or left',
+      no_email: 'No email address',
+      guest_without_email: 'Guest without an address',
+    },
     send: 'Send each person their link by email',
     noMailServer: 'No mail server is configured. You get the links as a file, to pass them on.',
     submit: (count: number) => (count > 0 ? `Invite ${people(count)}` : 'Get the links'),

@@ -1840,7 +1840,16 @@ export const portal: PortalTexts = {
       summary: (invited, skipped) =>
         `ستتم دعوة ${genitive(invited, PERSON)}.${skipped > 0 ? ` الصفوف التي تم تخطيها: ${number(skipped)}.` : ''}`,
       administrators: (count) => `عدد المسؤولين بينهم: ${number(count)}.`,
-      ignored: (columns) => `الأعمدة غير المستخدمة: ${list(columns)}`,
+      encoding: 'الترميز',
+      encodingGuessed: 'لا يحدد الملف ترميزه. تحقّق من الأسماء أدناه، واختر ترميزًا آخر إذا ظهرت بشكل غير صحيح.',
+      columns: 'الأعمدة',
+      unusedColumns: 'الأعمدة غير المستخدمة',
+      fields: { first_name: 'الاسم الأول', last_name: 'اسم العائلة', status: 'حالة الحساب', ignored: 'غير مستخدم' },
+      reasons: {
+        inactive: 'موقوف أو غادر',
+        no_email: 'بلا بريد إلكتروني',
+        guest_without_email: 'ضيف بلا بريد إلكتروني',
+      },
       send: 'إرسال رابط كل شخص إليه بالبريد الإلكتروني',
       noMailServer: 'لم يتم إعداد خادم بريد. ستحصل على الروابط في ملف لتوزّعها بنفسك.',
       submit: (count) => (count > 0 ? `دعوة ${genitive(count, PERSON)}` : 'الحصول على الروابط'),

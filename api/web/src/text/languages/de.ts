@@ -1898,7 +1898,17 @@ export const portal: PortalTexts = {
       summary: (invited, skipped) =>
         `${people(invited)} ${verb(invited, 'wird', 'werden')} eingeladen.${skipped > 0 ? ` Übersprungene Zeilen: ${number(skipped)}.` : ''}`,
       administrators: (count) => `Davon Administratoren: ${number(count)}.`,
-      ignored: (columns) => `Nicht verwendete Spalten: ${list(columns)}`,
+      encoding: 'Zeichenkodierung',
+      encodingGuessed:
+        'Die Datei nennt ihre Kodierung nicht. Prüfen Sie die Namen unten und wählen Sie eine andere Kodierung, falls sie falsch aussehen.',
+      columns: 'Spalten',
+      unusedColumns: 'Nicht verwendete Spalten',
+      fields: { first_name: 'Vorname', last_name: 'Nachname', status: 'Kontostatus', ignored: 'Nicht verwendet' },
+      reasons: {
+        inactive: 'Gesperrt oder ausgeschieden',
+        no_email: 'Keine E-Mail-Adresse',
+        guest_without_email: 'Gast ohne Adresse',
+      },
       send: 'Jeder Person ihren Link per E-Mail senden',
       noMailServer: 'Es ist kein Mailserver eingerichtet. Sie erhalten die Links als Datei zum Weitergeben.',
       submit: (count) => (count > 0 ? `${people(count)} einladen` : 'Links abrufen'),

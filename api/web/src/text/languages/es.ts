@@ -1905,7 +1905,22 @@ export const portal: PortalTexts = {
       summary: (invited, skipped) =>
         `Se invitará a ${people(invited)}.${skipped > 0 ? ` Filas omitidas: ${number(skipped)}.` : ''}`,
       administrators: (count) => `Con el rol de administrador: ${number(count)}.`,
-      ignored: (columns) => `Columnas que no se usan: ${list(columns)}`,
+      encoding: 'Codificación',
+      encodingGuessed:
+        'El archivo no indica su codificación. Revise los nombres de abajo y elija otra codificación si no se ven bien.',
+      columns: 'Columnas',
+      unusedColumns: 'Columnas sin usar',
+      fields: {
+        first_name: 'Nombre de pila',
+        last_name: 'Apellidos',
+        status: 'Estado de la cuenta',
+        ignored: 'No se usa',
+      },
+      reasons: {
+        inactive: 'Suspensión o baja',
+        no_email: 'Sin dirección de correo',
+        guest_without_email: 'Invitado sin dirección',
+      },
       send: 'Enviar a cada persona su enlace por correo',
       noMailServer: 'No hay un servidor de correo configurado. Recibirá los enlaces en un archivo para distribuirlos.',
       submit: (count) => (count > 0 ? `Invitar a ${people(count)}` : 'Obtener los enlaces'),

@@ -1937,7 +1937,17 @@ export const portal: PortalTexts = {
       summary: (invited, skipped) =>
         `${counted(invited, 'personne sera invitée', 'personnes seront invitées')}.${skipped > 0 ? ` Lignes ignorées\u00a0: ${number(skipped)}.` : ''}`,
       administrators: (count) => `Dont ${counted(count, 'administrateur')}.`,
-      ignored: (columns) => `Colonnes non utilisées\u00a0: ${list(columns)}`,
+      encoding: 'Encodage',
+      encodingGuessed:
+        'Le fichier n’indique pas son encodage. Vérifiez les noms ci-dessous et choisissez un autre encodage s’ils sont mal affichés.',
+      columns: 'Colonnes',
+      unusedColumns: 'Colonnes non utilisées',
+      fields: { first_name: 'Prénom', last_name: 'Nom de famille', status: 'État du compte', ignored: 'Non utilisée' },
+      reasons: {
+        inactive: 'Suspension ou départ',
+        no_email: 'Pas d’adresse e-mail',
+        guest_without_email: 'Invité sans adresse',
+      },
       send: 'Envoyer à chaque personne son lien par e-mail',
       noMailServer:
         'Aucun serveur de messagerie n’est configuré. Vous obtiendrez les liens dans un fichier, pour les transmettre.',

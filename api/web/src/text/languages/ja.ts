@@ -1798,7 +1798,17 @@ export const portal: PortalTexts = {
       summary: (invited, skipped) =>
         `${people(invited)}を招待します。${skipped > 0 ? `${number(skipped)}行はスキップします。` : ''}`,
       administrators: (count) => `うち管理者は${people(count)}です。`,
-      ignored: (columns) => `使用しない列：${list(columns)}`,
+      encoding: '文字コード',
+      encodingGuessed:
+        'ファイルに文字コードの指定がありません。下の名前を確認し、文字化けしている場合は別の文字コードを選択してください。',
+      columns: '列',
+      unusedColumns: '使用しない列',
+      fields: { first_name: '名', last_name: '姓', status: 'アカウントの状態', ignored: '使用しない' },
+      reasons: {
+        inactive: '停止中または退職済み',
+        no_email: 'メールアドレスなし',
+        guest_without_email: 'アドレスのないゲスト',
+      },
       send: '各ユーザーにリンクをメールで送信',
       noMailServer: 'メールサーバーが設定されていません。リンクをファイルで受け取り、各ユーザーに渡してください。',
       submit: (count) => (count > 0 ? `${people(count)}を招待` : 'リンクを取得'),

@@ -1896,7 +1896,22 @@ export const portal: PortalTexts = {
       summary: (invited, skipped) =>
         `${counted(invited, 'pessoa será convidada', 'pessoas serão convidadas')}.${skipped > 0 ? ` Linhas ignoradas: ${number(skipped)}.` : ''}`,
       administrators: (count) => `Administradores incluídos: ${number(count)}.`,
-      ignored: (columns) => `Colunas não utilizadas: ${list(columns)}`,
+      encoding: 'Codificação',
+      encodingGuessed:
+        'O arquivo não informa a codificação. Confira os nomes abaixo e escolha outra codificação se estiverem errados.',
+      columns: 'Colunas',
+      unusedColumns: 'Colunas não utilizadas',
+      fields: {
+        first_name: 'Primeiro nome',
+        last_name: 'Sobrenome',
+        status: 'Status da conta',
+        ignored: 'Não utilizada',
+      },
+      reasons: {
+        inactive: 'Suspenso ou desligado',
+        no_email: 'Sem endereço de e-mail',
+        guest_without_email: 'Convidado sem endereço',
+      },
       send: 'Enviar o link de cada pessoa por e-mail',
       noMailServer: 'Não há servidor de e-mail configurado. Você receberá os links em um arquivo, para distribuí-los.',
       submit: (count) => (count > 0 ? `Convidar ${people(count)}` : 'Obter os links'),

@@ -1719,7 +1719,12 @@ export const portal: PortalTexts = {
       summary: (invited, skipped) =>
         `将邀请 ${people(invited)}。${skipped > 0 ? `已跳过 ${number(skipped)} 行。` : ''}`,
       administrators: (count) => `其中有 ${number(count)} 位管理员。`,
-      ignored: (columns) => `未使用的列：${list(columns)}`,
+      encoding: '编码',
+      encodingGuessed: '文件未注明编码。请检查下方的姓名，如有乱码，请选择其他编码。',
+      columns: '列',
+      unusedColumns: '未使用的列',
+      fields: { first_name: '名', last_name: '姓', status: '账号状态', ignored: '不使用' },
+      reasons: { inactive: '已停用或已离职', no_email: '没有邮箱地址', guest_without_email: '没有邮箱的访客' },
       send: '通过邮件向每个人发送各自的链接',
       noMailServer: '尚未配置邮件服务器。您将获得含有链接的文件，请自行转发。',
       submit: (count) => (count > 0 ? `邀请 ${people(count)}` : '获取链接'),
