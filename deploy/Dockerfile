@@ -5,7 +5,7 @@ FROM ${BASE}
 
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
-      ca-certificates curl ffmpeg fonts-noto-cjk fonts-noto-core libcap2-bin \
+      ca-certificates curl ffmpeg fonts-noto-cjk fonts-noto-core libcap2-bin tzdata \
  && apt-get clean \
  && rm -rf /var/lib/apt/lists/* \
  && groupadd --gid 10001 plenary \

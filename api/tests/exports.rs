@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 
 use axum::body::Bytes;
 use chrono::DateTime;
-use chrono_tz::Tz;
 use futures_util::TryStreamExt;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use plenary_directory::directory::Directory as _;
@@ -106,7 +105,7 @@ async fn all_tables_have_local_times_semicolons_and_ids_of_people() {
         assert!(plain.starts_with(&format!("\u{feff}{released}")), "columns keep their places: {plain}");
         let utc = &rows(&plain, b',')[0][time];
         let utc = if time == "time" { format!("{}Z", utc.replace(' ', "T")) } else { utc.clone() };
-        let tokyo = DateTime::parse_from_rfc3339(&utc).unwrap().with_timezone(&Tz::Asia__Tokyo);
+        let tokyo = DateTime::parse_from_rfc3339(&utc).unwrap().naive_utc() + chrono::TimeDelta::hours(9);
 
         let local = rows(&scene.get(&format!("{path}&timezone=Asia/Tokyo&delimiter=semicolon")).await.text, b';');
         assert_eq!(local[0][time], tokyo.format("%Y-%m-%d %H:%M:%S").to_string(), "{path}");

@@ -8,6 +8,7 @@ mod attendance;
 mod branding;
 mod breakouts;
 mod calendar_feeds;
+mod causes;
 mod chat;
 mod codes;
 mod encryption;

@@ -116,12 +116,14 @@ pub enum StoreError {
         /// The layout that was found.
         found: u8,
     },
-    /// The folder is not empty, but lacks the file that marks it as a data folder.
-    #[error(
-        "folder {path} has files in it and is not a data folder of Plenary, or is incomplete: choose another `data_dir`, \
-         or restore all of its files"
-    )]
+    /// The file that marks a data folder has other content.
+    #[error("folder {path} has a file `schema` that Plenary did not write: choose another `data_dir`")]
     NotOurs { path: PathBuf },
+    /// The folder has a log, but lacks the file that marks it as a data folder.
+    #[error(
+        "folder {path} has `wal` but lacks the file `schema`: restore all of its files, or choose another `data_dir`"
+    )]
+    Incomplete { path: PathBuf },
     /// Another process has the folder open.
     #[error("data folder {path} is in use by another process")]
     InUse { path: PathBuf },

@@ -19,7 +19,8 @@ pub(crate) fn make_writable(folder: &Path) -> Result<(), String> {
         if kind == ErrorKind::PermissionDenied {
             denied(path)
         } else if matches!(kind, ErrorKind::AlreadyExists | ErrorKind::NotADirectory) {
-            format!("{shown} is a file, or its path goes through a file: name a folder")
+            let file = folder.ancestors().find(|one| one.symlink_metadata().is_ok()).unwrap_or(folder);
+            format!("{} is not a folder: name a folder", file.display())
         } else if kind == ErrorKind::ReadOnlyFilesystem {
             format!("{shown} is read-only; a systemd unit with ProtectSystem=strict needs ReadWritePaths={shown}")
         } else {
@@ -172,7 +173,7 @@ mod tests {
         std::fs::write(&file, "").expect("written");
         for path in [file.clone(), file.join("data")] {
             let refused = prepare(&path).expect_err("not a folder").to_string();
-            assert!(refused.contains("name a folder"), "{refused}");
+            assert!(refused.contains(&format!("{} is not a folder: name a folder", file.display())), "{refused}");
         }
     }
 

@@ -29,9 +29,11 @@ mod media;
 mod peers;
 mod probes;
 mod speech;
+mod time_zones;
 mod tls;
 mod turn;
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -93,6 +95,9 @@ struct Examination {
     findings: Vec<Finding>,
     links: Vec<Link>,
     wrong_clocks: Vec<WrongClock>,
+    /// The release of the time zone database that the node uses.
+    #[serde(default = "time_zones::unreported_version")]
+    time_zone_rules: String,
 }
 
 impl Doctor {
@@ -103,13 +108,14 @@ impl Doctor {
             async |node: &Node| (node.id, self.ask::<Examination>(node, &Request::Examine, EXAMINATION_TIMEOUT).await);
         let files = within_timeout(files::CHECK, self.check_files());
         let (own, answers, files) = join!(self.examine(), join_all(others.iter().map(ask)), files);
-        let (mut findings, mut links) = (Vec::new(), Vec::new());
+        let (mut findings, mut links, mut rules) = (Vec::new(), Vec::new(), BTreeMap::new());
         for (node, answer) in [(status.node, Ok(own))].into_iter().chain(answers) {
             match answer {
                 Ok(examination) => {
                     findings.extend(examination.findings.into_iter().map(|finding| finding.on([node])));
                     links.extend(examination.links);
                     status.wrong_clocks.extend(examination.wrong_clocks);
+                    rules.insert(node, examination.time_zone_rules);
                 }
                 Err(error) => {
                     let responds = links.iter().any(|link: &Link| link.reaches_control_of(status.node, node));
@@ -117,6 +123,7 @@ impl Doctor {
                 }
             }
         }
+        findings.extend(time_zones::judge(&rules, self.directory.time()));
         let state = self.directory.read_local();
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };
         findings.retain(|finding| !cluster::is_superseded(finding, &status.warnings));
@@ -131,18 +138,20 @@ impl Doctor {
             let names = dns::resolve(config).await;
             [self.check_media(&names).await, self.check_names(&names)].concat()
         };
-        let (links, addresses, certificates, turn, services) = join!(
+        let (links, addresses, certificates, turn, services, zones) = join!(
             self.try_links(),
             within_timeout(media::CHECK, addresses),
             within_timeout(certificate::CHECK, self.check_certificates()),
             within_timeout(turn::CHECK, self.check_own_turn(has_services)),
             check_services(config, self.identity.cluster(), self.directory.time()),
+            within_timeout(time_zones::CHECK, time_zones::check_system()),
         );
         let model = has_services.then(|| self.speech_model.borrow().clone());
         let own = [self.check_load(), speech::judge(config, model.as_ref()), machine::check_open_files()];
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let wrong_clocks = wrong_clocks.map(|(node, ahead_ms)| WrongClock { node, ahead_ms }).collect();
-        Examination { findings: [addresses, certificates, turn, services, own.concat()].concat(), links, wrong_clocks }
+        let findings = [addresses, certificates, turn, services, zones, own.concat()].concat();
+        Examination { findings, links, wrong_clocks, time_zone_rules: time_zones::version_in_use() }
     }
 
     /// Logs the faults of this node's names and addresses that need no probes.

@@ -20,6 +20,7 @@ mod service_manager;
 mod storage;
 pub mod telemetry;
 mod ticks;
+mod time_zones;
 mod turn;
 pub mod workers;
 
@@ -30,6 +31,7 @@ const OPEN_FILES: u64 = 30_000;
 pub fn prepare_process() {
     disable_huge_pages();
     install_crypto();
+    time_zones::install();
     raise_open_file_limit(OPEN_FILES);
 }
 

@@ -266,8 +266,8 @@ def doctor(world: World, wanted: dict[str, Any]) -> Look:
         findings = json.loads(done.stdout)["findings"]
         if done.returncode != any(one["level"] == "problem" for one in findings):
             raise Never(f"`plenary doctor` ended with {done.returncode}: {done.stdout}{done.stderr}")
-        # The limits of the system depend on the machine that runs the scenario.
-        faults = [one for one in findings if one["fix"] and one["check"] != "limits"]
+        # The limits of the system depend on the machine that runs the scenario, and the age of time zone rules on the date.
+        faults = [one for one in findings if one["fix"] and one["check"] != "limits" and "probably out of date" not in one["summary"]]
         lines = [f"{one['check']} {','.join(map(str, one['nodes']))}".strip() + f": {one['summary']}" for one in faults]
         if len(lines) != len(patterns) or not all(any(re.match(one, line) for line in lines) for one in patterns):
             raise NotYet(f"`plenary doctor` on node {number} finds {lines}")

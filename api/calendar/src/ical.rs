@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
-use chrono_tz::Tz;
 use icalendar::{Attendee, CalendarDateTime, Component, Event, EventLike, EventStatus, PartStat, Property};
 use plenary_model::{Meeting, MovedOccurrence, Recurrence, Timestamp};
 
 use crate::content_lines::{write_event, write_property};
-use crate::occurrences::{first, resolve, zone};
+use crate::occurrences::{Occurrences, first};
 use crate::rule::{Rule, Until};
-use crate::time_zone::component;
+use crate::vtimezone::{UTC_COMPONENT, component};
+use crate::zone::Zone;
 
 /// The media type of iCalendar files.
 pub const MEDIA_TYPE: &str = "text/calendar";
@@ -87,15 +87,15 @@ type TimeZones = BTreeMap<&'static str, String>;
 
 /// One component for each time zone of the meetings, which covers their earliest occurrence.
 fn time_zones<'m>(meetings: impl IntoIterator<Item = &'m Meeting>) -> TimeZones {
-    let mut earliest: BTreeMap<&'static str, (Tz, Timestamp)> = BTreeMap::new();
+    let mut earliest: BTreeMap<&'static str, (Zone, Timestamp)> = BTreeMap::new();
     for meeting in meetings {
         let (Some(recurrence), Some(start)) = (&meeting.recurrence, meeting.start_time) else { continue };
-        let Some(zone) = zone(&recurrence.timezone) else { continue };
+        let Some(zone) = Zone::named(&recurrence.timezone) else { continue };
         let start = recurrence.also.iter().copied().fold(start, Ord::min);
         let (_, from) = earliest.entry(zone.name()).or_insert((zone, start));
         *from = start.min(*from);
     }
-    earliest.into_iter().filter_map(|(name, (zone, from))| Some((name, component(zone, utc(from))?))).collect()
+    earliest.into_iter().filter_map(|(name, (zone, from))| Some((name, component(zone, from)?))).collect()
 }
 
 /// The event of a meeting, followed by one for each rescheduled occurrence. `None` if it has no start time.
@@ -121,6 +121,7 @@ fn events(
         times.add_recurrence(
             &mut events,
             recurrence,
+            given,
             scheduling.is_none_or(|one| one.method == Method::Request),
             event(MAX_REPEATED_BYTES / recurrence.moved.len().max(1)),
         );
@@ -138,8 +139,13 @@ fn file(
     for property in common.map(|(name, value)| Property::new(name, value)).into_iter().chain(properties) {
         write_property(&mut text, &property);
     }
+    let without_components = text.len();
     text.extend(zones.values().map(String::as_str));
     events.into_iter().for_each(|event| write_event(&mut text, &event));
+    // A calendar must have a component (§3.6), and strict readers refuse to subscribe to one without.
+    if text.len() == without_components {
+        text.push_str(UTC_COMPONENT);
+    }
     text + "END:VCALENDAR\r\n"
 }
 
@@ -184,14 +190,14 @@ fn event(meeting: &Meeting, link: Option<&str>, description_bytes: usize) -> Eve
 
 /// Formats the times of a meeting. A recurring meeting uses local times in its time zone.
 struct Times {
-    zone: Option<Tz>,
+    zone: Option<Zone>,
     /// The duration of each occurrence, in milliseconds.
     duration: Option<i64>,
 }
 
 impl Times {
     fn of(meeting: &Meeting, start: Timestamp, zones: &TimeZones) -> Self {
-        let zone = meeting.recurrence.as_ref().and_then(|recurrence| zone(&recurrence.timezone));
+        let zone = meeting.recurrence.as_ref().and_then(|recurrence| Zone::named(&recurrence.timezone));
         Self {
             zone: zone.filter(|zone| zones.contains_key(zone.name())),
             duration: meeting.end_time.map(|end| end.millis() - start.millis()),
@@ -199,10 +205,10 @@ impl Times {
     }
 
     fn time(&self, time: Timestamp) -> CalendarDateTime {
-        let shown = self.zone.map(|zone| (utc(time).with_timezone(&zone).naive_local(), zone));
+        let shown = self.zone.map(|zone| (zone.local(time), zone));
         // When clocks go back, a local time occurs twice. Its second instance can only be written in UTC (§3.3.5).
-        match shown.filter(|(shown, zone)| resolve(*zone, *shown) == time) {
-            Some(shown) => shown.into(),
+        match shown.filter(|(shown, zone)| zone.resolve(*shown) == time) {
+            Some((date_time, zone)) => CalendarDateTime::WithTimezone { date_time, tzid: zone.name().to_owned() },
             None => utc(time).into(),
         }
     }
@@ -217,26 +223,39 @@ impl Times {
 
     /// Adds the rule and its exceptions to the first event. Each rescheduled occurrence becomes another event based on
     /// `event`, unless the whole meeting is cancelled.
-    fn add_recurrence(&self, events: &mut Vec<Event>, recurrence: &Recurrence, with_moved: bool, event: Event) {
+    fn add_recurrence(
+        &self,
+        events: &mut Vec<Event>,
+        recurrence: &Recurrence,
+        start: Timestamp,
+        with_moved: bool,
+        event: Event,
+    ) {
         let series = &mut events[0];
         if let Ok(rule) = Rule::parse_stored(&recurrence.rule) {
-            let zone = zone(&recurrence.timezone).unwrap_or(Tz::UTC);
+            let zone = Zone::named(&recurrence.timezone).unwrap_or(Zone::UTC);
             let rule = match rule.until() {
                 Some(Until::Utc(_)) | None => rule,
-                Some(until) => rule.with_until(utc(resolve(zone, until.local_in(zone))).naive_utc()),
+                Some(until) => rule.with_until(utc(zone.resolve(until.local_in(zone))).naive_utc()),
             };
             series.add_property("RRULE", rule.to_string());
         }
+        let occurrences = Occurrences::new(recurrence, start).ok();
+        let excluded_by = |time| occurrences.as_ref().map_or(time, |all| all.excluded_by(time));
         let moved: Vec<&MovedOccurrence> = recurrence.moved.iter().filter(|_| with_moved).collect();
         for time in recurrence.except.iter().filter(|time| !moved.iter().any(|moved| moved.from == **time)) {
-            series.exdate(self.time(*time));
+            let excluded = excluded_by(*time);
+            // An `EXDATE` would also exclude the addition that has replaced the occurrence.
+            if excluded == *time || !recurrence.also.contains(&excluded) {
+                series.exdate(self.time(excluded));
+            }
         }
         for time in recurrence.also.iter().filter(|time| !moved.iter().any(|moved| moved.to == **time)) {
             series.rdate(self.time(*time));
         }
         for MovedOccurrence { from, to } in moved {
             let mut event = self.add_to(event.clone(), *to);
-            events.push(event.recurrence_id(self.time(*from)).done());
+            events.push(event.recurrence_id(self.time(excluded_by(*from))).done());
         }
     }
 }
@@ -267,4 +286,17 @@ fn mailto(address: &str) -> String {
 
 fn utc(time: Timestamp) -> DateTime<Utc> {
     DateTime::from_timestamp_millis(time.millis()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_feed_without_meetings_has_a_component() {
+        let text = feed("Meetings", &[]);
+        let begun: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("BEGIN:")).collect();
+        assert_eq!(begun, ["VCALENDAR", "VTIMEZONE", "STANDARD"]);
+        assert!(text.ends_with("END:STANDARD\r\nEND:VTIMEZONE\r\nEND:VCALENDAR\r\n"), "{text}");
+    }
 }

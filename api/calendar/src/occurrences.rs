@@ -4,13 +4,12 @@
 //! exist because clocks are set forward, the UTC offset before the change applies. If it exists twice, the first one
 //! is used (§3.3.5).
 
-use chrono::{DateTime, Datelike, Days, MappedLocalTime, Months, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta};
-use chrono::{TimeZone, Utc, Weekday};
-use chrono_tz::Tz as Zone;
+use chrono::{Datelike, Days, Months, NaiveDate, NaiveDateTime, NaiveTime, TimeZone, Timelike, Weekday};
 use plenary_model::{Meeting, MovedOccurrence, Recurrence, Timestamp};
 use rrule::{Frequency, RRule, RRuleSet, Tz, Unvalidated};
 
 use crate::rule::Rule;
+use crate::zone::Zone;
 
 /// The maximum number of occurrences that are evaluated: about 680 years of a daily meeting.
 const MAX_STEPS: usize = 250_000;
@@ -22,8 +21,12 @@ const MAX_TIMES_A_DAY: usize = 288;
 // Evaluation begins up to two periods early, and those periods must fit within `MAX_STEPS`.
 const _: () = assert!(2 * 366 * MAX_TIMES_A_DAY < MAX_STEPS);
 
-/// An interval longer than any daylight saving shift. Only a date line change (Samoa, 2011) skips more time.
-const BEFORE_GAP: TimeDelta = TimeDelta::hours(3);
+/// 52 weeks in milliseconds. Clocks change on a fixed weekday, so a time this much earlier has the same UTC offset, unless
+/// the zone's rules have changed or the time is within days of a clock change.
+const YEAR_MS: i64 = 52 * 7 * 24 * 60 * 60 * 1000;
+
+/// For how many years after a change of its rules an exception may still have been calculated with the former ones.
+const OUTDATED_YEARS: i64 = 3;
 
 /// The first occurrence of the rule at or after `start`, whose milliseconds are ignored.
 pub fn first(recurrence: &Recurrence, start: Timestamp) -> Option<Timestamp> {
@@ -64,7 +67,10 @@ fn remove_occurrence(recurrence: &mut Recurrence, start: Timestamp, time: Timest
 }
 
 fn add_occurrence(recurrence: &mut Recurrence, start: Timestamp, time: Timestamp) {
-    recurrence.except.retain(|other| *other != time);
+    if let Ok(all) = Occurrences::new(recurrence, start) {
+        let others = recurrence.except.iter().filter(|other| **other != time && all.excluded_by(**other) != time);
+        recurrence.except = others.copied().collect();
+    }
     if !includes(recurrence, start, time) {
         recurrence.also.push(time);
     }
@@ -88,7 +94,7 @@ impl<'a> Occurrences<'a> {
     ///
     /// The name of the invalid field and a message.
     pub fn new(recurrence: &'a Recurrence, start: Timestamp) -> Result<Self, (&'static str, String)> {
-        let zone = zone(&recurrence.timezone).ok_or_else(|| {
+        let zone = Zone::named(&recurrence.timezone).ok_or_else(|| {
             ("timezone", "`timezone` must be an IANA time zone name, such as Europe/Berlin".to_owned())
         })?;
         let fault = |what: &dyn std::fmt::Display| ("rrule", rule_fault(what));
@@ -101,8 +107,7 @@ impl<'a> Occurrences<'a> {
             return Err(fault(&"`COUNT` and `UNTIL` can't be used together"));
         }
         // A rule yields whole seconds, so a start with milliseconds would lie after its own occurrence.
-        let start = DateTime::<Utc>::from_timestamp(start.millis().div_euclid(1000), 0).unwrap_or_default();
-        let start = start.with_timezone(&zone).naive_local();
+        let start = zone.local(Timestamp::from_millis(start.millis() - start.millis().rem_euclid(1000)));
         let rule = match text.until().map(|until| until.local_in(zone)) {
             // The library rejects an `UNTIL` that is earlier than the start.
             Some(until) if until < start => rule.count(0),
@@ -123,14 +128,42 @@ impl<'a> Occurrences<'a> {
     /// Up to `limit` occurrences at or after `from` and before `to`.
     pub fn between(&self, from: Timestamp, to: Option<Timestamp>, limit: usize) -> Vec<Timestamp> {
         let Recurrence { except, also, .. } = self.recurrence;
-        let is_included = |time: &Timestamp| *time >= from && to.is_none_or(|to| *time < to) && !except.contains(time);
-        let until_end = self.by_rule(from).take_while(|time| to.is_none_or(|to| *time < to));
-        let by_rule = until_end.filter(is_included).take(limit);
-        let mut times: Vec<Timestamp> = by_rule.chain(also.iter().copied().filter(is_included)).collect();
+        let excluded: Vec<Timestamp> = except.iter().map(|time| self.excluded_by(*time)).collect();
+        let is_early = |time: &Timestamp| to.is_none_or(|to| *time < to);
+        let by_rule = self.by_rule(from).take_while(is_early).filter(|time| *time >= from && !excluded.contains(time));
+        let added = also.iter().copied().filter(|time| *time >= from && is_early(time) && !except.contains(time));
+        let mut times: Vec<Timestamp> = by_rule.take(limit).chain(added).collect();
         times.sort_unstable();
         times.dedup();
         times.truncate(limit);
         times
+    }
+
+    /// The time of the rule that an exception excludes. This is the exception itself, unless it was stored before the
+    /// zone's rules changed, and its occurrence has moved since.
+    ///
+    /// The former rules are gone, but they repeated the offsets of earlier years. If the exception is not at one of the
+    /// rule's times of day, it is therefore read with those offsets.
+    pub fn excluded_by(&self, exception: Timestamp) -> Timestamp {
+        let shown = self.shown(exception);
+        if self.has_time_of_day(shown) {
+            return exception;
+        }
+        let start = self.resolve(self.start);
+        let readings = (1..=OUTDATED_YEARS).flat_map(|years| {
+            let earlier = |time: Timestamp| Timestamp::from_millis(time.millis().saturating_sub(years * YEAR_MS));
+            let shift = |time| self.zone.offset(earlier(time)) - self.zone.offset(time);
+            // If the offset at the start has changed too, so has the time of day that the rule takes from it.
+            [shift(exception) - shift(start), shift(exception)].map(|shift| shown.checked_add_signed(shift))
+        });
+        readings.flatten().find(|local| self.has_time_of_day(*local)).map_or(exception, |local| self.resolve(local))
+    }
+
+    fn has_time_of_day(&self, local: NaiveDateTime) -> bool {
+        let has = |values: &[u8], value: u32| values.iter().any(|one| u32::from(*one) == value);
+        has(self.rule.get_by_hour(), local.hour())
+            && has(self.rule.get_by_minute(), local.minute())
+            && has(self.rule.get_by_second(), local.second())
     }
 
     /// The occurrences of the rule, without exceptions and additions. Begins with the first one, or at most a few
@@ -179,8 +212,7 @@ impl<'a> Occurrences<'a> {
 
     /// Converts UTC to local time.
     pub fn shown(&self, time: Timestamp) -> NaiveDateTime {
-        let time = DateTime::<Utc>::from_timestamp_millis(time.millis()).unwrap_or_default();
-        time.with_timezone(&self.zone).naive_local()
+        self.zone.local(time)
     }
 
     pub fn frequency(&self) -> Frequency {
@@ -193,33 +225,13 @@ impl<'a> Occurrences<'a> {
 
     /// Converts a local time to UTC.
     pub fn resolve(&self, shown: NaiveDateTime) -> Timestamp {
-        resolve(self.zone, shown)
+        self.zone.resolve(shown)
     }
-}
-
-/// Looks up a time zone by its IANA name, ignoring case.
-pub fn zone(name: &str) -> Option<Zone> {
-    let name = name.trim();
-    name.parse().ok().or_else(|| chrono_tz::TZ_VARIANTS.into_iter().find(|zone| zone.name().eq_ignore_ascii_case(name)))
 }
 
 /// The message for an invalid rule.
 pub fn rule_fault(what: &dyn std::fmt::Display) -> String {
     format!("`rrule` must be an RFC 5545 recurrence rule such as FREQ=WEEKLY;BYDAY=MO: {what}")
-}
-
-/// Converts a local time to UTC.
-pub fn resolve(zone: Zone, shown: NaiveDateTime) -> Timestamp {
-    let time = match zone.from_local_datetime(&shown) {
-        MappedLocalTime::Single(time) | MappedLocalTime::Ambiguous(time, _) => time.to_utc(),
-        MappedLocalTime::None => {
-            let before = shown - BEFORE_GAP;
-            let time = zone.from_local_datetime(&before).earliest();
-            // If the time zone skipped a whole day, treat the local time as UTC.
-            time.map_or_else(|| before.and_utc(), |time| time.to_utc()) + BEFORE_GAP
-        }
-    };
-    Timestamp::from_millis(time.timestamp_millis())
 }
 
 /// Up to `limit` start times of a meeting, from `from` (inclusive) to `to` (exclusive). A one-off meeting has one.
@@ -314,9 +326,9 @@ mod tests {
             ..Recurrence::default()
         };
         for (rule, from, expected) in [
-            ("FREQ=DAILY", "9000-06-01T00:00:00Z", Some("9000-06-01T08:00:00Z")),
+            ("FREQ=DAILY", "9000-06-01T00:00:00Z", Some("9000-06-01T07:00:00Z")),
             ("FREQ=DAILY;COUNT=4000000000", "2900-06-01T00:00:00Z", None),
-            ("FREQ=YEARLY;BYDAY=MO,TU;BYHOUR=8,9,10", "2500-06-01T00:00:00Z", Some("2500-06-01T07:00:00Z")),
+            ("FREQ=YEARLY;BYDAY=MO,TU;BYHOUR=8,9,10", "2500-06-01T00:00:00Z", Some("2500-06-01T06:00:00Z")),
             ("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30", "2027-01-01T00:00:00Z", None),
             ("FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30", "2027-01-01T00:00:00Z", None),
         ] {
@@ -373,5 +385,58 @@ mod tests {
             assert_eq!(fault(rule, "UTC"), Some("rrule"), "{rule}");
         }
         assert_eq!(fault("FREQ=DAILY;UNTIL=20270101T000000Z", "Asia/Tokyo"), None);
+    }
+
+    /// Until release 2026b of the rules, Vancouver was going to be at UTC−8 in winter. Now it stays at UTC−7.
+    #[test]
+    fn exceptions_stored_under_former_rules_still_apply() {
+        let daily = "FREQ=DAILY";
+        for (rule, start, exception, excluded) in [
+            (daily, "2026-09-07T16:00:00Z", "2027-01-11T17:00:00Z", "2027-01-11T16:00:00Z"),
+            (daily, "2026-09-07T16:00:00Z", "2029-01-11T17:00:00Z", "2029-01-11T16:00:00Z"),
+            (daily, "2026-09-07T16:00:00Z", "2027-01-11T16:00:00Z", "2027-01-11T16:00:00Z"),
+            // The former rules read this start as 8:00.
+            (daily, "2026-12-07T16:00:00Z", "2027-05-10T15:00:00Z", "2027-05-10T16:00:00Z"),
+            ("FREQ=DAILY;BYHOUR=9", "2026-12-07T17:00:00Z", "2027-01-11T17:00:00Z", "2027-01-11T16:00:00Z"),
+            ("FREQ=DAILY;BYHOUR=9,10", "2026-09-07T16:00:00Z", "2027-01-11T17:00:00Z", "2027-01-11T17:00:00Z"),
+        ] {
+            let (start, excluded) = (time(start), time(excluded));
+            let timezone = "America/Vancouver".to_owned();
+            let plain = Recurrence { rule: rule.to_owned(), timezone, ..Recurrence::default() };
+            let cancelled = Recurrence { except: vec![time(exception)], ..plain.clone() };
+            let all = |recurrence| Occurrences::new(recurrence, start).expect("a rule").between(start, None, 1000);
+            let (before, after) = (all(&plain), all(&cancelled));
+            assert_eq!(Vec::from_iter(before.into_iter().filter(|time| !after.contains(time))), [excluded], "{rule}");
+        }
+    }
+
+    #[test]
+    fn an_exception_that_is_an_hour_off_excludes_nothing_under_unchanged_rules() {
+        let (start, except) = (time("2026-09-07T07:00:00Z"), vec![time("2027-01-11T07:00:00Z")]);
+        let (rule, timezone) = ("FREQ=DAILY".to_owned(), "Europe/Berlin".to_owned());
+        let recurrence = Recurrence { rule, timezone, except, ..Recurrence::default() };
+        assert!(includes(&recurrence, start, time("2027-01-11T08:00:00Z")));
+    }
+
+    #[test]
+    fn an_occurrence_moved_under_former_rules_takes_place_once_and_can_move_back() {
+        let [start, from, now] = ["2026-09-07T16:00:00Z", "2027-01-11T17:00:00Z", "2027-01-11T16:00:00Z"].map(time);
+        let (rule, timezone) = ("FREQ=WEEKLY".to_owned(), "America/Vancouver".to_owned());
+        let plain = Recurrence { rule, timezone, ..Recurrence::default() };
+        let moved = |to| Recurrence {
+            except: vec![from],
+            also: vec![to],
+            moved: vec![MovedOccurrence { from, to }],
+            ..plain.clone()
+        };
+        let noon = time("2027-01-11T19:00:00Z");
+        // A host may have corrected the time by hand.
+        for to in [noon, now] {
+            let found = Occurrences::new(&moved(to), start).expect("a rule").between(now, None, 2);
+            assert_eq!(found, [to, time("2027-01-18T16:00:00Z")]);
+        }
+        let mut back = moved(noon);
+        move_occurrence(&mut back, start, noon, now);
+        assert_eq!(back, plain);
     }
 }

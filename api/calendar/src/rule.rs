@@ -7,7 +7,9 @@ use std::borrow::Cow;
 use std::fmt;
 
 use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, NaiveTime};
-use chrono_tz::Tz as Zone;
+use plenary_model::Timestamp;
+
+use crate::zone::Zone;
 
 /// The names of all parts that a recurrence rule can have.
 const PARTS: [&str; 14] = [
@@ -177,7 +179,7 @@ impl Until {
     /// Converts this limit to the latest local time in `zone` at which an occurrence can start.
     pub fn local_in(self, zone: Zone) -> NaiveDateTime {
         match self {
-            Self::Utc(time) => time.and_utc().with_timezone(&zone).naive_local(),
+            Self::Utc(time) => zone.local(Timestamp::from_millis(time.and_utc().timestamp_millis())),
             Self::Local(time) => time,
             Self::Day(day) => day.and_time(NaiveTime::MIN) + chrono::TimeDelta::seconds(24 * 60 * 60 - 1),
         }

@@ -71,6 +71,7 @@ struct Change<'a> {
 impl Change<'_> {
     /// The new occurrence that replaces the old one at `time`.
     fn successor(&self, time: Timestamp) -> Option<Timestamp> {
+        let time = self.before.excluded_by(time);
         let old_day = self.before.shown(time).date();
         // If only the time zone changes, an occurrence keeps its instant, which can fall on another day in the new
         // zone.
@@ -179,5 +180,13 @@ mod tests {
         assert_eq!(change("FREQ=WEEKLY", "2027-01-04T10:00:00Z"), (vec![later], vec![to], vec![later]));
         assert_eq!(change("FREQ=WEEKLY;COUNT=2", start), (vec![], vec![], vec![]), "the series ends before it");
         assert_eq!(change("FREQ=DAILY", start), (vec![from], vec![], vec![]), "there is one at that time anyway");
+    }
+
+    #[test]
+    fn an_exception_stored_under_former_time_zone_rules_follows_the_series() {
+        let stored_at_nine = vec![time("2027-01-11T17:00:00Z")];
+        let before = Recurrence { except: stored_at_nine, ..series("FREQ=WEEKLY", "America/Vancouver") };
+        let kept = keep_exceptions(&before, time("2026-09-07T16:00:00Z"), before.clone(), time("2026-09-07T21:00:00Z"));
+        assert_eq!(kept.except, [time("2027-01-11T21:00:00Z")]);
     }
 }

@@ -270,6 +270,10 @@ impl Issuer {
         if id.trim().parse().is_ok_and(|id| is_reserved(&id, self.refuses_own_ids)) {
             return Err(fault(name, "has the form of this cluster's own ids, which are reserved"));
         }
+        let id_fault = match id.parse::<UserId>() {
+            Ok(_) if !id.trim().is_empty() => "must not begin with `mailto:`",
+            Ok(_) | Err(_) => "must have 1 to 261 printable characters",
+        };
         let id = id.parse::<UserId>().ok().filter(|_| is_allowed);
         let tenant = match &self.tenant {
             Some(tenant) => tenant.clone(),
@@ -285,9 +289,7 @@ impl Issuer {
         };
         let synonym = || claims::label(claims, "userName").filter(|_| names.name == "name");
         Ok(User {
-            id: id.ok_or_else(|| {
-                fault(name, "must have at most 261 printable characters and not begin with `mailto:`")
-            })?,
+            id: id.ok_or_else(|| fault(name, id_fault))?,
             tenant,
             name: claims::label(claims, &names.name).or_else(synonym),
             email: self.email(claims)?,

@@ -56,10 +56,16 @@ pub struct Keyring {
 /// Seeds by path. Their subtrees are disjoint.
 type Seeds = BTreeMap<u64, Seed>;
 
-/// The bytes are not a valid keyring.
+/// Why a keyring can't be read or created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the file is not a keyring, or is damaged")]
-pub struct KeyringError;
+pub enum KeyringError {
+    #[error("the file is not a keyring")]
+    Foreign,
+    #[error("the keyring is damaged")]
+    Damaged,
+    #[error("the system's random number generator failed")]
+    Random,
+}
 
 impl std::fmt::Debug for Keyring {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -78,7 +84,7 @@ impl Keyring {
     /// If the system's random number generator fails.
     pub fn generate() -> Result<Self, KeyringError> {
         let mut secret = Secret::default();
-        aws_lc_rs::rand::fill(&mut secret).map_err(|_| KeyringError)?;
+        aws_lc_rs::rand::fill(&mut secret).map_err(|_| KeyringError::Random)?;
         Ok(Self::of(Seeds::from([(0, Seed { depth: 0, secret })])))
     }
 
@@ -87,9 +93,9 @@ impl Keyring {
     /// # Errors
     /// If the bytes are not a valid keyring.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, KeyringError> {
-        let (entries, rest) = bytes.strip_prefix(MAGIC).ok_or(KeyringError)?.as_chunks::<ENTRY>();
+        let (entries, rest) = bytes.strip_prefix(MAGIC).ok_or(KeyringError::Foreign)?.as_chunks::<ENTRY>();
         if !rest.is_empty() {
-            return Err(KeyringError);
+            return Err(KeyringError::Damaged);
         }
         let read = |entry: &[u8; ENTRY]| {
             let (path, entry) = entry.split_first_chunk::<8>()?;
@@ -98,7 +104,7 @@ impl Keyring {
             (seed.depth <= LEVELS).then_some((u64::from_be_bytes(*path), seed))
         };
         let seeds: Option<Seeds> = entries.iter().map(read).collect();
-        seeds.map(Self::of).ok_or(KeyringError)
+        seeds.map(Self::of).ok_or(KeyringError::Damaged)
     }
 
     /// Serialises the seeds. After keys are deleted, the old keyring file must be overwritten, not just unlinked.
@@ -230,7 +236,7 @@ mod tests {
     #[test]
     fn damaged_files_are_rejected() {
         let bytes = Keyring::generate().unwrap().to_bytes();
-        assert_eq!(Keyring::from_bytes(&bytes[1..]).map(drop), Err(KeyringError));
-        assert_eq!(Keyring::from_bytes(&bytes[..bytes.len() - 1]).map(drop), Err(KeyringError));
+        assert_eq!(Keyring::from_bytes(&bytes[1..]).map(drop), Err(KeyringError::Foreign));
+        assert_eq!(Keyring::from_bytes(&bytes[..bytes.len() - 1]).map(drop), Err(KeyringError::Damaged));
     }
 }

@@ -56,7 +56,7 @@ impl Grant {
     /// token of a participant who is still in the call.
     pub(crate) fn is_revoked(&self, state: &State) -> bool {
         let Some(record) = state.participant(self.meeting, self.participant) else { return false };
-        let was_removed_since = self.renewal.is_some_and(|renewal| renewal.removals < record.removals);
+        let was_removed_since = self.predates_removal_of(record);
         match record.status {
             // Tokens of these participants are rejected elsewhere, with a more specific error.
             ParticipantStatus::Removed | ParticipantStatus::Invited => false,
@@ -66,6 +66,19 @@ impl Grant {
                 was_removed_since || state.has_participant_lost_access(record) || self.has_lost_account(state, record)
             }
         }
+    }
+
+    /// The message for a token that [is revoked](Self::is_revoked).
+    pub(crate) fn revocation(&self, state: &State) -> &'static str {
+        if state.participant(self.meeting, self.participant).is_some_and(|record| self.predates_removal_of(record)) {
+            "this room token was revoked when a host removed you: join again for a new one"
+        } else {
+            "this room token was revoked together with your sign-in: sign in and join again for a new one"
+        }
+    }
+
+    fn predates_removal_of(&self, record: &Participant) -> bool {
+        self.renewal.is_some_and(|renewal| renewal.removals < record.removals)
     }
 
     fn has_lost_account(&self, state: &State, record: &Participant) -> bool {

@@ -16,10 +16,6 @@ use crate::app::App;
 use crate::auth::{Action, GUEST, Grant, Owner, User, allows};
 use crate::input::address;
 
-/// Why a room token is refused although it has not expired.
-pub(crate) const TOKEN_REVOKED: &str =
-    "this room token was revoked because you were removed or your password changed: join again for a new one";
-
 /// A request about a meeting, made by a signed-in user or by a host who is in the meeting.
 #[derive(Debug)]
 pub(crate) struct MeetingRequest {

@@ -14,8 +14,8 @@ use plenary_directory::model::{Meeting, MeetingId, Participant, ParticipantStatu
 use plenary_directory::state::{Command, Periods, Rejection, State};
 
 use super::access::{
-    TOKEN_REVOKED, awaits_new_admission, check_approval, check_assigned_role, check_attendance, check_permission,
-    check_viewer, find_state, is_earlier, is_invited, must_rejoin,
+    awaits_new_admission, check_approval, check_assigned_role, check_attendance, check_permission, check_viewer,
+    find_state, is_earlier, is_invited, must_rejoin,
 };
 use super::caller::{Caller, MeetingPath, Requester, SignedInUser, bearer_token, count_request};
 use super::problem::{Code, Problem};
@@ -362,7 +362,7 @@ fn check_grant(state: &State, grant: &Grant, action: Action) -> Result<(), Probl
     let meeting = state.meeting(grant.meeting).ok_or_else(Problem::meeting_not_found)?;
     let record = state.participant(grant.meeting, grant.participant).filter(|_| !grant.audience);
     if grant.is_revoked(state) {
-        return Err(Problem::new(Code::InvalidToken, TOKEN_REVOKED));
+        return Err(Problem::new(Code::InvalidToken, grant.revocation(state)));
     }
     if !allows_room_token(action) && !record.is_some_and(|record| moderates_as_guest(record, action)) {
         let message = format!("a room token does not allow you to {}: send a user token", action.description());

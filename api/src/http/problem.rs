@@ -62,6 +62,18 @@ impl Problem {
         Self { errors: vec![field], ..Self::new(code, message) }
     }
 
+    /// If this is the error for `rejection`, replaces its general message with the cause that applies, and keeps its
+    /// codes. Stored rejections can't get more detail, because nodes of different releases must agree on them.
+    pub(crate) fn with_cause(mut self, rejection: impl Into<Self>, cause: impl FnOnce() -> Option<String>) -> Self {
+        if self.message == rejection.into().message
+            && let Some(cause) = cause()
+        {
+            self.message = shortened(cause);
+            self.errors.iter_mut().for_each(|error| error.message.clone_from(&self.message));
+        }
+        self
+    }
+
     /// An error for all invalid fields, or `Ok` if there are none.
     pub(crate) fn of_fields(errors: Vec<FieldError>) -> Result<(), Self> {
         let Some(first) = errors.first() else { return Ok(()) };

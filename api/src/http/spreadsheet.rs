@@ -2,10 +2,8 @@
 
 use std::iter::once;
 
-use chrono::{DateTime, Utc};
-use chrono_tz::Tz;
 use csv::{Terminator, WriterBuilder};
-use plenary_calendar::occurrences::zone;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::Timestamp;
 
 use super::fields::Fields;
@@ -42,7 +40,7 @@ pub(crate) enum Delimiter {
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Dialect {
     /// The time zone for formatting times; its name is added as the last column. If `None`, times are in RFC 3339.
-    pub(crate) timezone: Option<Tz>,
+    pub(crate) timezone: Option<Zone>,
     pub(crate) delimiter: Delimiter,
 }
 
@@ -82,7 +80,7 @@ impl Dialect {
         rows: impl Iterator<Item = [String; N]>,
     ) -> impl Iterator<Item = Vec<u8>> {
         let header = self.line(header.map(str::to_owned), self.timezone.map(|_| "timezone"));
-        let rows = rows.map(move |row| self.line(row, self.timezone.map(Tz::name)));
+        let rows = rows.map(move |row| self.line(row, self.timezone.map(Zone::name)));
         once([BYTE_ORDER_MARK.as_bytes(), &header].concat()).chain(rows)
     }
 
@@ -111,16 +109,15 @@ pub(crate) fn mark(is_set: bool) -> String {
 }
 
 /// A human-readable local time.
-pub(crate) fn local_time(time: Timestamp, timezone: Tz, pattern: &str) -> String {
-    let time = DateTime::<Utc>::from_timestamp_millis(time.millis()).unwrap_or_default();
-    time.with_timezone(&timezone).format(pattern).to_string()
+pub(crate) fn local_time(time: Timestamp, timezone: Zone, pattern: &str) -> String {
+    timezone.local(time).format(&pattern.replace("%Z", &timezone.abbreviation(time))).to_string()
 }
 
 /// Reads the query parameter `timezone`.
-pub(crate) fn read_timezone(fields: &mut Fields<'_>) -> Option<Tz> {
+pub(crate) fn read_timezone(fields: &mut Fields<'_>) -> Option<Zone> {
     let name = fields.text("timezone", 1..=64)?;
     // A space may stand for `+` (`Etc/GMT+2` in a query string) or for `_` (`America/New York`).
-    let timezone = ["+", "_"].into_iter().find_map(|sign| zone(&name.replace(' ', sign)));
+    let timezone = ["+", "_"].into_iter().find_map(|sign| Zone::named(&name.replace(' ', sign)));
     if timezone.is_none() {
         fields.add_error("timezone", "unknown_value", "`timezone` must be an IANA time zone such as Europe/Berlin");
     }
@@ -154,7 +151,7 @@ mod tests {
         let summer = Timestamp::from_millis(1_782_900_000_000);
         let plain = Dialect::default();
         assert_eq!([plain.time(summer), plain.decimal(2.5)], [summer.to_string(), "2.5".to_owned()]);
-        let german = Dialect { timezone: Some(Tz::Europe__Berlin), delimiter: Delimiter::Semicolon };
+        let german = Dialect { timezone: Some(Zone::named("Europe/Berlin").unwrap()), delimiter: Delimiter::Semicolon };
         assert_eq!(
             file(german, ["at", "place"], &[[&german.time(summer), &german.decimal(2.5)], ["", "a; b"]]),
             "\u{feff}at;place;timezone\r\n2026-07-01 12:00:00;2,5;Europe/Berlin\r\n;\"a; b\";Europe/Berlin\r\n"

@@ -156,7 +156,11 @@ fn times_are_understood_if_they_have_one_meaning() {
         (json!("01/02/2027"), "2027-02-01 or 2027-01-02"),
         (json!("46391"), "2027-01-04"),
         (json!(46391.375), "2027-01-04"),
-        (json!("2027-03-28 02:30 Europe/Berlin"), "offset"),
+        (
+            json!("2027-03-28 02:30 Europe/Berlin"),
+            "is skipped when the clocks change: choose another time, or write it with an offset",
+        ),
+        (json!("2027-10-31 02:30 Europe/Berlin"), "occurs twice when the clocks change"),
         (json!("soon"), "2027-01-31T10:00:00Z"),
         (json!("2027-02-30T10:00:00Z"), "2027-01-31T10:00:00Z"),
         (json!(true), "2027-01-31T10:00:00Z"),

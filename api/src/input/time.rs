@@ -2,7 +2,7 @@
 //! without a zone or the date 1/2/2027.
 
 use chrono::{DateTime, Datelike, Days, FixedOffset, NaiveDate, NaiveDateTime, NaiveTime, TimeZone, Utc};
-use chrono_tz::{TZ_VARIANTS, Tz};
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::Timestamp;
 use serde_json::Value;
 
@@ -32,8 +32,10 @@ pub(crate) enum TimeError {
     NoTime(NaiveDate),
     #[error("has no time zone: write {0}Z for UTC, or {0}+01:00 with the offset of your zone")]
     NoZone(String),
-    #[error("is skipped or repeated when the clocks change: write it with an offset, such as {0}+01:00")]
-    ClockChange(String),
+    #[error("is skipped when the clocks change: choose another time, or write it with an offset, such as {0}+01:00")]
+    Skipped(String),
+    #[error("occurs twice when the clocks change: write it with an offset, such as {0}+01:00")]
+    Repeated(String),
     #[error("could mean two dates: write {0} or {1}")]
     TwoDates(NaiveDate, NaiveDate),
     #[error("is a spreadsheet's serial date: format the cell as text such as {0}")]
@@ -74,7 +76,9 @@ pub(crate) fn read_moment(value: &Value) -> Result<Moment, TimeError> {
     let written = || at.format("%Y-%m-%dT%H:%M:%S").to_string();
     let time = match (offset, zone) {
         (Some(offset), _) => read_offset(offset).and_then(|offset| in_zone(at, &offset)).ok_or(TimeError::Unknown),
-        (None, Some(zone)) => in_zone(at, &zone).ok_or_else(|| TimeError::ClockChange(written())),
+        (None, Some(zone)) if zone.skips(at) => Err(TimeError::Skipped(written())),
+        (None, Some(zone)) if zone.repeats(at) => Err(TimeError::Repeated(written())),
+        (None, Some(zone)) => Ok(zone.resolve(at)),
         (None, None) => Err(TimeError::NoZone(written())),
     };
     time.and_then(with_four_digit_year)
@@ -122,15 +126,12 @@ fn unix_time(text: &str) -> Option<Result<Timestamp, TimeError>> {
 }
 
 /// Splits off a trailing time zone name, such as `[Europe/Paris]` (RFC 9557) or `Europe/Paris` after a space.
-fn split_zone_name(text: &str) -> (&str, Option<Tz>) {
+fn split_zone_name(text: &str) -> (&str, Option<Zone>) {
     let split = text.strip_suffix(']').and_then(|text| text.split_once('[')).or_else(|| text.rsplit_once(' '));
     let named = split.and_then(|(rest, name)| {
         let name = name.trim_start_matches('!');
         // `UTC` and numeric offsets are parsed later, as part of the time.
-        Some((
-            rest.trim(),
-            *TZ_VARIANTS.iter().find(|zone| zone.name().eq_ignore_ascii_case(name) && name.contains('/'))?,
-        ))
+        Some((rest.trim(), Zone::named(name).filter(|_| name.contains('/'))?))
     });
     named.map_or((text, None), |(rest, zone)| (rest, Some(zone)))
 }

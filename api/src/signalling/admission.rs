@@ -25,7 +25,7 @@ use crate::auth::{Grant, Ticket, TokenError};
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER, Viewer};
 use crate::features::participants::view::member_of;
-use crate::http::access::{TOKEN_REVOKED, check_viewer};
+use crate::http::access::check_viewer;
 use crate::hub::Subscription;
 use crate::input;
 use crate::ports::media::{MediaCommand, MediaError, MediaEvent, SessionHandle, SessionRequest};
@@ -106,7 +106,7 @@ fn waits_for(state: &State, grant: &Grant) -> Result<Option<WaitingFor>, Protoco
         match record {
             None | Some(ParticipantStatus::Invited) => return Err(rejected(Rejection::ParticipantNotFound)),
             Some(ParticipantStatus::Removed) => return Err(rejected(Rejection::ParticipantRemoved)),
-            Some(_) if grant.is_revoked(state) => return Err(error(ErrorCode::InvalidToken, TOKEN_REVOKED)),
+            Some(_) if grant.is_revoked(state) => return Err(error(ErrorCode::InvalidToken, grant.revocation(state))),
             Some(ParticipantStatus::Waiting) => return Ok(Some(WaitingFor::Host)),
             Some(
                 ParticipantStatus::Joining

@@ -47,7 +47,8 @@ pub(super) fn parse(text: &str, sender: Option<ParticipantId>) -> Result<Request
     let [version, number] = ["v", "id"].map(|name| value.get(name).and_then(as_integer));
     let id = number.unwrap_or(0);
     let missing = |field: &str, what: &str| {
-        let message = format!("`{field}` is missing or invalid: {what}");
+        let fault = if value.get(field).is_none_or(Value::is_null) { "is missing" } else { "is invalid" };
+        let message = format!("`{field}` {fault}: {what}");
         (id, field_error(ErrorCode::MalformedMessage, field, "invalid", message))
     };
     if version != Some(u64::from(VERSION)) {

@@ -392,7 +392,8 @@ fn invalid_frames_get_errors_with_the_field_and_the_fix() {
     let table = [
         ("{", 0, ErrorCode::MalformedMessage, "JSON"),
         (r#"{"id":5,"type":"ping"}"#, 5, ErrorCode::UnsupportedVersion, "`v`"),
-        (r#"{"v":1,"type":"ping"}"#, 0, ErrorCode::MalformedMessage, "`id`"),
+        (r#"{"v":1,"type":"ping"}"#, 0, ErrorCode::MalformedMessage, "`id` is missing:"),
+        (r#"{"v":1,"id":-1,"type":"ping"}"#, 0, ErrorCode::MalformedMessage, "`id` is invalid:"),
         (r#"{"v":1,"id":6}"#, 6, ErrorCode::MalformedMessage, "`type`"),
         (r#"{"v":1,"id":7,"type":"dance"}"#, 7, ErrorCode::UnknownType, "\"dance\""),
         (r#"{"v":1,"id":8,"type":"offer"}"#, 8, ErrorCode::MalformedMessage, "sdp"),

@@ -81,8 +81,12 @@ async fn a_revoked_or_unknown_invitation_creates_no_account() {
     let path = format!("/api/auth/invitations/{id}");
     assert_eq!(world.ask("DELETE", &path, Some(&admin(&world)), None).await.status, StatusCode::OK);
     let forged = format!("{}AAAA", &invite(&world, &json!({"email": "ada@example.org"})).await.1[..60]);
-    for secret in [secret.as_str(), forged.as_str(), "nonsense"] {
-        assert_eq!(accept(&world, secret, "ada@example.org").await.code(), "INVITATION_NOT_FOUND", "{secret}");
+    for (secret, cause) in
+        [(&*secret, "is not open"), (&*forged, "copy the whole link"), ("nonsense", "copy the whole link")]
+    {
+        let refused = accept(&world, secret, "ada@example.org").await;
+        assert_eq!(refused.code(), "INVITATION_NOT_FOUND", "{secret}");
+        assert!(refused.text.contains(cause), "{}", refused.text);
     }
     let past = json!({"email": "bob@example.org", "expires_at": "2020-01-01T00:00:00Z"});
     let answer = world.ask("POST", "/api/auth/invitations", Some(&admin(&world)), Some(&past)).await;
@@ -171,6 +175,7 @@ async fn removing_an_administrator_names_and_revokes_what_they_created() {
     for wrong in [other_id.as_str(), "timetable"] {
         assert_eq!(remove(wrong).await.paths(), ["keep"], "{wrong}");
     }
+    assert!(remove(&other_id).await.text.contains("this user has created no key"));
     let removed = remove(&timetable_id).await.json();
     let names = |list: &str, field: &str| {
         let list = removed["data"][list].as_array().unwrap().clone();

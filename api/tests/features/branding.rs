@@ -97,6 +97,13 @@ async fn unsafe_or_oversized_values_are_refused_and_the_largest_branding_fits_in
     ] {
         assert_eq!(change(&world, body).await.paths(), [path]);
     }
+    let long = format!("https://a.example/{}", "ü".repeat(200));
+    for (url, cause) in
+        [("north.example", "must begin with"), ("https://a b", "not a valid URL"), (&*long, "more than")]
+    {
+        let refused = change(&world, json!({"links": [{"label": "Terms", "url": url}]})).await;
+        assert!(refused.text.contains(cause), "{}", refused.text);
+    }
     let link = json!({"label": "𝄞".repeat(40), "url": format!("https://a.example/{}", "a".repeat(482))});
     let largest = json!({"name": "𝄞".repeat(60), "logo": png(LOGO_BYTES_MAX), "links": vec![link; 5]});
     assert_eq!(change(&world, largest).await.status, StatusCode::OK);

@@ -152,6 +152,10 @@ async fn people_go_where_the_hosts_let_them_and_can_ask_for_help() {
     is_in(&mut ada, &ada_id, json!(rooms[0])).await;
     assert_eq!(enter("ada", json!(rooms[1])).await, StatusCode::FORBIDDEN);
     assert_eq!(enter("ada", Value::Null).await, StatusCode::FORBIDDEN);
+    for (room, settings) in [(json!(rooms[1]), [true, false]), (Value::Null, [false, true])] {
+        let refused = scene.ask("ada", "POST", "breakout-rooms/enter", json!({"room_id": room})).await.text;
+        assert_eq!(["participants_choose", "participants_may_return"].map(|name| refused.contains(name)), settings);
+    }
 
     let help = format!("participants/{ada_id}/help");
     scene.get("ada", "PUT", &help, Value::Null).await;

@@ -126,6 +126,7 @@ async fn others_see_a_file_when_it_is_sent_until_its_message_is_deleted() {
     assert_eq!(scene.read("cyd", &file, &[]).await.text, "at nine");
     let again = scene.ask("bob", "POST", "chat", json!({"files": [file]})).await;
     assert_eq!(again.code(), "FILE_NOT_FOUND", "a file belongs to one message");
+    assert!(again.text.contains("has already been shared"), "{}", again.text);
 
     let deleted = scene.ask("bob", "DELETE", &format!("chat/{message}"), Value::Null).await;
     assert_eq!(deleted.status, StatusCode::OK, "{}", deleted.text);

@@ -151,6 +151,25 @@ async fn a_rescheduled_occurrence_appears_in_the_calendar() {
     }
 }
 
+/// Release 0.3.0 expected Vancouver to return to UTC−8 in winter, and stored exceptions at 17:00 UTC for 9:00.
+#[tokio::test]
+async fn a_calendar_has_the_exceptions_that_were_stored_under_former_time_zone_rules() {
+    let world = World::new();
+    let host = world.token("host");
+    let (cancelled, from, to) = ("2027-01-11T17:00:00Z", "2027-01-18T17:00:00Z", "2027-01-19T17:00:00Z");
+    let recurrence = json!({
+        "rrule": "FREQ=WEEKLY", "timezone": "America/Vancouver", "except": [cancelled, from], "also": [to],
+        "moved": [{"original_start_time": from, "start_time": to}],
+    });
+    let body = json!({"meeting_name": "M", "meeting_start_time": "2026-09-07T16:00:00Z", "recurrence": recurrence});
+    let path = format!("/api/meeting/{}/calendar", world.meeting(&host, &body).await);
+    let calendar = world.ask("GET", &path, Some(&host), None).await.text;
+    for (name, day) in [("EXDATE", 11), ("RECURRENCE-ID", 18)] {
+        let line = format!("{name};TZID=America/Vancouver:202701{day}T090000");
+        assert!(calendar.lines().any(|found| found == line), "{line} in {calendar}");
+    }
+}
+
 #[tokio::test]
 async fn exceptions_move_with_their_series() {
     let world = World::new();
@@ -193,8 +212,9 @@ async fn rules_that_cost_too_much_or_never_apply_are_refused_with_the_reason() {
     let every_second = format!("FREQ=YEARLY;BYHOUR={};BYMINUTE={};BYSECOND={}", list(24), list(60), list(60));
     for (rule, reason) in [
         (every_second.as_str(), "86400 meetings a day"),
-        ("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30", "never take place"),
-        ("FREQ=DAILY;UNTIL=20290101", "`UNTIL`"),
+        ("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30", "never take place, because no day"),
+        ("FREQ=DAILY;UNTIL=20290101", "because `UNTIL` is before"),
+        ("FREQ=DAILY;COUNT=0", "because `COUNT` is 0"),
         ("FREQ=DAILY;X-COLOUR=RED", "`X-COLOUR`"),
     ] {
         let recurrence = json!({"rrule": rule, "timezone": "Europe/Berlin"});

@@ -456,6 +456,8 @@ async fn a_chat_without_messages_is_not_offered() {
     let other = id_in(&file(&details, "chapters.vtt")["url"]).replace("chapters.vtt", "chat.json");
     let refused: Value = serde_json::from_slice(&scene.follow(&json!(other), None).await.2).unwrap();
     assert_eq!(refused["code"], "INVALID_TOKEN", "the link has not expired");
+    let cut_off = scene.follow(&json!(other[..other.len() - 5]), None).await.2;
+    assert!(String::from_utf8_lossy(&cut_off).contains("copy the whole `url`"));
 }
 
 #[tokio::test]
@@ -497,7 +499,11 @@ async fn recognition_is_refused_while_the_model_does_not_work() {
     let path = format!("/api/meeting/{meeting}/captions/live");
     let set = async |on: bool| open.world.ask("PUT", &path, Some(&token), Some(&json!({"enabled": on}))).await;
     let refused = set(true).await;
-    assert!(refused.status.is_client_error() && refused.text.contains("speech model is missing"), "{}", refused.text);
+    assert!(
+        refused.status.is_client_error() && refused.text.contains("speech model is not loaded"),
+        "{}",
+        refused.text
+    );
     assert_eq!(set(false).await.status, StatusCode::OK);
 }
 
@@ -646,7 +652,8 @@ async fn a_shown_whiteboard_is_a_file_with_what_people_who_agreed_have_drawn() {
     let id = scene.get("host", "POST", "whiteboards", json!({"name": "Plan", "shown": true})).await["id"].clone();
     let recording = scene.start().await;
     scene.get("host", "POST", "recordings/consent", json!({"consent": true})).await;
-    let drawn = |id: &str| json!({"id": id, "version": 1, "versionNonce": 1, "type": "rectangle", "width": 9});
+    let drawn =
+        |id: &str| json!({"id": id, "version": 1, "versionNonce": 1, "type": "rectangle", "width": 9, "index": "a0"});
     for (client, element) in [(&mut scene.host, "hosts"), (&mut bob, "bobs")] {
         client.ask(json!({"type": "open_whiteboard", "whiteboard": id})).await;
         client.ask(json!({"type": "draw", "whiteboard": id, "elements": [drawn(element)]})).await;

@@ -43,7 +43,7 @@ async fn draw(client: &mut Client, whiteboard: &str, elements: Value) -> Value {
 }
 
 fn rectangle(id: &str, version: u64) -> Value {
-    json!({"id": id, "version": version, "versionNonce": 7, "type": "rectangle", "x": 0.5})
+    json!({"id": id, "version": version, "versionNonce": 7, "type": "rectangle", "x": 0.5, "index": "a0"})
 }
 
 /// Waits until the client has been told of an element.
@@ -326,7 +326,26 @@ async fn exports_have_the_order_of_the_editor() {
     let export = format!("/api/meeting/{meeting}/whiteboards/{board}/export");
     let saved = open.world.ask("GET", &export, Some(&open.world.token("host")), None).await.json();
     let ids: Vec<&Value> = saved["elements"].as_array().expect("a list").iter().map(|one| &one["id"]).collect();
-    assert_eq!(ids, ["d", "b", "c", "a"]);
+    assert_eq!(ids, ["d", "b", "a", "c"]);
+}
+
+#[tokio::test]
+async fn viewers_and_exports_get_elements_without_an_index_in_the_order_of_drawing() {
+    let open = LiveServer::new().await;
+    let meeting = meeting(&open).await;
+    let (mut host, _) = open.joined(&meeting, "host").await;
+    let board = create(&open.world, &meeting, "host").await;
+    let plain = |id: &str, version: u64| json!({"id": id, "version": version, "versionNonce": 7, "type": "rectangle"});
+    draw(&mut host, &board, json!([plain("q", 1), plain("c", 1)])).await;
+    draw(&mut host, &board, json!([plain("a", 1), plain("q", 2)])).await;
+    let places = |list: &Value| -> Vec<Value> {
+        list["elements"].as_array().expect("a list").iter().map(|one| json!([one["id"], one["index"]])).collect()
+    };
+    let [q, c, a] = [json!(["q", "a0"]), json!(["c", "a1"]), json!(["a", "a2"])];
+    assert_eq!(places(&open_board(&mut host, &board).await), [c.clone(), a.clone(), q.clone()]);
+    is_stored(&open, &board, "q", 2).await;
+    let export = format!("/api/meeting/{meeting}/whiteboards/{board}/export");
+    assert_eq!(places(&open.world.ask("GET", &export, Some(&open.world.token("host")), None).await.json()), [q, c, a]);
 }
 
 #[tokio::test]

@@ -48,8 +48,8 @@ impl LayoutFile {
             // Layout 1 had no `schema` file.
             None if owner.is_some() => return Err(older("1")),
             Some(Err(_)) => return Err(StoreError::NotOurs { path: folder.to_owned() }),
-            // We create the `schema` file before the log, so a folder with only a log is not ours.
-            None if folder.join("wal").exists() => return Err(StoreError::NotOurs { path: folder.to_owned() }),
+            // We create the `schema` file before the log, so a folder with only a log has lost it.
+            None if folder.join("wal").exists() => return Err(StoreError::Incomplete { path: folder.to_owned() }),
             None => {
                 snapshot::write_durably(&path, STORE_LAYOUT.to_string().as_bytes()).map_err(unusable)?;
                 STORE_LAYOUT

@@ -236,8 +236,8 @@ async fn unsupported_folders_are_refused_with_a_reason() {
         ("schema", "9", "written by a newer version of Plenary (layout 9;"),
         ("schema", "1", "has layout 1, and this program reads layouts 2 to 5"),
         ("node", "1", "has layout 1, and this program reads layouts 2 to 5"),
-        ("schema", "hello", "is not a data folder of Plenary"),
-        ("wal", "", "is not a data folder of Plenary"),
+        ("schema", "hello", "has a file `schema` that Plenary did not write"),
+        ("wal", "", "lacks the file `schema`"),
     ];
     for (file, content, expected) in cases {
         let folder = tempfile::tempdir().expect("a folder");

@@ -149,6 +149,7 @@ async fn verify(folder: &Path, history: &History, snapshots: bool) -> Outcome {
             | StoreError::OldLayout { .. }
             | StoreError::TooNew { .. }
             | StoreError::NotOurs { .. }
+            | StoreError::Incomplete { .. }
             | StoreError::OtherNode { .. }),
         )) => {
             return Outcome::Refused(error.to_string());

@@ -67,8 +67,12 @@ impl Entry {
                         let size = size + part.len() as u64;
                         Ok(Some((part, (content, hash, size))))
                     }
-                    None if size == expected.0 && hash.finish().as_ref() == expected.1 => Ok(None),
-                    None => Err(io::Error::new(io::ErrorKind::InvalidData, "its size or hash is wrong")),
+                    None if size != expected.0 => {
+                        let fault = format!("it has {size} bytes instead of {}", expected.0);
+                        Err(io::Error::new(io::ErrorKind::InvalidData, fault))
+                    }
+                    None if hash.finish().as_ref() == expected.1 => Ok(None),
+                    None => Err(io::Error::new(io::ErrorKind::InvalidData, "its hash is wrong")),
                 }
             });
         parts.boxed()

@@ -56,10 +56,13 @@ pub(crate) struct Repository {
 impl Repository {
     /// Opens an existing repository.
     pub(crate) async fn open(place: Place, passphrase: Option<&Passphrase>) -> anyhow::Result<Self> {
-        let description = read_description(&place).await?;
-        let Description { cluster, encryption, .. } = description.with_context(|| {
-            format!("{place}/{DESCRIPTION} is missing: there is no backup here, or this copy of it is incomplete")
-        })?;
+        let Some(Description { cluster, encryption, .. }) = read_description(&place).await? else {
+            ensure!(
+                place.list(BACKUPS).await?.is_empty(),
+                "{place}/{DESCRIPTION} is missing: copy it from the original"
+            );
+            bail!("there is no backup in {place}: name the folder or prefix that has {DESCRIPTION}");
+        };
         let key = match (encryption, passphrase) {
             (Some(parameters), Some(passphrase)) => {
                 Some(Key::open(passphrase, &parameters).with_context(|| format!("{place}/{DESCRIPTION}"))?)
@@ -234,7 +237,9 @@ async fn read_description(place: &Place) -> anyhow::Result<Option<Description>> 
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         read => read.with_context(|| format!("{place}/{DESCRIPTION} can't be read"))?,
     };
-    let damaged = || format!("{place}/{DESCRIPTION} is damaged, or was written by a newer version of Plenary");
+    let layout = serde_json::from_slice::<serde_json::Value>(&text).ok().and_then(|fields| fields["layout"].as_u64());
+    ensure!(layout <= Some(LAYOUT.into()), "{place} was written by a newer version of Plenary: use that version");
+    let damaged = || format!("{place}/{DESCRIPTION} is damaged");
     let description: Description = serde_json::from_slice(&text).with_context(damaged)?;
     ensure!(description.layout == LAYOUT, damaged());
     Ok(Some(description))

@@ -173,7 +173,7 @@ async fn unreadable_objects_are_named_and_a_later_backup_adds_them() {
     setup.script.lock().gone = [2].into();
     setup.script.lock().damaged = [3].into();
     let missing = setup.back_up(&[&[1, 2, 3]]).await.unwrap().missing;
-    assert_eq!(missing, [format!("{}: no copy", entry(2)), format!("{}: its size or hash is wrong", entry(3))]);
+    assert_eq!(missing, [format!("{}: no copy", entry(2)), format!("{}: its hash is wrong", entry(3))]);
     let faults = setup.faults().await;
     assert!([2, 3].iter().all(|n| faults.contains(&format!("{} is missing", object_file(*n)))), "{faults}");
 
@@ -253,6 +253,19 @@ async fn a_backup_and_a_prune_exclude_each_other_until_a_lock_is_stale() {
     expire(of_prune);
     setup.back_up(&[&[1]]).await.unwrap();
     assert_eq!(fs::read_dir(setup.path("locks")).unwrap().count(), 0);
+}
+
+#[tokio::test]
+async fn a_newer_incomplete_or_empty_repository_is_named_as_such() {
+    let setup = Setup::new();
+    setup.back_up(&[&[1]]).await.unwrap();
+    let fault = async || setup.open().await.err().unwrap().to_string();
+    fs::write(setup.path("repository.json"), r#"{"layout": 2, "new": true}"#).unwrap();
+    assert!(fault().await.contains("was written by a newer version"));
+    fs::remove_file(setup.path("repository.json")).unwrap();
+    assert!(fault().await.contains("repository.json is missing"));
+    fs::remove_dir_all(setup.path("backups")).unwrap();
+    assert!(fault().await.contains("there is no backup in"));
 }
 
 #[tokio::test]

@@ -35,7 +35,7 @@ impl Explain {
         match (self.meeting, meeting) {
             (Some(given), None) => anyhow::bail!("{given:?} contains no meeting id: use one from the list, or a link"),
             (_, Some(id)) if answer.meeting.is_none() => {
-                anyhow::bail!("this node knows no {id}: it may have been deleted, or belong to another cluster")
+                anyhow::bail!("this node knows no {id}: use an id from the list, or a link")
             }
             _ => Ok(()),
         }

@@ -114,3 +114,12 @@ fn a_senseless_value_is_named_with_its_fix() {
     let error = load("[http]\nlisten = \"nowhere\"\n").expect_err("no address");
     assert_eq!(error.matches("http.listen").count(), 1, "said once: {error}");
 }
+
+#[test]
+fn an_issuer_needs_exactly_one_source_of_keys() {
+    let fault =
+        |keys: &str| load(&format!("[[auth.issuers]]\nissuer = \"https://id.example.org\"\n{keys}")).unwrap_err();
+    assert!(fault("").contains("has no keys"), "{}", fault(""));
+    let both = fault(&format!("secret = \"{}\"\njwks = \"https://id.example.org/keys\"", "s".repeat(32)));
+    assert!(both.contains("has both `secret` and `jwks`"), "{both}");
+}

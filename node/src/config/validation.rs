@@ -125,7 +125,11 @@ impl Config {
                 return Err(invalid("auth.issuers.secret", problem));
             }
             if !signs_in && (shared > 0) != issuer.jwks.is_empty() {
-                let problem = "set either `secret` or `jwks` for each issuer, or `client_id` for single sign-on";
+                let problem = if shared > 0 {
+                    "an issuer has both `secret` and `jwks`: remove one of them"
+                } else {
+                    "an issuer has no keys: set `secret` or `jwks`, or `client_id` for single sign-on"
+                };
                 return Err(invalid("auth.issuers", problem));
             }
             // RFC 7518 §3.2: the secret must be at least as long as the hash output.

@@ -31,7 +31,7 @@ const DAY_MILLIS: i64 = 24 * 60 * 60 * 1000;
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
     /// A file of the identity can't be read or written.
-    #[error("can't access {path}: check that the data folder exists and that this user owns it")]
+    #[error("can't access {path}")]
     File {
         path: std::path::PathBuf,
         #[source]

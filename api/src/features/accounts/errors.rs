@@ -20,7 +20,7 @@ impl From<AccountRejection> for Problem {
             ),
             AccountRejection::InvitationNotFound => Self::new(
                 Code::InvitationNotFound,
-                "this invitation was already used, was revoked or has expired: ask an administrator for a new one",
+                "this invitation is not open: sign in if you have an account, or ask an administrator for a new one",
             ),
             AccountRejection::LastAdministrator => Self::new(
                 Code::Conflict,

@@ -131,15 +131,20 @@ pub(crate) async fn accept(
 /// Finds the invitation for a secret. If it is not found locally, retries with a linearizable read, because another
 /// node may have just created it.
 async fn find(app: &App, secret: &str, address: ClientAddress) -> Result<Invitation, Problem> {
-    let not_found = || Problem::from(AccountRejection::InvitationNotFound);
-    let id: InvitationId = auth::parse_invitation(secret).ok_or_else(not_found)?;
+    let refused = |message: &str| Problem::new(Code::InvitationNotFound, message);
+    let malformed = || refused("this is not a valid invitation: copy the whole link");
+    let id: InvitationId = auth::parse_invitation(secret).ok_or_else(malformed)?;
     let mut state = app.directory().read_local();
     if state.invitation(id).is_none() {
         count_anonymous(app, address)?;
         state = app.directory().read_linearizable().await?;
     }
-    let open = state.invitation(id).filter(|one| app.tokens.accepts(one, secret, app.services.clock.now()));
-    open.cloned().ok_or_else(not_found)
+    let (invitation, now) =
+        (state.invitation(id).ok_or(AccountRejection::InvitationNotFound)?, app.services.clock.now());
+    if invitation.expires_at <= now {
+        return Err(refused("this invitation has expired: ask an administrator for a new one"));
+    }
+    app.tokens.accepts(invitation, secret, now).then(|| invitation.clone()).ok_or_else(malformed)
 }
 
 /// The email address of the new account: the invitation's address if it has one, otherwise the one in the request.

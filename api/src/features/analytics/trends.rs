@@ -7,8 +7,8 @@ mod view;
 use std::cmp::Reverse;
 
 use axum::body::Body;
-use chrono::{DateTime, Days, NaiveDate};
-use chrono_tz::Tz;
+use chrono::{Days, NaiveDate};
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::Timestamp;
 use serde_json::Value;
 
@@ -43,7 +43,7 @@ pub(super) struct Query {
     from: Option<NaiveDate>,
     to: Option<NaiveDate>,
     interval: Interval,
-    zone: Tz,
+    zone: Zone,
 }
 
 /// The kind of rows in an export.
@@ -111,14 +111,14 @@ impl Query {
         Self::in_zone(fields, zone)
     }
 
-    fn in_zone(fields: &mut Fields<'_>, zone: Option<Tz>) -> Self {
+    fn in_zone(fields: &mut Fields<'_>, zone: Option<Zone>) -> Self {
         fields.about("timezone", "The IANA time zone in which days begin, such as `Europe/Berlin`. Default: UTC.");
         fields.about("from", "The first day, such as `2027-01-31`. Default: 29 days before `to`.");
         fields.about("to", "The last day. Default: today.");
         fields.about("interval", "The length of a period: `day` (default), `week` or `month`. Weeks begin on Monday.");
         let scope = "`mine` (default): the meetings in which the caller is a host or co-host. `all`: all meetings of the \
                      tenant, for administrators.";
-        let zone = zone.unwrap_or(Tz::UTC);
+        let zone = zone.unwrap_or(Zone::UTC);
         Self {
             scope: Scope::read(fields, scope),
             from: read_date(fields, "from", zone),
@@ -184,14 +184,14 @@ impl Query {
     }
 }
 
-fn date_in(time: Timestamp, zone: Tz) -> NaiveDate {
-    DateTime::from_timestamp_millis(time.millis()).unwrap_or_default().with_timezone(&zone).date_naive()
+fn date_in(time: Timestamp, zone: Zone) -> NaiveDate {
+    zone.local(time).date()
 }
 
 /// Reads a date. A time stands for its day in the zone.
-fn read_date(fields: &mut Fields<'_>, name: &str, zone: Tz) -> Option<NaiveDate> {
+fn read_date(fields: &mut Fields<'_>, name: &str, zone: Zone) -> Option<NaiveDate> {
     match read_moment(&Value::from(fields.text(name, 1..=64)?)) {
-        Ok(Moment::Day { start, .. }) => Some(date_in(start, Tz::UTC)),
+        Ok(Moment::Day { start, .. }) => Some(date_in(start, Zone::UTC)),
         Ok(Moment::At(time)) => Some(date_in(time, zone)),
         Err(_) => {
             fields.add_error(name, "malformed", format!("`{name}` must be a date such as 2027-01-31"));

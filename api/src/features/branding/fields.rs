@@ -7,7 +7,7 @@ use plenary_directory::state::LOGO_BYTES_MAX;
 use plenary_input::encoding::utf_16_lossy;
 use quick_xml::Reader;
 use quick_xml::events::Event;
-use url::Url;
+use url::{ParseError, Url};
 
 use crate::features::files::media_types::by_signature;
 use crate::http::body::MAX_BODY_BYTES;
@@ -57,12 +57,17 @@ fn read_link(fields: &mut Fields<'_>) -> Option<LegalLink> {
     fields.about("url", "An `http` or `https` URL.");
     let (label, url) = (fields.text("label", 1..=LABEL_MAX), fields.text("url", 1..=URL_MAX));
     let (label, url) = (fields.require("label", label), fields.require("url", url)?);
-    let is_allowed = |url: &Url| matches!(url.scheme(), "http" | "https") && url.as_str().len() <= URL_MAX;
-    let Some(url) = Url::parse(&url).ok().filter(is_allowed) else {
-        let message = format!("`url` must begin with `https://` or `http://`, and have at most {URL_MAX} characters");
-        fields.add_error("url", "malformed", message);
-        return None;
+    let parsed = match Url::parse(&url) {
+        Ok(url) if url.as_str().len() > URL_MAX => {
+            Err(format!("`url` has more than {URL_MAX} characters when it is percent-encoded: use a shorter one"))
+        }
+        Ok(url) if matches!(url.scheme(), "http" | "https") => Ok(url),
+        Ok(_) | Err(ParseError::RelativeUrlWithoutBase) => {
+            Err("`url` must begin with `https://` or `http://`".to_owned())
+        }
+        Err(error) => Err(format!("`url` is not a valid URL: {error}")),
     };
+    let url = parsed.map_err(|message| fields.add_error("url", "malformed", message)).ok()?;
     Some(LegalLink { label: label?, url: url.into() })
 }
 

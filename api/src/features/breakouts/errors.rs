@@ -26,8 +26,7 @@ impl From<BreakoutRejection> for Problem {
             ),
             BreakoutRejection::NotAllowed => Self::new(
                 Code::AccessDenied,
-                "participants are not allowed to enter that room: ask a host to move you, or to set \
-                 `participants_choose` or `participants_may_return`",
+                "participants can't choose their room: ask a host to move you, or to set `participants_choose`",
             ),
             BreakoutRejection::NotInRoom => {
                 Self::new(Code::Conflict, "only participants in a breakout room can ask a host for help")

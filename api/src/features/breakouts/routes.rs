@@ -188,7 +188,11 @@ async fn enter(request: ParticipantRequest, body: JsonObject) -> Result<Rooms, P
     let room = body.read(read_room)?;
     let state = request.check(Action::TakePart).await?;
     let participant = request.participant(&state).ok_or_else(|| request.not_connected())?.id;
-    let (_, response) = propose(&request, BreakoutCommand::Enter { meeting: request.id, participant, room }).await?;
+    let entered = propose(&request, BreakoutCommand::Enter { meeting: request.id, participant, room }).await;
+    let no_return = "participants can't return to the main room: ask a host to move you, or to set \
+        `participants_may_return`";
+    let cause = || room.is_none().then(|| no_return.to_owned());
+    let (_, response) = entered.map_err(|problem| problem.with_cause(BreakoutRejection::NotAllowed, cause))?;
     Ok(response.with_message(if room.is_some() { "Breakout room entered" } else { "Returned to the main room" }))
 }
 

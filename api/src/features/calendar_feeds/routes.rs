@@ -88,7 +88,7 @@ async fn read(app: App, address: ClientAddress, query: Parameters, site: Site) -
         state = app.directory().read_linearizable().await?;
     }
     let (tenant, id) = state.calendar_feed_owner(digest).ok_or_else(|| {
-        let message = "this calendar feed was renewed or turned off: create a new URL on your account page";
+        let message = "no calendar feed has this URL: create a new URL on your account page";
         Problem::of_field(Code::NotFound, "token", "not_found", message)
     })?;
     // The limit is per feed, because a calendar service fetches the feeds of many users from one address.

@@ -204,7 +204,7 @@ async fn set_live(request: ParticipantRequest, body: JsonObject) -> Result<ApiRe
         return Err(Problem::new(Code::Unprocessable, message));
     }
     if enabled && !(request.app.settings.speech_model_is_ready)() {
-        let message = "speech recognition is not available, because the server's speech model is missing or can't be \
+        let message = "speech recognition is not available, because the server's speech model is not \
                        loaded: ask its operator to run `plenary doctor`";
         return Err(Problem::new(Code::Unprocessable, message));
     }

@@ -108,8 +108,9 @@ async fn change(
     command: Command,
     outcome: &str,
 ) -> Result<ApiResponse<Option<MessageView>>, Problem> {
-    let written = request.app.propose(request.requester.audit_context(), Some(request.id), command).await?;
+    let written = request.app.propose(request.requester.audit_context(), Some(request.id), command).await;
     let state = request.app.directory().read_local();
+    let written = written.map_err(|error| request.explain_deleted(error.into(), &state, Some(message)))?;
     let changed = request.message(&state, Some(message)).ok();
     let changed = changed.map(|((sequence, one), me)| MessageView::new(&state, request.id, sequence, one, me));
     Ok(ApiResponse::new(written.revision, changed).with_message(outcome))

@@ -12,7 +12,7 @@ impl From<ChatRejection> for Problem {
             }
             ChatRejection::MessageNotFound => Self::new(
                 Code::NotFound,
-                "there is no message with this id that you can read, or it was deleted: take the `id` from GET …/chat",
+                "there is no message with this id that you can read: take the `id` from GET …/chat",
             ),
             ChatRejection::NotSender => Self::new(
                 Code::AccessDenied,

@@ -6,7 +6,7 @@ use std::iter::once;
 use std::sync::Arc;
 
 use axum::Json;
-use chrono_tz::Tz;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::{ChatReader, DuplicateNames, MeetingId, Message, ParticipantId, Recording};
 use plenary_directory::state::State;
 
@@ -78,7 +78,7 @@ pub(crate) async fn export(
     query: Parameters,
 ) -> Result<FileResponse<Json<ChatExport>>, Problem> {
     let Options { format, dialect, room, time } = parameters(query, read_options)?;
-    let timezone = dialect.timezone.unwrap_or(Tz::UTC);
+    let timezone = dialect.timezone.unwrap_or(Zone::UTC);
     let state = request.check_read(consistency, Action::UseChat).await?;
     let (reader, viewer) = (request.chat_reader(&state, room)?, request.viewer(&state));
     let (revision, chat) = (state.revision(), Chat { state, meeting: request.id, reader, viewer, time });
@@ -136,7 +136,7 @@ impl Chat {
 
     /// Renders the chat as text. Duplicate names get a number. The people in `numbered_first` are numbered first, then
     /// the rest in the order in which they were added.
-    pub(crate) fn text(self, timezone: Tz, numbered_first: Vec<ParticipantId>) -> Parts {
+    pub(crate) fn text(self, timezone: Zone, numbered_first: Vec<ParticipantId>) -> Parts {
         let people: BTreeSet<ParticipantId> =
             self.messages().flat_map(|(_, message)| once(message.participant).chain(message.to)).collect();
         let duplicates = self.state.duplicate_names(self.meeting, numbered_first.into_iter().chain(people));
@@ -151,7 +151,7 @@ impl Chat {
         parts(once(title).chain(messages))
     }
 
-    fn message_text(&self, message: &Message, timezone: Tz, duplicates: &DuplicateNames) -> String {
+    fn message_text(&self, message: &Message, timezone: Zone, duplicates: &DuplicateNames) -> String {
         let time = local_time(message.sent_at, timezone, "%H:%M:%S");
         let from = duplicates.display_name(Some(message.participant), &message.name);
         let recipient = duplicates.display_name(message.to, &self.recipient(message));

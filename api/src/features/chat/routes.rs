@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/chat`: the chat messages of a meeting.
 
-use plenary_directory::model::{ChatReader, Message, MessageId, Participant, ParticipantId};
-use plenary_directory::state::{ChatRejection, Command, ContentKind, State};
+use plenary_directory::model::{ChatReader, FileId, Message, MessageId, Participant, ParticipantId};
+use plenary_directory::state::{ChatRejection, Command, ContentKind, FileRejection, State};
 use uuid::Uuid;
 
 use super::fields::{
@@ -127,11 +127,18 @@ async fn send(
     check_mentions(me, &mentions)?;
     check_all_rooms(me, to_all_rooms)?;
     let (from, message) = (me.id, MessageId::from_uuid(Uuid::now_v7()));
-    let ParticipantRequest { app, id, requester, .. } = request;
-    let (meeting, participant, text) = (id, from, text.into());
+    let (ParticipantRequest { app, requester, .. }, id) = (&request, request.id);
+    let (meeting, participant, text, attached) = (id, from, text.into(), files.clone());
     let command = Command::SendMessage { meeting, message, participant, to, text, reply_to, mentions, files, scope };
-    let written = app.propose(requester.audit_context(), Some(id), command).await?;
+    let written = app.propose(requester.audit_context(), Some(id), command).await;
     let state = app.directory().read_local();
+    let written = written.map_err(|error| {
+        let is_used =
+            |file: &&FileId| state.file(id, **file).is_some_and(|one| one.participant == from && !one.is_unsent());
+        let used =
+            || attached.iter().find(is_used).map(|file| format!("{file} has already been shared: upload it again"));
+        request.explain_deleted(error.into(), &state, reply_to).with_cause(FileRejection::NotFound, used)
+    })?;
     let message = requester.created_id(&state).map_or(message, MessageId::from_uuid);
     // The message is missing if the meeting was deleted in the meantime.
     let sent =
@@ -140,6 +147,14 @@ async fn send(
 }
 
 impl ParticipantRequest {
+    /// Tells a caller who can read a message that it was not found because it is deleted.
+    pub(super) fn explain_deleted(&self, problem: Problem, state: &State, id: Option<MessageId>) -> Problem {
+        problem.with_cause(ChatRejection::MessageNotFound, || {
+            let ((_, message), _) = self.message(state, id).ok()?;
+            message.deleted_by.map(|_| "this message was deleted: choose another one".to_owned())
+        })
+    }
+
     /// Returns the caller's participant record, which is required for writing in the chat.
     pub(super) fn writer<'s>(&self, state: &'s State) -> Result<&'s Participant, Problem> {
         self.participant(state).ok_or_else(|| self.not_connected())

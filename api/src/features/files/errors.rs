@@ -9,8 +9,7 @@ impl From<FileRejection> for Problem {
         match rejection {
             FileRejection::NotFound => Self::new(
                 Code::FileNotFound,
-                "there is no file with this id that you can use: take the `id` from POST or GET …/files. A file is \
-                 private until it is sent with a message, and each file can be sent only once",
+                "there is no file with this id that you can use: take the `id` from POST or GET …/files",
             ),
             FileRejection::NotOwner => {
                 Self::new(Code::AccessDenied, "this is not your file: only its owner and hosts can delete it")

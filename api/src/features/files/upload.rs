@@ -88,7 +88,9 @@ pub(crate) async fn upload(
     if let Some(boundary) = form_boundary(&headers)? {
         let beside_files = Arc::<AtomicUsize>::default();
         let mut form = Multipart::new(form_body(body, Arc::clone(&beside_files)), boundary);
-        while let Some(field) = form.next_field().await.map_err(|error| malformed_form(&error))? {
+        while let Some(field) =
+            form.next_field().await.map_err(|error| malformed_form(&error, has_text || !uploads.files.is_empty()))?
+        {
             // Skip form fields without a file name, such as the submit button.
             let Some(name) = field.headers().get(CONTENT_DISPOSITION).and_then(names::name_in) else {
                 has_text = true;
@@ -276,10 +278,14 @@ pub(crate) fn incomplete() -> Problem {
     Problem::of_field(Code::ValidationFailed, "body", "incomplete", message)
 }
 
-fn malformed_form(error: &multer::Error) -> Problem {
-    let message = if matches!(error, multer::Error::IncompleteStream) {
-        "the form is incomplete, or does not have the `boundary` of `Content-Type`: let your HTTP library \
-                generate the form and the header, and end lines with CRLF"
+/// `has_begun` says whether a field has been read, which shows that the boundary is right.
+fn malformed_form(error: &multer::Error, has_begun: bool) -> Problem {
+    let is_incomplete = matches!(error, multer::Error::IncompleteStream);
+    let message = if is_incomplete && has_begun {
+        "the form ends too early: end it with the line `--BOUNDARY--`".to_owned()
+    } else if is_incomplete {
+        "no field of the form begins with the `boundary` of `Content-Type`: let your HTTP library generate the form \
+         and the header, and end lines with CRLF"
             .to_owned()
     } else {
         let cause = std::error::Error::source(error).map_or_else(|| error.to_string(), ToString::to_string);

@@ -1,6 +1,6 @@
 //! Invites a person to create an account.
 
-use chrono_tz::Tz;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::Invitation;
 use plenary_directory::state::State;
 
@@ -20,5 +20,7 @@ pub(super) fn page(language: &'static Language, state: &State, invitation: &Invi
         Some(link) => page.link(&texts.account_link, link),
         None => page.line(&texts.hidden_link),
     };
-    page.line(language.fill(&texts.account_expiry, &[("time", &language.period(invitation.expires_at, None, Tz::UTC))]))
+    page.line(
+        language.fill(&texts.account_expiry, &[("time", &language.period(invitation.expires_at, None, Zone::UTC))]),
+    )
 }

@@ -1,9 +1,9 @@
 //! The content of emails. It is rendered from the current state of the meeting or webhook whenever an email is sent or
 //! displayed.
 
-use chrono_tz::Tz;
 use plenary_calendar::ical::{Method, Scheduling, calendar};
 use plenary_calendar::occurrences::next_start;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::{Mail, MailKind, Meeting, MeetingId, RESET_MAIL_LIFETIME, Timestamp, UserId};
 use plenary_directory::state::State;
 
@@ -230,16 +230,16 @@ fn inviter_name(state: &State, meeting: &Meeting, user: &UserId) -> Option<Strin
 }
 
 /// The time zone of a series, or else `timezone` in the metadata, where the web client stores that of a single meeting.
-fn time_zone(meeting: &Meeting) -> Option<Tz> {
+fn time_zone(meeting: &Meeting) -> Option<Zone> {
     if let Some(recurrence) = &meeting.recurrence {
-        return recurrence.timezone.parse().ok();
+        return Zone::named(&recurrence.timezone);
     }
-    serde_json::from_str::<serde_json::Value>(&meeting.meta_data).ok()?["timezone"].as_str()?.parse().ok()
+    Zone::named(serde_json::from_str::<serde_json::Value>(&meeting.meta_data).ok()?["timezone"].as_str()?)
 }
 
 /// Start and end as text, in the meeting's time zone or in UTC.
 pub(super) fn when(language: &Language, meeting: &Meeting, start: Timestamp) -> String {
     let lasts = meeting.start_time.zip(meeting.end_time).map(|(start, end)| end.millis() - start.millis());
     let end = lasts.map(|lasts| Timestamp::from_millis(start.millis() + lasts));
-    language.period(start, end, time_zone(meeting).unwrap_or(Tz::UTC))
+    language.period(start, end, time_zone(meeting).unwrap_or(Zone::UTC))
 }

@@ -3,8 +3,8 @@
 
 use std::sync::LazyLock;
 
-use chrono::{DateTime, Datelike, Utc};
-use chrono_tz::Tz;
+use chrono::{Datelike, NaiveDateTime};
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::{Mail, MailKind, Timestamp, UserId};
 use plenary_directory::state::State;
 use serde::Deserialize;
@@ -64,12 +64,9 @@ impl Language {
     }
 
     /// A start and an optional end, with the name of their time zone.
-    pub(super) fn period(&self, start: Timestamp, end: Option<Timestamp>, zone: Tz) -> String {
-        let local = |time: Timestamp| {
-            DateTime::<Utc>::from_timestamp_millis(time.millis()).unwrap_or_default().with_timezone(&zone)
-        };
-        let (from, to) = (local(start), end.map(local));
-        let end = to.map(|to| match to.date_naive() == from.date_naive() {
+    pub(super) fn period(&self, start: Timestamp, end: Option<Timestamp>, zone: Zone) -> String {
+        let (from, to) = (zone.local(start), end.map(|end| zone.local(end)));
+        let end = to.map(|to| match to.date() == from.date() {
             true => to.format("%H:%M").to_string(),
             false => self.dates.format(to),
         });
@@ -82,7 +79,7 @@ impl Language {
 }
 
 impl Dates {
-    fn format(&self, time: DateTime<Tz>) -> String {
+    fn format(&self, time: NaiveDateTime) -> String {
         let weekday = self.weekdays.get(time.weekday().num_days_from_monday() as usize).map_or("%A", String::as_str);
         let month = self.months.get(time.month0() as usize).map_or("%B", String::as_str);
         time.format(&self.pattern.replace("%A", weekday).replace("%B", month)).to_string()

@@ -1,6 +1,6 @@
 //! Tells administrators that a webhook has stopped working, and why.
 
-use chrono_tz::Tz;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::WebhookProblem;
 use plenary_directory::state::{Delivery, State, Webhook};
 use url::Url;
@@ -26,7 +26,7 @@ pub(super) fn page(
     };
     let page = match problem {
         WebhookProblem::Failing { since } => {
-            let what = language.fill(&texts.webhook_failing, &[("time", &language.period(since, None, Tz::UTC))]);
+            let what = language.fill(&texts.webhook_failing, &[("time", &language.period(since, None, Zone::UTC))]);
             last_result(state, webhook)
                 .into_iter()
                 .fold(page(&texts.webhook_failing_subject, &what), |page, result| {

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use plenary_calendar::occurrences::{Occurrences, rule_fault, zone};
+use plenary_calendar::occurrences::{Occurrences, rule_fault};
 use plenary_calendar::rule::Rule;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::{
     Features, MeetingType, MovedOccurrence, Permission, RecordingConfig, Recurrence, Timestamp,
 };
@@ -199,7 +200,7 @@ fn recurrence(fields: &mut Fields<'_>, current: Option<&Recurrence>) -> Option<R
     let timezone = timezone?;
     let mut recurrence = Recurrence {
         rule,
-        timezone: zone(&timezone).map_or(timezone, |zone| zone.name().to_owned()),
+        timezone: Zone::named(&timezone).map_or(timezone, |zone| zone.name().to_owned()),
         ..current.cloned().unwrap_or_default()
     };
     if let Some(moved) = moved {

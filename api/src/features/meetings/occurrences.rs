@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use plenary_calendar::occurrences::{Occurrences, cancel_occurrence, first, includes, move_occurrence, times};
+use plenary_calendar::rule::Rule;
 use plenary_calendar::series::keep_exceptions;
 use plenary_directory::model::{Meeting, MeetingId, Recurrence, Timestamp};
 use plenary_directory::state::{Command, MeetingPatch, State};
@@ -77,14 +78,25 @@ pub(crate) async fn planned(
         };
         check_evaluation(&recurrence, start, Code::ValidationFailed)?;
         if first(&recurrence, start).is_none() && recurrence.also.is_empty() {
-            let message = "no day after `meeting_start_time` matches this rule, so the meeting would never take place: \
-                check `UNTIL` and the `BY…` parts";
+            let message = format!("the meeting would never take place, because {}", why_never(&recurrence, start));
             return Err(Problem::of_field(Code::ValidationFailed, "recurrence.rrule", "unknown_value", message));
         }
         Ok(recurrence)
     });
     let recurrence = recurrence.await??;
     Ok(supported(state, recurrence))
+}
+
+/// Why a valid rule has no occurrence.
+fn why_never(recurrence: &Recurrence, start: Timestamp) -> &'static str {
+    let rule = Rule::parse_stored(&recurrence.rule).map(|rule| rule.without_until()).unwrap_or_default();
+    if rule.split(';').any(|part| part == "COUNT=0") {
+        "`COUNT` is 0: raise it"
+    } else if first(&Recurrence { rule, ..recurrence.clone() }, start).is_some() {
+        "`UNTIL` is before its first occurrence: choose a later one"
+    } else {
+        "no day after `meeting_start_time` matches the rule: change its `BY…` parts"
+    }
 }
 
 /// Clears `moved` on cluster version 1, which can't store which occurrence replaces a cancelled one.

@@ -216,8 +216,15 @@ async fn try_update(
     })?;
     let is_series = meeting.meeting_type == MeetingType::Recurring || becomes_series(&draft);
     if matches!(draft.recurrence, Some(Some(_))) && !is_series {
-        let message = "this meeting is not recurring: send the `meeting_type` `recurring` too if it is scheduled and \
-            has not ended, or else create a new one";
+        let message = if meeting.meeting_type != MeetingType::Scheduled {
+            "only a scheduled meeting can become recurring: create a new meeting"
+        } else if !meeting.can_become_series() {
+            "a meeting that has ended can't become recurring: create a new meeting"
+        } else if draft.meeting_type == Some(MeetingType::Recurring) {
+            "a meeting can become recurring only from cluster version 3: upgrade all nodes, or create a new meeting"
+        } else {
+            "this meeting is not recurring: send the `meeting_type` `recurring` too"
+        };
         return Err(Problem::of_field(Code::ValidationFailed, "recurrence", "unknown_value", message));
     }
     let mut expected = if_match.expected(meeting.revision);

@@ -11,9 +11,8 @@ use crate::http::fields::text_error;
 pub(crate) fn check(changes: &BTreeMap<String, Option<String>>) -> Result<(), FieldError> {
     let error = |path: &str, code: &str, message| FieldError { path: path.to_owned(), code: code.to_owned(), message };
     for (name, value) in changes {
-        if text_error("name", name, &(1..=ATTRIBUTES_BYTES_MAX)).is_some() {
-            let message = "names in `attributes` must not be empty or contain control characters".to_owned();
-            return Err(error("attributes", "invalid", message));
+        if let Some(fault) = text_error("name", name, &(1..=ATTRIBUTES_BYTES_MAX)) {
+            return Err(error("attributes", "invalid", format!("in `attributes`, each {fault}")));
         }
         let path = format!("attributes.{name}");
         if let Some(message) = text_error(&path, value.as_deref().unwrap_or_default(), &(0..=ATTRIBUTES_BYTES_MAX)) {
@@ -46,5 +45,12 @@ mod tests {
         assert_eq!(path_of("seat", Some("\u{1b}[2J")).as_deref(), Some("attributes.seat"));
         // Each of these characters takes two bytes.
         assert_eq!(path_of("seat", Some(&"ä".repeat(ATTRIBUTES_BYTES_MAX / 2))).as_deref(), Some("attributes"));
+    }
+
+    #[test]
+    fn an_invalid_name_gets_its_own_cause() {
+        let message = |name: &str| check(&[(name.to_owned(), None)].into()).unwrap_err().message;
+        assert_eq!(message("a\0b"), "in `attributes`, each `name` must not contain control characters");
+        assert!(message(" ").starts_with("in `attributes`, each `name` must be 1 to"));
     }
 }

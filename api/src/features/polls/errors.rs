@@ -1,5 +1,6 @@
 //! The errors for rejected commands about polls.
 
+use plenary_directory::model::{PollContent, PollKind};
 use plenary_directory::state::{POLLS_MAX, PollRejection};
 
 use crate::http::problem::{Code, Problem};
@@ -23,18 +24,44 @@ impl From<PollRejection> for Problem {
                 "this poll belongs to an earlier occurrence of the meeting: create another poll instead",
             ),
             PollRejection::Invalid => {
-                let message =
-                    "`options` must have at least two distinct entries, and a `ranking` can't mark any as `correct`";
-                Self::of_field(Code::ValidationFailed, "options", "invalid", message)
+                Self::of_field(Code::ValidationFailed, "options", "invalid", "`options` don't fit this poll")
             }
             PollRejection::VoteInvalid => {
-                let message = "`choices` must be zero-based indexes into the poll's `options`. Send one index for a \
-                    `single` poll, one or more for `multiple`, and all of them in order of preference for `ranking`";
-                Self::of_field(Code::ValidationFailed, "choices", "invalid", message)
+                Self::of_field(Code::ValidationFailed, "choices", "invalid", "`choices` don't fit this poll")
             }
             PollRejection::TooMany => {
                 Self::new(Code::Conflict, format!("a meeting can have at most {POLLS_MAX} polls: delete some of them"))
             }
         }
     }
+}
+
+/// The cause of [`PollRejection::Invalid`].
+pub(super) fn options_fault(content: &PollContent) -> Option<String> {
+    let texts: Vec<&str> = content.options.iter().map(|option| option.text.as_str()).collect();
+    if let Some(text) = repeated(&texts) {
+        return Some(format!("`options` has \"{text}\" twice: change or remove one of them"));
+    }
+    let is_ranked_quiz = content.kind == PollKind::Ranking && content.is_quiz();
+    is_ranked_quiz.then(|| "a ranking has no correct answer: send `options` without `correct`".to_owned())
+}
+
+/// The cause of [`PollRejection::VoteInvalid`].
+pub(super) fn vote_fault(content: &PollContent, choices: &[u8]) -> Option<String> {
+    let count = content.options.len();
+    if let Some(choice) = choices.iter().find(|choice| usize::from(**choice) >= count) {
+        return Some(format!("`choices` has {choice}, but the options are numbered from 0 to {}", count - 1));
+    }
+    if let Some(choice) = repeated(choices) {
+        return Some(format!("`choices` has {choice} twice: send each option once"));
+    }
+    match content.kind {
+        PollKind::Single => Some("this poll allows only one choice: send one number in `choices`".to_owned()),
+        PollKind::Ranking => Some(format!("a ranking needs all {count} options in `choices`, in order of preference")),
+        PollKind::Multiple => None,
+    }
+}
+
+fn repeated<T: PartialEq>(items: &[T]) -> Option<&T> {
+    items.iter().enumerate().find(|(at, item)| items[..*at].contains(item)).map(|(_, item)| item)
 }

@@ -5,6 +5,7 @@ use plenary_directory::state::{Command, POLL_OPTIONS_MAX, PollCommand, PollPatch
 use plenary_protocol::PollInfo;
 use uuid::Uuid;
 
+use super::errors::{options_fault, vote_fault};
 use super::export::{export, read_export};
 use super::view::{MeetingPolls, PollDetails, poll_info};
 use crate::auth::Action;
@@ -107,8 +108,9 @@ async fn create(request: ParticipantRequest, body: JsonObject) -> Result<Created
     let (content, open) = body.read(read_new)?;
     request.check(Action::ManageActivities).await?;
     let (meeting, poll) = (request.id, PollId::from_uuid(Uuid::now_v7()));
-    let command = PollCommand::Create { meeting, poll, content: content.into(), open };
-    let revision = propose(&request, command).await?;
+    let command = PollCommand::Create { meeting, poll, content: content.clone().into(), open };
+    let explain = |problem: Problem| problem.with_cause(PollRejection::Invalid, || options_fault(&content));
+    let revision = propose(&request, command).await.map_err(explain)?;
     let created = request.requester.created_id(&request.app.directory().read_local());
     let response = respond(&request, revision, created.map_or(poll, PollId::from_uuid));
     Ok(Created(response.with_message("Poll created")))
@@ -122,7 +124,11 @@ async fn update(
     let patch = body.read_update(read_patch)?;
     check_manager(&request, id).await?;
     let poll = id.ok_or(PollRejection::NotFound)?;
-    let revision = propose(&request, PollCommand::Update { meeting: request.id, poll, patch: patch.into() }).await?;
+    let command = PollCommand::Update { meeting: request.id, poll, patch: patch.clone().into() };
+    let cause =
+        || options_fault(&patch.applied_to(&request.app.directory().read_local().poll(request.id, poll)?.content));
+    let revision =
+        propose(&request, command).await.map_err(|problem| problem.with_cause(PollRejection::Invalid, cause))?;
     Ok(respond(&request, revision, poll).with_message("Poll updated"))
 }
 
@@ -151,10 +157,12 @@ async fn set_vote(request: ParticipantRequest, id: Option<PollId>, choices: Vec<
     let state = request.check(Action::TakePart).await?;
     let participant = request.participant(&state).ok_or_else(|| request.not_connected())?.id;
     let (meeting, poll) = (request.id, id.ok_or(PollRejection::NotFound)?);
-    let command = Command::Poll(PollCommand::Vote { meeting, poll, participant, choices });
+    let command = Command::Poll(PollCommand::Vote { meeting, poll, participant, choices: choices.clone() });
     // Propose without an author, to keep the voter's name and IP address out of the log. Votes are idempotent, so they
     // need no request key.
-    let written = request.app.directory().propose(Some(meeting), command).await?;
+    let written = request.app.directory().propose(Some(meeting), command).await;
+    let cause = || vote_fault(&request.app.directory().read_local().poll(meeting, poll)?.content, &choices);
+    let written = written.map_err(|error| Problem::from(error).with_cause(PollRejection::VoteInvalid, cause))?;
     Ok(respond(&request, written.revision, poll))
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plenary_calendar::occurrences::zone;
+use plenary_calendar::zone::Zone;
 use plenary_directory::state::{Command, ProfileCommand, ProfilePatch, State};
 
 use crate::app::App;
@@ -83,7 +83,7 @@ fn read_language(fields: &mut Fields<'_>) -> Option<String> {
 }
 
 fn read_timezone(fields: &mut Fields<'_>) -> Option<String> {
-    let found = zone(&fields.text("timezone", 1..=100)?);
+    let found = Zone::named(&fields.text("timezone", 1..=100)?);
     if found.is_none() {
         let message = "`timezone` must be an IANA time zone name, such as Europe/Berlin";
         fields.add_error("timezone", "unknown_value", message);

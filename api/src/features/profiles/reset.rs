@@ -125,12 +125,13 @@ async fn account_of(app: &App, token: &str, client: ClientAddress) -> Result<Acc
     if link.key.is_some_and(|key| state.key(key).is_none()) {
         return Err(dead_link("revoked", "the API key that created this link was revoked: request a new link"));
     }
-    let account = state.account(&link.tenant, &link.user);
-    account.filter(|account| account.password_revision == link.replaces).cloned().ok_or_else(used)
+    let deleted = || dead_link("used", "the account of this link has been deleted: ask an administrator");
+    let account = state.account(&link.tenant, &link.user).ok_or_else(deleted)?;
+    (account.password_revision == link.replaces).then(|| account.clone()).ok_or_else(used)
 }
 
 fn used() -> Problem {
-    dead_link("used", "this link was already used, or the password has changed since: sign in, or request a new link")
+    dead_link("used", "the password has changed since this link was created: sign in, or request a new link")
 }
 
 fn dead_link(cause: &str, message: &str) -> Problem {

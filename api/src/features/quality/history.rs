@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chrono_tz::Tz;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::{Meeting, NodeMove, Participant, ParticipantId, QualityPeriod, Timestamp};
 use plenary_directory::state::{State, Stay, append_period};
 
@@ -36,7 +36,7 @@ pub(super) struct Selection {
     /// Defaults to the start of the latest occurrence.
     pub(super) since: Option<Timestamp>,
     /// Defaults to the time zone of the series, or else UTC.
-    pub(super) zone: Option<Tz>,
+    pub(super) zone: Option<Zone>,
 }
 
 impl<'s> MeetingQuality<'s> {
@@ -75,7 +75,7 @@ impl<'s> MeetingQuality<'s> {
         }
         let senders = people.values().filter(|one| one.own_findings.iter().any(Finding::affects_others));
         let senders = senders.map(|one| (one.record.id, state.stays_of(one.record))).collect();
-        let zone = zone.or_else(|| meeting.recurrence.as_ref()?.timezone.parse().ok()).unwrap_or(Tz::UTC);
+        let zone = zone.or_else(|| Zone::named(&meeting.recurrence.as_ref()?.timezone)).unwrap_or(Zone::UTC);
         Self { people, senders, state, wording: Wording { zone, now }, names_senders: true }
     }
 

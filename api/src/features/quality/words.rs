@@ -1,6 +1,6 @@
 //! Puts findings and moves into English sentences.
 
-use chrono_tz::Tz;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::{MoveCause, NodeMove, Timestamp};
 
 use super::findings::{Cause, Finding, Symptom, lost_connections};
@@ -12,7 +12,7 @@ const FINDINGS_MAX: usize = 3;
 /// How times are written.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Wording {
-    pub(super) zone: Tz,
+    pub(super) zone: Zone,
     /// Times on another day than this one get a date.
     pub(super) now: Timestamp,
 }
@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     fn berlin(now: u32) -> Wording {
-        Wording { zone: Tz::Europe__Berlin, now: at(now) }
+        Wording { zone: Zone::named("Europe/Berlin").unwrap(), now: at(now) }
     }
 
     fn conclude(wording: Wording, periods: &[QualityPeriod], moves: &[NodeMove]) -> String {
@@ -164,7 +164,7 @@ mod tests {
         );
         // In Los Angeles, the reader's day has not changed yet 20 hours later. In Berlin, it has.
         assert!(conclude(berlin(72_000), &periods, &[]).contains("from 1 Jul 10:31 to 1 Jul 10:45 CEST"));
-        let west = Wording { zone: Tz::America__Los_Angeles, now: at(72_000) };
+        let west = Wording { zone: Zone::named("America/Los_Angeles").unwrap(), now: at(72_000) };
         assert!(conclude(west, &periods, &[]).contains("from 01:31 to 01:45 PDT"));
     }
 

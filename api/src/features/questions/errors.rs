@@ -9,7 +9,7 @@ impl From<QuestionRejection> for Problem {
         match rejection {
             QuestionRejection::NotFound => Self::new(
                 Code::QuestionNotFound,
-                "there is no question with this id, or it was dismissed: take the `id` from GET /api/meeting/:id/questions",
+                "there is no question with this id that you can use: take the `id` from GET /api/meeting/:id/questions",
             ),
             QuestionRejection::Disabled => {
                 Self::new(Code::AccessDenied, "the `features` of this meeting do not allow questions")

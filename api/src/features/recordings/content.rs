@@ -8,17 +8,17 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_SECURITY_PO
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
-use plenary_directory::model::RecordingId;
+use plenary_directory::model::{Composition, Recording, RecordingId};
 use plenary_directory::state::RecordingRejection;
 
-use super::files::{FileSources, Subject};
+use super::files::{COMPOSED, FileSources, Subject};
 use super::media::{composed_index_of, index_of};
 use super::reader::Reader;
 use super::saved_name::{SavedFile, saved_name};
 use super::summary::composed_file;
 use super::track::read_file;
 use crate::app::App;
-use crate::auth::RecordingLink;
+use crate::auth::{RecordingLink, TokenError};
 use crate::client_address::ClientAddress;
 use crate::features::files::names::disposition;
 use crate::features::whiteboards::timeline;
@@ -55,9 +55,12 @@ impl FromRequestParts<App> for FileRequest {
                 count_anonymous(app, address)?;
                 let is_it =
                     |link: &RecordingLink| link.meeting == meeting && link.recording == recording && link.file == file;
-                let link = app.tokens.verify_recording_link(&key).map_err(|_| {
-                    let message =
-                        "this link has expired, or is incomplete: get a new one with GET …/recordings/:recording_id";
+                let link = app.tokens.verify_recording_link(&key).map_err(|error| {
+                    let message = if error == TokenError::Expired {
+                        "this link has expired: get a new one with GET …/recordings/:recording_id"
+                    } else {
+                        "the `key` of this link is not valid: copy the whole `url` from GET …/recordings/:recording_id"
+                    };
                     Problem::of_field(Code::TokenExpired, "key", "expired", message)
                 })?;
                 if !is_it(&link) {
@@ -94,7 +97,7 @@ pub(crate) async fn read(
         return Ok(finish(response, &name, media_type));
     }
     let sources = FileSources { state: &state, recording: &recording, index: &index, composed: None, watcher };
-    let file = sources.file(&request.file).ok_or_else(no_such_file)?;
+    let file = sources.file(&request.file).ok_or_else(|| missing_file(&recording, &request.file))?;
     let name = saved_name(&state, &recording, &index, &SavedFile::Other(file));
     if let Some(composed) = composed_file(&recording).filter(|_| file.subject == Subject::Composed) {
         let object = state.object(recording.meeting, composed).cloned().ok_or_else(no_such_file)?;
@@ -114,9 +117,17 @@ pub(crate) async fn read(
 }
 
 fn no_such_file() -> Problem {
-    let message = "this recording has no file with this name, or not yet: GET …/recordings/:recording_id lists its \
-                `files`, `tracks` and `whiteboards`. The composite video is created after the recording has stopped";
+    let message = "this recording has no file with this name: GET …/recordings/:recording_id lists its `files`, `tracks` \
+        and `whiteboards`";
     Problem::new(Code::FileNotFound, message)
+}
+
+/// The error for a name that is not among the recording's files.
+fn missing_file(recording: &Recording, name: &str) -> Problem {
+    if name == COMPOSED && matches!(recording.composition, Composition::Waiting | Composition::Composing { .. }) {
+        return Problem::new(Code::FileNotFound, "the composite video is still being created: try again later");
+    }
+    no_such_file()
 }
 
 /// Adds the headers that browsers need for a file.

@@ -4,6 +4,7 @@
 use std::fmt::{self, Write};
 use std::sync::Arc;
 
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::{
     Caption, DuplicateNames, Poll, PollId, Question, QuestionId, Recording, Whiteboard, WhiteboardId,
 };
@@ -184,7 +185,7 @@ impl FileSources<'_> {
             Subject::Transcript => self.transcript_text(),
             Subject::Chapters => self.chapters(),
             Subject::Chat if is_json => self.chat().json(),
-            Subject::Chat => self.chat().text(chrono_tz::Tz::UTC, self.index.participants()),
+            Subject::Chat => self.chat().text(Zone::UTC, self.index.participants()),
             Subject::Polls if is_json => json_list(|polls| MeetingPolls { polls }, self.polls()).into_parts(),
             Subject::Polls => parts(self.polls().map(|poll| poll_text(&poll))),
             Subject::Questions if is_json => {

@@ -84,14 +84,15 @@ async fn enable(app: App, Admin(admin): Admin, Path(id): Path<String>) -> Result
 
 fn check_kept_keys(state: &State, tenant: &TenantId, user: &UserId, keep: &[KeyId]) -> Result<(), Problem> {
     let made = state.issued_by(tenant, user, &[]);
-    let can_keep = |id: KeyId| {
-        made.contains(&Secret::LiveKitKey(id))
-            || made.contains(&Secret::ApiKey(id)) && state.key(id).is_some_and(|key| key.user != *user)
-    };
-    if let Some(other) = keep.iter().find(|id| !can_keep(**id)) {
-        let message = format!(
-            "the key {other} can't be kept: this user did not create it, or it acts as this user. Check GET /api/keys"
-        );
+    for &id in keep {
+        let is_api_key = made.contains(&Secret::ApiKey(id));
+        let message = if !is_api_key && !made.contains(&Secret::LiveKitKey(id)) {
+            format!("this user has created no key {id}: take the ids from GET /api/keys")
+        } else if is_api_key && state.key(id).is_none_or(|key| key.user == *user) {
+            format!("the key {id} can't be kept, because it acts as this user: leave it out")
+        } else {
+            continue;
+        };
         return Err(Problem::of_field(Code::ValidationFailed, "keep", "unknown_value", message));
     }
     Ok(())

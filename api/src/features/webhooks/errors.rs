@@ -20,7 +20,7 @@ impl From<WebhookRejection> for Problem {
             ),
             WebhookRejection::DeliveryNotFound => Self::new(
                 Code::NotFound,
-                "this event does not exist or has expired: take the `id` from GET /api/webhooks/:id/deliveries",
+                "this webhook keeps no event with this id: take the `id` from GET /api/webhooks/:id/deliveries",
             ),
         }
     }

@@ -8,6 +8,7 @@ use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use plenary_directory::model::{ElementId, ElementVersion, ParticipantId, WhiteboardElement};
 use plenary_directory::state::{DrawnElement, ELEMENT_BYTES_MAX};
 use plenary_protocol::FieldError;
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::http::fields::as_integer;
@@ -77,6 +78,22 @@ impl Element {
         };
         let (now, before) = (parse(self), parse(earlier));
         written_fields(&now["type"]).iter().any(|field| !now[field].is_null() && now[field] != before[field])
+    }
+
+    /// The element's `index`, unless it has none or is deleted.
+    pub(super) fn index(&self) -> Option<String> {
+        #[derive(Deserialize)]
+        struct Stacked {
+            index: Option<String>,
+        }
+        serde_json::from_str::<Stacked>(self.json.as_ref()?).ok()?.index.filter(|index| !index.is_empty())
+    }
+
+    /// The element with this `index`. `None` if it is deleted, or would become too large.
+    pub(super) fn with_index(&self, index: &str) -> Option<Self> {
+        let mut fields: Map<String, Value> = serde_json::from_str(self.json.as_ref()?).ok()?;
+        fields.insert("index".to_owned(), index.into());
+        Some(Self { json: Some(Value::Object(fields).to_string().into()), ..self.clone() }).filter(Self::fits)
     }
 
     /// Whether the element is small enough to be stored and sent.

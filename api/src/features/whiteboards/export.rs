@@ -12,6 +12,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::picture::{self, Font, Resources};
+use super::stacking::DEFAULT_INDEX;
 use crate::auth::viewer::Viewer;
 use crate::http::assets;
 use crate::http::streamed::{Part, Parts, parts};
@@ -26,9 +27,6 @@ pub(crate) const PICTURE_TYPE: &str = "image/svg+xml";
 /// §2.3).
 pub(super) const IMAGE_TYPES: [&str; 8] =
     ["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/x-icon", PICTURE_TYPE];
-
-/// The `index` that the editor gives an element without one.
-pub(super) const DEFAULT_INDEX: &str = "a0";
 
 /// A whiteboard as one viewer may see it.
 pub(crate) struct Export {

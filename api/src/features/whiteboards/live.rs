@@ -11,6 +11,7 @@ use plenary_directory::model::{ElementId, MeetingId, WhiteboardId};
 use plenary_directory::state::{DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, Rejection, State, WHITEBOARD_ELEMENTS_MAX};
 use tokio::time::Instant;
 
+use super::stacking::{DEFAULT_INDEX, Top};
 use crate::room_bus::Element;
 
 /// The maximum size of all elements on a whiteboard, in JSON.
@@ -35,8 +36,14 @@ const ELEMENT_MEMORY: usize = 400;
 /// Why a client's elements were rejected.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum DrawError {
-    /// There are too many elements, or they are too large.
-    Full,
+    /// The whiteboard has too many elements.
+    TooMany,
+    /// Too many deleted elements are waiting to be stored.
+    TooManyDeleted,
+    /// The elements of the whiteboard are too large in total.
+    TooLarge,
+    /// The whiteboards of the meeting are too large in total.
+    MeetingFull,
     /// The element at this position in the request has a version far above the previous one.
     Version(usize),
     /// The open whiteboards of the meeting's creator have used up their share of the memory.
@@ -68,6 +75,7 @@ pub(super) struct LiveWhiteboard {
     count: usize,
     bytes: usize,
     checksum: u32,
+    top: Top,
     /// The elements that the directory does not have yet, each with the time when this node must store it.
     unstored: BTreeMap<ElementId, Instant>,
     /// The directory revision up to which this copy is complete.
@@ -100,7 +108,7 @@ impl LiveWhiteboard {
         new
     }
 
-    const fn empty(meeting: MeetingId, id: WhiteboardId) -> Self {
+    fn empty(meeting: MeetingId, id: WhiteboardId) -> Self {
         Self {
             meeting,
             id,
@@ -110,6 +118,7 @@ impl LiveWhiteboard {
             count: 0,
             bytes: 0,
             checksum: 0,
+            top: Top::default(),
             unstored: BTreeMap::new(),
             revision: 0,
         }
@@ -167,7 +176,7 @@ impl LiveWhiteboard {
     pub(super) fn draw(
         &mut self,
         state: &State,
-        elements: Vec<Element>,
+        mut elements: Vec<Element>,
         client: u64,
         now: Instant,
     ) -> Result<Vec<Element>, DrawError> {
@@ -176,16 +185,20 @@ impl LiveWhiteboard {
         if let Some(place) = elements.iter().position(is_too_high) {
             return Err(DrawError::Version(place));
         }
+        self.stack(&mut elements);
         let size = |element: Option<&Element>| element.and_then(|one| one.json.as_ref()).map_or(0, |json| json.len());
         let old = |one: &Element| self.elements.get(&one.id).map(|known| &known.element);
         let added = elements.iter().filter(|one| size(Some(one)) > 0 && size(old(one)) == 0).count();
         let grown: usize = elements.iter().map(|one| size(Some(one)).saturating_sub(size(old(one)))).sum();
         let unknown = elements.iter().filter(|one| !self.elements.contains_key(&one.id)).count();
-        let is_full = added > 0 && self.count + added > WHITEBOARD_ELEMENTS_MAX
-            || unknown > 0 && self.elements.len() + unknown > KNOWN_MAX
-            || grown > 0 && (self.bytes + grown > JSON_BYTES_MAX || state.drawn_bytes(self.meeting) > DRAWN_BYTES_MAX);
-        if is_full {
-            return Err(DrawError::Full);
+        let limits = [
+            (added > 0 && self.count + added > WHITEBOARD_ELEMENTS_MAX, DrawError::TooMany),
+            (unknown > 0 && self.elements.len() + unknown > KNOWN_MAX, DrawError::TooManyDeleted),
+            (grown > 0 && state.drawn_bytes(self.meeting) > DRAWN_BYTES_MAX, DrawError::MeetingFull),
+            (grown > 0 && self.bytes + grown > JSON_BYTES_MAX, DrawError::TooLarge),
+        ];
+        if let Some((_, error)) = limits.into_iter().find(|(is_exceeded, _)| *is_exceeded) {
+            return Err(error);
         }
         let mut newer = Vec::with_capacity(elements.len());
         for element in elements {
@@ -195,6 +208,26 @@ impl LiveWhiteboard {
             }
         }
         Ok(newer)
+    }
+
+    /// Gives an `index` to the elements that have none: a known element keeps its place, and a new one goes on top.
+    fn stack(&self, elements: &mut [Element]) {
+        let mut top = self.top.clone();
+        for element in elements.iter_mut().filter(|element| element.json.is_some()) {
+            if let Some(index) = element.index() {
+                top.raise_to(&index);
+                continue;
+            }
+            let index = match self.elements.get(&element.id).map(|known| &known.element) {
+                Some(known) if known.version >= element.version => continue,
+                Some(known) if known.json.is_some() => known.index().unwrap_or_else(|| DEFAULT_INDEX.to_owned()),
+                Some(_) | None => top.above(),
+            };
+            top.raise_to(&index);
+            if let Some(stacked) = element.with_index(&index) {
+                *element = stacked;
+            }
+        }
     }
 
     /// Merges elements from another node's clients. Returns whether anything changed.
@@ -221,6 +254,9 @@ impl LiveWhiteboard {
             self.count -= usize::from(known.element.json.is_some());
             self.bytes -= known.element.json.as_ref().map_or(0, |json| json.len());
             self.changes.remove(&known.change);
+        }
+        if element.json.is_some() {
+            self.top.raise_to(element.index().as_deref().unwrap_or(DEFAULT_INDEX));
         }
         self.last_change += 1;
         let drawn_by = if let Origin::Client(client) = origin { Some(client) } else { None };
@@ -332,13 +368,27 @@ mod tests {
         let all = (0..WHITEBOARD_ELEMENTS_MAX).map(|id| element(id, 1, 10)).collect();
         assert_eq!(live.draw(&state, all, 1, now).map(|drawn| drawn.len()), Ok(WHITEBOARD_ELEMENTS_MAX));
         let new = || vec![element(WHITEBOARD_ELEMENTS_MAX, 1, 10)];
-        assert_eq!(live.draw(&state, new(), 1, now), Err(DrawError::Full));
+        assert_eq!(live.draw(&state, new(), 1, now), Err(DrawError::TooMany));
         for change in [element(0, 2, 20), element(0, 3, 0)] {
             assert_eq!(live.draw(&state, vec![change.clone()], 1, now), Ok(vec![change]));
         }
         assert_eq!(live.draw(&state, new(), 1, now), Ok(new()));
         let huge = vec![element(1, 2, JSON_BYTES_MAX)];
-        assert_eq!(live.draw(&state, huge, 1, now), Err(DrawError::Full));
+        assert_eq!(live.draw(&state, huge, 1, now), Err(DrawError::TooLarge));
+    }
+
+    #[test]
+    fn elements_without_an_index_go_on_top_in_their_order_and_stay_there() {
+        let (mut live, state, now) = (whiteboard(), State::default(), Instant::now());
+        let with = |id, number, json: &str| Element { json: Some(json.into()), ..element(id, number, 1) };
+        // An earlier release has stored the first of these.
+        live.receive(&[with(7, 1, "{}"), with(8, 1, r#"{"index":"ayV"}"#)], now);
+        let mut draw = |elements| -> Vec<String> {
+            live.draw(&state, elements, 1, now).expect("there is room").iter().filter_map(Element::index).collect()
+        };
+        assert_eq!(draw(vec![with(3, 1, "{}"), with(2, 1, r#"{"index":null}"#)]), ["az", "b00"]);
+        assert_eq!(draw(vec![with(3, 2, "{}"), with(7, 2, "{}"), with(1, 1, "{}")]), ["az", "a0", "b01"]);
+        assert_eq!(draw(vec![with(5, 1, r#"{"index":"b20"}"#), with(4, 1, "{}")]), ["b20", "b21"]);
     }
 
     #[test]
@@ -395,7 +445,7 @@ mod tests {
             live.draw(&state, deleted(from), 1, now).expect("there is room");
         }
         live.draw(&state, vec![element(0, 2, 10)], 1, now).expect("it is known");
-        assert_eq!(live.draw(&state, deleted(KNOWN_MAX), 1, now), Err(DrawError::Full));
+        assert_eq!(live.draw(&state, deleted(KNOWN_MAX), 1, now), Err(DrawError::TooManyDeleted));
         live.forget_deleted(&state);
         assert_eq!(live.elements.len(), KNOWN_MAX, "they have to be stored");
         live.take_due(now);

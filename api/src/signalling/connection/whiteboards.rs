@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use plenary_directory::model::{ParticipantId, WhiteboardId};
+use plenary_directory::state::WHITEBOARD_ELEMENTS_MAX;
 use plenary_protocol::{DataMessage, ErrorCode, ProtocolError, Push};
 use serde_json::Value;
 
@@ -139,10 +140,17 @@ fn no_memory() -> ProtocolError {
 }
 
 fn refused(fault: DrawError) -> ProtocolError {
+    let full = |message: &str| error(ErrorCode::WhiteboardFull, message);
     match fault {
-        DrawError::Full => {
-            let message = "the whiteboard is full: delete something on it, or create another one";
-            error(ErrorCode::WhiteboardFull, message)
+        DrawError::TooMany => full(&format!(
+            "a whiteboard can have at most {WHITEBOARD_ELEMENTS_MAX} elements: delete some, or create another whiteboard"
+        )),
+        DrawError::TooManyDeleted => full("too many deleted elements are waiting to be stored: try again later"),
+        DrawError::TooLarge => {
+            full("the elements of this whiteboard are too large in total: delete some, or create another whiteboard")
+        }
+        DrawError::MeetingFull => {
+            full("the whiteboards of this meeting are too large in total: delete something on one of them")
         }
         DrawError::NoMemory => no_memory(),
         DrawError::Rejected(rejection) => rejected(rejection),

@@ -25,8 +25,11 @@ pub(super) struct OfferedMedia {
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum UnsupportedOffer {
     /// An m-line has no supported codec.
-    #[error("m-line {0} of the offer (counted from 0) has no supported codec or codec profile")]
+    #[error("m-line {0} of the offer (counted from 0) has no supported codec")]
     Codec(usize),
+    /// An m-line has a supported codec, but not with these parameters.
+    #[error("m-line {0} of the offer (counted from 0) has a supported codec, but in no supported profile")]
+    Profile(usize),
     /// The client sends more audio or video tracks than a participant can have.
     #[error("m-line {0} of the offer (counted from 0) is one too many: send at most two audio and two video m-lines")]
     TooMany(usize),
@@ -118,7 +121,7 @@ impl OfferedMedia {
     pub(super) fn check(&self, answer: &str) -> Result<(), UnsupportedOffer> {
         let ports: Vec<Option<&str>> = answer.split("\nm=").skip(1).map(|line| line.split(' ').nth(1)).collect();
         let taken = |index: usize| ports.get(index).copied().flatten().is_some_and(|port| port != "0");
-        self.indices.iter().find(|index| !taken(**index)).map_or(Ok(()), |index| Err(UnsupportedOffer::Codec(*index)))
+        self.indices.iter().find(|index| !taken(**index)).map_or(Ok(()), |index| Err(UnsupportedOffer::Profile(*index)))
     }
 }
 
@@ -184,7 +187,7 @@ mod tests {
 
         let media = read(&offer, Protocol::Whip, &codecs()).unwrap();
         assert_eq!(media.check(&offer), Ok(()));
-        assert_eq!(media.check(&offer.replace("m=audio 9", "m=audio 0")), Err(UnsupportedOffer::Codec(0)));
-        assert_eq!(media.check("v=0\r\n"), Err(UnsupportedOffer::Codec(0)));
+        assert_eq!(media.check(&offer.replace("m=audio 9", "m=audio 0")), Err(UnsupportedOffer::Profile(0)));
+        assert_eq!(media.check("v=0\r\n"), Err(UnsupportedOffer::Profile(0)));
     }
 }

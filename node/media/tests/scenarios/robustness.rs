@@ -54,11 +54,12 @@ fn an_invalid_offer_leaves_the_session_unchanged() {
     let cut_short = good.split("m=").take(3).collect::<Vec<_>>().join("m=");
     let shorter = offer(&mut world, 2, &cut_short, slots.clone());
     assert!(matches!(shorter, OfferError::Unsupported(_) | OfferError::Mid { .. }), "{shorter:?}");
-    for unanswered in
-        ["m=text 9 RTP/AVP 98\r\na=mid:t\r\n", "nonsense\r\nm=audio 9 UDP/TLS/RTP/SAVPF 111\r\na=mid:t\r\n"]
-    {
+    for (unanswered, cause) in [
+        ("m=text 9 RTP/AVP 98\r\na=mid:t\r\n", "mid t is neither audio nor video"),
+        ("nonsense\r\nm=audio 9 UDP/TLS/RTP/SAVPF 111\r\na=mid:t\r\n", "mid t follows an invalid line"),
+    ] {
         let answered_in_part = offer(&mut world, 2, &format!("{good}{unanswered}"), slots.clone());
-        assert!(matches!(answered_in_part, OfferError::Unsupported(_)), "{answered_in_part:?}");
+        assert_eq!(answered_in_part, OfferError::Unsupported(cause.to_owned()));
     }
     let mut unknown = slots;
     unknown.push("nowhere".to_owned());

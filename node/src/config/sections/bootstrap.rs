@@ -36,9 +36,13 @@ impl Bootstrap {
             return Ok(());
         }
         let secret = self.secret.0.as_bytes();
-        if secret.len() < MIN_SECRET_BYTES || secret.iter().collect::<BTreeSet<_>>().len() < MIN_DIFFERENT_BYTES {
+        if secret.len() < MIN_SECRET_BYTES {
             let problem = "must be at least 32 random characters, because it gives access to the whole cluster; create \
                            one with `openssl rand -hex 32`";
+            return Err(invalid("bootstrap.secret", problem));
+        }
+        if secret.iter().collect::<BTreeSet<_>>().len() < MIN_DIFFERENT_BYTES {
+            let problem = "has too few different characters to be random; create one with `openssl rand -hex 32`";
             return Err(invalid("bootstrap.secret", problem));
         }
         if control.advertise.is_none() {
@@ -65,9 +69,10 @@ mod tests {
         };
         let (strong, named) = ("5f0c9a7e31d84b26a0c3e8f1927d6b45", "advertise = \"node1\"");
         assert_eq!(problem(strong, named), "");
-        for weak in ["", &strong[1..], &"secret".repeat(10)] {
+        for weak in ["", &strong[1..]] {
             assert!(problem(weak, named).contains("`bootstrap.secret`: must be at least 32"), "{weak}");
         }
+        assert!(problem(&"secret".repeat(10), named).contains("`bootstrap.secret`: has too few different"));
         assert!(problem(strong, "").contains("`control.advertise`"));
     }
 }

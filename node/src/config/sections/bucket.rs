@@ -85,7 +85,12 @@ impl Bucket {
         match (has_role, has_keys) {
             (true, true) => Err(invalid("storage.bucket.role", "set either a role, or `access_key` and `secret`")),
             (true, false) => role.check(),
-            (false, _) if access_key.is_empty() || secret.0.is_empty() => Err(invalid(
+            (false, _) if access_key.is_empty() != secret.0.is_empty() => Err(if access_key.is_empty() {
+                invalid("storage.bucket.access_key", "must be set when `secret` is set")
+            } else {
+                invalid("storage.bucket.secret", "must be set when `access_key` is set")
+            }),
+            (false, _) if secret.0.is_empty() => Err(invalid(
                 "storage.bucket.secret",
                 "set `access_key` and `secret` of a user who may use the bucket, or `[storage.bucket.role]`",
             )),
@@ -141,6 +146,8 @@ mod tests {
         assert_eq!(fault(&format!("name = \"files\"\nendpoint = \"https://s3.example.org\"\n{KEYS}")), "");
         assert!(fault(KEYS).contains("storage.bucket.name"));
         assert!(fault("name = \"files\"").contains("storage.bucket.secret"));
+        assert!(fault("name = \"files\"\nsecret = \"s3cret\"").contains("`storage.bucket.access_key`: must be set"));
+        assert!(fault("name = \"files\"\naccess_key = \"ada\"").contains("`storage.bucket.secret`: must be set"));
         let unclear = fault(&format!("name = \"files\"\nendpoint = \"s3.example.org\"\n{KEYS}"));
         assert!(unclear.contains("https://s3.example.org") && !unclear.contains("s3cret"), "{unclear}");
     }

@@ -35,7 +35,11 @@ pub(crate) enum TrailError {
     Line(usize),
     #[error("the hash chain breaks at entry {sequence}: it or its predecessor was changed, or an entry is missing")]
     Chain { sequence: u64 },
-    #[error("the HMAC in the last line is wrong: the file was changed or cut off, or it is from another cluster")]
+    #[error("the file has {found} entries, but was written with {sealed}")]
+    Count { found: usize, sealed: usize },
+    #[error("the last entry does not match the hash in the last line: the file was changed")]
+    Last,
+    #[error("the HMAC in the last line is wrong: this cluster did not write the file in this form")]
     Seal,
     #[error("the last line has no HMAC: the file was cut off")]
     Unsealed,
@@ -85,6 +89,12 @@ pub(crate) fn read(text: &str, secret: &hmac::Key) -> Result<Vec<AuditEntry>, Tr
         entries.push(entry.filter(|entry| entry.line() == line).ok_or(TrailError::Line(number + 1))?);
     }
     let expected = Seal { entries: entries.len(), last: verify_chains(&entries)?, seal: compute_hmac(body, secret) };
+    if seal.entries != expected.entries {
+        return Err(TrailError::Count { found: expected.entries, sealed: seal.entries });
+    }
+    if seal.last != expected.last {
+        return Err(TrailError::Last);
+    }
     let as_written = serde_json::to_string(&expected).is_ok_and(|line| line == last);
     if seal == expected && as_written { Ok(entries) } else { Err(TrailError::Seal) }
 }
@@ -217,6 +227,9 @@ mod tests {
         assert_eq!(read(&text, &other), Err(TrailError::Seal));
         let changed = text.replacen("sealed2", "sealed9", 1);
         assert_eq!(read(&changed, &secret()), Err(TrailError::Chain { sequence: 3 }));
+        assert_eq!(read(&text.replacen("sealed6", "sealed9", 1), &secret()), Err(TrailError::Last));
+        let (_, without_first) = text.split_once('\n').expect("several lines");
+        assert_eq!(read(without_first, &secret()), Err(TrailError::Count { found: 5, sealed: 6 }));
         let without = text.lines().take(3).map(|line| format!("{line}\n")).collect::<String>();
         assert_eq!(read(&without, &secret()), Err(TrailError::Unsealed));
         assert_eq!(write(&[], &secret()).and_then(|empty| read(&empty, &secret())), Ok(Vec::new()));

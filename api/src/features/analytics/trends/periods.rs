@@ -4,8 +4,7 @@ use std::iter::successors;
 use std::ops::{Range, RangeInclusive};
 
 use chrono::{Datelike, Days, Months, NaiveDate, NaiveTime, Weekday};
-use chrono_tz::Tz;
-use plenary_calendar::occurrences::resolve;
+use plenary_calendar::zone::Zone;
 use plenary_directory::model::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -33,7 +32,7 @@ pub(super) struct Periods {
 
 impl Periods {
     /// `None` if there would be more than [`MAX_PERIODS`].
-    pub(super) fn new(dates: RangeInclusive<NaiveDate>, interval: Interval, zone: Tz) -> Option<Self> {
+    pub(super) fn new(dates: RangeInclusive<NaiveDate>, interval: Interval, zone: Zone) -> Option<Self> {
         let (from, to) = dates.into_inner();
         let first = match interval {
             Interval::Day => from,
@@ -45,7 +44,7 @@ impl Periods {
             Interval::Week => date.checked_add_days(Days::new(7)),
             Interval::Month => date.checked_add_months(Months::new(1)),
         };
-        let midnight = |date: NaiveDate| resolve(zone, date.and_time(NaiveTime::MIN));
+        let midnight = |date: NaiveDate| zone.resolve(date.and_time(NaiveTime::MIN));
         let dates = successors(Some(first), next).take_while(|date| *date <= to).take(MAX_PERIODS + 1);
         let starts: Vec<_> = dates.map(|date| (date, midnight(date))).collect();
         let range = midnight(from)..midnight(to.succ_opt()?);
@@ -67,7 +66,7 @@ mod tests {
     use super::*;
 
     fn periods(from: &str, to: &str, interval: Interval) -> Option<Periods> {
-        Periods::new(from.parse().unwrap()..=to.parse().unwrap(), interval, Tz::Europe__Berlin)
+        Periods::new(from.parse().unwrap()..=to.parse().unwrap(), interval, Zone::named("Europe/Berlin").unwrap())
     }
 
     fn find<const N: usize>(periods: &Periods, times: [&str; N]) -> [Option<usize>; N] {

@@ -5,8 +5,9 @@ use std::io::{self, BufRead};
 use std::sync::Arc;
 
 use super::{Change, Line, View};
-use crate::features::whiteboards::export::{DEFAULT_INDEX, IMAGE_TYPES};
+use crate::features::whiteboards::export::IMAGE_TYPES;
 use crate::features::whiteboards::picture::{Bounds, Part, Point, Resources, bounds_of, draw_page};
+use crate::features::whiteboards::stacking::DEFAULT_INDEX;
 
 /// The maximum total size of the images in memory, in bytes of Base64. The oldest ones make room for new ones.
 const IMAGES_BYTES_MAX: usize = 64 << 20;

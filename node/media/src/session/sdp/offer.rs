@@ -123,10 +123,8 @@ fn check_answer(lines: &[MediaLine], answer: &str) -> Result<(), OfferError> {
     let answered = description::media_lines(answer).unwrap_or_default();
     for (index, line) in lines.iter().enumerate() {
         if answered.get(index).is_none_or(|answer| answer.mid != line.mid) {
-            return Err(OfferError::Unsupported(format!(
-                "mid {} has an unknown media kind, or follows an invalid line",
-                line.mid
-            )));
+            let fault = if line.kind.is_some() { "follows an invalid line" } else { "is neither audio nor video" };
+            return Err(OfferError::Unsupported(format!("mid {} {fault}", line.mid)));
         }
     }
     Ok(())
@@ -149,8 +147,11 @@ fn check_tracks(lines: &[MediaLine], tracks: &[(String, Source)]) -> Result<Vec<
         if line.rids.len() > MAX_LAYERS {
             return Err(wrong("it has more than three layers; offer three `a=rid` at most"));
         }
+        if !line.rids.chunks(1).all(description::are_rids) {
+            return Err(wrong("the name in each `a=rid` must be 1 to 8 letters and digits"));
+        }
         if !description::are_rids(&line.rids) {
-            return Err(wrong("each `a=rid` needs a name of its own, of 1 to 8 letters and digits"));
+            return Err(wrong("two `a=rid` have the same name"));
         }
         let rids = line.rids.iter().map(|rid| Rid::from(rid.as_str())).collect();
         checked.push(PublishLine { mid: Mid::from(mid.as_str()), source: *source, rids });
