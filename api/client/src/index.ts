@@ -60,7 +60,14 @@ export { onVideoFrame } from './media/frames';
 export { handleCallActions, showCallState, type CallActions } from './media/media-session';
 export { floatVideo, openPictureInPicture, pictureInPictureSupport } from './media/picture-in-picture';
 export { deviceToFollow } from './media/plugging';
-export { canChooseSpeaker, canPromptForSpeaker, playOnSpeaker, promptForSpeaker, setSpeaker } from './media/speaker';
+export {
+  canChooseSpeaker,
+  canPromptForSpeaker,
+  playOnSpeaker,
+  promptForSpeaker,
+  setSpeaker,
+  speakerElement,
+} from './media/speaker';
 export { keepScreenOn } from './media/wake-lock';
 export {
   microphoneConstraints,

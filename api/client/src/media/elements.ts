@@ -3,7 +3,7 @@
 import type { VideoSource } from '../protocol/messages';
 import { playWhenAllowed } from './autoplay';
 import type { ReceivedMedia } from './received';
-import { playOnSpeaker } from './speaker';
+import { playOnSpeaker, speakerElement } from './speaker';
 
 interface AttachedVideo {
   element: HTMLVideoElement;
@@ -120,7 +120,7 @@ export class Elements {
     for (const { key, stream, audible } of streams) {
       let player = this.#players.get(key);
       if (player === undefined) {
-        const element = new Audio();
+        const element = speakerElement();
         player = { element, stop: playOnSpeaker(element, stream) };
         this.#players.set(key, player);
       }

@@ -1,9 +1,14 @@
 // The audio output device. A page has one, because Chromium mixes all received audio before playing it.
-import { playStream } from './autoplay';
+import { onNextInteraction, playStream } from './autoplay';
 
 /** Firefox lists only some speakers, and offers the others in a prompt of its own. */
 type Prompting = MediaDevices & { selectAudioOutput?: () => Promise<MediaDeviceInfo> };
 
+/** Enough elements for three audio slots, three more while a call moves to another node, and a sound effect. */
+const POOL_SIZE = 7;
+
+/** Safari changes an element's speaker only during a click, so `setSpeaker` prepares elements for later use. */
+const pool: HTMLAudioElement[] = [];
 const playing = new Set<HTMLMediaElement>();
 let speaker = '';
 
@@ -28,9 +33,9 @@ export async function promptForSpeaker(): Promise<MediaDeviceInfo | undefined> {
  */
 export async function setSpeaker(id: string): Promise<void> {
   speaker = id;
+  while (pool.length < POOL_SIZE) pool.push(new Audio());
   try {
-    // The extra element checks the device even while nothing is playing.
-    await Promise.all([new Audio(), ...playing].map((element) => element.setSinkId(id)));
+    await Promise.all([...new Set([...pool, ...playing])].map((element) => element.setSinkId(id)));
   } catch (error) {
     // A later choice has replaced this one.
     if (speaker !== id) return;
@@ -39,11 +44,22 @@ export async function setSpeaker(id: string): Promise<void> {
   }
 }
 
-/** Like `playStream`, through the chosen speaker. */
+/** An idle audio element that already has the chosen speaker, if there is one. Pass it to `playOnSpeaker` immediately. */
+export function speakerElement(): HTMLAudioElement {
+  const element = pool.find((one) => !playing.has(one)) ?? new Audio();
+  element.muted = false;
+  return element;
+}
+
+/** Like `playStream`, through the chosen speaker. In Safari, only a `speakerElement()` has it before the next click. */
 export function playOnSpeaker(element: HTMLMediaElement, stream: MediaStream): () => void {
   playing.add(element);
-  // If the speaker has just been unplugged, the element keeps the default one.
-  if (speaker !== '') element.setSinkId(speaker).catch(() => undefined);
+  const route = (): void => {
+    if (!playing.has(element) || speaker === '' || element.sinkId === speaker) return;
+    // Safari needs a click. If the speaker has just been unplugged, the element keeps the default one.
+    element.setSinkId(speaker).catch(() => onNextInteraction(route));
+  };
+  route();
   const stop = playStream(element, stream);
   return () => {
     playing.delete(element);

@@ -153,10 +153,14 @@ it('resumes an unplugged camera when it comes back, unless the user has turned i
 
 it('plays through the default speaker while the chosen one is unplugged', async () => {
   const plug = plugged('audiooutput', 'laptop', 'headset');
-  const sinks: string[] = [];
+  const elements: FakeAudio[] = [];
   class FakeAudio {
+    readonly sinks: string[] = [];
+    constructor() {
+      elements.push(this);
+    }
     async setSinkId(id: string): Promise<void> {
-      sinks.push(id);
+      this.sinks.push(id);
     }
   }
   vi.stubGlobal('HTMLMediaElement', FakeAudio);
@@ -170,6 +174,6 @@ it('plays through the default speaker while the chosen one is unplugged', async 
     plug(...ids);
     await media.followDevices();
   }
-  expect(sinks).toEqual(['headset', '', 'headset', '']);
+  expect(new Set(elements.map(({ sinks }) => sinks.join()))).toEqual(new Set(['headset,,headset,']));
   expect(notices).toEqual(['laptop', 'headset', 'laptop']);
 });

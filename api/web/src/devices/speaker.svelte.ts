@@ -1,5 +1,5 @@
 // The speaker that plays the call. While the chosen one is unplugged, the default one is used.
-import { canChooseSpeaker, promptForSpeaker, setSpeaker } from '@plenary/client';
+import { canChooseSpeaker, onNextInteraction, promptForSpeaker, setSpeaker } from '@plenary/client';
 
 import { loadPrefs, savePrefs } from '../storage/prefs';
 
@@ -41,6 +41,10 @@ export class Speaker {
     const id = this.devices.some(({ deviceId }) => deviceId === this.chosen) ? this.chosen : '';
     if (id === this.#used) return;
     this.#used = id;
-    await setSpeaker(id).catch(() => (this.#used = ''));
+    await setSpeaker(id).catch(() => {
+      this.#used = '';
+      // Safari accepts a stored choice only during a click.
+      onNextInteraction(() => void this.#apply());
+    });
   }
 }

@@ -1,5 +1,5 @@
 // Plays short sounds through the chosen speaker.
-import { playOnSpeaker } from '@plenary/client';
+import { playOnSpeaker, speakerElement } from '@plenary/client';
 
 /** A tone's start in seconds, and its pitch in Hz. */
 export type Tone = readonly [start: number, pitch: number];
@@ -13,7 +13,7 @@ export async function playTones(tones: readonly Tone[], length: number): Promise
   const context = new AudioContext();
   // Only Chromium can direct an audio context to a speaker, so an element plays its output.
   const output = context.createMediaStreamDestination();
-  const stop = playOnSpeaker(new Audio(), output.stream);
+  const stop = playOnSpeaker(speakerElement(), output.stream);
   const played = tones.map(([delay, frequency]) => {
     const start = context.currentTime + MARGIN_S + delay;
     const [tone, volume] = [new OscillatorNode(context, { frequency }), context.createGain()];
