@@ -51,6 +51,11 @@ impl MemoryStatus {
     }
 }
 
+/// The bytes that the machine and this process's control groups have left; `None` if that can't be measured.
+pub(crate) fn free_bytes() -> Option<u64> {
+    System::at("/").read(None).map(|reading| reading.limit.saturating_sub(reading.used))
+}
+
 /// A warning about another node, if it has reported memory pressure.
 pub(crate) fn reported_warning(state: &State, node: NodeId) -> Option<String> {
     Level::from(state.memory_pressure_of(node)).warning(None)

@@ -219,9 +219,18 @@ impl<'r> Composer<'r> {
             tracing::warn!(%fault, "there is no disk space for the composite video of a recording");
             return Err(ComposeError::Full(self.recorder.node));
         }
-        Ffmpeg::start(self.recorder.settings.ffmpeg, self.folder, log, input, arguments).map_err(|error| {
-            if error.kind() == ErrorKind::NotFound { ComposeError::NoFfmpeg(self.recorder.node) } else { error.into() }
-        })
+        let ffmpeg =
+            Ffmpeg::start(self.recorder.settings.ffmpeg, self.folder, log, input, arguments).map_err(|error| {
+                if error.kind() == ErrorKind::NotFound {
+                    ComposeError::NoFfmpeg(self.recorder.node)
+                } else {
+                    error.into()
+                }
+            })?;
+        if let Some(free_bytes) = crate::memory::free_bytes() {
+            ffmpeg.limit_memory(free_bytes);
+        }
+        Ok(ffmpeg)
     }
 
     /// Runs ffmpeg on tracks, and copies its output to `output`. `other` sends any input that is not a track.

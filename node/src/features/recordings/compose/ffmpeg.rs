@@ -1,4 +1,4 @@
-//! Runs the system's ffmpeg at the lowest priority, so that it only uses CPU time that calls don't need.
+//! Runs the system's ffmpeg at the lowest priority, and with a memory limit, so that it only uses what calls don't need.
 
 use std::fs::File;
 use std::io;
@@ -8,7 +8,7 @@ use std::process::{ExitStatus, Stdio};
 use std::thread;
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process, setpriority_process};
+use rustix::process::{Pid, Resource, Rlimit, Signal, kill_process, prlimit, setpriority_process};
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::runtime::Handle;
 use tokio::time::sleep;
@@ -22,6 +22,18 @@ const LOWEST_PRIORITY: i32 = 19;
 /// Under a container's CPU limit, ffmpeg alternates between `WORK` and `REST`. Such limits use 100 ms periods.
 const WORK: Duration = Duration::from_millis(20);
 const REST: Duration = Duration::from_millis(80);
+
+/// ffmpeg leaves the free memory divided by this number to the node.
+const RESERVE_DIVISOR: u64 = 4;
+
+/// The kernel counts the stack of each thread towards ffmpeg's limit, with 8 MiB that stay almost untouched. ffmpeg has
+/// up to two threads for each input, and some for its filters, encoder and output.
+const STACK_BYTES: u64 = 8 << 20;
+const THREADS_PER_INPUT: u64 = 2;
+const OTHER_THREADS: u64 = 8;
+
+/// What ffmpeg and x264 log when an allocation fails.
+const LACK_OF_MEMORY: [&str; 2] = ["Cannot allocate memory", "malloc of size"];
 
 /// How many characters of a line of ffmpeg's log are shown to hosts.
 const LINE_MAX: usize = 300;
@@ -41,6 +53,7 @@ pub(super) struct Ffmpeg {
     pub(super) process: Child,
     /// The file that receives its error output.
     log: PathBuf,
+    inputs: u64,
 }
 
 impl Ffmpeg {
@@ -56,9 +69,21 @@ impl Ffmpeg {
         let mut command = Command::new(program);
         command.args(GENERAL).args(arguments).current_dir(folder).kill_on_drop(true);
         command.stdin(input).stdout(Stdio::piped()).stderr(File::create(&log)?);
+        let inputs = command.as_std().get_args().filter(|argument| *argument == "-i").count() as u64;
         // Tests use normal priority, since a busy machine would starve the process.
         let process = if cfg!(test) { command.spawn() } else { with_lowest_priority(move || command.spawn()) }?;
-        Ok(Self { process, log })
+        Ok(Self { process, log, inputs })
+    }
+
+    /// Lets ffmpeg's allocations fail before it has used up `free_bytes`. Kubernetes would otherwise kill the whole
+    /// container, and with it the calls. ffmpeg allocates little before it gets input, so call this before sending any.
+    pub(super) fn limit_memory(&self, free_bytes: u64) {
+        let Some(process) = self.process.id().and_then(|id| Pid::from_raw(id.cast_signed())) else { return };
+        let stacks = (self.inputs * THREADS_PER_INPUT + OTHER_THREADS) * STACK_BYTES;
+        let limit = Some(free_bytes - free_bytes / RESERVE_DIVISOR + stacks);
+        if let Err(error) = prlimit(Some(process), Resource::Data, Rlimit { current: limit, maximum: limit }) {
+            tracing::debug!(%error, "could not limit the memory of ffmpeg");
+        }
     }
 
     /// The standard input of ffmpeg, which must have been piped.
@@ -69,11 +94,12 @@ impl Ffmpeg {
     /// Closes the input, and waits for ffmpeg to exit.
     pub(super) async fn finish(mut self) -> Result<(), ComposeError> {
         let status = self.process.wait().await?;
-        if status.success() {
-            return Ok(());
-        }
         let log = tokio::fs::read(&self.log).await.unwrap_or_default();
         let log = String::from_utf8_lossy(&log);
+        // A decoder without memory only skips frames.
+        if status.success() && !lacks_memory(&log) {
+            return Ok(());
+        }
         tracing::info!(%status, log = ?log.chars().take(LOG_MAX).collect::<String>(), "ffmpeg has failed");
         Err(failure(status, &log))
     }
@@ -91,6 +117,11 @@ fn failure(status: ExitStatus, log: &str) -> ComposeError {
     if has_signal(Signal::KILL) {
         return ComposeError::Ffmpeg("it was killed, probably because the node ran out of memory".to_owned());
     }
+    if lacks_memory(log) {
+        return ComposeError::Ffmpeg(
+            "it needs more memory than the node has free: tell the operator, and try again".to_owned(),
+        );
+    }
     // The first line of the log names the cause; the last line only names a consequence.
     let mut lines = log.lines().map(without_context).filter(|line| !line.is_empty());
     let lines = [lines.next(), lines.next_back()].into_iter().flatten();
@@ -101,6 +132,10 @@ fn failure(status: ExitStatus, log: &str) -> ComposeError {
     } else {
         ComposeError::Ffmpeg(reason)
     }
+}
+
+fn lacks_memory(log: &str) -> bool {
+    LACK_OF_MEMORY.iter().any(|words| log.contains(words))
 }
 
 /// A line of ffmpeg's log without prefixes such as `[vost#0:0 @ 0x55d0c8a4]`, which contain memory addresses.
@@ -177,6 +212,23 @@ mod tests {
         tokio::io::copy(&mut output, &mut tokio::io::sink()).await.expect("its output ends");
         let error = ffmpeg.finish().await.expect_err("it has not finished");
         assert!(error.is_temporary(), "{error}");
+    }
+
+    #[tokio::test]
+    async fn ffmpeg_fails_instead_of_taking_all_free_memory() {
+        // A frame of 6,000 by 6,000 pixels takes 144 MB.
+        let enlarge = "-f rawvideo -pix_fmt rgba -s 1x1 -i pipe:0 -vf scale=6000:6000:flags=neighbor -f null -";
+        let run = async |free_bytes| {
+            let folder = tempfile::tempdir().expect("a folder");
+            let started = Ffmpeg::start("ffmpeg", folder.path(), "log", Stdio::piped(), enlarge.split(' '));
+            let mut ffmpeg = started.expect("started");
+            ffmpeg.limit_memory(free_bytes);
+            tokio::io::AsyncWriteExt::write_all(ffmpeg.input(), &[0; 4]).await.expect("it reads");
+            ffmpeg.finish().await.map_err(|error| error.to_string())
+        };
+        assert_eq!(run(600_000_000).await, Ok(()));
+        let error = run(60_000_000).await.expect_err("the frame does not fit");
+        assert!(error.contains("more memory than the node has free"), "{error}");
     }
 
     #[test]
