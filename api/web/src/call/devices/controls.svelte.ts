@@ -27,6 +27,8 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
   published = $state.raw<TrackInfo[] | undefined>();
   /** Whether audio-only mode has turned the camera off. */
   #cameraPaused = false;
+  /** Whether a host has muted the sound of the shared screen. It returns with the microphone, or with a new screen. */
+  #screenMuted = false;
 
   /** `onTurnOn` is called before the microphone or the camera is turned on. */
   constructor(
@@ -55,6 +57,7 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
 
   async setMic(on: boolean): Promise<void> {
     if (on) this.onTurnOn();
+    this.#screenMuted &&= !on;
     await this.media.setMic(on);
   }
 
@@ -87,6 +90,7 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
     if (on && !(this.canShareScreen && this.permissions.allows('share_screen'))) return;
     if (!on) this.screen.stop();
     else if (!(await this.screen.start(options))) return;
+    this.#screenMuted = false;
     // The call may have ended while the user chose a screen.
     if (this.meeting.phase === 'ended') this.screen.stop();
     await this.publish();
@@ -105,7 +109,7 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
       restarts ? this.meeting.mute('microphone', !micOn) : send('microphone', microphone, !micOn),
       send('camera', cameraOn ? camera : undefined),
       send('screen', this.screen.video),
-      send('screen_audio', this.screen.audio),
+      send('screen_audio', this.screen.audio, this.#screenMuted),
     ]);
   }
 
@@ -120,6 +124,7 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
 
   async #turnOff(source: SourceName): Promise<void> {
     if (source === 'microphone') await this.setMic(false);
+    else if (source === 'screen_audio') this.#screenMuted = true;
     else await (source === 'camera' ? this.setCamera(false) : this.shareScreen(false));
   }
 }

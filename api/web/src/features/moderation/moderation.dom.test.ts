@@ -59,6 +59,24 @@ it('tells a muted attendee why they cannot unmute', async () => {
   await shows('notices', 'Raise your hand to ask');
 });
 
+it('keeps sharing a screen whose sound a host has muted, and restores the sound with the microphone', async () => {
+  const { devices, meeting } = await joinAs('attendee');
+  const [video, audio] = [0, 1].map(() => ({ stop: vi.fn() }) as unknown as MediaStreamTrack);
+  Object.assign(devices.screen, { video, audio });
+  const publish = vi.spyOn(meeting, 'publish').mockResolvedValue(undefined);
+  vi.spyOn(devices.media, 'setMic').mockResolvedValue();
+  await push({ type: 'mute', source: 'screen_audio', muted: true });
+  await shows('asked', 'The host muted you');
+  await devices.publish();
+  expect(publish.mock.calls).toEqual([
+    ['screen', video, { muted: false }],
+    ['screen_audio', audio, { muted: true }],
+  ]);
+  await devices.setMic(true);
+  await devices.publish();
+  expect(publish).toHaveBeenLastCalledWith('screen_audio', audio, { muted: false });
+});
+
 it('finds a person regardless of accents and case, and asks before it removes them', async () => {
   await joinAs('host');
   await setMember('Cyd');

@@ -38,7 +38,10 @@ export class Moderation {
   constructor(private readonly meeting: Meeting) {
     this.hostControls = meeting.hostControls;
     meeting.on('joined', () => this.#reset());
-    meeting.on('mute', ({ source, muted }) => (this.muteRequest = { source, muted }));
+    meeting.on('mute', ({ source, muted }) => {
+      // The user has no switch of its own for the sound of a screen: it follows the microphone.
+      this.muteRequest = { source: source === 'screen_audio' ? 'microphone' : source, muted };
+    });
     meeting.on('waiting_room', (push) => this.#waitingRoomChanged(push));
     meeting.on('blocked', ({ people }) => (this.blocked = people));
     meeting.on('meeting', ({ state }) => (this.paused = state === 'paused'));
