@@ -6,6 +6,7 @@ mod admission;
 mod grants;
 mod placement;
 mod sizes;
+mod tracks;
 
 use futures_util::{SinkExt, StreamExt};
 use jsonwebtoken::{EncodingKey, Header};

@@ -11,8 +11,7 @@ use plenary_api::auth::Grant;
 use plenary_api::ports::media::{MediaCommand, MediaEvent};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory as _;
-use plenary_directory::model::{MeetingId, ParticipantStatus, Timestamp};
-use plenary_protocol::{SourceName, UnsupportedTrack};
+use plenary_directory::model::{MeetingId, ParticipantId, ParticipantStatus, Source, Timestamp};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -265,16 +264,13 @@ async fn an_offer_gets_an_answer_and_media_events_become_pushes() {
     let media = open.world.media.sessions.lock().get(&session).unwrap().clone();
     media.send(MediaEvent::Connected).await.unwrap();
     media.send(MediaEvent::Pool { audio: 3, video: 9 }).await.unwrap();
-    let camera = UnsupportedTrack {
-        participant: "participant_1".to_owned(),
-        source: SourceName::Camera,
-        codec: "H265".to_owned(),
-    };
+    let bob = ParticipantId::from_uuid(uuid::Uuid::from_u128(1));
+    let camera = (bob, Source::Camera, "H265".to_owned());
     media.send(MediaEvent::Unsupported(vec![camera])).await.unwrap();
     ada.push("media_connected").await;
     assert_eq!(ada.push("pool").await["size"], json!({"audio": 3, "video": 9}));
     let unsupported = ada.push("unsupported").await["tracks"].clone();
-    assert_eq!(unsupported, json!([{"participant": "participant_1", "source": "camera", "codec": "H265"}]));
+    assert_eq!(unsupported, json!([{"participant": bob.to_string(), "source": "camera", "codec": "H265"}]));
 }
 
 #[tokio::test]

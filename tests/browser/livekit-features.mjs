@@ -102,6 +102,21 @@ test("Plenary's page gets nothing from a publisher who has chosen subscribers", 
   await eventually("the page does not get red's video", page, getsRed, false);
 });
 
+test('eight audio and eight video tracks of one participant cross nodes', async (t) => {
+  const { red, blue } = await startPair(t);
+  await red.page.evaluate(async () => {
+    const me = window.room.localParticipant;
+    for (const { track } of [...me.trackPublications.values()]) {
+      for (let number = 2; number <= 8; number += 1) await me.publishTrack(track.mediaStreamTrack.clone(), { name: `${track.kind} ${number}` });
+    }
+  });
+  await eventually('blue receives all tracks', blue.page, () => {
+    const [{ trackPublications }] = window.room.remoteParticipants.values();
+    return [...trackPublications.values()].filter(({ track }) => track?.currentBitrate > 0).length === 16;
+  });
+  await eventually('all videos play', blue.page, () => [...document.querySelectorAll('video')].filter(({ videoWidth }) => videoWidth > 0).length === 8);
+});
+
 test('RPC, files and lossy packets cross nodes', async (t) => {
   const { red, blue } = await startPair(t);
   await blue.page.evaluate(() => {

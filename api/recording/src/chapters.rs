@@ -35,7 +35,7 @@ impl RecordingIndex {
     /// The screen shares. They overlap when several participants shared simultaneously.
     #[must_use]
     pub fn screens(&self) -> Vec<Chapter> {
-        let tracks = self.tracks().iter().filter(|track| track.info.source == Source::Screen);
+        let tracks = self.tracks().iter().filter(|track| track.info.source.first() == Source::Screen);
         let shared = |track: &Track| {
             let participant = track.info.participant;
             track.active().into_iter().map(move |span| Chapter { participant, span })
@@ -50,7 +50,7 @@ impl Track {
     /// The intervals in which the participant sent this track.
     #[must_use]
     pub fn active(&self) -> Vec<Span> {
-        let longest_pause = if self.info.source == Source::Screen { STILL_SCREEN_MS } else { 0 };
+        let longest_pause = if self.info.source.first() == Source::Screen { STILL_SCREEN_MS } else { 0 };
         let mut start_ms = self.span.start_ms;
         let gaps = self.gaps().into_iter().filter(|gap| gap.duration_ms() > longest_pause);
         let ends = gaps.chain([Span { start_ms: self.span.end_ms, end_ms: self.span.end_ms }]);

@@ -123,7 +123,7 @@ impl TrackWriter {
             self.format.add(&frame.setup);
         }
         let audio_ms = frame.audio_samples.div_ceil(SAMPLES_PER_MS);
-        if frame.speech && self.info.source == Source::Microphone {
+        if frame.speech && self.info.source.first() == Source::Microphone {
             speech::add(&mut self.speech, Span { start_ms: time_ms, end_ms: time_ms + audio_ms });
         }
         let length = u32::try_from(frame.data.len()).unwrap_or(u32::MAX);

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use plenary_directory::model::{
-    ControlEvent, ControlRequest, MeetingId, NodeId, ParticipantId, RoomId, SessionId, Source,
+    ControlEvent, ControlRequest, MeetingId, NodeId, ParticipantId, RoomId, SessionId, Source, SourceType,
 };
-use plenary_protocol::{Interest, SlotAnnouncement, SourceName, UnsupportedTrack};
+use plenary_protocol::{Interest, SlotAnnouncement, SourceName};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
@@ -92,7 +92,7 @@ pub enum MediaEvent {
     /// The layers of a source that subscribers need.
     Layers {
         /// The source.
-        source: SourceName,
+        source: Source,
         /// The RIDs from the client's offer.
         rids: Vec<String>,
         /// The maximum useful bitrate of each layer, in bits per second.
@@ -100,10 +100,10 @@ pub enum MediaEvent {
     },
     /// The complete list of subscribed video tracks that are paused, because the client's available bandwidth is too
     /// low.
-    Paused(Vec<(ParticipantId, SourceName)>),
+    Paused(Vec<(ParticipantId, Source)>),
     /// The complete list of subscribed tracks that the client can't decode, because its offer has none of their
-    /// codecs.
-    Unsupported(Vec<UnsupportedTrack>),
+    /// codecs. Each has the name of its codec.
+    Unsupported(Vec<(ParticipantId, Source, String)>),
     /// The client needs more slots.
     Pool {
         /// Audio slots.
@@ -250,13 +250,13 @@ pub const fn source(name: SourceName) -> Source {
     }
 }
 
-/// Converts a source to the protocol's type.
+/// Converts a source to the protocol's type, which does not tell the sources of one type apart.
 #[must_use]
 pub const fn source_name(source: Source) -> SourceName {
-    match source {
-        Source::Microphone => SourceName::Microphone,
-        Source::Camera => SourceName::Camera,
-        Source::Screen => SourceName::Screen,
-        Source::ScreenAudio => SourceName::ScreenAudio,
+    match source.source_type() {
+        SourceType::Microphone => SourceName::Microphone,
+        SourceType::Camera => SourceName::Camera,
+        SourceType::Screen => SourceName::Screen,
+        SourceType::ScreenAudio => SourceName::ScreenAudio,
     }
 }

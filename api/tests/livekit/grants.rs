@@ -191,16 +191,6 @@ async fn joining_hiding_and_working_need_their_grants() {
 }
 
 #[tokio::test]
-async fn a_third_video_track_is_refused() {
-    use TrackSource::{Camera, Microphone, ScreenShare, Unknown};
-    let server = LiveServer::new().await;
-    let (mut ada, _) = Application::of(&server, "campus").await.join("ada", "lab", &json!({})).await;
-    for (source, expected) in [(Microphone, true), (Camera, true), (ScreenShare, true), (Unknown, false)] {
-        assert_eq!(publishes(&mut ada, source).await, expected, "{source:?}");
-    }
-}
-
-#[tokio::test]
 async fn chat_messages_are_stored_in_each_form_that_the_sdks_send() {
     let server = LiveServer::new().await;
     let _ada = Application::of(&server, "campus").await.join("ada", "lab", &json!({})).await;

@@ -74,6 +74,6 @@ pub use recordings::{
 pub use sdp::check_sdp_size;
 pub use session_control::{Binding, ControlEvent, ControlRequest, Packet, SessionOptions};
 pub use time::Timestamp;
-pub use tracks::{MediaKind, PublishedTrack, Source, TrackId};
+pub use tracks::{MediaKind, PublishedTrack, Source, SourceType, TrackId};
 pub use user_kind::UserKind;
 pub use whiteboards::{ElementVersion, Whiteboard, WhiteboardElement};

@@ -152,10 +152,10 @@ impl Activity {
 }
 
 impl Session {
-    /// Whether an unmuted track of this source is published.
+    /// Whether an unmuted track with the type of this source is published.
     #[must_use]
     pub fn sends(&self, source: Source) -> bool {
-        self.tracks.iter().any(|track| track.source == source && !track.muted)
+        self.tracks.iter().any(|track| track.source.first() == source.first() && !track.muted)
     }
 }
 

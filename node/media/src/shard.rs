@@ -306,6 +306,16 @@ impl Shard {
         self.update_speakers(context);
     }
 
+    /// The tracks of a session, ordered by source.
+    fn tracks_of(&self, session: SessionId) -> impl Iterator<Item = (&TrackId, &Track)> {
+        self.tracks.range(TrackId { session, source: Source::Microphone }..=TrackId { session, source: Source::LAST })
+    }
+
+    /// A session's first live track with the type of this source.
+    fn first_live(&self, session: SessionId, source: Source) -> Option<(&TrackId, &Track)> {
+        self.tracks_of(session).find(|(id, track)| id.source.first() == source && track.live)
+    }
+
     fn layer(&self, id: LayerId) -> Option<&Layer> {
         self.tracks.get(&id.track)?.layer(id.layer)
     }
@@ -337,7 +347,9 @@ impl Shard {
                 sent: slots.iter().map(|slot| slot.counts.bytes).sum(),
                 path,
                 heights: slots.iter().filter_map(|slot| slot.shows).filter_map(height).collect(),
-                spoke: self.speakers.spoke(now, TrackId { session, source: Source::Microphone }),
+                spoke: self
+                    .tracks_of(session)
+                    .any(|(id, _)| id.source.first() == Source::Microphone && self.speakers.spoke(now, *id)),
             }
         };
         self.sessions.iter().filter_map(|key| sessions.get(*key)).map(presence).collect()

@@ -3,12 +3,11 @@
 use plenary_api::ports::media::{
     MediaClose, MediaCommand, MediaEvent, OfferFault, SessionRequest, source, source_name,
 };
-use plenary_codec::packet::Codec;
-use plenary_directory::model::{ParticipantId, SessionId, Source};
+use plenary_directory::model::{ParticipantId, SessionId};
 use plenary_media::io::{
     CloseReason, Command, Interest, OfferError, SessionEvent, SlotChange, VideoInterest, WantedTrack,
 };
-use plenary_protocol::{self as protocol, SlotAnnouncement, UnsupportedTrack};
+use plenary_protocol::{self as protocol, SlotAnnouncement};
 
 pub(super) fn to_command(session: SessionId, command: MediaCommand) -> Command {
     match command {
@@ -50,14 +49,10 @@ pub(super) fn to_media_event(event: SessionEvent) -> MediaEvent {
         SessionEvent::Silent => MediaEvent::Silent,
         SessionEvent::Slots(changes) => MediaEvent::Slots(changes.into_iter().map(announcement).collect()),
         SessionEvent::Switching(mids) => MediaEvent::Switching(mids),
-        SessionEvent::Layers { source, rids, bitrates } => {
-            MediaEvent::Layers { source: source_name(source), rids, bitrates }
-        }
-        SessionEvent::Paused(pictures) => {
-            MediaEvent::Paused(pictures.into_iter().map(|(whose, source)| (whose, source_name(source))).collect())
-        }
+        SessionEvent::Layers { source, rids, bitrates } => MediaEvent::Layers { source, rids, bitrates },
+        SessionEvent::Paused(pictures) => MediaEvent::Paused(pictures),
         SessionEvent::Unsupported(tracks) => MediaEvent::Unsupported(
-            tracks.into_iter().map(|(whose, source, codec)| unsupported(whose, source, codec)).collect(),
+            tracks.into_iter().map(|(whose, source, codec)| (whose, source, codec.name().to_owned())).collect(),
         ),
         SessionEvent::Pool { audio, video } => MediaEvent::Pool { audio, video },
         SessionEvent::Speakers(speakers) => MediaEvent::Speakers(speakers),
@@ -67,14 +62,6 @@ pub(super) fn to_media_event(event: SessionEvent) -> MediaEvent {
             CloseReason::NeverConnected => MediaClose::NeverConnected { others_connect: false },
             CloseReason::Fault => MediaClose::Fault,
         }),
-    }
-}
-
-fn unsupported(participant: ParticipantId, source: Source, codec: Codec) -> UnsupportedTrack {
-    UnsupportedTrack {
-        participant: participant.to_string(),
-        source: source_name(source),
-        codec: codec.name().to_owned(),
     }
 }
 

@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use plenary_codec::packet::Codec;
-use plenary_directory::model::{NodeId, ParticipantId, PublishedTrack, RoomId, SessionId, Source};
+use plenary_directory::model::{NodeId, ParticipantId, PublishedTrack, RoomId, SessionId, Source, SourceType};
 use plenary_media::io::{self, Command, MemberView, Output as SfuOutput, RoomView, SessionEvent, Settings};
 use plenary_media::relay::Cascade;
 use plenary_media::tap::{TapId, TapPacket, TapTrack};
@@ -133,11 +133,11 @@ fn source_of(name: SourceName) -> Source {
 }
 
 fn name_of(source: Source) -> SourceName {
-    match source {
-        Source::Microphone => SourceName::Microphone,
-        Source::Camera => SourceName::Camera,
-        Source::Screen => SourceName::Screen,
-        Source::ScreenAudio => SourceName::ScreenAudio,
+    match source.source_type() {
+        SourceType::Microphone => SourceName::Microphone,
+        SourceType::Camera => SourceName::Camera,
+        SourceType::Screen => SourceName::Screen,
+        SourceType::ScreenAudio => SourceName::ScreenAudio,
     }
 }
 

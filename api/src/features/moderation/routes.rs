@@ -156,7 +156,8 @@ async fn set_muted(
     let (participants, source) = body.read(read_mute_target)?;
     let state = request.check(Action::ModeratePeople).await?;
     let except = request.participant(&state).map(|me| me.id).filter(|_| participants.is_none());
-    let command = Command::MuteParticipants { meeting: request.id, participants, except, source, muted };
+    let all_tracks = state.cluster_version() >= 4;
+    let command = Command::MuteParticipants { meeting: request.id, participants, except, source, muted, all_tracks };
     moderate(request, Action::ModeratePeople, command, if muted { "muted" } else { "asked" }).await
 }
 
@@ -210,7 +211,7 @@ pub(crate) fn read_participant_ids(fields: &mut Fields<'_>) -> Option<Vec<Partic
 /// Reads the participants (`None` for everyone except the caller) and the source to mute.
 fn read_mute_target(fields: &mut Fields<'_>) -> Option<(Option<Vec<ParticipantId>>, Source)> {
     fields.about("participant_ids", "The `id`s of participants. Default: everyone except the caller.");
-    fields.about("source", "The source to mute. Default: the microphone.");
+    fields.about("source", "The source to mute. Default: the microphone, which stands for all audio.");
     let target = (optional_participant_ids(fields), fields.choice("source", &SOURCES).unwrap_or(Source::Microphone));
     fields.refuse_misnamed("participant_ids", misnamed::chooses_people);
     Some(target)

@@ -181,6 +181,15 @@ pub(crate) fn member_of(entry: &RosterEntry) -> Member {
     }
 }
 
+/// One track for each type of source, which is muted if all tracks of the type are. Clients expect no more than one.
 pub(crate) fn tracks(published: &[PublishedTrack]) -> Vec<TrackInfo> {
-    published.iter().map(|track| TrackInfo { source: source_name(track.source), muted: track.muted }).collect()
+    let mut tracks: Vec<TrackInfo> = Vec::with_capacity(published.len());
+    for track in published {
+        let source = source_name(track.source);
+        match tracks.iter_mut().find(|known| known.source == source) {
+            Some(known) => known.muted &= track.muted,
+            None => tracks.push(TrackInfo { source, muted: track.muted }),
+        }
+    }
+    tracks
 }

@@ -1,10 +1,10 @@
 //! Converts the events of a media session to pushes and replies.
 
 use plenary_directory::model::ParticipantId;
-use plenary_protocol::{ErrorCode, PausedPicture, Pool, PoolSize, Push, Reply};
+use plenary_protocol::{ErrorCode, PausedPicture, Pool, PoolSize, Push, Reply, UnsupportedTrack};
 
 use super::{Awaits, Session};
-use crate::ports::media::{MediaClose, MediaEvent};
+use crate::ports::media::{MediaClose, MediaEvent, source_name};
 use crate::signalling::wire::field_error;
 
 impl Session {
@@ -26,16 +26,23 @@ impl Session {
             MediaEvent::Slots(slots) => self.push(Push::Slots { slots }),
             MediaEvent::Switching(mids) => self.push(Push::Switching { mids }),
             MediaEvent::Layers { source, rids, bitrates } => {
-                self.push(Push::Layers { source, rids, bitrates });
+                self.push(Push::Layers { source: source_name(source), rids, bitrates });
             }
             MediaEvent::Paused(pictures) => {
                 let picture = |(participant, source): (ParticipantId, _)| PausedPicture {
                     participant: participant.to_string(),
-                    source,
+                    source: source_name(source),
                 };
                 self.push(Push::Paused { pictures: pictures.into_iter().map(picture).collect() });
             }
-            MediaEvent::Unsupported(tracks) => self.push(Push::Unsupported { tracks }),
+            MediaEvent::Unsupported(tracks) => {
+                let track = |(participant, source, codec): (ParticipantId, _, _)| UnsupportedTrack {
+                    participant: participant.to_string(),
+                    source: source_name(source),
+                    codec,
+                };
+                self.push(Push::Unsupported { tracks: tracks.into_iter().map(track).collect() });
+            }
             MediaEvent::Pool { audio, video } => self.push(Push::Pool(Pool { size: PoolSize { audio, video } })),
             MediaEvent::Speakers(speakers) => {
                 self.push(Push::Speakers { speakers: speakers.iter().map(ToString::to_string).collect() });

@@ -5,7 +5,8 @@ use livekit_protocol::{
     Job, ParticipantInfo, ParticipantPermission, Room, ServerInfo, TrackInfo, TrackSource, TrackType,
 };
 use plenary_directory::model::{
-    Dispatch, MediaKind, Meeting, MeetingId, Participant, ParticipantId, PublishedTrack, Source, UserId, UserKind,
+    Dispatch, MediaKind, Meeting, MeetingId, Participant, ParticipantId, PublishedTrack, Source, SourceType, UserId,
+    UserKind,
 };
 use plenary_directory::state::State;
 use prost::Message;
@@ -151,11 +152,11 @@ pub(super) fn tracks(participant: &Participant) -> impl Iterator<Item = (Source,
 
 /// A track of one of Plenary's own clients.
 fn own_track(participant: ParticipantId, source: Source) -> TrackInfo {
-    let named = match source {
-        Source::Microphone => TrackSource::Microphone,
-        Source::Camera => TrackSource::Camera,
-        Source::Screen => TrackSource::ScreenShare,
-        Source::ScreenAudio => TrackSource::ScreenShareAudio,
+    let named = match source.source_type() {
+        SourceType::Microphone => TrackSource::Microphone,
+        SourceType::Camera => TrackSource::Camera,
+        SourceType::Screen => TrackSource::ScreenShare,
+        SourceType::ScreenAudio => TrackSource::ScreenShareAudio,
     };
     TrackInfo {
         sid: format!("{}{}", sid("TR", participant.uuid()), i32::from(named)),

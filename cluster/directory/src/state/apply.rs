@@ -180,8 +180,8 @@ impl State {
             Command::WriteToWaitingRoom { meeting, name, text } => {
                 self.write_to_waiting_room(*meeting, name, text, proposal.user())
             }
-            Command::MuteParticipants { meeting, participants, except, source, muted } => {
-                self.mute_participants(*meeting, participants.as_deref(), *except, *source, *muted)
+            Command::MuteParticipants { meeting, participants, except, source, muted, all_tracks } => {
+                self.mute_participants(*meeting, participants.as_deref(), *except, *source, *muted, *all_tracks)
             }
             Command::ForgetPerson { tenant, user, alias, pseudonyms } => {
                 self.forget_person(tenant, user, alias, pseudonyms)

@@ -335,6 +335,8 @@ pub enum Command {
         source: Source,
         /// True to mute, false to ask them to unmute.
         muted: bool,
+        /// Whether the source stands for all tracks of its type, and the microphone for all audio.
+        all_tracks: bool,
     },
     /// Deletes or anonymises all personal data of a user.
     ForgetPerson {
@@ -560,7 +562,7 @@ enum_layout!(Command {
     23: StartWaiting { meeting, participant, wait, node, node_epoch },
     24: AdmitParticipants { meeting, participants, admitted },
     25: RenameParticipant { meeting, participant, name; since 2 by_themselves },
-    26: MuteParticipants { meeting, participants, except, source, muted },
+    26: MuteParticipants { meeting, participants, except, source, muted; since 4 all_tracks },
     27: ForgetPerson { tenant, user, alias; since 3 pseudonyms },
     28: Account(command),
     29: InviteByMail { meeting, people, notify, from, message; since 2 quota },

@@ -16,7 +16,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use plenary_model::{NodeId, Source};
+use plenary_model::{NodeId, Source, SourceType};
 
 use super::Frame;
 
@@ -91,9 +91,9 @@ impl Uplinks {
     /// Creates the initial state for a track of type `source`, with nothing pulled yet.
     #[must_use]
     pub const fn new(source: Source) -> Self {
-        let silence_timeout = match source {
-            Source::Screen => SCREEN_SILENCE_TIMEOUT,
-            Source::Microphone | Source::Camera | Source::ScreenAudio => SILENCE_TIMEOUT,
+        let silence_timeout = match source.source_type() {
+            SourceType::Screen => SCREEN_SILENCE_TIMEOUT,
+            SourceType::Microphone | SourceType::Camera | SourceType::ScreenAudio => SILENCE_TIMEOUT,
         };
         Self { silence_timeout, current: Vec::new(), avoided: Vec::new() }
     }

@@ -3,9 +3,9 @@
 //! ```text
 //! every frame   | version·16 + kind : u8 | …
 //! media (25 B)  | … | flags u8 | level or temporal layer u8 | handle u32 | sequence u48 | rtp time u48 | capture u48 | payload …
-//! pull, release | … | room u128 | session u128 | layer·16 + source : u8 | handle u32 |
-//! keyframe      | … | room u128 | session u128 | layer·16 + source : u8 |
-//! nack          | … | room u128 | session u128 | layer·16 + source : u8 | handle u32 | sequences u48 … |
+//! pull, release | … | room u128 | session u128 | layer and source : u8 | handle u32 |
+//! keyframe      | … | room u128 | session u128 | layer and source : u8 |
+//! nack          | … | room u128 | session u128 | layer and source : u8 | handle u32 | sequences u48 … |
 //! shapes        | … | room u128 | session u128 | source u8 | (width u16 | height u16 | bitrate u32 | savings u8 u8 | active u8) … |
 //! budgets       | … | room u128 | session u128 | source u8 | (only tapped·128 + subscribers : u8 | bits u32) × 3 |
 //! via           | … | room u128 | session u128 | source u8 | nodes u64 … |
@@ -56,6 +56,11 @@ const HAS_VOICE: u8 = 0x04;
 const VOICE: u8 = 0x08;
 const CODEC_SHIFT: u8 = 4;
 const LAYER_SHIFT: u8 = 4;
+/// The six bits of a source's number lie around the two of the layer. Plenary 0.3 reads only the numbers up to 3, and
+/// its clusters have no others.
+const SOURCE_LOW: u8 = 0x0f;
+const SOURCE_HIGH: u8 = 0xc0;
+const SOURCE_HIGH_SHIFT: u8 = 2;
 /// Marks a packet without an audio level. RFC 6464 levels use only the low seven bits.
 const NO_LEVEL: u8 = 0x80;
 
@@ -155,7 +160,8 @@ fn put_head(out: &mut Vec<u8>, kind: u8, room: RoomId, LayerId { track, layer }:
     out.push(VERSION << 4 | kind);
     out.extend_from_slice(room.uuid().as_bytes());
     out.extend_from_slice(track.session.uuid().as_bytes());
-    out.push(layer << LAYER_SHIFT | source_number(track.source));
+    let source = u8::from(track.source);
+    out.push(source << SOURCE_HIGH_SHIFT & SOURCE_HIGH | layer << LAYER_SHIFT | source & SOURCE_LOW);
 }
 
 fn put_media(out: &mut Vec<u8>, handle: u32, packet: &Packet) {
@@ -205,15 +211,6 @@ fn read_temporal(byte: u8) -> Temporal {
 
 fn put_u48(out: &mut Vec<u8>, value: u64) {
     out.extend_from_slice(&(value & U48).to_be_bytes()[2..]);
-}
-
-const fn source_number(source: Source) -> u8 {
-    match source {
-        Source::Microphone => 0,
-        Source::Camera => 1,
-        Source::Screen => 2,
-        Source::ScreenAudio => 3,
-    }
 }
 
 const fn codec_number(codec: Codec) -> u8 {
@@ -290,17 +287,12 @@ fn head(reader: &mut Reader<'_>) -> Result<(RoomId, LayerId), FrameError> {
     let room = RoomId::from_uuid(reader.uuid()?);
     let session = SessionId::from_uuid(reader.uuid()?);
     let byte = reader.u8()?;
-    let layer = byte >> LAYER_SHIFT;
+    let layer = (byte & !SOURCE_HIGH) >> LAYER_SHIFT;
     if usize::from(layer) >= MAX_LAYERS {
         return Err(FrameError::Layer(layer));
     }
-    let source = match byte & 0x0f {
-        0 => Source::Microphone,
-        1 => Source::Camera,
-        2 => Source::Screen,
-        3 => Source::ScreenAudio,
-        other => return Err(FrameError::Source(other)),
-    };
+    let number = (byte & SOURCE_HIGH) >> SOURCE_HIGH_SHIFT | byte & SOURCE_LOW;
+    let source = Source::try_from(number).map_err(|_| FrameError::Source(number))?;
     Ok((room, LayerId { track: TrackId { session, source }, layer }))
 }
 

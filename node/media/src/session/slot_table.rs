@@ -6,7 +6,7 @@
 //!
 //! **Invariant:** a track keeps its slot for as long as it is wanted.
 
-use plenary_model::{MediaKind, Source, TrackId};
+use plenary_model::{MediaKind, TrackId};
 
 /// The number of audio slots in every pool.
 pub(crate) const AUDIO_SLOTS: usize = 3;
@@ -166,14 +166,8 @@ impl SlotTable {
 }
 
 /// The partner of a track: the audio or video track that is played in sync with it.
-pub(crate) const fn partner(track: TrackId) -> TrackId {
-    let source = match track.source {
-        Source::Microphone => Source::Camera,
-        Source::Camera => Source::Microphone,
-        Source::Screen => Source::ScreenAudio,
-        Source::ScreenAudio => Source::Screen,
-    };
-    TrackId { session: track.session, source }
+const fn partner(track: TrackId) -> TrackId {
+    TrackId { session: track.session, source: track.source.partner() }
 }
 
 /// The first `most` distinct tracks of a kind.
@@ -221,6 +215,7 @@ fn place(slots: &mut [Option<TrackId>], track: TrackId, preferred: impl Fn(&usiz
 
 #[cfg(test)]
 mod tests {
+    use plenary_model::Source;
     use proptest::prelude::*;
 
     use super::*;

@@ -1,6 +1,6 @@
 //! Commands from the driver: sessions, offers, subscriptions and rooms.
 
-use plenary_model::{RoomId, SessionId, Source};
+use plenary_model::{MediaKind, RoomId, SessionId, Source};
 
 use super::demux::Target;
 use super::timers::TimerOwner;
@@ -138,7 +138,7 @@ impl Sfu {
         if session.is_prepared {
             return;
         }
-        session.stale_limits = vec![Source::Camera, Source::Screen];
+        session.stale_limits = Source::all().filter(|source| source.kind() == MediaKind::Video).collect();
         self.with_shard(before, |shard, _| shard.remove_session(key));
         self.drop_empty_shard(before);
         self.enter_room(key);

@@ -12,7 +12,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use plenary_model::{ParticipantId, SessionId, Source, TrackId};
+use plenary_model::{ParticipantId, SessionId, TrackId};
 
 use super::{Shard, ShardContext};
 
@@ -52,8 +52,7 @@ impl Shard {
             }
             self.replaced.insert(*session, replaced);
             self.schedule(replaced.until);
-            for source in Source::ALL {
-                let track = TrackId { session: *session, source };
+            for track in self.track_ids(*session) {
                 self.continue_track(context, track, replaced.successor(track));
             }
         }
@@ -61,8 +60,12 @@ impl Shard {
         self.replaced.retain(|old, replaced| members.contains_key(&replaced.by) && !members.contains_key(old));
     }
 
+    fn track_ids(&self, session: SessionId) -> Vec<TrackId> {
+        self.tracks_of(session).map(|(id, _)| *id).collect()
+    }
+
     fn continue_track(&mut self, context: &mut ShardContext<'_>, track: TrackId, by: TrackId) {
-        if !self.tracks.contains_key(&track) || !self.tracks.contains_key(&by) {
+        if !self.tracks.contains_key(&by) {
             return;
         }
         self.speakers.replace(track, by);
@@ -85,8 +88,8 @@ impl Shard {
             self.replaced.iter().filter(|(_, replaced)| due(replaced)).map(|(session, _)| *session).collect();
         for session in ended {
             self.replaced.remove(&session);
-            for source in Source::ALL {
-                self.remove_track(context, TrackId { session, source });
+            for track in self.track_ids(session) {
+                self.remove_track(context, track);
             }
             self.stale = true;
         }

@@ -62,7 +62,9 @@ impl Shard {
     /// Counts the freezes that have ended since the last layer update.
     pub(super) fn count_freezes(&mut self, context: &mut ShardContext<'_>) {
         let sessions = &mut *context.sessions;
-        for (id, track) in self.tracks.iter_mut().filter(|(id, track)| id.source == Source::Camera && track.live) {
+        for (id, track) in
+            self.tracks.iter_mut().filter(|(id, track)| id.source.first() == Source::Camera && track.live)
+        {
             let Some(subscribers) = track.poll_freeze(*id, sessions) else { continue };
             if let Some(publisher) = sessions.key(id.session).and_then(|key| sessions.get_mut(key)) {
                 publisher.uplink_freezes += 1;
@@ -91,15 +93,15 @@ impl Shard {
 
     /// The largest layer that arrives from a session's camera.
     fn sent_layer(&self, session: &Session) -> Option<LayerRank> {
-        let camera = self.tracks.get(&TrackId { session: session.id, source: Source::Camera });
-        let camera = camera.filter(|track| track.live)?;
+        let (_, camera) = self.first_live(session.id, Source::Camera)?;
         camera.shapes.iter().rposition(|shape| shape.active && shape.bitrate > 0).map(|layer| camera.rank(layer))
     }
 
     /// The largest layer of any camera that a session is sent.
     fn received_layer(&self, session: &Session) -> Option<LayerRank> {
         let video = session.slots.iter().filter(|slot| slot.kind == MediaKind::Video);
-        let cameras = video.filter_map(|slot| slot.forwarder.current()).filter(|id| id.track.source == Source::Camera);
+        let cameras =
+            video.filter_map(|slot| slot.forwarder.current()).filter(|id| id.track.source.first() == Source::Camera);
         cameras.filter_map(|id| Some(self.tracks.get(&id.track)?.rank(id.layer.into()))).max()
     }
 }

@@ -34,6 +34,8 @@ mod repair;
 #[cfg(test)]
 mod robustness;
 #[cfg(test)]
+mod sources;
+#[cfg(test)]
 mod switching;
 #[cfg(test)]
 mod taps;

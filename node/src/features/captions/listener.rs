@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use futures_util::FutureExt;
 use futures_util::future::{Fuse, FusedFuture};
 use plenary_api::features::captions::interim_notice;
-use plenary_directory::model::{Caption, CaptionSource, ParticipantId, RoomId, Source, Timestamp};
+use plenary_directory::model::{Caption, CaptionSource, ParticipantId, RoomId, Session, Source, Timestamp};
 use plenary_directory::state::{CaptionCommand, CaptionWriter, Command, State};
 use plenary_protocol::{CaptionInfo, CaptionSourceName};
 use plenary_speech::{Conversation, Job, Line, Phrase, Recognized};
@@ -17,6 +17,9 @@ use crate::workers::tap::{Tap, TapTrack};
 
 /// How often to check for phrases ended by silence, and for changes to the room.
 const TICK: Duration = Duration::from_millis(200);
+
+/// A participant and one of their microphones. Each microphone numbers its packets on its own.
+type Speaker = (ParticipantId, Source);
 
 impl Captioner {
     /// Transcribes a room for as long as it is assigned to this node.
@@ -47,7 +50,7 @@ impl Captioner {
                 packet = tap.next() => {
                     // The media worker has stopped, which also stops the node.
                     let Some(packet) = packet else { return };
-                    conversation.handle_packet(packet.participant, &packet.packet);
+                    conversation.handle_packet((packet.participant, packet.source), &packet.packet);
                 }
             }
             if writing.is_terminated()
@@ -60,7 +63,7 @@ impl Captioner {
     }
 
     /// Recognises one phrase and publishes its text.
-    async fn write(&self, task: Task, mut job: Job<ParticipantId>) -> (Job<ParticipantId>, Option<Recognized>) {
+    async fn write(&self, task: Task, mut job: Job<Speaker>) -> (Job<Speaker>, Option<Recognized>) {
         let recognized = match job.known.take() {
             Some(known) => Some(known),
             None => self.model.recognize(&job).await,
@@ -79,16 +82,17 @@ impl Captioner {
 
     /// Stores finished lines. Drafts, and lines of speakers who have not consented to recording, are shown but not
     /// stored. The same applies while the cluster refuses new content.
-    async fn publish(&self, task: Task, job: &Job<ParticipantId>, lines: Vec<Line>) {
+    async fn publish(&self, task: Task, job: &Job<Speaker>, lines: Vec<Line>) {
         let state = self.directory.read_local();
         let main = state.meeting(task.meeting).map(|meeting| meeting.room);
         let room = Some(task.room).filter(|room| Some(*room) != main);
-        let may_store = state.may_record(task.meeting, job.speaker) && state.check_new_content(task.meeting).is_ok();
+        let may_store = state.may_record(task.meeting, job.speaker.0) && state.check_new_content(task.meeting).is_ok();
         if job.is_complete {
             metrics::counter!("plenary_captions_total").increment(lines.len() as u64);
         }
         if job.is_complete && may_store && !lines.is_empty() {
-            let captions = lines.into_iter().map(|line| self.caption(&state, task, job.speaker, room, line)).collect();
+            let captions =
+                lines.into_iter().map(|line| self.caption(&state, task, job.speaker.0, room, line)).collect();
             let (meeting, writer) = (task.meeting, CaptionWriter::Recognizer { epoch: task.epoch });
             let command = Command::Caption(CaptionCommand::Add { meeting, writer, captions });
             if let Err(error) = self.directory.propose(Some(meeting), command).await {
@@ -98,8 +102,8 @@ impl Captioner {
             // An unstored line replaces the previous line on screen, so prepend that line to keep it visible.
             let before = if may_store { &[] } else { job.before.as_slice() };
             let line = joined([before, &lines].concat(), &job.phrase);
-            let caption = self.caption(&state, task, job.speaker, room, line);
-            let notice = interim_notice(task.meeting, room, job.speaker, info(caption));
+            let caption = self.caption(&state, task, job.speaker.0, room, line);
+            let notice = interim_notice(task.meeting, room, job.speaker.0, info(caption));
             self.room_bus.send(notice, tokio::time::Instant::now());
         }
     }
@@ -134,12 +138,21 @@ impl Task {
     }
 }
 
-/// The microphones in a room.
+/// The microphone of each participant in a room.
 fn microphones(state: &State, task: Task) -> Vec<TapTrack> {
     let main = state.meeting(task.meeting).map(|meeting| meeting.room);
     let is_here = |room: Option<RoomId>| room.or(main) == Some(task.room);
     let people = state.connected(task.meeting).filter(|one| is_here(one.room));
-    people.map(|one| TapTrack { participant: one.id, source: Source::Microphone, max_height: 0 }).collect()
+    people
+        .map(|one| TapTrack { participant: one.id, source: microphone(one.session.as_ref()), max_height: 0 })
+        .collect()
+}
+
+/// A participant's first unmuted microphone. Further ones may pick up the same speech, which would appear twice.
+fn microphone(session: Option<&Session>) -> Source {
+    let tracks = session.into_iter().flat_map(|session| &session.tracks);
+    let mut unmuted = tracks.filter(|track| !track.muted).map(|track| track.source);
+    unmuted.find(|source| source.first() == Source::Microphone).unwrap_or(Source::Microphone)
 }
 
 fn select(tap: &mut Tap, selected: &mut Vec<TapTrack>, wanted: Vec<TapTrack>) {
@@ -183,4 +196,29 @@ fn skip(phrases: usize) {
 /// Reads the clock that is used for packet timestamps.
 fn now() -> Instant {
     tokio::time::Instant::now().into_std()
+}
+
+#[cfg(test)]
+mod tests {
+    use plenary_directory::model::{NodeId, PublishedTrack, SessionId};
+
+    use super::*;
+
+    #[test]
+    fn a_second_microphone_is_transcribed_only_while_the_first_is_muted() {
+        let second = Source::Microphone.with_index(1).expect("within the limit");
+        for (muted, expected) in [(false, Source::Microphone), (true, second)] {
+            let tracks = [(Source::Microphone, muted), (Source::ScreenAudio, false), (second, false)];
+            let session = Session {
+                id: SessionId::from_uuid(uuid::Uuid::nil()),
+                node: NodeId::new(1),
+                node_epoch: 1,
+                worker: 0,
+                tracks: tracks.map(|(source, muted)| PublishedTrack { source, muted }).to_vec(),
+                opened_at: Timestamp::default(),
+                livekit: None,
+            };
+            assert_eq!(microphone(Some(&session)), expected);
+        }
+    }
 }

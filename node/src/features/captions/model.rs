@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use plenary_directory::model::ParticipantId;
 use plenary_speech::{DownloadError, Hub, Job, Progress, Recognized, Recognizer};
 use rustix::process::setpriority_process;
 use tokio::sync::{Mutex, OwnedMutexGuard, oneshot};
@@ -115,7 +114,7 @@ impl Model {
     }
 
     /// Recognises a phrase. Unfinished phrases are skipped while the model is busy, in which case this returns `None`.
-    pub(super) async fn recognize(&self, job: &Job<ParticipantId>) -> Option<Recognized> {
+    pub(super) async fn recognize<S: Sync>(&self, job: &Job<S>) -> Option<Recognized> {
         let state = Arc::clone(&self.state);
         let mut state = if job.is_complete { state.lock_owned().await } else { state.try_lock_owned().ok()? };
         let (source, phrase, mut context) = (Arc::clone(&self.source), job.phrase.clone(), job.context.clone());

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use futures_util::StreamExt;
-use plenary_directory::model::{NodeId, Recording, RecordingStatus, Source};
+use plenary_directory::model::{MediaKind, NodeId, Recording, RecordingStatus, Source};
 use plenary_directory::state::{RecordingCommand, State};
 use plenary_recorder::Depacketizer;
 use plenary_recording::{PartWriter, TrackInfo, WhiteboardWriter};
@@ -223,18 +223,19 @@ fn selection(state: &State, recording: &Recording, height: u16) -> Vec<TapTrack>
     if recording.status == RecordingStatus::Paused {
         return Vec::new();
     }
-    let wanted = [
-        (Source::Microphone, recording.audio),
-        (Source::ScreenAudio, recording.audio),
-        (Source::Camera, recording.video),
-        (Source::Screen, recording.video),
-    ];
+    let is_wanted = |source: &Source| match source.kind() {
+        MediaKind::Audio => recording.audio,
+        MediaKind::Video => recording.video,
+    };
     let is_recorded = |participant| state.may_record(recording.meeting, participant);
     let people = state.connected(recording.meeting).filter(|one| one.room == recording.room && is_recorded(one.id));
     let tracks = people.flat_map(|one| {
-        let sources = wanted.iter().filter(|(_, is_wanted)| *is_wanted).map(|(source, _)| *source);
+        // The first sources are selected even before they are published, so that their first frames are recorded.
+        let first = [Source::Microphone, Source::ScreenAudio, Source::Camera, Source::Screen];
+        let published = one.session.iter().flat_map(|session| &session.tracks).map(|track| track.source);
+        let sources = first.into_iter().chain(published.filter(|source| !source.is_first())).filter(is_wanted);
         // Don't limit the height of screen shares, so that their text stays readable.
-        let max_height = |source| if source == Source::Screen { u16::MAX } else { height };
+        let max_height = |source: Source| if source.first() == Source::Screen { u16::MAX } else { height };
         sources.map(move |source| TapTrack { participant: one.id, source, max_height: max_height(source) })
     });
     tracks.collect()
@@ -247,4 +248,29 @@ fn milliseconds(duration: Duration) -> u64 {
 /// Reads the clock that is used for packet timestamps. Recorders read it only here.
 fn now() -> Instant {
     tokio::time::Instant::now().into_std()
+}
+
+#[cfg(test)]
+mod tests {
+    use plenary_directory::directory::Directory as _;
+    use plenary_directory::model::{PublishedTrack, SessionId};
+    use plenary_directory::state::Command;
+
+    use super::super::testing::{World, participant};
+    use super::*;
+
+    #[tokio::test]
+    async fn further_tracks_are_recorded_and_further_screens_keep_their_size() {
+        let (world, _) = World::recording(&["Ada"]).await;
+        world.enter(1).await;
+        let further = [Source::Camera, Source::Screen].map(|source| source.with_index(1).expect("within the limit"));
+        let (recording, session) = (world.recorded(), SessionId::from_uuid(uuid::Uuid::from_u128(1)));
+        let tracks = further.map(|source| PublishedTrack { source, muted: false }).to_vec();
+        world
+            .run(Command::PublishTracks { meeting: recording.meeting, participant: participant(1), session, tracks })
+            .await;
+        let selected = selection(&world.directory.read_local(), &Recording { video: true, ..recording }, 720);
+        let heights = selected.iter().filter(|one| !one.source.is_first()).map(|one| (one.source, one.max_height));
+        assert_eq!(heights.collect::<Vec<_>>(), [(further[0], 720), (further[1], u16::MAX)]);
+    }
 }

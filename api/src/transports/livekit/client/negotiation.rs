@@ -11,7 +11,6 @@ use std::collections::{BTreeSet, VecDeque};
 use livekit_protocol::signal_response::Message as Response;
 use livekit_protocol::{DisconnectReason, MediaSectionsRequirement, SessionDescription};
 use plenary_directory::model::{Binding, ControlEvent, ControlRequest, MediaKind, SessionId, check_sdp_size};
-use plenary_protocol::SourceName;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -20,7 +19,7 @@ use super::publications::Publication;
 use super::subscriptions::Track;
 use super::{Client, End};
 use crate::app::App;
-use crate::ports::media::{MediaCommand, MediaEvent, SessionRequest, source};
+use crate::ports::media::{MediaCommand, MediaEvent, SessionRequest};
 use crate::room_bus::LiveKitNotice;
 use crate::signalling::COST_OF_OFFER;
 use crate::transports::livekit::sdp::{Description, Section};
@@ -293,9 +292,6 @@ impl Client {
     }
 
     pub(super) async fn handle_media(&mut self, event: MediaEvent) -> Result<(), End> {
-        let is = |track: &Track, participant: &str, name: SourceName| {
-            track.source == source(name) && track.participant.to_string() == participant
-        };
         match event {
             MediaEvent::Answer { result: Ok(sdp), .. } => self.answer(&sdp),
             MediaEvent::Answer { result: Err(fault), .. } => {
@@ -314,12 +310,14 @@ impl Client {
                 self.outbox.push(Response::Offer(negotiation.describe("offer", negotiation.offers_made, &sdp, |_| {})));
             }
             MediaEvent::Control(ControlEvent::Received(packet)) => self.handle_packet(packet).await?,
-            MediaEvent::Layers { source: name, rids, .. } => self.tell_layers(source(name), &rids),
+            MediaEvent::Layers { source, rids, .. } => self.tell_layers(source, &rids),
             MediaEvent::Paused(paused) => {
-                self.tell_paused(|track| paused.iter().any(|(whose, name)| is(track, &whose.to_string(), *name)));
+                self.tell_paused(|track| paused.contains(&(track.participant, track.source)));
             }
             MediaEvent::Unsupported(all) => {
-                self.tell_unsupported(|track| all.iter().any(|one| is(track, &one.participant, one.source)));
+                self.tell_unsupported(|track| {
+                    all.iter().any(|one| (one.0, one.1) == (track.participant, track.source))
+                });
             }
             MediaEvent::Speakers(speakers) => self.tell_speakers(speakers),
             MediaEvent::Closed(_) => return Err(self.end_of_media().await),

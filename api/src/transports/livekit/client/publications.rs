@@ -1,4 +1,4 @@
-//! The tracks that a client publishes. Each takes one of the four sources that a session has.
+//! The tracks that a client publishes. Each takes the first free source of its type.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use livekit_protocol::{
     SubscribedQuality, SubscribedQualityUpdate, TrackInfo, TrackPublishedResponse, TrackSource, TrackSubscribed,
     TrackType, TrackUnpublishedResponse, VideoQuality, encryption,
 };
-use plenary_directory::model::{PublishedTrack, Source};
+use plenary_directory::model::{MediaKind, PublishedTrack, Source};
 use plenary_directory::state::ClientChange;
 use prost::Message;
 use tokio::time::Instant;
@@ -20,11 +20,17 @@ use crate::http::problem::Problem;
 use crate::transports::livekit::sdp::{RIDS, Section};
 use crate::transports::livekit::view;
 
-/// The maximum size of a track's description, in bytes.
-const MAX_DESCRIPTION_BYTES: usize = 1_000;
+/// The maximum number of a client's audio tracks, and of its video tracks.
+const MAX_TRACKS: usize = Source::PER_TYPE as usize;
 
-/// How long a track waits for the end of one with the same name and source, and how many tracks can wait.
-const REPLACEMENT_TIME: Duration = Duration::from_secs(5);
+/// The maximum size of a track's description, and of all descriptions of a client, in bytes. One with three layers and
+/// a name of 20 letters has about 200.
+const MAX_DESCRIPTION_BYTES: usize = 1_000;
+const MAX_DESCRIPTIONS_BYTES: usize = 6_000;
+
+/// How long a track waits for the end of one with the same name and source, and how many tracks can wait. The time is
+/// short, because tracks without names wait for each other too.
+const REPLACEMENT_TIME: Duration = Duration::from_millis(500);
 const MAX_DEFERRED: usize = 4;
 
 /// How long the SDKs wait for the response to a request to publish.
@@ -67,15 +73,32 @@ fn may_publish(permissions: &ParticipantPermission, source: TrackSource) -> bool
     permissions.can_publish && (sources.is_empty() || sources.contains(&source.into()))
 }
 
-/// The sources that can carry a track, the most fitting one first.
-fn sources_for(request: &AddTrackRequest) -> Option<[Source; 2]> {
+/// The first source of a track's type. A track without a known source counts as a microphone or camera.
+fn first_source(request: &AddTrackRequest) -> Option<Source> {
     match (request.r#type(), request.source()) {
-        (TrackType::Audio, TrackSource::ScreenShareAudio) => Some([Source::ScreenAudio, Source::Microphone]),
-        (TrackType::Audio, _) => Some([Source::Microphone, Source::ScreenAudio]),
-        (TrackType::Video, TrackSource::ScreenShare) => Some([Source::Screen, Source::Screen]),
-        (TrackType::Video, _) => Some([Source::Camera, Source::Screen]),
+        (TrackType::Audio, TrackSource::ScreenShareAudio) => Some(Source::ScreenAudio),
+        (TrackType::Audio, _) => Some(Source::Microphone),
+        (TrackType::Video, TrackSource::ScreenShare) => Some(Source::Screen),
+        (TrackType::Video, _) => Some(Source::Camera),
         (TrackType::Data, _) => None,
     }
+}
+
+/// Chooses the source of a new track, or says which limit it would exceed.
+fn free_source(first: Source, publications: &[Publication], cluster_version: u8) -> Result<Source, String> {
+    let is_free = |source: &Source| publications.iter().all(|one| one.source != *source);
+    if cluster_version < 4 {
+        // Older nodes know only the first sources, and lend the other one of the kind to all tracks but screens.
+        let lent = Source::all().find(|other| other.kind() == first.kind() && *other != first);
+        let found = [first].into_iter().chain(lent.filter(|_| first != Source::Screen)).find(is_free);
+        let limit = "until all nodes are upgraded, a participant can publish two audio and two video tracks, with one \
+            shared screen: unpublish one";
+        return found.ok_or_else(|| limit.to_owned());
+    }
+    let has_room = publications.iter().filter(|one| one.source.kind() == first.kind()).count() < MAX_TRACKS;
+    let found = (0..).map_while(|index| first.with_index(index)).find(is_free).filter(|_| has_room);
+    let kind = if first.kind() == MediaKind::Audio { "audio" } else { "video" };
+    found.ok_or_else(|| format!("a participant can publish {MAX_TRACKS} {kind} tracks: unpublish one"))
 }
 
 #[expect(deprecated, reason = "older SDKs read only these fields")]
@@ -147,14 +170,20 @@ impl Client {
     }
 
     async fn publish(&mut self, request: &AddTrackRequest) -> Result<TrackInfo, (Reason, String)> {
-        let sources = sources_for(request).filter(|_| may_publish(&self.roster.permissions(), request.source()));
-        let sources = sources.ok_or_else(|| (Reason::NotAllowed, "you may not publish this track".to_owned()))?;
-        let is_free = |source: &Source| self.publications.iter().all(|one| one.source != *source);
-        let limit = "a participant can publish two audio and two video tracks, with one shared screen: unpublish one";
-        let source = sources.into_iter().find(is_free).ok_or_else(|| (Reason::LimitExceeded, limit.to_owned()))?;
+        let first = first_source(request).filter(|_| may_publish(&self.roster.permissions(), request.source()));
+        let first = first.ok_or_else(|| (Reason::NotAllowed, "you may not publish this track".to_owned()))?;
+        let version = self.app.directory().read_local().cluster_version();
+        let source = free_source(first, &self.publications, version).map_err(|limit| (Reason::LimitExceeded, limit))?;
         let info = describe(request);
         if info.encoded_len() > MAX_DESCRIPTION_BYTES {
             return Err((Reason::LimitExceeded, "the name of the track is too long: shorten it".to_owned()));
+        }
+        let described: usize = self.publications.iter().map(|one| one.info.encoded_len()).sum();
+        if described + info.encoded_len() > MAX_DESCRIPTIONS_BYTES {
+            return Err((
+                Reason::LimitExceeded,
+                "the names of your tracks are too long together: shorten them".to_owned(),
+            ));
         }
         let cid = request.cid.clone();
         self.publications.push(Publication {
@@ -252,5 +281,27 @@ impl Client {
             let mute = info.muted.then(|| Response::Mute(MuteTrackRequest { sid: info.sid.clone(), muted: true }));
             self.outbox.extend(mute.into_iter().chain(layers.clone().map(Response::SubscribedQualityUpdate)));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_first_sources_are_used_until_all_nodes_are_upgraded() {
+        let published = |source| Publication {
+            source,
+            cid: String::new(),
+            mid: None,
+            info: TrackInfo::default(),
+            is_subscribed: false,
+            announced_at: Instant::now(),
+            layers: None,
+        };
+        let used = [Source::Microphone, Source::Camera, Source::Screen].map(published);
+        let next = |version| [Source::Microphone, Source::Camera].map(|first| free_source(first, &used, version).ok());
+        assert_eq!(next(3), [Some(Source::ScreenAudio), None]);
+        assert_eq!(next(4), [Source::Microphone.with_index(1), Source::Camera.with_index(1)]);
     }
 }

@@ -50,7 +50,8 @@ pub(super) async fn mute(call: &Call, request: MuteRoomTrackRequest) -> Result<M
         return Err(Problem::new(Code::Conflict, "only participants themselves can unmute their tracks"));
     }
     let (meeting, participants) = (record.meeting, Some(vec![record.id]));
-    let command = Command::MuteParticipants { meeting, participants, except: None, source, muted: true };
+    let command =
+        Command::MuteParticipants { meeting, participants, except: None, source, muted: true, all_tracks: false };
     call.access.propose(&call.app, meeting, command).await?;
     track.muted = true;
     Ok(MuteRoomTrackResponse { track: Some(track) })

@@ -156,6 +156,7 @@ impl State {
         except: Option<ParticipantId>,
         source: Source,
         muted: bool,
+        all_tracks: bool,
     ) -> Result<Applied, Rejection> {
         self.unless_ended(meeting)?;
         let room = except.and_then(|id| self.participant(meeting, id)).map(|host| host.room);
@@ -163,20 +164,26 @@ impl State {
             Some(whom) => whom.contains(&one.id) && except != Some(one.id),
             None => room.is_none_or(|room| one.room == room) && except != Some(one.id),
         };
-        let is_asked = |one: &Participant| one.session.as_ref().is_some_and(|session| session.sends(source) == muted);
+        let with_screen_audio = all_tracks && source == Source::Microphone;
+        let sources = || [source].into_iter().chain(with_screen_audio.then_some(Source::ScreenAudio));
         // Include reconnecting participants, who will be muted when they return.
         let selected: Vec<Participant> = self.visible(meeting).filter(is_selected).cloned().collect();
         let mut ids = Vec::new();
         for participant in selected {
-            let (id, is_asked) = (participant.id, is_asked(&participant));
-            let changed = self.muted(participant.clone(), source, muted);
-            if is_asked || changed.muted.len() > participant.muted.len() {
+            let id = participant.id;
+            // A request to unmute names only the microphone.
+            let is_asked = |one: &Source| {
+                (muted || *one == source) && participant.session.as_ref().is_some_and(|open| open.sends(*one) == muted)
+            };
+            let asked: Vec<Source> = sources().filter(is_asked).collect();
+            let changed = sources().fold(participant.clone(), |one, source| self.muted(one, source, muted, all_tracks));
+            if !asked.is_empty() || changed.muted.len() > participant.muted.len() {
                 ids.push(id);
             }
             if changed != participant {
                 self.put_and_notify(changed);
             }
-            if is_asked {
+            for source in asked {
                 self.emit(EventKind::MuteRequested { meeting, participant: id, source, muted });
             }
         }
@@ -185,7 +192,7 @@ impl State {
     }
 
     /// Returns the participant's record after a host has muted one of their sources, or asked them to unmute it.
-    fn muted(&self, mut participant: Participant, source: Source, muted: bool) -> Participant {
+    fn muted(&self, mut participant: Participant, source: Source, muted: bool, all_tracks: bool) -> Participant {
         if source == Source::Microphone {
             let can_unmute =
                 self.check_permission(participant.meeting, Some(participant.id), Permission::Unmute).is_ok();
@@ -195,7 +202,7 @@ impl State {
             participant.muted.remove(&source);
             return participant;
         }
-        let was_on = self.mute_tracks(&mut participant, source);
+        let was_on = self.mute_tracks(&mut participant, source, all_tracks);
         // Cluster version 1 does not record which sources a host has muted.
         if (was_on || participant.session.is_none()) && self.cluster_version() >= 2 {
             participant.muted.insert(source);
@@ -203,14 +210,14 @@ impl State {
         participant
     }
 
-    /// Mutes the tracks of a source. Returns whether any of them was unmuted before.
-    fn mute_tracks(&self, participant: &mut Participant, source: Source) -> bool {
+    /// Mutes the track of a source, or all tracks of its type. Returns whether any of them was unmuted before.
+    fn mute_tracks(&self, participant: &mut Participant, source: Source, all_tracks: bool) -> bool {
         // Version 1 does not mute screen audio.
         let with_audio = source == Source::Screen && self.cluster_version() >= 2;
         let is_selected = |track: Source| track == source || with_audio && track == Source::ScreenAudio;
         let tracks = participant.session.iter_mut().flat_map(|session| &mut session.tracks);
         let mut was_on = false;
-        for track in tracks.filter(|track| is_selected(track.source)) {
+        for track in tracks.filter(|track| is_selected(if all_tracks { track.source.first() } else { track.source })) {
             was_on |= !std::mem::replace(&mut track.muted, true);
         }
         was_on
@@ -219,7 +226,7 @@ impl State {
     /// Applies the mutes that hosts issued while a participant was away. Returns the newly muted sources.
     pub(crate) fn mute_returned(&self, participant: &mut Participant) -> BTreeSet<Source> {
         let muted = std::mem::take(&mut participant.muted);
-        muted.into_iter().filter(|source| self.mute_tracks(participant, *source)).collect()
+        muted.into_iter().filter(|source| self.mute_tracks(participant, *source, false)).collect()
     }
 
     pub(crate) fn rename_participant(

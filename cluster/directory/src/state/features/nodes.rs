@@ -288,6 +288,7 @@ impl State {
 
     pub(crate) fn set_cluster_version(&mut self, version: u8) -> Applied {
         self.cluster_version = self.cluster_version.max(version);
+        self.withhold_audio();
         Applied::Done
     }
 

@@ -23,7 +23,7 @@ pub(crate) struct Step {
 }
 
 fn source() -> impl Strategy<Value = Source> {
-    prop::sample::select(Source::ALL.to_vec())
+    prop::sample::select(vec![Source::Microphone, Source::Camera, Source::Screen, Source::ScreenAudio])
 }
 
 fn tracks() -> impl Strategy<Value = Vec<PublishedTrack>> {

@@ -81,6 +81,15 @@ fn every_frame_decodes_to_what_was_encoded() {
 }
 
 #[test]
+fn every_layer_of_every_source_can_be_named() {
+    for (source, number) in Source::all().flat_map(|source| [0, 1, 2].map(|number| (source, number))) {
+        let (frame, mut bytes) = (Frame::Keyframe { room: room(), layer: layer(source, number) }, Vec::new());
+        encode(&frame, &mut bytes);
+        assert_eq!(decode(&bytes, Instant::now()), Ok(frame));
+    }
+}
+
+#[test]
 fn a_frame_names_its_target_worker() {
     let mut bytes = Vec::new();
     encode(&Frame::Media { handle: 0x0300_0007, packet: packet(Instant::now()) }, &mut bytes);

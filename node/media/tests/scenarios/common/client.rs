@@ -86,6 +86,8 @@ pub(crate) struct Client {
     pub(crate) encoder: Option<Encoder>,
     /// Whether the client requests lost audio packets, as Chromium does.
     pub(crate) nacks_audio: bool,
+    /// The sources of the client's audio and video, followed by some that only the directory lists.
+    pub(crate) sources: Vec<Source>,
     red: Option<Red>,
     channels: Vec<(ChannelId, Lane)>,
     microphone: Mid,
@@ -137,6 +139,7 @@ impl Client {
             closed_channels: 0,
             encoder: encodes.then(Encoder::default),
             nacks_audio: false,
+            sources: vec![Source::Microphone, Source::Camera],
             red: uses_red.then(Red::default),
             channels: Vec::new(),
             microphone: Mid::new(),
@@ -170,7 +173,7 @@ impl Client {
     }
 
     pub(crate) fn tracks(&self) -> Vec<(String, Source)> {
-        vec![(self.microphone.to_string(), Source::Microphone), (self.camera.to_string(), Source::Camera)]
+        vec![(self.microphone.to_string(), self.sources[0]), (self.camera.to_string(), self.sources[1])]
     }
 
     pub(crate) fn slot_names(&self) -> Vec<String> {

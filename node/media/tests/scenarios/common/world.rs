@@ -70,6 +70,8 @@ pub(crate) struct World {
     pub(crate) encodes: bool,
     /// Whether new clients support redundant audio (RFC 2198).
     pub(crate) uses_red: bool,
+    /// The [`Client::sources`] of new clients.
+    pub(crate) sources: Vec<Source>,
     /// The data channels that new clients open.
     pub(crate) lanes: Vec<Lane>,
     /// The bytes of media frames that were sent between nodes, including lost ones.
@@ -147,6 +149,7 @@ impl World {
             view_only: false,
             encodes: false,
             uses_red: false,
+            sources: vec![Source::Microphone, Source::Camera],
             lanes: Vec::new(),
             link_media_bytes: 0,
             link_media_frames: 0,

@@ -66,7 +66,8 @@ pub(super) struct Drawing {
 impl Canvas {
     /// A canvas large enough to keep the text on shared screens readable.
     pub(super) fn fitting(index: &RecordingIndex) -> Self {
-        let is_large = |track: &Track| track.info.source == Source::Screen && track.size().0.min(track.size().1) > 720;
+        let is_large =
+            |track: &Track| track.info.source.first() == Source::Screen && track.size().0.min(track.size().1) > 720;
         if index.tracks().iter().any(is_large) {
             Self { width: 1_920, height: 1_080 }
         } else {

@@ -44,7 +44,7 @@ struct Picture {
 
 #[derive(Clone, Copy)]
 enum Content {
-    Camera(Shown),
+    Camera(Shown, Source),
     Stage(Stage),
 }
 
@@ -79,8 +79,9 @@ fn pictures(index: &RecordingIndex) -> Vec<Picture> {
     let tracks = index.tracks().iter().enumerate().filter(|(_, track)| !track.codec().is_audio());
     let pictures = tracks.flat_map(|(number, track)| {
         let shown = Shown { participant: track.info.participant, track: Some(number) };
-        let is_screen = track.info.source == Source::Screen;
-        let content = if is_screen { Content::Stage(Stage::Screen(shown)) } else { Content::Camera(shown) };
+        let is_screen = track.info.source.first() == Source::Screen;
+        let content =
+            if is_screen { Content::Stage(Stage::Screen(shown)) } else { Content::Camera(shown, track.info.source) };
         track.active().into_iter().map(move |span| Picture { span, content })
     });
     let whiteboards = index.whiteboards().iter().enumerate().flat_map(|(number, whiteboard)| {
@@ -95,19 +96,23 @@ fn pictures(index: &RecordingIndex) -> Vec<Picture> {
 /// The active speaker and the stage at a given time. Of several screens and whiteboards, the latest takes the stage.
 fn visible(speakers: &[Chapter], present: &[&Picture], at_ms: u64) -> (Option<Shown>, Option<Stage>) {
     let latest = || present.iter().rev().map(|picture| picture.content);
-    let cameras = || latest().filter_map(|one| if let Content::Camera(shown) = one { Some(shown) } else { None });
+    let cameras = || {
+        latest().filter_map(|one| if let Content::Camera(shown, source) = one { Some((shown, source)) } else { None })
+    };
+    // Of a participant's cameras, show the one that Plenary's clients have shown in the call.
+    let camera_of = |participant: ParticipantId| {
+        let own = cameras().filter(|(shown, _)| shown.participant == participant);
+        own.min_by_key(|(_, source)| *source).map_or(Shown { participant, track: None }, |(shown, _)| shown)
+    };
     let begun = speakers.partition_point(|speaker| speaker.span.start_ms <= at_ms);
     let speaker = match begun.checked_sub(1).and_then(|last| speakers.get(last)) {
-        Some(Chapter { participant, .. }) => {
-            let camera = cameras().find(|shown| shown.participant == *participant);
-            Some(camera.unwrap_or(Shown { participant: *participant, track: None }))
-        }
+        Some(speaker) => Some(speaker.participant),
         // Before the first speech, show a participant with a camera, or else the first speaker.
-        None => cameras().next_back().or_else(|| {
-            speakers.first().map(|Chapter { participant, .. }| Shown { participant: *participant, track: None })
-        }),
+        None => {
+            cameras().next_back().map(|(shown, _)| shown.participant).or_else(|| Some(speakers.first()?.participant))
+        }
     };
-    (speaker, latest().find_map(|one| if let Content::Stage(stage) = one { Some(stage) } else { None }))
+    (speaker.map(camera_of), latest().find_map(|one| if let Content::Stage(stage) = one { Some(stage) } else { None }))
 }
 
 /// Merges consecutive scenes with the same layout. A scene shorter than `shortest` is absorbed by the scene before it.
@@ -231,6 +236,17 @@ mod tests {
         let expected =
             [(0, 10, 1, 0), (10, 15, -2, 0), (15, 20, -2, 3), (20, 22, -2, 1), (22, 25, -2, 3), (25, 30, -2, 0)];
         assert_eq!(shown(&index), expected);
+    }
+
+    #[test]
+    fn a_second_camera_is_shown_only_while_the_first_is_off() {
+        let second = Source::Camera.with_index(1).expect("within the limit");
+        let sent = [(1, Source::Microphone, 0, 30), (1, Source::Camera, 0, 20), (1, second, 10, 30)];
+        let index = recording(&[(0, 30)], &sent);
+        let camera = |scene: Scene| Some(index.tracks()[scene.speaker?.track?].info.source);
+        assert_eq!(scenes(&index).into_iter().map(camera).collect::<Vec<_>>(), [Some(Source::Camera), Some(second)]);
+        assert_eq!(shown(&index), [(0, 20, 1, 0), (20, 30, 1, 0)], "neither takes the stage");
+        assert!(index.tracks().iter().any(|track| track.file_name().ends_with("-camera_2-vp8.webm")));
     }
 
     #[test]

@@ -42,7 +42,7 @@ pub(super) fn parts(Span { mut start_ms, end_ms }: Span) -> impl Iterator<Item =
 pub(super) fn mix(index: &RecordingIndex, span: Span) -> Mix {
     let with_lead = Span { start_ms: span.start_ms.saturating_sub(LEAD_MS), ..span };
     let mut audible: Vec<&Track> = index.tracks().iter().filter(|track| track.codec().is_audio()).collect();
-    audible.sort_by_key(|track| (track.info.source == Source::Microphone, Reverse(spoken_ms(track, span))));
+    audible.sort_by_key(|track| (track.info.source.first() == Source::Microphone, Reverse(spoken_ms(track, span))));
     let tracks = audible.into_iter().filter_map(|track| track.during(with_lead));
     let tracks: Vec<Track> = tracks.filter(|track| track.span.end_ms > span.start_ms).take(MAX_TRACKS).collect();
     if tracks.is_empty() {

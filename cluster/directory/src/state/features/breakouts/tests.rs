@@ -324,6 +324,7 @@ fn a_host_mutes_everyone_in_their_own_room() {
         except,
         source: Source::Camera,
         muted: true,
+        all_tracks: false,
     };
     for p in [2, 3] {
         let tracks = vec![PublishedTrack { source: Source::Camera, muted: false }];

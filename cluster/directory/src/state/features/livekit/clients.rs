@@ -7,7 +7,10 @@ use crate::model::{LiveKitClient, MeetingId, ParticipantId, SessionId};
 use crate::state::{Rejection, State};
 
 /// The maximum size of a client's permissions, track descriptions and list of subscribers together, in bytes.
-const MESSAGES_BYTES_MAX: usize = 8 * 1024;
+const MESSAGES_BYTES_MAX: usize = 10 * 1024;
+
+/// The same limit before cluster version 4.
+const MESSAGES_BYTES_MAX_V3: usize = 8 * 1024;
 
 impl State {
     pub(super) fn change_client(
@@ -21,7 +24,7 @@ impl State {
         let open =
             participant.session.as_ref().filter(|open| open.id == session).ok_or(Rejection::SessionNotCurrent)?;
         let client = changed(open.livekit.as_deref(), change).ok_or(Rejection::SessionNotCurrent)?;
-        check_size(&client)?;
+        check_size(&client, if self.cluster_version() >= 4 { MESSAGES_BYTES_MAX } else { MESSAGES_BYTES_MAX_V3 })?;
         match change {
             ClientChange::Introduce(_) => self.change_livekit_room(meeting, |_| Ok(()))?,
             ClientChange::Publish { tracks, .. } => {
@@ -67,9 +70,9 @@ fn changed(before: Option<&LiveKitClient>, change: &ClientChange) -> Option<Live
     })
 }
 
-fn check_size(client: &LiveKitClient) -> Result<(), Rejection> {
+fn check_size(client: &LiveKitClient, messages_max: usize) -> Result<(), Rejection> {
     let texts = LiveKitClient::size_of(&client.metadata, &client.attributes);
     let messages = client.tracks.values().chain(&client.subscribers).chain([&client.permissions]);
     let messages: usize = messages.map(|message| message.len()).sum();
-    if texts > LIVEKIT_METADATA_BYTES_MAX || messages > MESSAGES_BYTES_MAX { Err(Rejection::TooLarge) } else { Ok(()) }
+    if texts > LIVEKIT_METADATA_BYTES_MAX || messages > messages_max { Err(Rejection::TooLarge) } else { Ok(()) }
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::{Meeting, MeetingId, Participant, ParticipantId, Permission, Role, Source};
+use crate::model::{Meeting, MeetingId, Participant, ParticipantId, Permission, Role, Source, SourceType};
 use crate::state::{Rejection, State};
 
 impl State {
@@ -37,22 +37,37 @@ impl State {
         let (shares, speaks) =
             (permits(Permission::ShareScreen), permits(Permission::Unmute) || participant.may_unmute);
         let Some(session) = &mut participant.session else { return withheld };
-        session.tracks.retain_mut(|track| match track.source {
-            Source::Microphone if !speaks => {
-                if !std::mem::replace(&mut track.muted, true) {
-                    withheld.insert(Source::Microphone);
-                }
-                true
+        session.tracks.retain_mut(|track| {
+            let is_screen = matches!(track.source.source_type(), SourceType::Screen | SourceType::ScreenAudio);
+            if is_screen && !shares {
+                withheld.extend((!track.muted).then_some(Source::Screen));
+                return false;
             }
-            Source::Screen | Source::ScreenAudio if !shares => {
-                if !track.muted {
-                    withheld.insert(Source::Screen);
-                }
-                false
+            if !speaks && self.needs_unmute_permission(track.source) && !std::mem::replace(&mut track.muted, true) {
+                withheld.insert(track.source.first());
             }
-            Source::Microphone | Source::Camera | Source::Screen | Source::ScreenAudio => true,
+            true
         });
         withheld
+    }
+
+    /// Whether [`Permission::Unmute`] covers a source. Before cluster version 4, it does not cover screen audio.
+    fn needs_unmute_permission(&self, source: Source) -> bool {
+        match source.source_type() {
+            SourceType::Microphone => true,
+            SourceType::ScreenAudio => self.cluster_version() >= 4,
+            SourceType::Camera | SourceType::Screen => false,
+        }
+    }
+
+    /// Mutes the audio that a new cluster version no longer permits.
+    pub(crate) fn withhold_audio(&mut self) {
+        let audible = self.index.audible.iter().filter_map(|(meeting, id)| self.participant(*meeting, *id));
+        for participant in audible.cloned().collect::<Vec<_>>() {
+            if !self.withhold_tracks(&mut participant.clone()).is_empty() {
+                self.put_and_notify(participant);
+            }
+        }
     }
 
     /// Applies a meeting's changed permissions to its current participants. `before` is the previous meeting record.
@@ -67,7 +82,8 @@ impl State {
         let people = concerned.iter().filter_map(|id| self.participant(before.id, *id));
         let attendees: Vec<Participant> = people.filter(|one| one.role == Role::Attendee).cloned().collect();
         for attendee in attendees {
-            let speaks = attendee.session.as_ref().is_some_and(|session| session.sends(Source::Microphone));
+            let mut tracks = attendee.session.iter().flat_map(|session| &session.tracks);
+            let speaks = tracks.any(|track| !track.muted && self.needs_unmute_permission(track.source));
             let may_unmute = if is_muting_changed { is_silent && speaks } else { attendee.may_unmute };
             let is_changed = may_unmute != attendee.may_unmute;
             let attendee = Participant { may_unmute, ..attendee };

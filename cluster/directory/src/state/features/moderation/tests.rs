@@ -43,6 +43,7 @@ pub(crate) fn host_command(meeting_n: u128, person_n: u128, yes: bool, what: u8)
             except: None,
             source: Source::Microphone,
             muted: person_n.is_multiple_of(2),
+            all_tracks: false,
         },
     }
 }
@@ -168,6 +169,7 @@ fn hosts_can_mute_but_only_request_unmuting() {
         except: Some(person(1)),
         source: Source::Microphone,
         muted,
+        all_tracks: false,
     };
     assert_eq!(log.run(mute(true)), Applied::Participants(vec![person(2)]), "the third is already muted");
     let tracks = |log: &Log, n| log.state.participant(meeting(1), person(n)).expect("known").session.clone();

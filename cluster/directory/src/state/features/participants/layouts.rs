@@ -1,10 +1,35 @@
 //! The binary layouts of this feature's records.
 
-use crate::format::{enum_layout, struct_layout};
+use crate::format::examples::Examples;
+use crate::format::{Decoder, Encoder, FormatError, Layout, enum_layout, struct_layout};
 use crate::model::{
     Absence, Activity, Device, LostSession, Participant, ParticipantStatus, PublishedTrack, Role, Session, Source,
     Succession, WaitingClient,
 };
+
+/// Laid out like an enum, in which the sources after the first of each type are variants of version 4.
+impl Layout for Source {
+    fn encode(&self, to: &mut Encoder) {
+        to.variant(u8::from(*self).into(), if self.is_first() { 1 } else { 4 });
+    }
+
+    fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
+        from.variant().and_then(source_of)
+    }
+
+    fn example(examples: &mut Examples) -> Self {
+        source_of(examples.variant::<Self, _>()).expect("it is one of the numbers")
+    }
+
+    /// The last source stands for all those of version 4.
+    fn variants() -> Vec<(u32, u8)> {
+        vec![(0, 1), (1, 1), (2, 1), (3, 1), (u8::from(Self::LAST).into(), 4)]
+    }
+}
+
+fn source_of(number: u32) -> Result<Source, FormatError> {
+    u8::try_from(number).ok().and_then(|number| number.try_into().ok()).ok_or(FormatError::Variant(number))
+}
 
 enum_layout!(Role { 0: Host, 1: CoHost, 2: Presenter, 3: Attendee });
 enum_layout!(ParticipantStatus {
@@ -16,7 +41,6 @@ enum_layout!(ParticipantStatus {
     5: Removed,
     6: Waiting,
 });
-enum_layout!(Source { 0: Microphone, 1: Camera, 2: Screen, 3: ScreenAudio });
 struct_layout!(PublishedTrack { source, muted });
 struct_layout!(Device { platform, browser } since 3 { owner, network });
 struct_layout!(Session { id, node, node_epoch, worker, tracks, opened_at } since 3 { livekit });

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::is_visible;
 use crate::model::{
     Features, LostSession, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role,
-    Session, SessionId, Source,
+    Session, SessionId, Source, SourceType,
 };
 use crate::state::index::is_live;
 use crate::state::{Applied, Command, Rejection, State, WebhookEvent};
@@ -317,17 +317,17 @@ fn owns(participant: &Participant, id: SessionId) -> bool {
 
 /// Whether a meeting's features allow publishing this source.
 pub(crate) fn allows(features: Features, source: Source) -> bool {
-    match source {
-        Source::Microphone => features.audio_enabled,
-        Source::Camera => features.video_enabled,
-        Source::Screen | Source::ScreenAudio => features.screen_sharing_enabled,
+    match source.source_type() {
+        SourceType::Microphone => features.audio_enabled,
+        SourceType::Camera => features.video_enabled,
+        SourceType::Screen | SourceType::ScreenAudio => features.screen_sharing_enabled,
     }
 }
 
 /// Sorts tracks by source. If a source occurs more than once, the last track counts.
 fn by_source(tracks: &[PublishedTrack]) -> Vec<PublishedTrack> {
-    Source::ALL
-        .into_iter()
-        .filter_map(|source| tracks.iter().rev().find(|track| track.source == source).copied())
-        .collect()
+    let mut sorted: Vec<PublishedTrack> = tracks.iter().rev().copied().collect();
+    sorted.sort_by_key(|track| track.source);
+    sorted.dedup_by_key(|track| track.source);
+    sorted
 }

@@ -56,7 +56,7 @@ impl World {
         let members = self.clients.iter().filter(is_member).map(|client| {
             let published = |source| PublishedTrack { source, muted: self.muted.contains(&(client.tag, source)) };
             let silent = self.unpublished.contains(&client.tag);
-            let sources = if silent { vec![] } else { vec![Source::Microphone, Source::Camera] };
+            let sources = if silent { vec![] } else { client.sources.clone() };
             MemberView {
                 participant: client.participant,
                 session: client.session,

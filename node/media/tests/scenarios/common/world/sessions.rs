@@ -89,6 +89,7 @@ impl World {
         let ids = (SessionId::from_uuid(Uuid::from_u128(0x100 + u128::from(tag))), participant);
         let mut client = Client::new(self.now, tag, worker, address(tag), ids, self.encodes, self.uses_red);
         client.lanes.clone_from(&self.lanes);
+        client.sources.clone_from(&self.sources);
         let sdp = client.offer(self.slots.0, self.slots.1);
         let (tracks, slots) = (client.tracks(), client.slot_names());
         self.clients.push(client);

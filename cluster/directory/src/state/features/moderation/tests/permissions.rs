@@ -41,6 +41,7 @@ fn mute(log: &mut Log, people: Option<&[u128]>, muted: bool) {
         except: None,
         source: Source::Microphone,
         muted,
+        all_tracks: false,
     });
 }
 
@@ -131,8 +132,73 @@ fn hosts_stop_a_screen_with_its_audio() {
         except: None,
         source: Source::Screen,
         muted: true,
+        all_tracks: false,
     });
     assert_eq!(tracks(&log, 1), [(Source::Screen, true), (Source::ScreenAudio, true)]);
+}
+
+/// The first two sources of each type, all unmuted.
+fn two_of_each() -> Vec<(Source, bool)> {
+    Source::all().take(8).map(|source| (source, false)).collect()
+}
+
+fn unmuted(log: &Log, n: u128) -> Vec<String> {
+    tracks(log, n).into_iter().filter(|(_, muted)| !muted).map(|(source, _)| source.to_string()).collect()
+}
+
+fn mute_all_tracks(log: &mut Log, source: Source) {
+    let (meeting, participants) = (meeting(1), None);
+    log.run(Command::MuteParticipants { meeting, participants, except: None, source, muted: true, all_tracks: true });
+}
+
+#[test]
+fn hosts_mute_all_audio_and_all_tracks_of_a_type() {
+    let mut log = live(1);
+    log.run(Command::SetClusterVersion { version: 4 });
+    for (source, left) in [
+        (Source::Camera, &["microphone", "screen", "screen_audio", "microphone_2", "screen_2", "screen_audio_2"][..]),
+        (Source::Screen, &["microphone", "camera", "microphone_2", "camera_2"]),
+        (Source::Microphone, &["camera", "screen", "camera_2", "screen_2"]),
+    ] {
+        publish(&mut log, 1, &two_of_each());
+        mute_all_tracks(&mut log, source);
+        assert_eq!(unmuted(&log, 1), left, "{source}");
+    }
+    assert_eq!(asked(&log, 1), [(Source::Microphone, true), (Source::ScreenAudio, true)]);
+}
+
+#[test]
+fn screen_audio_is_muted_also_for_a_participant_who_was_reconnecting() {
+    let mut log = live(1);
+    log.run(Command::SetClusterVersion { version: 4 });
+    log.close(1, false);
+    mute_all_tracks(&mut log, Source::Microphone);
+    assert_eq!(log.open(1, 1), Applied::Done);
+    publish(&mut log, 1, &two_of_each()[..4]);
+    assert_eq!(unmuted(&log, 1), ["camera", "screen"]);
+}
+
+#[test]
+fn permissions_cover_all_tracks() {
+    let mut log = live(1);
+    log.run(Command::SetClusterVersion { version: 4 });
+    permit(&mut log, Permission::Unmute, false);
+    publish(&mut log, 1, &two_of_each());
+    assert_eq!(unmuted(&log, 1), ["camera", "screen", "camera_2", "screen_2"]);
+    permit(&mut log, Permission::ShareScreen, false);
+    assert_eq!(unmuted(&log, 1), ["camera", "camera_2"]);
+}
+
+#[test]
+fn screen_audio_needs_the_permission_to_unmute_from_version_4_on() {
+    let mut log = live(1);
+    permit(&mut log, Permission::Unmute, false);
+    publish(&mut log, 1, &[(Source::ScreenAudio, false)]);
+    log.run(Command::SetClusterVersion { version: 3 });
+    assert_eq!(unmuted(&log, 1), ["screen_audio"]);
+    log.run(Command::SetClusterVersion { version: 4 });
+    let muted = vec![(Source::ScreenAudio, true)];
+    assert_eq!((tracks(&log, 1), asked(&log, 1)), (muted.clone(), muted));
 }
 
 #[test]

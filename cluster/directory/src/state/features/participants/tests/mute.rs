@@ -26,7 +26,14 @@ fn a_delayed_mute_does_not_undo_a_host_mute_of_another_track() {
     log.run(publish([false, false]));
     let delayed = log.state.reduce(publish([false, true])).expect("a change");
     let source = Source::Microphone;
-    log.run(Command::MuteParticipants { meeting: meeting(1), participants: None, except: None, source, muted: true });
+    log.run(Command::MuteParticipants {
+        meeting: meeting(1),
+        participants: None,
+        except: None,
+        source,
+        muted: true,
+        all_tracks: false,
+    });
     assert_eq!(log.run(delayed), Applied::Done);
     let bob = log.state.participant(meeting(1), person(2)).expect("joined");
     assert!(bob.session.as_ref().expect("connected").tracks.iter().all(|track| track.muted));

@@ -109,6 +109,7 @@ fn mutes_issued_while_a_participant_is_away_apply_on_return() {
         except: None,
         source: Source::Microphone,
         muted,
+        all_tracks: false,
     };
     let speak = |log: &mut Log, n, session_n| {
         let (meeting, participant, session) = (meeting(1), person(n), session(session_n));
