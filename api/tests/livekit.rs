@@ -3,7 +3,9 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod admission;
+mod connection;
 mod grants;
+mod phones;
 mod placement;
 mod sizes;
 mod tracks;

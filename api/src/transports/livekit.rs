@@ -78,6 +78,7 @@ pub fn fuzz(bytes: &[u8]) {
     let description = sdp::Description::parse(&text);
     let _ = description.rewrite(|section| {
         section.prefer("vp8");
+        section.set_opus_flag("stereo", true);
         section.order_layers();
         section.set_track(section.track_id().map(|id| (id.to_owned(), id.to_owned())));
         section.deactivate();

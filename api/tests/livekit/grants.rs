@@ -47,7 +47,7 @@ fn requests(server: &LiveServer) -> Vec<ControlRequest> {
         .collect()
 }
 
-fn session_of(server: &LiveServer, room: &str, identity: &str) -> SessionId {
+pub(super) fn session_of(server: &LiveServer, room: &str, identity: &str) -> SessionId {
     let state = server.world.directory.read_local();
     let meeting = state.meeting_of_room(&"campus".parse().unwrap(), room).unwrap();
     let record = state.participant_of(meeting, &format!("livekit:{identity}").parse().unwrap());
@@ -65,7 +65,9 @@ async fn is_allowed(application: &Application<'_>, room: &str, grants: &Value, a
         Action::Publish(source) => publishes(&mut client, source).await,
         Action::Subscribe => {
             client.pending().await;
-            requests(server).iter().any(|request| matches!(request, ControlRequest::Offer { .. }))
+            requests(server)
+                .iter()
+                .any(|request| matches!(request, ControlRequest::Offer { add, .. } if !add.is_empty()))
         }
         Action::SendData => {
             let value = Some(Content::User(UserPacket::default()));

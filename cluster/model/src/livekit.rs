@@ -80,6 +80,8 @@ pub struct LiveKitClient {
     pub subscribers: Option<Arc<[u8]>>,
     /// Whether the SDK encrypts the frames of a track.
     pub is_encrypted: bool,
+    /// The version of the protocol between clients, by which they choose how to send RPC and streams to this one.
+    pub protocol: u32,
 }
 
 impl LiveKitClient {

@@ -1,5 +1,7 @@
 //! Lets a transport take over what the SFU does by default: choosing tracks, waiting for offers, and routing messages.
 
+use std::time::Duration;
+
 use crate::{MediaKind, ParticipantId, Source};
 
 /// How a session differs from the default.
@@ -11,6 +13,8 @@ pub struct SessionOptions {
     pub opaque_data: bool,
     /// Audio is never wrapped in RED.
     pub without_red: bool,
+    /// The session survives at least this long without packets. This is for clients that can't quickly replace it.
+    pub outage: Duration,
 }
 
 /// A request to the media worker of a session.
@@ -21,6 +25,7 @@ pub enum ControlRequest {
     /// Sets the track of each slot. All other slots are empty.
     Bind(Vec<Binding>),
     /// Makes an offer that adds slots, and deactivates those with these mids. The result is [`ControlEvent::Offer`].
+    /// A first offer without slots only establishes the connection.
     Offer { add: Vec<MediaKind>, retire: Vec<String>, restarts_ice: bool },
     /// The client's answer to that offer. An invalid one closes the session.
     Answer(String),

@@ -204,7 +204,7 @@ impl Session {
         let checked = {
             let known: Vec<&str> = self.slots.iter().map(|slot| slot.name.as_str()).collect();
             let limits = if self.options().bound_slots { sdp::offer::BOUND_LIMITS } else { sdp::offer::LIMITS };
-            let negotiated = sdp::offer::Negotiated { mids: &self.mids, slots: &known, limits };
+            let negotiated = sdp::offer::Negotiated { rtc: &self.rtc, mids: &self.mids, slots: &known, limits };
             sdp::offer::check(now, template, negotiated, sdp, tracks, slots)?
         };
         self.declare_streams();

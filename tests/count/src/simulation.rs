@@ -79,7 +79,8 @@ impl Simulation {
         self.command(server, Command::OpenSession { session, participant, room: self.room, view_only: false })?;
         let (sdp, tracks, slots) = (offer.sdp, offer.tracks, offer.slots);
         if self.is_livekit {
-            let options = SessionOptions { bound_slots: true, opaque_data: true, without_red: true };
+            let options =
+                SessionOptions { bound_slots: true, opaque_data: true, without_red: true, ..Default::default() };
             self.command(server, Command::Control { session, request: ControlRequest::Configure(options) })?;
             // The first and the last slot carry the tracks of the first participant.
             let participant = self.clients[0].participant;

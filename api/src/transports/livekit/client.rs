@@ -9,6 +9,8 @@ mod negotiation;
 mod publications;
 mod requests;
 mod roster;
+mod sdk;
+mod selection;
 mod subscriptions;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -29,6 +31,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 pub(super) use self::data::fuzz_packet;
 pub(super) use self::requests::{consent_in, update};
+pub(super) use self::sdk::Sdk;
 use super::access::Access;
 use super::resume::{self, Registration, Resumable};
 use super::socket::{Closed, Socket};
@@ -42,14 +45,15 @@ use crate::signalling::InternalClient;
 
 /// The SDKs choose their own tracks and define their own packets. They may encrypt frames, which a browser can't decrypt
 /// if they are wrapped in RED.
-const SESSION_OPTIONS: SessionOptions = SessionOptions { bound_slots: true, opaque_data: true, without_red: true };
+const SESSION_OPTIONS: SessionOptions =
+    SessionOptions { bound_slots: true, opaque_data: true, without_red: true, outage: OUTAGE };
 
 /// How often clients send a ping, and after how long without a response they reconnect, in seconds.
 const PING_INTERVAL: i32 = 5;
 const PING_TIMEOUT: i32 = 15;
 
-/// How long a session outlives its WebSocket.
-const RESUME_TIME: Duration = Duration::from_secs(10);
+/// How long a session survives without its WebSocket or without packets. The SDKs count on LiveKit's value.
+const OUTAGE: Duration = Duration::from_secs(15);
 
 /// The SDKs give up after a few seconds in the waiting room. Their participant stays there for this long, so that a
 /// host can admit them before the next attempt.
@@ -66,6 +70,7 @@ pub(super) struct Entry {
     pub(super) auto_subscribe: bool,
     /// The offer that came with the join request.
     pub(super) offer: Option<SessionDescription>,
+    pub(super) sdk: Sdk,
 }
 
 /// Why a connection ends, and what the client should do next.
@@ -140,6 +145,8 @@ struct Client {
     subscriptions: subscriptions::Subscriptions,
     negotiation: negotiation::Negotiation,
     packets: data::Queue,
+    /// The highest sequence number of the client's reliable packets.
+    last_sequence: u32,
     /// The chat messages that the client is still sending, by the id of their stream.
     chat_streams: BTreeMap<String, chat::ChatStream>,
 }
@@ -192,6 +199,7 @@ pub(super) async fn run(
         subscriptions: subscriptions::Subscriptions::default(),
         negotiation: negotiation::Negotiation::default(),
         packets: data::Queue::default(),
+        last_sequence: 0,
         chat_streams: BTreeMap::new(),
     };
     let Err(mut end) = client.serve(*joined, early, events, resumable.register(session)).await;
@@ -254,7 +262,7 @@ impl Client {
                     Ok(SignalRequest { message: None }) => {}
                     // The session must not resume without the message, which may have restricted who subscribes.
                     Err(Closed) if self.socket.has_refused => return Err(End::reconnect(DisconnectReason::StateMismatch)),
-                    Err(Closed) => self.resume_by = Some(Instant::now() + RESUME_TIME),
+                    Err(Closed) => self.resume_by = Some(Instant::now() + OUTAGE),
                 },
                 () = sleep_until(self.resume_by.unwrap_or_else(Instant::now)), if self.resume_by.is_some() => {
                     return Err(End::LOST);
@@ -275,6 +283,9 @@ impl Client {
 
     async fn join(&mut self, joined: Joined) -> Result<(), End> {
         self.command(self.session, MediaCommand::Control(ControlRequest::Configure(SESSION_OPTIONS)))?;
+        if self.app.directory().read_local().cluster_version() >= 4 {
+            Arc::make_mut(&mut self.entry.client).protocol = self.entry.sdk.protocol;
+        }
         let introduced = self.change(ClientChange::Introduce(Arc::clone(&self.entry.client))).await;
         introduced.map_err(|_| End::reconnect(DisconnectReason::JoinFailure))?;
         let (room, participant, other_participants) = self.read_roster()?;
@@ -314,9 +325,13 @@ impl Client {
         if !self.resume_negotiation() {
             return Err(End::reconnect(DisconnectReason::StateMismatch));
         }
-        let (ice_servers, server_info) = (self.ice_servers.clone(), Some(view::server()));
-        self.outbox
-            .insert(0, Response::Reconnect(ReconnectResponse { ice_servers, server_info, ..Default::default() }));
+        let response = ReconnectResponse {
+            ice_servers: self.ice_servers.clone(),
+            server_info: Some(view::server()),
+            last_message_seq: self.last_sequence,
+            client_configuration: None,
+        };
+        self.outbox.insert(0, Response::Reconnect(response));
         self.repeat_publications();
         self.repeat_roster();
         self.renew_token();
@@ -329,7 +344,7 @@ impl Client {
         let mut messages = std::mem::take(&mut self.outbox).into_iter();
         while let Some(message) = self.resume_by.is_none().then(|| messages.next()).flatten() {
             if self.socket.send(&SignalResponse { message: Some(message) }).await.is_err() {
-                self.resume_by = Some(Instant::now() + RESUME_TIME);
+                self.resume_by = Some(Instant::now() + OUTAGE);
             }
         }
         self.outbox = messages.collect();

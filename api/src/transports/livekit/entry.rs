@@ -17,7 +17,7 @@ use plenary_directory::state::Need;
 use prost::Message;
 
 use super::access::{Access, Credentials, parameter};
-use super::client::{self, End, Entry};
+use super::client::{self, End, Entry, Sdk};
 use super::resume::{self, Resumable};
 use super::socket::{Socket, refuse};
 use super::view::display_name;
@@ -92,6 +92,7 @@ pub(super) async fn connect(
             has_one_connection: mode == Mode::OneConnection,
             auto_subscribe: request.connection_settings.is_none_or(|settings| settings.auto_subscribe),
             offer: request.publisher_offer,
+            sdk: Sdk::of(request.client_info, &head),
         };
         Ok(Socket::accept(upgrade, move |socket| client::run(app, socket, entry, token, permits, rest, resumable)))
     };

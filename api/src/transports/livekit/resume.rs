@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use livekit_protocol::DisconnectReason;
 use parking_lot::Mutex;
-use plenary_directory::model::{MeetingId, MeetingStatus, ParticipantStatus, Session, SessionId, UserId};
+use plenary_directory::model::{MeetingStatus, ParticipantStatus, Session, SessionId, UserId};
 use plenary_directory::state::State;
 use tokio::sync::mpsc;
 
@@ -63,11 +63,15 @@ pub(super) async fn reason_to_stay_out(
     sid: &str,
 ) -> Option<DisconnectReason> {
     let reason_in = |state: &State| {
-        let is_open = |id: &MeetingId| state.meeting(*id).is_some_and(|meeting| meeting.status != MeetingStatus::Ended);
-        let Some(meeting) = state.meeting_of_room(&key.tenant, &claims.video.room).filter(is_open) else {
-            return Some(DisconnectReason::RoomDeleted);
+        let (room, user) = (&claims.video.room, UserId::of_application_user(&claims.sub)?);
+        let Some(meeting) = state.meeting_of_room(&key.tenant, room) else {
+            // A room that has ended because this client was offline opens again when it joins.
+            return state.was_sent_out_of_room(&key.tenant, room, &user).then_some(DisconnectReason::RoomDeleted);
         };
-        let record = state.participant_of(meeting, &UserId::of_application_user(&claims.sub)?)?;
+        if state.meeting(meeting).is_none_or(|meeting| meeting.status == MeetingStatus::Ended) {
+            return Some(DisconnectReason::RoomDeleted);
+        }
+        let record = state.participant_of(meeting, &user)?;
         if record.status == ParticipantStatus::Removed || record.was_removed {
             return Some(DisconnectReason::ParticipantRemoved);
         }

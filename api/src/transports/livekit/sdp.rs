@@ -28,6 +28,10 @@ impl Description {
         Self(sections)
     }
 
+    pub(super) fn mids(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().skip(1).map(Section::mid)
+    }
+
     /// The text after `change` has been applied to each audio and video section.
     pub(super) fn rewrite(mut self, change: impl FnMut(&mut Section)) -> String {
         self.0.iter_mut().filter(|section| section.kind().is_some()).for_each(change);
@@ -100,6 +104,19 @@ impl Section {
         self.0[0] = words.join(" ");
     }
 
+    /// Turns one of Opus's parameters on or off (RFC 7587 §6.1). They are all off by default.
+    pub(super) fn set_opus_flag(&mut self, name: &str, is_on: bool) {
+        let mut maps = self.0.iter().filter_map(|line| line.strip_prefix("a=rtpmap:")?.split_once(' '));
+        let Some((format, _)) = maps.find(|(_, codec)| codec.starts_with("opus/")) else { return };
+        let (prefix, flag) = (format!("a=fmtp:{format} "), format!("{name}=1"));
+        for line in &mut self.0 {
+            let Some(parameters) = line.strip_prefix(&prefix) else { continue };
+            let others = parameters.split(';').filter(|one| one.split('=').next() != Some(name));
+            let parameters: Vec<&str> = others.chain(is_on.then_some(flag.as_str())).collect();
+            *line = format!("{prefix}{}", parameters.join(";"));
+        }
+    }
+
     /// Names the participant and the track that a section carries, by their sids. Clients read both from the `msid`.
     pub(super) fn set_track(&mut self, sids: Option<(String, String)>) {
         self.0.retain(|line| !(line.starts_with("a=msid:") || line.starts_with("a=ssrc:") && line.contains(" msid:")));
@@ -126,6 +143,21 @@ mod tests {
         let answer = ["v=0", "m=video 9 RTP 96 97 108", "a=rtpmap:96 VP8/90000", "a=rtpmap:108 H264/90000"];
         assert_eq!(rewritten(&answer, |section| section.prefer("h264"))[1], "m=video 9 RTP 108 96 97");
         assert_eq!(rewritten(&answer, |section| section.prefer("av1")), answer);
+    }
+
+    #[test]
+    fn only_the_named_parameter_of_opus_changes() {
+        let answer = [
+            "m=audio 9 RTP 111 63",
+            "a=rtpmap:111 opus/48000/2",
+            "a=fmtp:111 usedtx=1;sprop-stereo=1;stereo=0",
+            "a=fmtp:63 111/111",
+        ];
+        let lines = rewritten(&answer, |section| {
+            section.set_opus_flag("usedtx", false);
+            section.set_opus_flag("stereo", true);
+        });
+        assert_eq!(lines[2..], ["a=fmtp:111 sprop-stereo=1;stereo=1", "a=fmtp:63 111/111"]);
     }
 
     #[test]

@@ -124,6 +124,7 @@ pub(super) fn participant(participant: &Participant) -> ParticipantInfo {
     ParticipantInfo {
         sid: participant_sid(participant),
         identity: identity(participant),
+        client_protocol: client.map_or(0, |client| client.protocol.cast_signed()),
         state: if is_in_call(participant) { Status::Active } else { Status::Disconnected }.into(),
         is_publisher: !tracks.is_empty(),
         tracks,

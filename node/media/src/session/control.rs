@@ -3,8 +3,8 @@
 use std::time::Instant;
 
 use plenary_model::{Binding, ControlEvent, MediaKind, Packet, SessionOptions};
-use str0m::Rtc;
-use str0m::change::{SdpAnswer, SdpPendingOffer};
+use str0m::change::{SdpAnswer, SdpApi, SdpPendingOffer};
+use str0m::channel::ChannelConfig;
 use str0m::media::{Direction, Mid};
 
 use super::slot_table::SlotIndex;
@@ -32,6 +32,7 @@ impl Session {
             *self.rtc = template.with_message_size(Packet::BYTES_MAX).build(now);
             self.opaque = Some(Box::default());
         }
+        self.liveness.tolerate(options.outage);
         self.control = Some(Box::new(Control { options, bindings: Vec::new(), offered: None }));
     }
 
@@ -64,7 +65,12 @@ impl Session {
         restarts_ice: bool,
     ) -> Option<ControlEvent> {
         self.declare_streams();
-        let offer = offer(&mut self.rtc, add, retire, restarts_ice);
+        let mut changes = self.rtc.sdp_api();
+        if self.ufrag.is_none() && add.is_empty() {
+            // A connection needs an m-line. The client is not told about a negotiated channel, so it stays unused.
+            changes.add_channel_with_config(ChannelConfig { negotiated: Some(0), ..ChannelConfig::default() });
+        }
+        let offer = offer(changes, add, retire, restarts_ice);
         self.take_over_streams();
         let (sdp, (pending, added)) = offer?;
         let mids = added.iter().map(|(mid, _)| mid.to_string()).collect();
@@ -93,8 +99,12 @@ impl Session {
     }
 }
 
-fn offer(rtc: &mut Rtc, add: &[MediaKind], retire: &[String], restarts_ice: bool) -> Option<(String, Pending)> {
-    let mut changes = rtc.sdp_api();
+fn offer(
+    mut changes: SdpApi<'_>,
+    add: &[MediaKind],
+    retire: &[String],
+    restarts_ice: bool,
+) -> Option<(String, Pending)> {
     if restarts_ice {
         let keeps_candidates = true;
         changes.ice_restart(keeps_candidates);

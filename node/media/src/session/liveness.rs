@@ -78,6 +78,11 @@ impl Liveness {
         }
     }
 
+    /// Keeps the session for at least this long without packets.
+    pub(super) fn tolerate(&mut self, outage: Duration) {
+        self.close_timeout = self.close_timeout.max(outage);
+    }
+
     /// Starts the connection timeout after an offer was answered, unless the client is already connected.
     pub(super) const fn start_connecting(&mut self, now: Instant) {
         if matches!(self.state, State::Idle) {
@@ -127,7 +132,7 @@ impl Liveness {
                 self.longest_interval = between;
                 (self.silent_timeout, self.close_timeout) = (
                     SILENT_TIMEOUT.max(between.mul_f64(INTERVAL_FACTORS.0)),
-                    CLOSE_TIMEOUT.max(between.mul_f64(INTERVAL_FACTORS.1)),
+                    self.close_timeout.max(between.mul_f64(INTERVAL_FACTORS.1)),
                 );
             }
         }

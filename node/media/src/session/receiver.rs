@@ -104,6 +104,8 @@ impl Receiver {
     /// Applies an offer that `rtc` has accepted. `mids` are those of all its m-lines.
     pub(super) fn negotiate(&mut self, rtc: &mut Rtc, published: &[PublishLine], mids: &[String]) {
         self.formats = formats::negotiated(rtc);
+        // The mid of a recycled m-line is gone.
+        self.layers.all.retain(|layer| rtc.media(layer.mid).is_some());
         self.layers.negotiate(rtc, published);
         mids.iter().for_each(|mid| self.layers.take_over(rtc, mid.as_str().into()));
     }

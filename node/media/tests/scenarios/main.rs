@@ -12,6 +12,8 @@ mod cascade;
 #[cfg(test)]
 mod common;
 #[cfg(test)]
+mod control;
+#[cfg(test)]
 mod encoders;
 #[cfg(test)]
 mod faults;

@@ -42,6 +42,43 @@ fn garbage_is_counted_and_not_answered() {
 }
 
 #[test]
+fn a_rejected_m_line_can_be_recycled_with_a_new_mid() {
+    let mut world = World::new(39, &[1]);
+    world.join(1, 0);
+    world.join(2, 0);
+    let (session, sdp) = (world.client(1).session, world.client(1).offer(0, 1));
+    let (tracks, slots) = (world.client(1).tracks(), world.client(1).slot_names());
+    let camera = tracks[1].0.clone();
+    // Offers the camera's m-line under a mid. libwebrtc rejects the m-line of a stopped transceiver.
+    let is_accepted = |world: &mut World, mid: &str, is_stopped: bool| {
+        let (mut sdp, mut tracks) = (sdp.clone(), tracks.clone());
+        sdp = sdp.replacen(&format!(" {camera} "), &if is_stopped { " ".to_owned() } else { format!(" {mid} ") }, 1);
+        sdp = sdp.replace(&format!("a=mid:{camera}\r"), &format!("a=mid:{mid}\r"));
+        mid.clone_into(&mut tracks[1].0);
+        if is_stopped {
+            sdp = sdp.replacen("m=video 9", "m=video 0", 1);
+            tracks.pop();
+        }
+        world.command(0, Command::Offer { session, request: 9, sdp, tracks, slots: slots.clone() });
+        let mut answers = world.client(1).events.drain(..).filter_map(|(_, event)| {
+            if let SessionEvent::Answer { result, .. } = event { Some(result.is_ok()) } else { None }
+        });
+        answers.next_back().unwrap()
+    };
+    assert!(is_accepted(&mut world, &camera, false));
+    assert!(!is_accepted(&mut world, "second", false), "the m-line is in use");
+    assert!(is_accepted(&mut world, &camera, true));
+    assert!(is_accepted(&mut world, "second", false));
+    assert!(is_accepted(&mut world, "second", true));
+    world.run(secs(1));
+
+    // The client itself has sent on its first mid all along.
+    let before = world.client(2).from(1, false).len();
+    assert!(is_accepted(&mut world, &camera, false));
+    world.run_until(secs(3), |world| world.client(2).from(1, false).len() > before + 50);
+}
+
+#[test]
 fn an_invalid_offer_leaves_the_session_unchanged() {
     let mut world = World::new(32, &[1]);
     world.join(1, 0);

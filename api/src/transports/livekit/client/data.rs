@@ -69,8 +69,7 @@ fn size(packet: &Packet) -> usize {
 
 /// Writes the sender into a packet, whatever the client has claimed. `None` for a packet that is not for other clients.
 #[expect(deprecated, reason = "older SDKs use only these fields")]
-fn stamp(bytes: &[u8], sender: &ParticipantInfo) -> Option<DataPacket> {
-    let mut packet: DataPacket = protobuf::decode(bytes).ok()?;
+fn stamp(mut packet: DataPacket, sender: &ParticipantInfo) -> Option<DataPacket> {
     let is_hidden = sender.permission.as_ref().is_some_and(|permissions| permissions.hidden);
     // Agents send transcriptions in the name of the participant who spoke.
     if sender.kind() != Kind::Agent || packet.participant_identity.is_empty() {
@@ -78,7 +77,7 @@ fn stamp(bytes: &[u8], sender: &ParticipantInfo) -> Option<DataPacket> {
     }
     let is_own = packet.participant_identity == sender.identity;
     packet.participant_sid = if is_own { sender.sid.clone() } else { String::new() };
-    // The numbers only serve to resume a session.
+    // The node has dropped the duplicates, so receivers need no numbers.
     packet.sequence = 0;
     match packet.value.as_mut()? {
         Value::Speaker(_) | Value::Metrics(_) => return None,
@@ -94,12 +93,20 @@ fn stamp(bytes: &[u8], sender: &ParticipantInfo) -> Option<DataPacket> {
 }
 
 pub(crate) fn fuzz_packet(bytes: &[u8]) {
-    let _ = stamp(bytes, &ParticipantInfo::default());
+    let _ = protobuf::decode(bytes).map(|packet| stamp(packet, &ParticipantInfo::default()));
 }
 
 impl Client {
     pub(super) async fn handle_packet(&mut self, Packet { is_reliable, bytes }: Packet) -> Result<(), End> {
-        let packet = stamp(&bytes, &self.roster.own).filter(|_| self.roster.permissions().can_publish_data);
+        let Ok(packet) = protobuf::decode::<DataPacket>(&bytes) else { return Ok(()) };
+        // After a resume, the SDKs repeat packets that the data channel may have delivered meanwhile.
+        if is_reliable && packet.sequence > 0 {
+            if packet.sequence <= self.last_sequence {
+                return Ok(());
+            }
+            self.last_sequence = packet.sequence;
+        }
+        let packet = stamp(packet, &self.roster.own).filter(|_| self.roster.permissions().can_publish_data);
         let Some(packet) = packet else { return Ok(()) };
         let Some(to) = self.recipients(&packet) else { return Ok(()) };
         if !self.read_chat(&packet, to.is_empty()).await {
@@ -156,10 +163,10 @@ mod tests {
     #[test]
     fn only_an_agent_can_send_in_the_name_of_someone_else() {
         let value = Some(Value::User(UserPacket::default()));
-        let forged = DataPacket { participant_identity: "bob".to_owned(), value, ..Default::default() }.encode_to_vec();
+        let forged = DataPacket { participant_identity: "bob".to_owned(), value, ..Default::default() };
         let sender =
             |kind: Kind| ParticipantInfo { identity: "ada".to_owned(), kind: kind.into(), ..Default::default() };
-        let claimed = |kind| stamp(&forged, &sender(kind)).map(|packet| packet.participant_identity);
+        let claimed = |kind| stamp(forged.clone(), &sender(kind)).map(|packet| packet.participant_identity);
         assert_eq!(claimed(Kind::Standard).as_deref(), Some("ada"));
         assert_eq!(claimed(Kind::Agent).as_deref(), Some("bob"));
     }

@@ -1,7 +1,8 @@
 //! Negotiates a client's m-lines.
 //!
 //! With one connection, the client makes all offers, and the node asks for one when it needs to change something. With
-//! two, the node makes the offers for the second one, which is a media session of its own.
+//! two, the node makes the offers for the second one, which is a media session of its own. It connects at the join,
+//! because Android's SDK completes no reconnect without it.
 //!
 //! **Invariant:** an m-line carries one track in its life. Clients learn a track's owner from the SDP, which does not
 //! arrive in step with the media.
@@ -15,7 +16,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::publications::Publication;
+use super::publications::{Publication, is_stereo};
 use super::subscriptions::Track;
 use super::{Client, End};
 use crate::app::App;
@@ -43,8 +44,8 @@ pub(super) struct Negotiation {
     unanswered: VecDeque<u32>,
     /// Whether the node is waiting for an offer that it has asked for, or for the answer to its own.
     is_waiting: bool,
-    /// The tracks for which the node's offer adds m-lines, until their mids are known.
-    adding: Vec<Track>,
+    /// Set while the media worker makes an offer: the tracks for which it adds m-lines.
+    adding: Option<Vec<Track>>,
     /// Whether the node's next offer restarts ICE, because the client may be in another network.
     restarts_ice: bool,
     offers_made: u32,
@@ -119,7 +120,8 @@ impl Client {
         let missing = negotiation.missing(tracks);
         let has_ended =
             negotiation.slots.iter().filter_map(|slot| slot.track.as_ref()).any(|one| !tracks.contains(one));
-        if negotiation.is_waiting || missing.is_empty() && !has_ended && !negotiation.restarts_ice {
+        let connects = negotiation.restarts_ice || !self.entry.has_one_connection && negotiation.second.is_none();
+        if negotiation.is_waiting || missing.is_empty() && !has_ended && !connects {
             return Ok(());
         }
         let (lines, unused) = &negotiation.offered;
@@ -129,7 +131,7 @@ impl Client {
         }
         if !self.entry.has_one_connection {
             let (add, retire) = (missing.iter().map(|track| track.source.kind()).collect(), negotiation.retire(tracks));
-            (negotiation.adding, negotiation.is_waiting) = (missing, true);
+            (negotiation.adding, negotiation.is_waiting) = (Some(missing), true);
             let restarts_ice = std::mem::take(&mut negotiation.restarts_ice);
             let session = self.open_second()?;
             return self.command(session, MediaCommand::Control(ControlRequest::Offer { add, retire, restarts_ice }));
@@ -153,7 +155,7 @@ impl Client {
         self.outbox.retain(|message| !matches!(message, Response::Answer(_)));
         self.negotiation.restarts_ice = self.negotiation.second.is_some();
         let is_unsent =
-            !self.negotiation.adding.is_empty() || self.outbox.iter().any(|one| matches!(one, Response::Offer(_)));
+            self.negotiation.adding.is_some() || self.outbox.iter().any(|one| matches!(one, Response::Offer(_)));
         self.entry.has_one_connection || !self.negotiation.is_waiting || is_unsent
     }
 
@@ -215,7 +217,11 @@ impl Client {
             (missing, negotiation.is_waiting) = (negotiation.missing(&subscriptions.tracks), false);
         }
         let (published, mut lines, mut unused, mut has_new_codec) = (publications.len(), 0, Vec::new(), false);
-        let sdp = Description::parse(&offer.sdp).rewrite(|section| {
+        let description = Description::parse(&offer.sdp);
+        // The phone SDKs recycle the m-line of an ended video with a new mid.
+        let mids: BTreeSet<&str> = description.mids().collect();
+        negotiation.published.retain(|mid| mids.contains(mid.as_str()));
+        let sdp = description.rewrite(|section| {
             let (mid, Some(kind)) = (section.mid().to_owned(), section.kind()) else { return };
             lines += 1;
             // A track can be unpublished before its first offer. Its m-line then only names it.
@@ -267,7 +273,7 @@ impl Client {
         let negotiation = if self.entry.has_one_connection { &self.negotiation } else { &none };
         let answer = negotiation.describe("answer", id, sdp, |section| {
             if let Some(one) = self.publications.iter().find(|one| one.mid.as_deref() == Some(section.mid())) {
-                section.prefer(one.codec());
+                one.configure(section);
             }
         });
         self.outbox.push(Response::Answer(answer));
@@ -300,14 +306,21 @@ impl Client {
             }
             MediaEvent::Control(ControlEvent::Offer { sdp, mids }) => {
                 let negotiation = &mut self.negotiation;
-                let added = mids.into_iter().zip(std::mem::take(&mut negotiation.adding));
+                let added = mids.into_iter().zip(negotiation.adding.take().unwrap_or_default());
                 negotiation.slots.extend(added.map(|(mid, track)| Slot {
                     mid,
                     track: Some(track),
                     is_negotiated: false,
                 }));
                 negotiation.offers_made += 1;
-                self.outbox.push(Response::Offer(negotiation.describe("offer", negotiation.offers_made, &sdp, |_| {})));
+                let offer = negotiation.describe("offer", negotiation.offers_made, &sdp, |section| {
+                    // Browsers mix a track down to mono unless its sender announces stereo.
+                    let mut tracks = self.roster.peers.values().flat_map(|peer| &peer.info.tracks);
+                    if tracks.any(|track| is_stereo(track) && Some(track.sid.as_str()) == section.track_id()) {
+                        section.set_opus_flag("sprop-stereo", true);
+                    }
+                });
+                self.outbox.push(Response::Offer(offer));
             }
             MediaEvent::Control(ControlEvent::Received(packet)) => self.handle_packet(packet).await?,
             MediaEvent::Layers { source, rids, .. } => self.tell_layers(source, &rids),

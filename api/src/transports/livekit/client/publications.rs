@@ -1,13 +1,14 @@
 //! The tracks that a client publishes. Each takes the first free source of its type.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use livekit_protocol::request_response::{Reason, Request};
 use livekit_protocol::signal_response::Message as Response;
 use livekit_protocol::{
-    AddTrackRequest, MuteTrackRequest, ParticipantPermission, RequestResponse, SimulcastCodecInfo, SubscribedCodec,
-    SubscribedQuality, SubscribedQualityUpdate, TrackInfo, TrackPublishedResponse, TrackSource, TrackSubscribed,
-    TrackType, TrackUnpublishedResponse, VideoQuality, encryption,
+    AddTrackRequest, AudioTrackFeature, MuteTrackRequest, ParticipantPermission, RequestResponse, SimulcastCodecInfo,
+    SubscribedCodec, SubscribedQuality, SubscribedQualityUpdate, TrackInfo, TrackPublishedResponse, TrackSource,
+    TrackSubscribed, TrackType, TrackUnpublishedResponse, VideoQuality, encryption,
 };
 use plenary_directory::model::{MediaKind, PublishedTrack, Source};
 use plenary_directory::state::ClientChange;
@@ -15,7 +16,7 @@ use prost::Message;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::Client;
+use super::{Client, Sdk};
 use crate::http::problem::Problem;
 use crate::transports::livekit::sdp::{RIDS, Section};
 use crate::transports::livekit::view;
@@ -54,7 +55,7 @@ pub(super) struct Publication {
 impl Publication {
     /// The name of the codec, such as `vp8`.
     pub(super) fn codec(&self) -> &str {
-        self.info.mime_type.rsplit('/').next().unwrap_or_default()
+        codec_name(&self.info.mime_type)
     }
 
     /// Takes the codec from the offer, because the native SDKs don't announce theirs. Returns whether it has changed.
@@ -66,6 +67,26 @@ impl Publication {
         self.info.codecs.iter_mut().for_each(|one| one.mime_type.clone_from(&self.info.mime_type));
         true
     }
+
+    /// Writes into the answer how the client has asked to send the track.
+    pub(super) fn configure(&self, section: &mut Section) {
+        section.prefer(self.codec());
+        if self.info.audio_features.contains(&AudioTrackFeature::TfNoDtx.into()) {
+            section.set_opus_flag("usedtx", false);
+        }
+        if is_stereo(&self.info) {
+            section.set_opus_flag("stereo", true);
+        }
+    }
+}
+
+/// The name of a codec that may be given as a MIME type.
+fn codec_name(codec: &str) -> &str {
+    codec.rsplit('/').next().unwrap_or_default()
+}
+
+pub(super) fn is_stereo(track: &TrackInfo) -> bool {
+    track.audio_features.contains(&AudioTrackFeature::TfStereo.into())
 }
 
 fn may_publish(permissions: &ParticipantPermission, source: TrackSource) -> bool {
@@ -102,15 +123,19 @@ fn free_source(first: Source, publications: &[Publication], cluster_version: u8)
 }
 
 #[expect(deprecated, reason = "older SDKs read only these fields")]
-fn describe(request: &AddTrackRequest) -> TrackInfo {
-    let requested = request.simulcast_codecs.first();
-    let codec = requested.and_then(|one| one.codec.rsplit('/').next()).filter(|codec| !codec.is_empty());
+fn describe(request: &AddTrackRequest, sdk: &Sdk) -> TrackInfo {
+    // The others are backup codecs. The SDKs switch to the codec that the response names.
+    let requested = request.simulcast_codecs.iter().find(|one| sdk.can_publish(codec_name(&one.codec)));
+    let codec = requested.map(|one| codec_name(&one.codec)).filter(|codec| !codec.is_empty());
     let mime_type = match request.r#type() {
         TrackType::Video => format!("video/{}", codec.unwrap_or("vp8").to_uppercase()),
         TrackType::Audio | TrackType::Data => "audio/opus".to_owned(),
     };
     let layers = requested.map(|one| &one.layers).filter(|layers| !layers.is_empty()).unwrap_or(&request.layers);
     let codec = SimulcastCodecInfo { mime_type: mime_type.clone(), layers: layers.clone(), ..Default::default() };
+    let mut features: BTreeSet<i32> = request.audio_features.iter().copied().collect();
+    let [stereo, no_dtx] = [AudioTrackFeature::TfStereo, AudioTrackFeature::TfNoDtx].map(i32::from);
+    features.extend(request.stereo.then_some(stereo).into_iter().chain(request.disable_dtx.then_some(no_dtx)));
     TrackInfo {
         sid: view::sid("TR", Uuid::new_v4()),
         r#type: request.r#type,
@@ -125,7 +150,10 @@ fn describe(request: &AddTrackRequest) -> TrackInfo {
         codecs: vec![codec],
         encryption: request.encryption,
         stream: request.stream.clone(),
-        audio_features: request.audio_features.clone(),
+        stereo: features.contains(&stereo),
+        disable_dtx: features.contains(&no_dtx),
+        audio_features: features.into_iter().collect(),
+        packet_trailer_features: request.packet_trailer_features.clone(),
         ..TrackInfo::default()
     }
 }
@@ -174,7 +202,7 @@ impl Client {
         let first = first.ok_or_else(|| (Reason::NotAllowed, "you may not publish this track".to_owned()))?;
         let version = self.app.directory().read_local().cluster_version();
         let source = free_source(first, &self.publications, version).map_err(|limit| (Reason::LimitExceeded, limit))?;
-        let info = describe(request);
+        let info = describe(request, &self.entry.sdk);
         if info.encoded_len() > MAX_DESCRIPTION_BYTES {
             return Err((Reason::LimitExceeded, "the name of the track is too long: shorten it".to_owned()));
         }
@@ -258,6 +286,10 @@ impl Client {
     /// Tells the client which simulcast layers of a source have subscribers, which LiveKit calls dynacast.
     #[expect(deprecated, reason = "older SDKs read only `subscribed_qualities`")]
     pub(super) fn tell_layers(&mut self, source: Source, rids: &[String]) {
+        // With SVC, one stream without a RID carries all layers, and turning them off would stop the video.
+        if rids.is_empty() {
+            return;
+        }
         let Some(one) = self.publications.iter_mut().find(|one| one.source == source && one.info.simulcast) else {
             return;
         };

@@ -1,14 +1,15 @@
 //! Decides which tracks a client receives.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use livekit_protocol::signal_response::Message as Response;
 use livekit_protocol::{
     StreamState, StreamStateInfo, StreamStateUpdate, SubscriptionError, SubscriptionPermissionUpdate,
     SubscriptionResponse, UpdateTrackSettings, VideoQuality,
 };
-use plenary_directory::model::{MediaKind, ParticipantId, Source};
+use plenary_directory::model::{ParticipantId, Source};
 
+use super::selection::{Need, select};
 use super::{Client, End};
 
 /// The maximum number of tracks that a client receives at a time.
@@ -85,14 +86,11 @@ impl Client {
         }
         let wanted = self.wanted_tracks();
         let Subscriptions { tracks, choices, .. } = &mut self.subscriptions;
-        let sids: BTreeSet<&str> = wanted.iter().map(|track| track.sid.as_str()).collect();
-        tracks.retain(|track| sids.contains(track.sid.as_str()));
-        for track in &wanted {
-            let Some(choice) = choices.get_mut(&track.sid).filter(|_| !tracks.contains(track)) else { continue };
-            let was_over_limit = std::mem::replace(&mut choice.is_over_limit, tracks.len() == MAX_SUBSCRIPTIONS);
-            if !choice.is_over_limit {
-                tracks.push(track.clone());
-            } else if !was_over_limit {
+        *tracks = select(tracks, &wanted, MAX_SUBSCRIPTIONS);
+        for (track, _) in &wanted {
+            let Some(choice) = choices.get_mut(&track.sid) else { continue };
+            let was_over_limit = std::mem::replace(&mut choice.is_over_limit, !tracks.contains(track));
+            if choice.is_over_limit && !was_over_limit {
                 let (track_sid, err) = (track.sid.clone(), SubscriptionError::SeUnknown.into());
                 self.outbox.push(Response::SubscriptionResponse(SubscriptionResponse { track_sid, err }));
             }
@@ -104,8 +102,8 @@ impl Client {
         self.negotiate()
     }
 
-    /// The tracks that the client wants and may have, audio first. Tells it when a publisher's permission changes.
-    fn wanted_tracks(&mut self) -> Vec<Track> {
+    /// The tracks that the client wants and may have. Tells it when a publisher's permission changes.
+    fn wanted_tracks(&mut self) -> Vec<(Track, Need)> {
         let can_subscribe = self.roster.permissions().can_subscribe;
         let (mut before, mut wanted) = (std::mem::take(&mut self.subscriptions.choices), Vec::new());
         for (participant, peer) in &self.roster.peers {
@@ -118,12 +116,12 @@ impl Client {
                     self.outbox.push(Response::SubscriptionPermissionUpdate(update));
                 }
                 if can_subscribe && allowed && choice.is_subscribed.unwrap_or(self.entry.auto_subscribe) {
-                    wanted.push(Track { participant: *participant, source, participant_sid, sid: sid.clone() });
+                    let track = Track { participant: *participant, source, participant_sid, sid: sid.clone() };
+                    wanted.push((track, Need::of(info, choice.is_disabled)));
                 }
                 self.subscriptions.choices.insert(sid, choice);
             }
         }
-        wanted.sort_by_key(|track| track.source.kind() != MediaKind::Audio);
         wanted
     }
 

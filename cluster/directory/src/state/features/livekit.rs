@@ -134,7 +134,8 @@ struct_layout!(LiveKitKey { id, tenant, name, plain_secret, created_at, created_
 struct_layout!(LiveKitRoom { name, key, empty_timeout, departure_timeout, metadata, dispatches });
 struct_layout!(Dispatch { id, agent_name, metadata, job });
 struct_layout!(AgentJob { id, claimed_at, is_accepted });
-struct_layout!(LiveKitClient { is_agent, metadata, attributes, permissions, tracks, subscribers, is_encrypted });
+struct_layout!(LiveKitClient { is_agent, metadata, attributes, permissions, tracks, subscribers, is_encrypted }
+    since 4 { protocol });
 
 impl FeatureCommand for LiveKitCommand {
     fn meeting(&self) -> Option<MeetingId> {

@@ -5,7 +5,7 @@ use std::time::Instant;
 use plenary_model::{MediaKind, Source, check_sdp_size};
 use str0m::Rtc;
 use str0m::change::SdpOffer;
-use str0m::media::{Mid, Rid};
+use str0m::media::{Media, Mid, Rid};
 
 use super::description::{self, Direction, MediaLine};
 use super::normal_form::{self, Purpose};
@@ -30,6 +30,7 @@ pub(crate) const BOUND_LIMITS: Limits = Limits { slots: 160, lines: 160, bytes: 
 /// What a session has negotiated so far, and how much it may negotiate.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Negotiated<'s> {
+    pub(crate) rtc: &'s Rtc,
     pub(crate) mids: &'s [String],
     pub(crate) slots: &'s [&'s str],
     pub(crate) limits: Limits,
@@ -61,7 +62,7 @@ pub(crate) struct PublishLine {
 pub(crate) fn check(
     now: Instant,
     template: &RtcTemplate,
-    Negotiated { mids: negotiated, slots: known_slots, limits }: Negotiated<'_>,
+    Negotiated { rtc, mids: negotiated, slots: known_slots, limits }: Negotiated<'_>,
     sdp: &str,
     tracks: &[(String, Source)],
     slots: &[String],
@@ -85,7 +86,8 @@ pub(crate) fn check(
     let sdp = form.text.as_str();
     SdpOffer::from_sdp_string(sdp).map_err(|error| OfferError::Malformed(error.to_string()))?;
     let lines = description::media_lines(sdp).map_err(OfferError::Malformed)?;
-    check_lines(&lines, negotiated, slots, limits)?;
+    check_counts(&lines, slots, limits)?;
+    check_order(&lines, rtc, negotiated)?;
     if !known_slots.iter().zip(slots).all(|(known, slot)| known == slot) || slots.len() < known_slots.len() {
         return Err(OfferError::Unsupported(format!("`slots` must begin with {}", known_slots.join(", "))));
     }
@@ -103,14 +105,20 @@ pub(crate) fn check(
     Ok(CheckedOffer { offer, tracks, slots: checked_slots, mids, form })
 }
 
-fn check_lines(lines: &[MediaLine], negotiated: &[String], slots: &[String], limits: Limits) -> Result<(), OfferError> {
+fn check_counts(lines: &[MediaLine], slots: &[String], limits: Limits) -> Result<(), OfferError> {
     if lines.len() > limits.lines || slots.len() > limits.slots {
         let Limits { lines, slots, .. } = limits;
         return Err(OfferError::Unsupported(format!("at most {lines} m-lines and {slots} slots are supported")));
     }
-    // RFC 8829 §5.2.2: an m-line keeps its position for the life of the session.
+    Ok(())
+}
+
+/// RFC 8829 §5.2.2: an m-line keeps its position and its mid, but a rejected one can be recycled with a new mid.
+fn check_order(lines: &[MediaLine], rtc: &Rtc, negotiated: &[String]) -> Result<(), OfferError> {
+    let is_rejected = |mid: &str| rtc.media(mid.into()).is_some_and(Media::disabled);
+    let is_new = |line: &MediaLine| line.kind.is_some() && !negotiated.contains(&line.mid);
     for (index, mid) in negotiated.iter().enumerate() {
-        if lines.get(index).is_none_or(|line| line.mid != *mid) {
+        if !lines.get(index).is_some_and(|line| line.mid == *mid || is_rejected(mid) && is_new(line)) {
             return Err(OfferError::Unsupported(format!("m-line {index} must stay mid {mid}")));
         }
     }

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use plenary_media::io::{SessionEvent, SlotChange, SlotSource};
 use plenary_media::message::Lane;
-use plenary_model::{ParticipantId, SessionId, Source};
-use str0m::change::{SdpAnswer, SdpPendingOffer};
+use plenary_model::{ControlEvent, ParticipantId, SessionId, Source};
+use str0m::change::{SdpAnswer, SdpOffer, SdpPendingOffer};
 use str0m::channel::ChannelId;
 use str0m::media::{Direction, KeyframeRequestKind, MediaKind, Mid, Pt};
 use str0m::net::{DatagramRecv, Protocol, Receive, Transmit};
@@ -189,6 +189,18 @@ impl Client {
             }
         }
         self.events.push((now, event));
+    }
+
+    /// Answers the worker's last offer, and takes its new slots.
+    pub(crate) fn answer_offer(&mut self) -> String {
+        let offer = self.events.iter().rev().find_map(|(_, event)| {
+            if let SessionEvent::Control(ControlEvent::Offer { sdp, mids }) = event { Some((sdp, mids)) } else { None }
+        });
+        let (sdp, mids) = offer.unwrap();
+        self.slots.extend(mids.iter().map(|mid| Mid::from(mid.as_str())));
+        // Browsers start the DTLS handshake when they have the choice, but str0m would wait for it.
+        let offer = SdpOffer::from_sdp_string(&sdp.replace("a=setup:actpass", "a=setup:passive")).unwrap();
+        self.rtc.sdp_api().accept_offer(offer).unwrap().to_sdp_string()
     }
 
     /// Starts the camera, and a microphone with this audio level.

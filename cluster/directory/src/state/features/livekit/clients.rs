@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{ClientChange, LIVEKIT_METADATA_BYTES_MAX};
-use crate::model::{LiveKitClient, MeetingId, ParticipantId, SessionId};
+use crate::model::{LiveKitClient, MeetingId, ParticipantId, ParticipantStatus, SessionId, TenantId, UserId};
 use crate::state::{Rejection, State};
 
 /// The maximum size of a client's permissions, track descriptions and list of subscribers together, in bytes.
@@ -13,6 +13,18 @@ const MESSAGES_BYTES_MAX: usize = 10 * 1024;
 const MESSAGES_BYTES_MAX_V3: usize = 8 * 1024;
 
 impl State {
+    /// Whether a user's last visit to a room of this name was cut short, by the room's end or by their removal. Only
+    /// meetings that are not archived yet count.
+    #[must_use]
+    pub fn was_sent_out_of_room(&self, tenant: &TenantId, name: &str, user: &UserId) -> bool {
+        let records = self.records_of(tenant, [user.as_str()]).filter(|one| one.user.as_ref() == Some(user));
+        let visits = records.filter_map(|one| Some((one, self.meeting(one.meeting).filter(|room| room.name == name)?)));
+        visits.max_by_key(|(_, room)| room.started_at).is_some_and(|(one, room)| {
+            let stayed_to_end = room.ended_at.is_some() && one.left_at == room.ended_at;
+            stayed_to_end || one.status == ParticipantStatus::Removed || one.was_removed
+        })
+    }
+
     pub(super) fn change_client(
         &mut self,
         meeting: MeetingId,

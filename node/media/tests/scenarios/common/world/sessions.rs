@@ -2,7 +2,7 @@
 
 use plenary_media::io::{Command, Interest};
 use plenary_media::message::Lane;
-use plenary_model::{ParticipantId, RoomId, SessionId};
+use plenary_model::{ControlRequest, MediaKind, ParticipantId, RoomId, SessionId, SessionOptions};
 use uuid::Uuid;
 
 use super::{World, address};
@@ -68,6 +68,31 @@ impl World {
         self.unpublished.push(tag);
         self.enter_as(tag, worker, ParticipantId::from_uuid(Uuid::from_u128(0x200 + u128::from(tag))));
         self.announce();
+    }
+
+    /// Opens a session with these options for a client that only answers offers.
+    pub(crate) fn enter_controlled(&mut self, tag: Tag, worker: usize, options: SessionOptions) {
+        let session = SessionId::from_uuid(Uuid::from_u128(0x100 + u128::from(tag)));
+        let participant = ParticipantId::from_uuid(Uuid::from_u128(0x200 + u128::from(tag)));
+        self.clients.push(Client::new(self.now, tag, worker, address(tag), (session, participant), false, false));
+        self.unpublished.push(tag);
+        self.command(worker, Command::OpenSession { session, participant, room: self.room, view_only: true });
+        self.control(tag, ControlRequest::Configure(options));
+        self.announce();
+    }
+
+    pub(crate) fn control(&mut self, tag: Tag, request: ControlRequest) {
+        let (worker, session) = (self.client(tag).worker, self.client(tag).session);
+        self.command(worker, Command::Control { session, request });
+    }
+
+    /// Lets the worker offer more slots, and the client answer.
+    pub(crate) fn offer_to(&mut self, tag: Tag, add: &[MediaKind]) {
+        self.control(tag, ControlRequest::Offer { add: add.to_vec(), retire: Vec::new(), restarts_ice: false });
+        let answer = self.client(tag).answer_offer();
+        self.control(tag, ControlRequest::Answer(answer));
+        let at = self.clients.iter().position(|client| client.tag == tag).unwrap();
+        self.run_client(at);
     }
 
     fn enter_as(&mut self, tag: Tag, worker: usize, participant: ParticipantId) {
