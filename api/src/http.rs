@@ -2,6 +2,7 @@
 
 pub(crate) mod accept;
 pub(crate) mod access;
+pub(crate) mod application;
 pub(crate) mod archives;
 pub(crate) mod assets;
 pub(crate) mod body;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use plenary_directory::model::{ElementId, ElementVersion, MeetingId, ParticipantId, RoomId, WhiteboardId};
+use plenary_directory::model::{ElementId, ElementVersion, MeetingId, NodeId, ParticipantId, RoomId, WhiteboardId};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
@@ -87,6 +87,12 @@ pub enum LiveKitNotice {
     Subscribe { tracks: Vec<String>, is_subscribed: bool },
     /// The server API sends a data packet.
     Packet { is_reliable: bool, bytes: Arc<[u8]> },
+    /// The server API moves the client to this room, with this access token.
+    Move { token: String, room: Arc<[u8]> },
+    /// The server API sends an RPC request, and `caller` waits on `node` for the replies.
+    Call { caller: ParticipantId, node: NodeId, timeout_ms: u32, bytes: Arc<[u8]> },
+    /// The client's response to such a call; `None` for its acknowledgement.
+    Reply { node: NodeId, response: Option<Arc<[u8]>> },
 }
 
 /// A key message, as sent between nodes.
@@ -99,6 +105,12 @@ pub struct KeyMessage {
 }
 
 impl RoomNotice {
+    /// The node of a recipient who is not in the meeting, and whom the directory therefore does not know.
+    #[must_use]
+    pub const fn node(&self) -> Option<NodeId> {
+        if let NoticeContent::LiveKit(LiveKitNotice::Reply { node, .. }) = &self.content { Some(*node) } else { None }
+    }
+
     /// The approximate size in a message to another node, in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
@@ -109,7 +121,13 @@ impl RoomNotice {
                 NoticeContent::Typing { .. } | NoticeContent::LiveKit(LiveKitNotice::Subscribed { .. }) => 0,
                 NoticeContent::LiveKit(LiveKitNotice::Subscribe { tracks, .. }) => tracks.iter().map(String::len).sum(),
                 // JSON takes up to four characters for a byte.
-                NoticeContent::LiveKit(LiveKitNotice::Packet { bytes, .. }) => 4 * bytes.len(),
+                NoticeContent::LiveKit(LiveKitNotice::Packet { bytes, .. } | LiveKitNotice::Call { bytes, .. }) => {
+                    4 * bytes.len()
+                }
+                NoticeContent::LiveKit(LiveKitNotice::Move { token, room }) => token.len() + 4 * room.len(),
+                NoticeContent::LiveKit(LiveKitNotice::Reply { response, .. }) => {
+                    response.as_ref().map_or(0, |bytes| 4 * bytes.len())
+                }
                 NoticeContent::Data { push } => push.len(),
                 NoticeContent::Keys { messages } => messages.iter().map(|one| KEY_ENVELOPE + one.data.len()).sum(),
                 NoticeContent::Drawn { elements, .. } => {

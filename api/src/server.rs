@@ -19,6 +19,7 @@ use crate::balance::clients::Clients;
 use crate::features::participants::audience::Audience;
 use crate::features::reactions::collector::Reactions;
 use crate::features::whiteboards::Whiteboards;
+use crate::http::application::Applications;
 use crate::http::archives::include_meeting;
 use crate::http::in_process::InProcess;
 use crate::http::listener::HttpsListener;
@@ -69,7 +70,8 @@ impl Server {
     /// other nodes.
     #[must_use]
     pub fn new(settings: Settings, services: Services, whiteboards: Whiteboards) -> Self {
-        let features = features::state(settings.limits, whiteboards);
+        let mut features = features::state(settings.limits, whiteboards);
+        features.insert(Arc::new(Applications(livekit::reader)));
         let app = App::new(settings, services, features);
         let rest = InProcess::new(routes::finish(routes::routes(&app), app.clone()));
         let socket_io = SocketIo::new(app.clone(), rest.clone());

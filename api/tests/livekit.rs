@@ -4,9 +4,14 @@
 
 mod admission;
 mod connection;
+mod events;
 mod grants;
+mod history;
+mod moves;
 mod phones;
 mod placement;
+mod rooms;
+mod rpc;
 mod sizes;
 mod tracks;
 
@@ -36,9 +41,12 @@ struct Application<'s> {
 
 impl<'s> Application<'s> {
     async fn of(server: &'s LiveServer, tenant: &str) -> Self {
+        Self::with(server, tenant, &json!({"name": "App"})).await
+    }
+
+    async fn with(server: &'s LiveServer, tenant: &str, key: &Value) -> Self {
         let admin = server.world.token_with("root", tenant, Some("admin"));
-        let key =
-            server.world.ask("POST", "/api/livekit/keys", Some(&admin), Some(&json!({"name": "App"}))).await.json();
+        let key = server.world.ask("POST", "/api/livekit/keys", Some(&admin), Some(key)).await.json();
         let [id, secret] = ["id", "secret"].map(|name| key["data"][name].as_str().unwrap().to_owned());
         Self { server, admin, id, secret }
     }

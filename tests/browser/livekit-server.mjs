@@ -5,10 +5,10 @@ import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 
-import { AgentDispatchClient, DataPacket_Kind, EgressClient, RoomServiceClient, WebhookReceiver } from 'livekit-server-sdk';
+import { AccessToken, AgentDispatchClient, DataPacket_Kind, EgressClient, RoomServiceClient, WebhookReceiver } from 'livekit-server-sdk';
 
 import { eventually, until } from './lib/browser.mjs';
-import { inBrowser, inNode, receives, socketUrl, startAll, startProgram, useLiveKit } from './lib/livekit.mjs';
+import { inBrowser, inNode, inPython, receives, socketUrl, startAll, startProgram, useLiveKit } from './lib/livekit.mjs';
 import { ask, post } from './lib/rest.mjs';
 
 Object.assign(process.env, { PLENARY__WEBHOOKS__ALLOW_HTTP: 'true', PLENARY__WEBHOOKS__PRIVATE_NETWORKS: '127.0.0.0/8' });
@@ -37,7 +37,7 @@ const SDKS = {
       mute: (room, identity, sid) => sdk.mutePublishedTrack(room, identity, sid, true),
       unsubscribe: (room, identity, sid) => sdk.updateSubscriptions(room, identity, [sid], false),
       send: (room, topic) => sdk.sendData(room, new Uint8Array(3), DataPacket_Kind.RELIABLE, { topic }),
-      move: (room, identity) => refusal(sdk.moveParticipant(room, identity, 'other')),
+      move: (room, identity, to) => sdk.moveParticipant(room, identity, to),
       forward: (room, identity) => refusal(sdk.forwardParticipant(room, identity, 'other')),
       remove: (room, identity) => sdk.removeParticipant(room, identity),
       delete: (room) => sdk.deleteRoom(room),
@@ -51,13 +51,13 @@ const SDKS = {
       create: (name, metadata) => call('create_room', 'CreateRoomRequest', { name, metadata }),
       rooms: async () => (await call('list_rooms', 'ListRoomsRequest', {})).rooms ?? [],
       describe: (room, metadata) => call('update_room_metadata', 'UpdateRoomMetadataRequest', { room, metadata }),
-      participants: async (room) => (await call('list_participants', 'ListParticipantsRequest', { room })).participants,
+      participants: async (room) => (await call('list_participants', 'ListParticipantsRequest', { room })).participants ?? [],
       participant: (room, identity) => call('get_participant', 'RoomParticipantIdentity', { room, identity }),
       update: (room, identity, change) => call('update_participant', 'UpdateParticipantRequest', { room, identity, ...change }),
       mute: (room, identity, trackSid) => call('mute_published_track', 'MuteRoomTrackRequest', { room, identity, trackSid, muted: true }),
       unsubscribe: (room, identity, sid) => call('update_subscriptions', 'UpdateSubscriptionsRequest', { room, identity, trackSids: [sid] }),
       send: (room, topic) => call('send_data', 'SendDataRequest', { room, topic, data: 'AAAA' }),
-      move: async (room, identity) => (await call('move_participant', 'MoveParticipantRequest', { room, identity, destinationRoom: 'other' })).error,
+      move: (room, identity, destinationRoom) => call('move_participant', 'MoveParticipantRequest', { room, identity, destinationRoom }),
       forward: async (room, identity) => (await call('forward_participant', 'ForwardParticipantRequest', { room, identity, destinationRoom: 'other' })).error,
       remove: (room, identity) => call('remove_participant', 'RoomParticipantIdentity', { room, identity }),
       delete: (room) => call('delete_room', 'DeleteRoomRequest', { room }),
@@ -83,10 +83,15 @@ async function startReceiver(t) {
   return requests;
 }
 
+/** The events about a participant who has two tracks. */
+const arrival = (identity) => ['participant_joined', 'track_published', 'track_published'].map((event) => `${event} ${identity}`);
+const departure = (identity) => ['track_unpublished', 'track_unpublished', 'participant_left'].map((event) => `${event} ${identity}`);
+
 for (const [room, startSdk] of Object.entries(SDKS)) {
   test(`${room} runs every call of the room service, and verifies the webhooks`, async (t) => {
     const [sdk, requests] = [startSdk(t), await startReceiver(t)];
-    assert.equal((await sdk.create(room, 'first')).metadata, 'first');
+    assert.deepEqual(await sdk.participants(room), []);
+    for (const metadata of ['draft', 'first']) assert.equal((await sdk.create(room, metadata)).metadata, metadata);
     const start = (token) => inBrowser(shared.browser, shared.site, shared.origins[0], token);
     const { red, blue } = await startAll(t, shared.key, room, { red: start, blue: start });
     await receives(red, 'red', ['blue']);
@@ -112,7 +117,7 @@ for (const [room, startSdk] of Object.entries(SDKS)) {
       return `${name} ${metadata} ${attributes.seat} ${trackPublications.size}` === 'Blue guest 7 0';
     });
 
-    assert.deepEqual([await sdk.move(room, 'id-blue'), await sdk.forward(room, 'id-blue')], ['unimplemented', 'unimplemented']);
+    assert.equal(await sdk.forward(room, 'id-blue'), 'unimplemented');
     await sdk.remove(room, 'id-blue');
     await eventually('blue is removed', blue.page, () => window.reason === 'PARTICIPANT_REMOVED');
     await sdk.delete(room);
@@ -125,10 +130,48 @@ for (const [room, startSdk] of Object.entries(SDKS)) {
     assert.deepEqual(new Set(events.map((event) => event.room.name)), new Set([room]));
     assert.deepEqual(
       events.map(({ event, participant }) => `${event} ${participant?.identity ?? ''}`.trim()),
-      ['room_started', 'participant_joined id-red', 'participant_joined id-blue', 'participant_left id-blue', 'participant_left id-red', 'room_finished'],
+      ['room_started', ...arrival('id-red'), ...arrival('id-blue'), ...departure('id-blue'), ...departure('id-red'), 'room_finished'],
     );
+    assert.ok(events.some(({ event, track }) => event === 'track_unpublished' && track.sid === camera));
   });
 }
+
+const browser = (origin, token) => inBrowser(shared.browser, shared.site, origin, token);
+
+for (const [client, start, name] of [
+  ['livekit-client', browser, 'livekit-server-sdk'],
+  ['rtc-node', inNode, 'livekit-server-sdk'],
+  ['Python', (origin, token) => inPython(origin, token, 2), 'livekit-api'],
+]) {
+  test(`${name} moves a participant with ${client} to another room, with their tracks`, async (t) => {
+    const { origins, key } = shared;
+    const [sdk, lobby, stage] = [SDKS[name](t), `lobby of ${client}`, `stage of ${client}`];
+    const { red } = await startAll(t, key, lobby, { red: (token) => start(origins[0], token) });
+    const { blue } = await startAll(t, key, stage, { blue: (token) => browser(origins[1], token) });
+    await red.page?.evaluate(() => void window.room.once('moved', (to) => (window.movedTo = to)));
+    await sdk.move(lobby, 'id-red', stage);
+    await Promise.all([receives(blue, 'blue', ['red']), receives(red, 'red', ['blue'])]);
+    assert.deepEqual(await sdk.participants(lobby), []);
+    if (red.page) assert.deepEqual(await red.page.evaluate(() => [window.movedTo, window.room.name]), [stage, stage]);
+    for (const room of [lobby, stage]) await sdk.delete(room);
+  });
+}
+
+// Of the server SDKs, only Go's has this call.
+test('PerformRpc calls a method of a client on another node', async (t) => {
+  const { origins, key } = shared;
+  const { red } = await startAll(t, key, 'rpc', { red: (token) => browser(origins[0], token) });
+  await red.page.evaluate(() => window.room.registerRpcMethod('shout', async ({ payload }) => payload.toUpperCase()));
+  const token = new AccessToken(key.id, key.secret);
+  token.addGrant({ room: 'rpc', roomAdmin: true });
+  const headers = { authorization: `Bearer ${await token.toJwt()}`, 'content-type': 'application/json' };
+  const perform = async (method, payload) => {
+    const body = JSON.stringify({ room: 'rpc', destination_identity: 'id-red', method, payload });
+    return (await fetch(`${origins[1]}/twirp/livekit.RoomService/PerformRpc`, { method: 'POST', headers, body })).json();
+  };
+  assert.deepEqual(await perform('shout', 'x'.repeat(15_000)), { payload: 'X'.repeat(15_000) });
+  assert.deepEqual(await perform('whisper', ''), { code: 'invalid_argument', msg: 'RpcError 1400: Method not supported at destination' });
+});
 
 test('egress names what Plenary offers instead', async () => {
   const egress = new EgressClient(shared.origins[0], shared.key.id, shared.key.secret);
@@ -145,5 +188,18 @@ test('an agent that echoes audio is dispatched, heard, and stopped', async (t) =
   await receives(yellow, 'yellow', ['parrot'], ['loud']);
   assert.equal((await dispatches.getDispatch(id, 'tutor')).state.jobs.length, 1);
   await dispatches.deleteDispatch(id, 'tutor');
+  await until('the job has ended', async () => (await worker.ask('jobs')) === 0);
+});
+
+test("an agent's session closes when its user hangs up", async (t) => {
+  const { origins, key } = shared;
+  const worker = startPython(t, 'agent.py');
+  assert.equal(await worker.ask('jobs'), 0);
+  // The room outlasts the test, so that only the session can end the job.
+  await new RoomServiceClient(origins[0], key.id, key.secret).createRoom({ name: 'hotline', departureTimeout: 3600 });
+  const { yellow } = await startAll(t, key, 'hotline', { yellow: (token) => inNode(origins[0], token) });
+  await new AgentDispatchClient(origins[0], key.id, key.secret).createDispatch('hotline', 'echo', { metadata: 'parrot' });
+  await receives(yellow, 'yellow', ['parrot'], ['loud']);
+  await yellow.close();
   await until('the job has ended', async () => (await worker.ask('jobs')) === 0);
 });

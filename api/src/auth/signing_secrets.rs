@@ -121,6 +121,7 @@ mod tests {
             sealed_secret: None,
             created_at: Timestamp::default(),
             created_by: None,
+            restricts_creation: false,
         }
     }
 

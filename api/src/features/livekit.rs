@@ -30,6 +30,9 @@ pub(crate) struct KeyView {
     id: KeyId,
     name: String,
     created_at: Timestamp,
+    /// Present, and `false`, if joins don't create rooms.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    auto_create: Option<bool>,
 }
 
 /// A new key for LiveKit's SDKs.
@@ -43,7 +46,8 @@ struct CreatedLiveKitKey {
 
 impl KeyView {
     pub(crate) fn new(key: &LiveKitKey) -> Self {
-        Self { id: key.id, name: key.name.clone(), created_at: key.created_at }
+        let auto_create = key.restricts_creation.then_some(false);
+        Self { id: key.id, name: key.name.clone(), created_at: key.created_at, auto_create }
     }
 }
 
@@ -51,7 +55,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     const KEYS: &str = "/api/livekit/keys";
     vec![
         Endpoint::post(KEYS, "Create a key for LiveKit's SDKs", Access::Admin, create)
-            .body(read_name)
+            .body(read_key)
             .description("Tokens signed with it can join and administer every meeting of the tenant."),
         Endpoint::get(KEYS, "List the keys for LiveKit's SDKs", Access::Admin, list),
         Endpoint::delete("/api/livekit/keys/{key_id}", "Revoke a key for LiveKit's SDKs", Access::Admin, revoke)
@@ -64,13 +68,13 @@ async fn create(
     Admin(user): Admin,
     body: JsonObject,
 ) -> Result<Created<ApiResponse<CreatedLiveKitKey>>, Problem> {
-    let name = body.read(read_name)?;
+    let (name, restricts_creation) = body.read(read_key)?;
     let mut bytes = [0; SECRET_BYTES];
     aws_lc_rs::rand::fill(&mut bytes).map_err(|_| Problem::internal())?;
     let (id, secret) = (KeyId::from_uuid(Uuid::now_v7()), URL_SAFE_NO_PAD.encode(bytes));
     let (created_at, created_by) = (app.services.clock.now(), Some(user.id.clone()));
     let (tenant, plain_secret) = (user.tenant.clone(), secret.clone());
-    let key = LiveKitKey { id, tenant, name, plain_secret, sealed_secret: None, created_at, created_by };
+    let key = LiveKitKey { id, tenant, name, plain_secret, sealed_secret: None, created_at, created_by, restricts_creation };
     let key = app.signing_secrets.protect_key(&app.directory().read_local(), key);
     let command = Command::LiveKit(LiveKitCommand::CreateKey(key.clone()));
     let written = app.propose(user.audit_context(), None, command).await?;
@@ -97,10 +101,13 @@ async fn revoke(app: App, Admin(user): Admin, Path(id): Path<String>) -> Result<
     Ok(MessageResponse::new(written.revision, "Key revoked successfully"))
 }
 
-fn read_name(fields: &mut Fields<'_>) -> Option<String> {
+/// Reads the name, and whether the key restricts the creation of rooms.
+fn read_key(fields: &mut Fields<'_>) -> Option<(String, bool)> {
     fields.about("name", "The name of the application.");
+    fields.about("auto_create", "Whether a join creates its room. If not, that needs `roomCreate`. Default: `true`.");
     let name = fields.text("name", 1..=100);
-    fields.require("name", name)
+    let restricts_creation = fields.boolean("auto_create") == Some(false);
+    Some((fields.require("name", name)?, restricts_creation))
 }
 
 impl From<LiveKitRejection> for Problem {

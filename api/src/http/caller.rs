@@ -137,7 +137,7 @@ impl Deref for SignedInUser {
 }
 
 impl SignedInUser {
-    async fn new(app: &App, user: User, parts: &mut Parts) -> Result<Self, Problem> {
+    pub(super) async fn new(app: &App, user: User, parts: &mut Parts) -> Result<Self, Problem> {
         let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
         let key = bearer_token(parts)?.or_else(|| cookie_token(parts)).and_then(parse_key).map(|(id, _)| id);
         let actor = Actor { key, ..Actor::user(&user, address) };

@@ -19,8 +19,8 @@ use super::access::{
 };
 use super::caller::{Caller, MeetingPath, Requester, SignedInUser, bearer_token, count_request};
 use super::problem::{Code, Problem};
-use super::rejoin_token;
 use super::revision::{Consistency, write};
+use super::{application, rejoin_token};
 use crate::app::App;
 use crate::auth::audit::Actor;
 use crate::auth::recordings::Watcher;
@@ -58,7 +58,13 @@ impl FromRequestParts<App> for Member {
         let grant = bearer_token(parts)?.and_then(|token| app.tokens.verify_room(token).ok());
         match grant.and_then(|grant| host_of(&app.directory().read_local(), id, &grant)) {
             Some(host) => SignedInUser::by_room_token(app, host, parts).await.map(Self),
-            None => Caller::from_request_parts(parts, app).await.map(|Caller(user)| Self(user)),
+            None => match Caller::from_request_parts(parts, app).await {
+                Ok(Caller(user)) => Ok(Self(user)),
+                Err(problem) if problem.code == Code::InvalidToken => {
+                    Box::pin(application::reader(app, id, parts)).await?.map(Self).ok_or(problem)
+                }
+                Err(problem) => Err(problem),
+            },
         }
     }
 }

@@ -8,9 +8,12 @@
 //! ```
 
 mod access;
+mod admission;
 mod agent;
 mod client;
 mod entry;
+mod history;
+mod json;
 mod key;
 mod protobuf;
 mod resume;
@@ -36,6 +39,7 @@ use crate::client_address::ClientAddress;
 use crate::http::caller::count_anonymous;
 use crate::http::in_process::InProcess;
 use entry::Mode;
+pub(crate) use history::reader;
 pub(crate) use resume::Resumable;
 
 pub(crate) fn routes(app: &App, rest: &InProcess, resumable: &Resumable) -> Router<App> {
@@ -85,6 +89,7 @@ pub fn fuzz(bytes: &[u8]) {
     });
     let _ = entry::read_join_request(&text);
     let _ = token::issuer(&text);
-    let _ = serde_json::from_slice::<token::Claims>(bytes).map(|claims| claims.video.permissions());
+    let claims = serde_json::from_slice(bytes).and_then(json::read::<token::Claims>);
+    let _ = claims.map(|claims| claims.video.permissions());
     client::fuzz_packet(bytes);
 }

@@ -13,7 +13,7 @@ use super::{Application, Client, Request, Response, connect, now};
 use crate::support::World;
 use crate::support::socket::LiveServer;
 
-async fn left(client: &mut Client) -> DisconnectReason {
+pub(super) async fn left(client: &mut Client) -> DisconnectReason {
     client.until(|message| if let Response::Leave(leave) = message { Some(leave.reason()) } else { None }).await
 }
 
@@ -52,6 +52,54 @@ async fn only_valid_tokens_of_an_existing_key_work() {
     }
     let answer = server.world.ask("GET", "/api/meeting", Some(&token(&ours, json!({}))), None).await;
     assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
+}
+
+#[tokio::test]
+async fn null_in_a_claim_is_an_empty_value() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let video = json!({"room": "lab", "roomJoin": true, "roomAdmin": null, "hidden": null, "canPublish": null,
+        "canPublishSources": null, "canUpdateOwnMetadata": null});
+    let token = application.sign(&json!({"sub": "ada", "name": null, "metadata": null, "kind": null, "nbf": null,
+        "attributes": {"color": "teal", "room_role": null}, "video": video,
+        "roomConfig": {"metadata": null, "agents": [{"agentName": "echo", "metadata": null}]}}));
+    let ada = connect(&server, "/rtc", &token).await.unwrap().joined().await.participant.unwrap();
+    assert_eq!([&ada.name, &ada.attributes["color"], &ada.attributes["room_role"]], ["ada", "teal", ""]);
+    assert!(ada.permission.unwrap().can_publish);
+    let without_grants = application.sign(&json!({"sub": "ada", "attributes": null, "video": null}));
+    assert_eq!(connect(&server, "/rtc", &without_grants).await.err(), Some(403));
+}
+
+#[tokio::test]
+async fn validating_predicts_a_join_and_changes_nothing() {
+    let server = LiveServer::new().await;
+    let (world, application) = (&server.world, Application::of(&server, "campus_123").await);
+    let _ada = application.join("ada", "lab", &json!({})).await;
+    let ((locked, host), (open, _)) = (world.live().await, world.live().await);
+    world.ask("PATCH", &format!("/api/meeting/{locked}"), Some(&host), Some(&json!({"locked": true}))).await;
+    application
+        .call("RoomService/CreateRoom", &json!({"roomCreate": true}), &json!({"name": "booth", "maxParticipants": 1}))
+        .await;
+    let _cyd = application.join("cyd", "booth", &json!({})).await;
+    let table = [
+        ("lab", json!({}), true),
+        ("new", json!({"hidden": true}), true),
+        (&open, json!({}), true),
+        (&open, json!({"hidden": true}), false),
+        (&locked, json!({}), false),
+        ("booth", json!({}), false),
+        ("", json!({}), false),
+        ("lab", json!({"roomJoin": false}), false),
+    ];
+    for (room, grants, is_admitted) in table {
+        let (token, before) = (application.token("bob", room, &grants), world.directory.read_local());
+        let answer = world.ask("GET", &format!("/rtc/v1/validate?access_token={token}"), None, None).await;
+        assert_eq!(answer.status == StatusCode::OK, is_admitted, "{room} {grants}: {}", answer.text);
+        assert_eq!(world.directory.read_local().revision(), before.revision(), "{room} {grants}");
+        if !is_admitted {
+            assert_eq!(connect(&server, "/rtc", &token).await.err(), Some(answer.status.as_u16()), "{room} {grants}");
+        }
+    }
 }
 
 #[tokio::test]

@@ -11,9 +11,8 @@ use livekit_protocol::{
 };
 use plenary_api::ports::media::{MediaCommand, MediaEvent};
 use plenary_directory::directory::Directory as _;
-use plenary_directory::model::{ControlEvent, ControlRequest, NodeId, SessionId, Timestamp};
+use plenary_directory::model::{ControlEvent, ControlRequest, NodeId, SessionId, Source, Timestamp};
 use plenary_directory::state::{Command, LiveKitCommand, Proposal, ProposalId, State};
-use plenary_protocol::SourceName;
 use serde_json::json;
 use tokio::time::timeout;
 use tokio_tungstenite::connect_async;
@@ -77,7 +76,7 @@ async fn dynacast_turns_off_simulcast_layers_but_never_an_svc_stream() {
         let (mut ada, _) = application.join("ada", codec, &json!({})).await;
         publish(&mut ada, camera(&[codec])).await;
         let session = session_of(&server, codec, "ada");
-        inject(&server, session, MediaEvent::Layers { source: SourceName::Camera, rids, bitrates: vec![300_000] });
+        inject(&server, session, MediaEvent::Layers { source: Source::Camera, rids, bitrates: vec![300_000] });
         inject(&server, session, MediaEvent::Paused(Vec::new()));
         let enabled = ada.until(|message| {
             if let Response::SubscribedQualityUpdate(update) = &message {

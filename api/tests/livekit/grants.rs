@@ -25,7 +25,7 @@ enum Action {
     BeSeen,
 }
 
-async fn publishes(client: &mut Client, source: TrackSource) -> bool {
+pub(super) async fn publishes(client: &mut Client, source: TrackSource) -> bool {
     let kind = if source == TrackSource::Microphone { TrackType::Audio } else { TrackType::Video };
     client
         .send(Request::AddTrack(AddTrackRequest {
@@ -40,7 +40,7 @@ async fn publishes(client: &mut Client, source: TrackSource) -> bool {
 }
 
 /// The commands that the media worker has got for LiveKit's clients since the last call.
-fn requests(server: &LiveServer) -> Vec<ControlRequest> {
+pub(super) fn requests(server: &LiveServer) -> Vec<ControlRequest> {
     let commands = std::mem::take(&mut *server.world.media.commands.lock()).into_iter();
     commands
         .filter_map(|(_, command)| if let MediaCommand::Control(request) = command { Some(request) } else { None })
@@ -146,6 +146,8 @@ async fn each_call_of_the_server_api_needs_its_grant() {
         ("RoomService/MutePublishedTrack", "roomAdmin", StatusCode::NOT_FOUND),
         ("RoomService/UpdateParticipant", "roomAdmin", StatusCode::OK),
         ("RoomService/UpdateSubscriptions", "roomAdmin", StatusCode::OK),
+        ("RoomService/PerformRpc", "roomAdmin", StatusCode::NOT_FOUND),
+        ("RoomService/MoveParticipant", "roomAdmin", StatusCode::BAD_REQUEST),
         ("RoomService/RemoveParticipant", "roomAdmin", StatusCode::OK),
         ("AgentDispatchService/CreateDispatch", "roomAdmin", StatusCode::OK),
         ("AgentDispatchService/ListDispatch", "roomAdmin", StatusCode::OK),

@@ -23,6 +23,7 @@ mod index;
 mod invariant;
 mod objects;
 mod pending_resume;
+mod preview;
 mod rejection;
 mod restore;
 mod tables;
@@ -315,6 +316,11 @@ macro_rules! for_each_table {
             222 since 4: disablings: Table<(TenantId, UserId), crate::state::features::accounts::access::Disabling> => kept,
             /// See [`State::former_names`]; never empty.
             223 since 4: former_names: Table<(TenantId, UserId), Vec<String>> => kept,
+            /// The session that webhooks in LiveKit's format know, if it is not the current one. A row is deleted when
+            /// its participant leaves.
+            233 since 4: announced_sessions: Table<(MeetingId, ParticipantId), crate::model::Session> => kept,
+            /// The rows of `announced_sessions` with tracks that the current session lacks, and its deadline for them.
+            234 since 4: awaited_tracks: Table<(MeetingId, ParticipantId), Timestamp> => kept,
             /// When each rehearsal began. A row is deleted when its meeting ends.
             240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
             /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.

@@ -59,7 +59,8 @@ pub use meetings::{
 pub use nodes::{DiskStatus, Drain, Node, NodeAddresses, NodeNames, NodeStatus, SharedSettings};
 pub use objects::{ObjectPlace, StorageQuota, StoredObject};
 pub use participants::{
-    Absence, Activity, Device, LostSession, Participant, ParticipantStatus, Role, Session, Succession, WaitingClient,
+    Absence, Activity, Departure, Device, LostSession, Participant, ParticipantStatus, Role, Session, Succession,
+    WaitingClient,
 };
 pub use polls::{Poll, PollContent, PollKind, PollOption, PollStatus, ResultsFor, Tally};
 pub use privacy::Pseudonym;

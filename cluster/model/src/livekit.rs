@@ -21,6 +21,8 @@ pub struct LiveKitKey {
     pub created_at: Timestamp,
     /// Removing this administrator revokes the key.
     pub created_by: Option<UserId>,
+    /// Whether only tokens with the grant `roomCreate` create rooms. Otherwise every join can.
+    pub restricts_creation: bool,
 }
 
 impl std::fmt::Debug for LiveKitKey {

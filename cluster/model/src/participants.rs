@@ -50,6 +50,20 @@ pub enum ParticipantStatus {
     Waiting,
 }
 
+/// Why a participant is no longer in a meeting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Departure {
+    /// They chose to leave.
+    Left,
+    /// They lost their session, and did not return in time.
+    TimedOut,
+    /// They were removed, or sent to the waiting room.
+    Removed,
+    MeetingEnded,
+    /// They were moved to another meeting.
+    Moved,
+}
+
 /// The device that a participant joined with. The client reports its platform and browser.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Device {
@@ -189,6 +203,8 @@ pub struct Participant {
     pub joined_at: Option<Timestamp>,
     /// When they last left.
     pub left_at: Option<Timestamp>,
+    /// Why they last left. Cleared when they connect again, and unknown before cluster version 4.
+    pub departure: Option<Departure>,
     /// The current session, while connected.
     pub session: Option<Session>,
     /// The waiting client, if one is connected.

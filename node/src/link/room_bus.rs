@@ -164,7 +164,8 @@ fn recipients(state: &State, this: NodeId, notice: &RoomNotice) -> Vec<NodeId> {
         return serving_nodes(state, notice.meeting).filter(is_recipient).collect();
     };
     let session = state.participant(notice.meeting, to).and_then(|one| one.session.as_ref());
-    let node = session.and_then(|session| state.node(session.node)).filter(understands_notices).map(|node| node.id);
+    let node = notice.node().or_else(|| session.map(|session| session.node));
+    let node = node.and_then(|node| state.node(node)).filter(understands_notices).map(|node| node.id);
     node.filter(|node| *node != this).into_iter().collect()
 }
 
@@ -220,6 +221,16 @@ mod tests {
         outbox.finish(slow, true);
         assert_eq!(numbers(outbox.take_ready()), [(slow, MAX_WAITING)]);
         assert_eq!(outbox.take_behind(), [slow], "it has missed what did not fit");
+    }
+
+    #[test]
+    fn a_reply_goes_to_the_node_of_its_caller_who_is_no_participant() {
+        let directory = plenary_directory::local::Local::single(plenary_directory::clock::Clock::system(), 1);
+        let (state, node, caller) = (directory.read_local(), NodeId::new(1), ParticipantId::from_uuid(Uuid::nil()));
+        let content = NoticeContent::LiveKit(plenary_api::room_bus::LiveKitNotice::Reply { node, response: None });
+        let meeting = MeetingId::from_uuid(Uuid::nil());
+        let notice = RoomNotice { meeting, from: caller, to: Some(caller), room: None, content };
+        assert_eq!([NodeId::new(2), node].map(|this| recipients(&state, this, &notice)), [vec![node], vec![]]);
     }
 
     #[test]

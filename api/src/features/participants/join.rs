@@ -7,12 +7,13 @@ mod view;
 pub(crate) use self::request::{JoinRequest, MAX_NAME_LENGTH};
 use futures_util::future::OptionFuture;
 use plenary_directory::model::{
-    ConsentSource, Device, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, Role, Timestamp,
+    ConsentSource, Device, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Role,
+    Timestamp,
 };
 use plenary_directory::state::{Applied, Command, State};
 use uuid::Uuid;
 
-use self::admission::{JoinDecision, check_join};
+use self::admission::{JoinDecision, check_join, check_join_in};
 use self::view::MeetingAccess;
 use super::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER};
 use super::rejoin::{Joiner, own_record};
@@ -124,6 +125,23 @@ impl JoinRequest {
             reservation.hold_for(joined.grant.participant);
         }
         Ok(joined)
+    }
+
+    /// Fails if a user's join would fail in this state, but changes nothing. Returns whether they would wait for a host.
+    pub(crate) async fn preview(&self, app: &App, state: &State, id: MeetingId, user: &User) -> Result<bool, Problem> {
+        drop(self.reserve_capacity(app, id, Some(user))?);
+        let JoinDecision { waits, .. } = check_join_in(app, state, id, Some(user), self).await?;
+        let joined = state.preview(Command::JoinMeeting {
+            meeting: id,
+            participant: ParticipantId::from_uuid(Uuid::now_v7()),
+            user: Some(user.id.clone()),
+            email: user.email.clone(),
+            name: self.name.clone(),
+            role: Role::Attendee,
+            device: self.device.clone(),
+            waits,
+        })?;
+        Ok(joined.participant_of(id, &user.id).is_some_and(|one| one.status == ParticipantStatus::Waiting))
     }
 
     /// Reserves capacity on the node that should serve the new session, unless the user already has a session. Fails if

@@ -66,7 +66,10 @@ fn read_url(fields: &mut Fields<'_>, rules: &ReceiverRules) -> Option<String> {
 }
 
 fn read_events(fields: &mut Fields<'_>) -> Option<BTreeSet<WebhookEvent>> {
-    fields.about("events", "The events to send. Default, and `null`: all except `message.sent`.");
+    fields.about(
+        "events",
+        "The events to send. Default, and `null`: all except `message.sent`. Those about tracks need `livekit_key`.",
+    );
     let events = fields.choices("events", WebhookEvent::ALL)?;
     if events.is_empty() {
         fields.add_error("events", "invalid", "`events` is empty: list at least one event, or omit it for the default");

@@ -46,7 +46,7 @@ impl FromRequestParts<App> for Credentials {
     }
 }
 
-async fn authenticate(app: &App, parts: &Parts, address: ClientAddress) -> Result<Access, Problem> {
+pub(super) async fn authenticate(app: &App, parts: &Parts, address: ClientAddress) -> Result<Access, Problem> {
     let bearer = parts.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
     let missing = || Problem::new(Code::AuthenticationRequired, "send a LiveKit access token");
     let token = bearer.map(str::to_owned).or_else(|| parameter(&parts.uri, "access_token")).ok_or_else(missing)?;
@@ -118,6 +118,7 @@ fn development_key() -> LiveKitKey {
         sealed_secret: None,
         created_at: Timestamp::default(),
         created_by: None,
+        restricts_creation: false,
     }
 }
 

@@ -5,10 +5,12 @@
 
 mod chat;
 mod data;
+mod moving;
 mod negotiation;
 mod publications;
 mod requests;
 mod roster;
+mod rpc;
 mod sdk;
 mod selection;
 mod subscriptions;
@@ -136,6 +138,7 @@ struct Client {
     resume_by: Option<Instant>,
     ice_servers: Vec<IceServer>,
     signalling: InternalClient,
+    calls: rpc::Calls,
     /// The messages to send once the current input is handled.
     outbox: Vec<Response>,
     roster: roster::Roster,
@@ -192,6 +195,7 @@ pub(super) async fn run(
         resume_by: None,
         ice_servers: Vec::new(),
         signalling,
+        calls: rpc::Calls::default(),
         outbox: Vec::new(),
         roster: roster::Roster::default(),
         publications: Vec::new(),
@@ -275,7 +279,7 @@ impl Client {
                 }
                 event = events.recv() => self.handle_media(event.ok_or(End::MEDIA_FAILED)?).await?,
                 event = self.negotiation.next_event() => self.handle_second(event.ok_or(End::MEDIA_FAILED)?).await?,
-                Some(notice) = notices.notices.recv() => self.handle_notice(&notice.content)?,
+                Some(notice) = notices.notices.recv() => self.handle_notice(&notice.content).await?,
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {}
             }
         }

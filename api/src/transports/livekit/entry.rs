@@ -1,4 +1,4 @@
-//! Admits a LiveKit client to the meeting of its room, by the same rules as other participants.
+//! Accepts the WebSocket of a LiveKit client, on the node that is to serve it.
 
 use std::io::Read;
 use std::sync::Arc;
@@ -12,20 +12,16 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use livekit_protocol::wrapped_join_request::Compression;
 use livekit_protocol::{ConnectionSettings, JoinRequest, WrappedJoinRequest};
-use plenary_directory::model::{Device, LiveKitClient, MeetingId, ParticipantId, UserId};
-use plenary_directory::state::Need;
+use plenary_directory::model::LiveKitClient;
 use prost::Message;
 
 use super::access::{Access, Credentials, parameter};
+use super::admission::{self, admit, open_room};
 use super::client::{self, End, Entry, Sdk};
+use super::protobuf;
 use super::resume::{self, Resumable};
 use super::socket::{Socket, refuse};
-use super::view::display_name;
-use super::{protobuf, rooms};
 use crate::app::App;
-use crate::archives::IfUnreadable;
-use crate::auth::{GUEST, User};
-use crate::features::participants::join;
 use crate::http::in_process::InProcess;
 use crate::http::problem::{Code, Problem};
 use crate::signalling::refusal;
@@ -77,6 +73,7 @@ pub(super) async fn connect(
                 drop(permits);
             }));
         }
+        check_draining(&app)?;
         let (meeting, user) = open_room(&app, &access).await?;
         if let Some(copy) = copy.map(|head| Request::from_parts(head, Body::empty()))
             && let Some((_, response)) = forward_join(&app, meeting, copy, access.address).await
@@ -99,65 +96,21 @@ pub(super) async fn connect(
     connecting.await.unwrap_or_else(refuse)
 }
 
-/// Browsers hide why a handshake failed, so the SDKs repeat it here. Joining twice does no harm.
+/// Browsers hide why a handshake failed, so the SDKs ask here. It changes nothing.
 pub(super) async fn validate(app: App, Credentials(access): Credentials) -> Response {
-    let admitted = async {
+    let checked = async {
         let access = access?;
-        let (meeting, user) = open_room(&app, &access).await?;
-        admit(&app, &access, meeting, user).await
+        check_draining(&app)?;
+        admission::preview(&app, &access).await
     };
-    admitted.await.map_or_else(refuse, |_| "success".into_response())
+    checked.await.map_or_else(refuse, |_| "success".into_response())
 }
 
-/// Checks the token's claims, and returns the meeting and the user that they name.
-async fn open_room(app: &App, access: &Access) -> Result<(MeetingId, UserId), Problem> {
-    let claims = &access.claims;
-    access.require(claims.video.room_join, "roomJoin")?;
-    let id = UserId::of_application_user(&claims.sub).filter(|_| claims.sub.parse::<ParticipantId>().is_err());
-    let message = "the token needs an identity of 1 to 250 printable bytes that is not a participant id";
-    let id = id.ok_or_else(|| Problem::new(Code::InvalidToken, message))?;
-    rooms::check_metadata(&claims.metadata, &claims.attributes)?;
+fn check_draining(app: &App) -> Result<(), Problem> {
     if app.clients.is_draining() {
         return Err(Problem::new(Code::NodeFull, "this node is about to be stopped: connect again"));
     }
-    let settings = claims.room_config.clone().unwrap_or_default();
-    Ok((rooms::open(app, access, &claims.video.room, &settings).await?, id))
-}
-
-/// Joins the meeting. Returns the participant and their room token.
-async fn admit(app: &App, access: &Access, meeting: MeetingId, id: UserId) -> Result<(ParticipantId, String), Problem> {
-    let Access { key, claims, address } = access;
-    let state = app.directory().read_local();
-    if state.is_encrypted(meeting) {
-        let message = "this meeting is end-to-end encrypted by Plenary: LiveKit's clients can't join it";
-        return Err(Problem::new(Code::E2eeRequired, message));
-    }
-    if claims.video.hidden || claims.video.recorder {
-        access.check_may_hide(&state, meeting)?;
-    }
-    let name = display_name(&claims.name).or_else(|| display_name(&claims.sub)).unwrap_or_default();
-    // An answer from an earlier visit must not outlive the token that gave it.
-    let has_answered = state.participant_of(meeting, &id).is_some_and(|one| state.consent(meeting, one.id).is_some());
-    let (tenant, user_type) = (key.tenant.clone(), Some(GUEST.to_owned()));
-    let user = User { id, tenant, name: Some(name.clone()), email: None, user_type, picture: None };
-    let request = join::JoinRequest {
-        name,
-        password: None,
-        is_vouched_for: true,
-        device: Device { platform: "LiveKit".to_owned(), ..Device::default() },
-        separate: false,
-        audience: false,
-        address: *address,
-        invitation: None,
-        request: None,
-        rejoin: None,
-        recording_consent: client::consent_in(&claims.attributes).or_else(|| has_answered.then_some(false)),
-    };
-    let joined = app
-        .archives
-        .about(meeting, Need::Nothing, IfUnreadable::Fail, request.join(app, meeting, Some(user)))
-        .await??;
-    Ok((joined.grant.participant, joined.token))
+    Ok(())
 }
 
 fn client_of(Access { claims, .. }: &Access) -> LiveKitClient {

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use livekit_protocol::RoomConfiguration;
-use plenary_directory::model::{Dispatch, LiveKitClient, LiveKitRoom, MeetingId, MeetingType, RoomId, UserId};
-use plenary_directory::state::{Command, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand, NewMeeting};
+use plenary_directory::model::{Dispatch, LiveKitClient, LiveKitRoom, Meeting, MeetingId, MeetingType, RoomId, UserId};
+use plenary_directory::state::{Command, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand, MeetingPatch, NewMeeting, State};
 use uuid::Uuid;
 
 use super::access::Access;
@@ -31,6 +31,24 @@ pub(super) async fn open(
     if let Some(meeting) = app.directory().read_linearizable().await?.meeting_of_room(tenant, name) {
         return Ok(meeting);
     }
+    let (id, command) = opening(app, access, name, settings)?;
+    let opened = access.propose(app, id, command).await;
+    // Another request may have created the room first.
+    app.directory().read_local().meeting_of_room(tenant, name).map_or_else(|| opened.map(|_| id), Ok)
+}
+
+/// The command that creates a room, and the id of its meeting.
+pub(super) fn opening(
+    app: &App,
+    access: &Access,
+    name: &str,
+    settings: &RoomConfiguration,
+) -> Result<(MeetingId, Command), Problem> {
+    if access.key.restricts_creation && !access.claims.video.room_create {
+        // The browser SDK looks for the first words. Without them, it reports an outdated server.
+        let message = "requested room does not exist, and this key has `auto_create` off: call `CreateRoom` first";
+        return Err(Problem::new(Code::NotFound, message));
+    }
     if name.is_empty() || name.chars().count() > MAX_NAME_LENGTH || name.contains(char::is_control) {
         let message = format!("a room's name must have 1 to {MAX_NAME_LENGTH} printable characters");
         return Err(Problem::new(Code::ValidationFailed, message));
@@ -38,14 +56,35 @@ pub(super) async fn open(
     check_metadata(&settings.metadata, &BTreeMap::new())?;
     let id = MeetingId::from_uuid(app.codes.unused_id());
     let (room, creator) = (RoomId::from_uuid(Uuid::now_v7()), UserId::of_application(access.key.id));
-    let defaults = NewMeeting::new(id, room, tenant.clone(), creator, name);
-    let max_participants = or(settings.max_participants, defaults.max_participants).min(MAX_PARTICIPANTS);
+    let defaults = NewMeeting::new(id, room, access.key.tenant.clone(), creator, name);
+    let max_participants = or(settings.max_participants, MAX_PARTICIPANTS).min(MAX_PARTICIPANTS);
     let meeting = NewMeeting { meeting_type: MeetingType::Instant, max_participants, ..defaults }.measured();
     let room = Arc::new(new_room(access, name, settings));
-    let command = Command::LiveKit(LiveKitCommand::OpenRoom { room, meeting: Arc::new(meeting) });
-    let opened = access.propose(app, id, command).await;
-    // Another request may have created the room first.
-    app.directory().read_local().meeting_of_room(tenant, name).map_or_else(|| opened.map(|_| id), Ok)
+    Ok((id, Command::LiveKit(LiveKitCommand::OpenRoom { room, meeting: Arc::new(meeting) })))
+}
+
+/// The commands that give a running room those settings that are not empty. A meeting that no key has created takes
+/// only the metadata.
+pub(super) fn updates(state: &State, meeting: &Meeting, settings: &RoomConfiguration) -> Vec<Command> {
+    let (room, mut commands) = (state.livekit_room(meeting.id), Vec::new());
+    if !settings.metadata.is_empty() && room.is_none_or(|room| room.metadata != settings.metadata) {
+        let command = LiveKitCommand::SetRoomMetadata { meeting: meeting.id, metadata: settings.metadata.clone() };
+        commands.push(Command::LiveKit(command));
+    }
+    let Some(room) = room.filter(|room| room.key.is_some()) else { return commands };
+    let changed = |given: u32, stored: u32| Some(given).filter(|given| ![0, stored].contains(given));
+    let max_participants = changed(settings.max_participants.min(MAX_PARTICIPANTS), meeting.max_participants);
+    if max_participants.is_some() {
+        let patch = Arc::new(MeetingPatch { max_participants, ..MeetingPatch::default() });
+        commands.push(Command::UpdateMeeting { meeting: meeting.id, patch, expected: None });
+    }
+    let empty = changed(settings.empty_timeout, room.empty_timeout);
+    let departure = changed(settings.departure_timeout, room.departure_timeout);
+    // Cluster version 3 can't change the timeouts.
+    if empty.or(departure).is_some() && state.cluster_version() >= 4 {
+        commands.push(Command::LiveKit(LiveKitCommand::SetRoomTimeouts { meeting: meeting.id, empty, departure }));
+    }
+    commands
 }
 
 fn new_room(access: &Access, name: &str, settings: &RoomConfiguration) -> LiveKitRoom {

@@ -1,8 +1,10 @@
 //! LiveKit's server API over Twirp: each call is a POST with a message in protobuf or JSON.
 
 mod dispatches;
+mod moves;
 mod participants;
 mod rooms;
+mod rpc;
 
 use std::sync::Arc;
 
@@ -12,7 +14,7 @@ use axum::extract::Path;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
-use plenary_directory::model::{MeetingId, MeetingStatus};
+use plenary_directory::model::{MeetingId, MeetingStatus, Participant};
 use plenary_directory::state::State;
 use plenary_input::json::check_size;
 use prost::Message;
@@ -21,7 +23,7 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use super::access::{Access, Credentials};
-use super::protobuf;
+use super::{json, protobuf};
 use crate::app::App;
 use crate::http::problem::{Code, Problem};
 use crate::input::encoding::media_type;
@@ -46,7 +48,7 @@ pub(super) async fn call(
     let is_protobuf = media_type(&headers).as_deref() == Some(PROTOBUF);
     let call = match access {
         Ok(access) => Call { app, access, is_protobuf, body },
-        Err(problem) => return failure(problem),
+        Err(problem) => return Failure::from(problem).into_response(),
     };
     let unimplemented = |instead: &str| {
         error(StatusCode::NOT_IMPLEMENTED, "unimplemented", &format!("Plenary has no {service}/{method}: {instead}"))
@@ -63,8 +65,9 @@ pub(super) async fn call(
         ("RoomService", "MutePublishedTrack") => call.run(participants::mute).await,
         ("RoomService", "UpdateParticipant") => call.run(participants::update).await,
         ("RoomService", "UpdateSubscriptions") => call.run(participants::update_subscriptions).await,
-        ("RoomService", "ForwardParticipant" | "MoveParticipant") => unimplemented("use breakout rooms"),
-        ("RoomService", "PerformRpc") => unimplemented("call the method from a participant in the room"),
+        ("RoomService", "MoveParticipant") => call.run(moves::move_participant).await,
+        ("RoomService", "PerformRpc") => call.run(rpc::perform).await,
+        ("RoomService", "ForwardParticipant") => unimplemented("let the participant join both rooms"),
         ("AgentDispatchService", "CreateDispatch") => call.run(dispatches::create).await,
         ("AgentDispatchService", "ListDispatch") => call.run(dispatches::list).await,
         ("AgentDispatchService", "DeleteDispatch") => call.run(dispatches::delete).await,
@@ -76,16 +79,19 @@ pub(super) async fn call(
 }
 
 impl Call {
-    async fn run<Q, R>(&self, handle: impl AsyncFnOnce(&Self, Q) -> Result<R, Problem>) -> Response
+    async fn run<Q, R, E>(&self, handle: impl AsyncFnOnce(&Self, Q) -> Result<R, E>) -> Response
     where
         Q: Message + Default + DeserializeOwned,
         R: Message + Serialize,
+        Failure: From<E>,
     {
         let request = match self.is_protobuf {
             true => protobuf::decode(&self.body),
-            false => check_size(&self.body, protobuf::MAX_FIELDS)
-                .map_err(|fault| format!("it {fault}"))
-                .and_then(|()| serde_json::from_slice(&self.body).map_err(|fault| fault.to_string())),
+            false => {
+                check_size(&self.body, protobuf::MAX_FIELDS).map_err(|fault| format!("it {fault}")).and_then(|()| {
+                    serde_json::from_slice(&self.body).and_then(json::read).map_err(|fault| fault.to_string())
+                })
+            }
         };
         let request = match request {
             Ok(request) => request,
@@ -94,7 +100,7 @@ impl Call {
         match handle(self, request).await {
             Ok(response) if self.is_protobuf => ([(CONTENT_TYPE, PROTOBUF)], response.encode_to_vec()).into_response(),
             Ok(response) => Json(response).into_response(),
-            Err(problem) => failure(problem),
+            Err(fault) => Failure::from(fault).into_response(),
         }
     }
 
@@ -114,6 +120,27 @@ impl Call {
         let meeting = running(&state, &self.access, room);
         Ok((state, meeting.ok_or_else(|| Problem::new(Code::NotFound, "requested room does not exist"))?))
     }
+
+    /// Fails while the cluster may have a node that ignores the call's notices.
+    fn require_upgrade(&self) -> Result<(), Failure> {
+        if self.app.directory().read_local().cluster_version() >= 4 {
+            return Ok(());
+        }
+        Err(Failure::unavailable("this call needs cluster version 4: finish the upgrade of all nodes"))
+    }
+
+    /// Waits until a change of a meeting fulfils a condition.
+    async fn until(&self, meeting: MeetingId, holds: impl Fn(&State) -> bool) {
+        let mut subscription = self.app.hub.subscribe(meeting);
+        while !holds(&self.app.directory().read_local()) && subscription.updates.recv().await.is_some() {}
+    }
+
+    /// Waits until the session in this record has ended.
+    async fn until_gone(&self, record: &Participant) {
+        let session = |record: &Participant| record.session.as_ref().map(|session| session.id);
+        let is_gone = |state: &State| state.participant(record.meeting, record.id).and_then(session) != session(record);
+        self.until(record.meeting, is_gone).await;
+    }
 }
 
 /// The meeting of a room, if it is running.
@@ -122,21 +149,41 @@ fn running(state: &State, access: &Access, room: &str) -> Option<MeetingId> {
     matches!(meeting.status, MeetingStatus::Live | MeetingStatus::Paused).then_some(meeting.id)
 }
 
-/// Converts a problem to Twirp's error of the same meaning.
-fn failure(problem: Problem) -> Response {
-    let (status, code) = match problem.code.status() {
-        StatusCode::UNAUTHORIZED => (StatusCode::UNAUTHORIZED, "unauthenticated"),
-        StatusCode::FORBIDDEN => (StatusCode::FORBIDDEN, "permission_denied"),
-        StatusCode::NOT_FOUND => (StatusCode::NOT_FOUND, "not_found"),
-        StatusCode::CONFLICT | StatusCode::GONE => (StatusCode::PRECONDITION_FAILED, "failed_precondition"),
-        StatusCode::TOO_MANY_REQUESTS | StatusCode::INSUFFICIENT_STORAGE => {
-            (StatusCode::TOO_MANY_REQUESTS, "resource_exhausted")
-        }
-        StatusCode::SERVICE_UNAVAILABLE => (StatusCode::SERVICE_UNAVAILABLE, "unavailable"),
-        other if other.is_client_error() => (StatusCode::BAD_REQUEST, "invalid_argument"),
-        _ => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
-    };
-    error(status, code, &problem.message)
+/// An error with one of Twirp's codes.
+struct Failure {
+    status: StatusCode,
+    code: &'static str,
+    message: String,
+}
+
+impl Failure {
+    fn unavailable(message: &str) -> Self {
+        Self { status: StatusCode::SERVICE_UNAVAILABLE, code: "unavailable", message: message.to_owned() }
+    }
+}
+
+impl IntoResponse for Failure {
+    fn into_response(self) -> Response {
+        error(self.status, self.code, &self.message)
+    }
+}
+
+impl From<Problem> for Failure {
+    fn from(problem: Problem) -> Self {
+        let (status, code) = match problem.code.status() {
+            StatusCode::UNAUTHORIZED => (StatusCode::UNAUTHORIZED, "unauthenticated"),
+            StatusCode::FORBIDDEN => (StatusCode::FORBIDDEN, "permission_denied"),
+            StatusCode::NOT_FOUND => (StatusCode::NOT_FOUND, "not_found"),
+            StatusCode::CONFLICT | StatusCode::GONE => (StatusCode::PRECONDITION_FAILED, "failed_precondition"),
+            StatusCode::TOO_MANY_REQUESTS | StatusCode::INSUFFICIENT_STORAGE => {
+                (StatusCode::TOO_MANY_REQUESTS, "resource_exhausted")
+            }
+            StatusCode::SERVICE_UNAVAILABLE => (StatusCode::SERVICE_UNAVAILABLE, "unavailable"),
+            other if other.is_client_error() => (StatusCode::BAD_REQUEST, "invalid_argument"),
+            _ => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
+        };
+        Self { status, code, message: problem.message }
+    }
 }
 
 pub(super) fn error(status: StatusCode, code: &str, message: &str) -> Response {

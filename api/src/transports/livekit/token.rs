@@ -7,7 +7,9 @@ use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use livekit_protocol::{ParticipantPermission, RoomConfiguration, TrackSource};
 use plenary_directory::model::Timestamp;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
+use super::json;
 use super::key::Key;
 use crate::http::problem::{Code, Problem};
 
@@ -54,6 +56,8 @@ pub(super) struct Grants {
     pub(super) room_create: bool,
     pub(super) room_list: bool,
     pub(super) room_admin: bool,
+    /// The room to which participants may be moved.
+    pub(super) destination_room: String,
     /// May register as an agent worker.
     pub(super) agent: bool,
     pub(super) hidden: bool,
@@ -100,8 +104,12 @@ impl Grants {
 
 /// The API key that a token names. The signature is not checked.
 pub(super) fn issuer(token: &str) -> Result<String, Problem> {
-    let read = jsonwebtoken::dangerous::insecure_decode::<Claims>(token);
-    read.map(|read| read.claims.iss).map_err(|fault| invalid(&format!("is not a LiveKit access token ({fault})")))
+    let read = jsonwebtoken::dangerous::insecure_decode::<Value>(token).map_err(unreadable)?;
+    Ok(read.claims["iss"].as_str().unwrap_or_default().to_owned())
+}
+
+fn unreadable(fault: impl std::fmt::Display) -> Problem {
+    invalid(&format!("is not a LiveKit access token ({fault})"))
 }
 
 pub(super) fn verify(token: &str, key: &Key, now: Timestamp) -> Result<Claims, Problem> {
@@ -109,9 +117,10 @@ pub(super) fn verify(token: &str, key: &Key, now: Timestamp) -> Result<Claims, P
     // Times are checked below, with the cluster's clock.
     (rules.validate_exp, rules.validate_aud) = (false, false);
     rules.required_spec_claims.clear();
-    let claims = jsonwebtoken::decode::<Claims>(token, &DecodingKey::from_secret(key.secret()), &rules)
+    let claims = jsonwebtoken::decode::<Value>(token, &DecodingKey::from_secret(key.secret()), &rules)
         .map_err(|_| invalid("has a wrong signature: sign it with HS256 and the secret of its key"))?
         .claims;
+    let claims: Claims = json::read(claims).map_err(unreadable)?;
     let now = now.millis().div_euclid(1_000);
     match claims.exp {
         None => Err(invalid("has no `exp`: give it a lifetime")),

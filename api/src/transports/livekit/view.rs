@@ -2,16 +2,17 @@
 
 use livekit_protocol::participant_info::{Kind, State as Status};
 use livekit_protocol::{
-    Job, ParticipantInfo, ParticipantPermission, Room, ServerInfo, TrackInfo, TrackSource, TrackType,
+    DisconnectReason, Job, ParticipantInfo, ParticipantPermission, Room, ServerInfo, TrackInfo, TrackSource, TrackType,
 };
 use plenary_directory::model::{
-    Dispatch, MediaKind, Meeting, MeetingId, Participant, ParticipantId, PublishedTrack, Source, SourceType, UserId,
+    Departure, Dispatch, MediaKind, Meeting, MeetingId, Participant, ParticipantId, PublishedTrack, Source, SourceType, UserId,
     UserKind,
 };
 use plenary_directory::state::State;
 use prost::Message;
 use uuid::Uuid;
 
+use crate::features::meetings::draft::MAX_PARTICIPANTS;
 use crate::features::participants::join::MAX_NAME_LENGTH;
 use crate::features::recordings::summary::is_recorded;
 use crate::http::envelope::short_hash;
@@ -46,7 +47,8 @@ pub(super) fn room(state: &State, meeting: &Meeting) -> Room {
         name: room.map_or_else(unlisted, |room| room.name.clone()),
         empty_timeout: room.map_or(0, |room| room.empty_timeout),
         departure_timeout: room.map_or(0, |room| room.departure_timeout),
-        max_participants: meeting.max_participants,
+        // 0 means that there is no limit.
+        max_participants: if meeting.max_participants == MAX_PARTICIPANTS { 0 } else { meeting.max_participants },
         creation_time: created / 1_000,
         creation_time_ms: created,
         metadata: room.map(|room| room.metadata.clone()).unwrap_or_default(),
@@ -93,6 +95,28 @@ pub(super) fn is_in_call(participant: &Participant) -> bool {
     match participant.application_identity() {
         Some(_) => participant.livekit().is_some(),
         None => participant.session.is_some() || participant.lost.is_some(),
+    }
+}
+
+/// Why a participant has left, if that is known. Agents stop when a participant has hung up.
+pub(super) const fn disconnect_reason(participant: &Participant) -> DisconnectReason {
+    match participant.departure {
+        Some(Departure::Left) => DisconnectReason::ClientInitiated,
+        Some(Departure::TimedOut) => DisconnectReason::ConnectionTimeout,
+        Some(Departure::Removed) => DisconnectReason::ParticipantRemoved,
+        Some(Departure::MeetingEnded) => DisconnectReason::RoomDeleted,
+        Some(Departure::Moved) => DisconnectReason::Migration,
+        None => DisconnectReason::UnknownReason,
+    }
+}
+
+/// Why other clients no longer see the session that had this sid.
+pub(super) fn why_gone(participant: Option<&Participant>, sid: &str) -> DisconnectReason {
+    match participant {
+        Some(one) if one.session.is_some() && participant_sid(one) != sid => DisconnectReason::DuplicateIdentity,
+        Some(one) if one.lost.is_some() => DisconnectReason::ConnectionTimeout,
+        Some(one) => disconnect_reason(one),
+        None => DisconnectReason::UnknownReason,
     }
 }
 

@@ -3,9 +3,10 @@
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use livekit_protocol::WebhookEvent;
+use livekit_protocol::participant_info::State as Status;
+use livekit_protocol::{ParticipantInfo, WebhookEvent};
 use plenary_directory::model::{KeyId, Timestamp};
-use plenary_directory::state::{Delivery, EventContent, State};
+use plenary_directory::state::{Delivery, EventContent, State, WebhookEvent as Kind};
 
 use super::key::Key;
 use super::token::{self, Claims};
@@ -45,7 +46,15 @@ impl LiveKitEvent {
             event.room = Some(view::room(state, meeting));
         }
         if let EventContent::Participant(participant) = &delivery.content {
-            event.participant = Some(view::participant(participant));
+            let mut info = view::participant(participant);
+            if matches!(delivery.event, Kind::ParticipantLeft | Kind::ParticipantRemoved) {
+                info.set_state(Status::Disconnected);
+                info.set_disconnect_reason(view::disconnect_reason(participant));
+            } else if matches!(delivery.event, Kind::TrackPublished | Kind::TrackUnpublished) {
+                event.track = info.tracks.pop();
+                info = ParticipantInfo { sid: info.sid, identity: info.identity, ..ParticipantInfo::default() };
+            }
+            event.participant = Some(info);
         }
         let body = serde_json::to_string(&event).ok()?;
         let claims = Claims { sha256: STANDARD.encode(digest(&SHA256, body.as_bytes())), ..Claims::default() };

@@ -55,6 +55,7 @@ pub(crate) const HOOKS: &[Hooks] = &[
     calendar_feeds::HOOKS,
     moderation::HOOKS,
     breakouts::HOOKS,
+    livekit::HOOKS,
 ];
 
 /// The rejection of one feature. All of them share the variant numbers of [`super::Rejection`].

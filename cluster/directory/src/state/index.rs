@@ -245,7 +245,9 @@ impl State {
         }
         let participant = Arc::new(participant);
         self.index.change_participant(old, Some(&participant));
-        self.participants.insert(key, participant);
+        if let Some(old) = self.participants.insert(key, participant).filter(|_| self.may_announce()) {
+            self.announce(&old);
+        }
         self.record_visit(key, room_before, room);
         self.update_sharing_time(key.0, shared);
         // Version 1 has no list of blocked people.

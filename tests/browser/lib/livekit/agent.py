@@ -5,7 +5,7 @@ import json
 import sys
 
 from livekit import rtc
-from livekit.agents import AgentServer, JobContext, JobExecutorType
+from livekit.agents import Agent, AgentServer, AgentSession, JobContext, JobExecutorType, room_io
 
 server = AgentServer(job_executor_type=JobExecutorType.THREAD, load_fnc=lambda: 0.0, host="127.0.0.1", port=0)
 tasks = []
@@ -20,6 +20,11 @@ async def play(heard, source):
 async def echo(context: JobContext):
     await context.connect()
     speaker = await context.wait_for_participant()
+    # A session without models. It only decides when the conversation is over.
+    session = AgentSession(vad=None, turn_handling={"turn_detection": "manual"})
+    session.on("close", lambda _: context.shutdown())
+    options = room_io.RoomOptions(audio_input=False, audio_output=False)
+    await session.start(Agent(instructions=""), room=context.room, room_options=options, record=False)
     source = rtc.AudioSource(48_000, 1)
     track = rtc.LocalAudioTrack.create_audio_track("echo", source)
     await context.room.local_participant.set_name(context.job.metadata)

@@ -12,7 +12,8 @@ async def answer(server, method, kind, request):
     if method == "verify":
         return MessageToDict(api.WebhookReceiver(api.TokenVerifier()).receive(request["body"], request["token"]))
     try:
-        return MessageToDict(await getattr(server.room, method)(ParseDict(request, getattr(api, kind)())))
+        response = await getattr(server.room, method)(ParseDict(request, getattr(api, kind)()))
+        return None if response is None else MessageToDict(response)
     except api.TwirpError as error:
         return {"error": error.code}
 

@@ -13,9 +13,9 @@ export class LiveKitKeys {
     return readPage(this.api, 'api/livekit/keys', {});
   }
 
-  /** Returns the key with its secret, which can't be read later. */
-  async create(name: string): Promise<CreatedLiveKitKey> {
-    return this.api.request('POST', 'api/livekit/keys', { name });
+  /** Returns the key with its secret, which can't be read later. With `auto_create: false`, joins don't create rooms. */
+  async create(name: string, options: { auto_create?: boolean } = {}): Promise<CreatedLiveKitKey> {
+    return this.api.request('POST', 'api/livekit/keys', { name, ...options });
   }
 
   async revoke(key: string): Promise<void> {

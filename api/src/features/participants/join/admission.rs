@@ -44,7 +44,7 @@ pub(super) async fn check_join(
     }
 }
 
-async fn check_join_in(
+pub(super) async fn check_join_in(
     app: &App,
     state: &State,
     id: MeetingId,

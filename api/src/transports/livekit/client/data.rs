@@ -106,6 +106,7 @@ impl Client {
             }
             self.last_sequence = packet.sequence;
         }
+        self.pass_reply(&packet);
         let packet = stamp(packet, &self.roster.own).filter(|_| self.roster.permissions().can_publish_data);
         let Some(packet) = packet else { return Ok(()) };
         let Some(to) = self.recipients(&packet) else { return Ok(()) };

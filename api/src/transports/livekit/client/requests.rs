@@ -152,7 +152,7 @@ impl Client {
             .map_err(|_| End::reconnect(DisconnectReason::StateMismatch))
     }
 
-    pub(super) fn handle_notice(&mut self, content: &NoticeContent) -> Result<(), End> {
+    pub(super) async fn handle_notice(&mut self, content: &NoticeContent) -> Result<(), End> {
         let NoticeContent::LiveKit(notice) = content else { return Ok(()) };
         match notice {
             LiveKitNotice::Subscribed { track } => self.tell_subscribed(|sid| sid == track),
@@ -160,6 +160,9 @@ impl Client {
             LiveKitNotice::Packet { is_reliable, bytes } => {
                 self.send_to_self(Packet { is_reliable: *is_reliable, bytes: bytes.to_vec() })?;
             }
+            LiveKitNotice::Move { token, room } => self.move_to(token, room).await?,
+            LiveKitNotice::Call { caller, node, timeout_ms, bytes } => self.call(*caller, *node, *timeout_ms, bytes)?,
+            LiveKitNotice::Reply { .. } => {}
         }
         Ok(())
     }

@@ -68,16 +68,27 @@ impl Roster {
     }
 
     /// Reads some participants again. Returns the updates for the client.
-    fn read(&mut self, now: impl IntoIterator<Item = (ParticipantId, Option<Peer>)>) -> Vec<ParticipantInfo> {
+    fn read(
+        &mut self,
+        now: impl IntoIterator<Item = (ParticipantId, Option<Peer>)>,
+        why_gone: impl Fn(ParticipantId, &str) -> DisconnectReason,
+    ) -> Vec<ParticipantInfo> {
         let mut updates = Vec::new();
         for (id, peer) in now {
             let before = self.peers.remove(&id).map(|before| before.info);
             let is_same = |before: &ParticipantInfo| peer.as_ref().is_some_and(|peer| peer.info.sid == before.sid);
             if let Some(gone) = before.clone().filter(|before| !is_same(before)) {
                 let (sid, identity, state) = (gone.sid.clone(), gone.identity.clone(), Status::Disconnected.into());
+                let disconnect_reason = why_gone(id, &sid).into();
                 self.departed.truncate(MAX_DEPARTED - 1);
-                self.departed.push_front(ParticipantInfo { sid, identity, state, ..ParticipantInfo::default() });
-                updates.push(ParticipantInfo { state, tracks: Vec::new(), ..gone });
+                self.departed.push_front(ParticipantInfo {
+                    sid,
+                    identity,
+                    state,
+                    disconnect_reason,
+                    ..ParticipantInfo::default()
+                });
+                updates.push(ParticipantInfo { state, disconnect_reason, tracks: Vec::new(), ..gone });
             }
             if let Some(peer) = peer {
                 updates.extend((before.as_ref() != Some(&peer.info)).then(|| peer.info.clone()));
@@ -115,7 +126,7 @@ impl Client {
         let peer = |id| (id, state.participant(self.entry.meeting, id).and_then(|record| self.roster.peer(record)));
         let peers: Vec<_> = ids.into_iter().map(peer).collect();
         self.subscriptions.is_stale = true;
-        self.roster.read(peers)
+        self.roster.read(peers, |id, sid| view::why_gone(state.participant(self.entry.meeting, id), sid))
     }
 
     /// Reads the client's own participant and some others again, and tells the client what has changed. `None` stands

@@ -2,7 +2,7 @@
 
 use axum::http::header::USER_AGENT;
 use axum::http::request::Parts;
-use livekit_protocol::ClientInfo;
+use livekit_protocol::{ClientInfo, client_info};
 
 use crate::transports::livekit::access::parameter;
 
@@ -13,6 +13,7 @@ const LAST_SAFARI_WITH_VP9: (u32, u32) = (18, 3);
 pub(crate) struct Sdk {
     /// The version of the protocol between clients.
     pub(super) protocol: u32,
+    pub(super) is_swift: bool,
     /// The codecs that the device offers, but can't encode properly.
     broken_codecs: &'static [&'static str],
 }
@@ -21,12 +22,12 @@ impl Sdk {
     /// Older clients use plain parameters instead of `info`. Browsers name themselves only in `User-Agent`.
     pub(crate) fn of(info: Option<ClientInfo>, request: &Parts) -> Self {
         let plain = |name| parameter(&request.uri, name).unwrap_or_default();
-        let (protocol, model) = match info {
-            Some(info) => (info.client_protocol, info.device_model),
-            None => (plain("client_protocol").parse().unwrap_or(0), plain("device_model")),
+        let (protocol, is_swift, model) = match info {
+            Some(info) => (info.client_protocol, info.sdk() == client_info::Sdk::Swift, info.device_model),
+            None => (plain("client_protocol").parse().unwrap_or(0), plain("sdk") == "swift", plain("device_model")),
         };
         let agent = request.headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        Self { protocol: protocol.try_into().unwrap_or(0), broken_codecs: broken_codecs(agent, &model) }
+        Self { protocol: protocol.try_into().unwrap_or(0), is_swift, broken_codecs: broken_codecs(agent, &model) }
     }
 
     pub(super) fn can_publish(&self, codec: &str) -> bool {

@@ -12,14 +12,16 @@ use plenary_directory::state::Command;
 use prost::Message;
 use tokio::time::Instant;
 
-use super::Call;
+use super::{Call, running};
 use crate::http::problem::{Code, Problem};
 use crate::ports::media::NOBODY;
 use crate::room_bus::{LiveKitNotice, NoticeContent, RoomNotice};
 use crate::transports::livekit::{client, view};
 
 pub(super) async fn list(call: &Call, request: ListParticipantsRequest) -> Result<ListParticipantsResponse, Problem> {
-    let (state, meeting) = call.administer(&request.room).await?;
+    call.require_admin(&request.room)?;
+    let state = call.app.directory().read_linearizable().await?;
+    let Some(meeting) = running(&state, &call.access, &request.room) else { return Ok(Default::default()) };
     let records = state.roster(meeting).filter_map(|entry| state.participant(meeting, entry.participant));
     Ok(ListParticipantsResponse {
         participants: records.filter(|one| view::is_in_call(one)).map(view::participant).collect(),
@@ -110,12 +112,12 @@ async fn find(call: &Call, room: &str, identity: &str) -> Result<Participant, Pr
 }
 
 /// Finds a participant who uses a LiveKit client.
-async fn find_client(call: &Call, room: &str, identity: &str) -> Result<Participant, Problem> {
+pub(super) async fn find_client(call: &Call, room: &str, identity: &str) -> Result<Participant, Problem> {
     let other = || Problem::new(Code::Conflict, "this participant has no LiveKit client: use Plenary's REST API");
     Some(find(call, room, identity).await?).filter(|record| record.livekit().is_some()).ok_or_else(other)
 }
 
-fn notify(call: &Call, meeting: MeetingId, to: Option<ParticipantId>, notice: LiveKitNotice) {
+pub(super) fn notify(call: &Call, meeting: MeetingId, to: Option<ParticipantId>, notice: LiveKitNotice) {
     let notice = RoomNotice { meeting, from: NOBODY, to, room: None, content: NoticeContent::LiveKit(notice) };
     call.app.services.room_bus.send(notice, Instant::now());
 }

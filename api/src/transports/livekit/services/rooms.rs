@@ -13,6 +13,7 @@ use super::{Call, running};
 use crate::http::problem::Problem;
 use crate::transports::livekit::{rooms, view};
 
+/// Creates a room, or changes the one that has this name.
 pub(super) async fn create(call: &Call, request: CreateRoomRequest) -> Result<Room, Problem> {
     call.access.require(call.access.claims.video.room_create, "roomCreate")?;
     let CreateRoomRequest { name, empty_timeout, departure_timeout, max_participants, metadata, agents, .. } = request;
@@ -24,7 +25,14 @@ pub(super) async fn create(call: &Call, request: CreateRoomRequest) -> Result<Ro
         agents,
         ..Default::default()
     };
-    describe(call, rooms::open(&call.app, &call.access, &name, &settings).await?)
+    rooms::check_metadata(&settings.metadata, &BTreeMap::new())?;
+    let meeting = rooms::open(&call.app, &call.access, &name, &settings).await?;
+    let state = call.app.directory().read_local();
+    let record = running(&state, &call.access, &name).and_then(|id| state.meeting(id));
+    for command in record.map(|record| rooms::updates(&state, record, &settings)).unwrap_or_default() {
+        call.access.propose(&call.app, meeting, command).await?;
+    }
+    describe(call, meeting)
 }
 
 pub(super) async fn list(call: &Call, request: ListRoomsRequest) -> Result<ListRoomsResponse, Problem> {

@@ -22,6 +22,14 @@
   const columns = [words.name, words.id, words.created, ''];
   const client = $derived(new LiveKitKeys(api));
   const keys = $derived(new KeyList<LiveKitKey, CreatedLiveKitKey>(new Paged(() => client.list()), client));
+  let autoCreate = $state(true);
+
+  function openForm(): void {
+    autoCreate = true;
+    keys.isAdding = true;
+  }
+
+  const save = (name: string): Promise<void> => keys.add(client.create(name, autoCreate ? {} : { auto_create: false }));
 </script>
 
 <Card title={words.title} description={words.intro} testid="livekit">
@@ -31,7 +39,7 @@
       class="button plain small"
       data-testid="add-livekit-key"
       bind:this={keys.addButton}
-      onclick={() => (keys.isAdding = true)}
+      onclick={openForm}
     >
       <Icon name="plus" size={18} />{words.add}
     </button>
@@ -47,13 +55,20 @@
     {/key}
   {/if}
   {#if keys.isAdding}
-    <KeyForm kind="livekit-key" onsave={(name) => keys.add(client.create(name))} oncancel={() => keys.closeForm()} />
+    <KeyForm kind="livekit-key" onsave={save} oncancel={() => keys.closeForm()}>
+      <label class="control-label">
+        <input type="checkbox" data-testid="auto-create" bind:checked={autoCreate} />{words.autoCreate}
+      </label>
+    </KeyForm>
   {/if}
   {#if keys.requests.error !== ''}<p class="error-text" role="alert">{keys.requests.error}</p>{/if}
   <PagedTable list={keys.list} label={words.title} {columns} key={({ id }) => id} testid="livekit-keys">
     {#snippet empty()}<p class="quiet">{words.none}</p>{/snippet}
     {#snippet row(key)}
-      <td>{key.name}</td>
+      <td>
+        {key.name}
+        {#if key.auto_create === false}<br /><span class="small-print">{words.noAutoCreate}</span>{/if}
+      </td>
       <td><code class="break-anywhere">{key.id}</code></td>
       <td>{date(key.created_at)}</td>
       <td>

@@ -8,6 +8,8 @@ export const livekitText = translated('livekit', {
   none: 'No LiveKit keys yet',
   add: 'New LiveKit key',
   id: 'Key ID',
+  autoCreate: 'Create a room when its first participant joins',
+  noAutoCreate: 'Joining does not create rooms',
   secret: (name: string) => `LiveKit key for ${name}`,
   secretHint: "Copy these lines into your application's environment now. The secret won't be shown again.",
   revokeQuestion: (name: string) =>

@@ -81,3 +81,13 @@ it('shows the variables of a new LiveKit key until it is revoked', async () => {
   await shows('livekit', 'No LiveKit keys yet');
   await isGone('secret');
 });
+
+it('creates a LiveKit key whose joins create no rooms, and marks it', async () => {
+  await click('add-livekit-key');
+  server.respond('POST /api/livekit/keys', { ...KEY, auto_create: false, secret: 'secret' });
+  server.respond('GET /api/livekit/keys', [{ ...KEY, auto_create: false }]);
+  await fill({ 'livekit-key-name': 'Element' });
+  await click('auto-create', 'save-livekit-key');
+  expect(await server.received('POST /api/livekit/keys')).toEqual({ name: 'Element', auto_create: false });
+  await shows('livekit-keys', 'Joining does not create rooms');
+});

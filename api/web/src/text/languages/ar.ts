@@ -2645,6 +2645,8 @@ export const portal: PortalTexts = {
     none: 'لا توجد مفاتيح LiveKit بعد',
     add: 'مفتاح LiveKit جديد',
     id: 'معرّف المفتاح',
+    autoCreate: 'إنشاء الغرفة عند انضمام أول مشارك',
+    noAutoCreate: 'الانضمام لا ينشئ غرفًا',
     secret: (name) => `مفتاح LiveKit لتطبيق ${isolate(name)}`,
     secretHint: 'انسخ هذه الأسطر الآن إلى متغيرات بيئة تطبيقك، فلن يُعرض السر مجددًا.',
     revokeQuestion: (name) =>

@@ -2751,6 +2751,8 @@ export const portal: PortalTexts = {
     none: 'Noch keine LiveKit-Schlüssel',
     add: 'Neuer LiveKit-Schlüssel',
     id: 'Schlüssel-ID',
+    autoCreate: 'Raum erstellen, wenn die erste Person beitritt',
+    noAutoCreate: 'Ein Beitritt erstellt keinen Raum',
     secret: (name) => `LiveKit-Schlüssel für ${name}`,
     secretHint:
       'Kopieren Sie diese Zeilen jetzt in die Umgebungsvariablen Ihrer Anwendung. Das Secret wird nicht noch einmal angezeigt.',

@@ -2746,6 +2746,8 @@ export const portal: PortalTexts = {
     none: 'Aún no hay claves de LiveKit',
     add: 'Nueva clave de LiveKit',
     id: 'ID de la clave',
+    autoCreate: 'Crear una sala cuando se una su primer participante',
+    noAutoCreate: 'Unirse no crea salas',
     secret: (name) => `Clave de LiveKit para ${name}`,
     secretHint:
       'Copie ahora estas líneas en las variables de entorno de su aplicación. El secreto no se volverá a mostrar.',

@@ -2790,6 +2790,8 @@ export const portal: PortalTexts = {
     none: 'Aucune clé LiveKit pour l’instant',
     add: 'Nouvelle clé LiveKit',
     id: 'ID de la clé',
+    autoCreate: 'Créer une salle à l’arrivée de son premier participant',
+    noAutoCreate: 'Rejoindre ne crée pas de salle',
     secret: (name) => `Clé LiveKit pour ${name}`,
     secretHint:
       'Copiez ces lignes maintenant dans les variables d’environnement de votre application. Le secret ne sera plus affiché.',

@@ -2626,6 +2626,8 @@ export const portal: PortalTexts = {
     none: 'まだLiveKitキーはありません',
     add: '新しいLiveKitキー',
     id: 'キーID',
+    autoCreate: '最初の参加者が参加したときにルームを作成する',
+    noAutoCreate: '参加してもルームは作成されません',
     secret: (name) => `${name}のLiveKitキー`,
     secretHint: 'これらの行を今すぐアプリケーションの環境変数にコピーしてください。シークレットは再表示されません。',
     revokeQuestion: (name) => `${name}のトークンは直ちに無効になり、クライアントは5分以内に切断されます。`,

@@ -2737,6 +2737,8 @@ export const portal: PortalTexts = {
     none: 'Ainda não há chaves do LiveKit',
     add: 'Nova chave do LiveKit',
     id: 'ID da chave',
+    autoCreate: 'Criar uma sala quando o primeiro participante entrar',
+    noAutoCreate: 'Entrar não cria salas',
     secret: (name) => `Chave do LiveKit para ${name}`,
     secretHint:
       'Copie estas linhas agora para as variáveis de ambiente do seu aplicativo. O segredo não será exibido novamente.',

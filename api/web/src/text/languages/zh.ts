@@ -2517,6 +2517,8 @@ export const portal: PortalTexts = {
     none: '暂无 LiveKit 密钥',
     add: '新建 LiveKit 密钥',
     id: '密钥 ID',
+    autoCreate: '在第一位参与者加入时创建房间',
+    noAutoCreate: '加入时不会创建房间',
     secret: (name) => `“${name}”的 LiveKit 密钥`,
     secretHint: '请立即将这几行复制到应用的环境变量中，Secret 之后不会再显示。',
     revokeQuestion: (name) => `“${name}”的令牌将立即失效，其客户端将在五分钟内断开连接。`,

@@ -3,6 +3,7 @@
 //! A room lasts only while its meeting runs, and a client's data only as long as its session. So neither reaches an
 //! archive. Only queued webhook events keep a copy, from which erasure removes it.
 
+mod announcements;
 mod clients;
 mod dispatches;
 pub(crate) mod rejection;
@@ -21,7 +22,7 @@ use crate::model::{
     PublishedTrack, SessionId, TenantId,
 };
 use crate::state::{
-    Applied, FeatureCommand, Growth, LiveKitRejection, NewMeeting, Properties, Rejection, Secret, State,
+    Applied, FeatureCommand, Growth, Hooks, LiveKitRejection, NewMeeting, Properties, Rejection, Secret, State,
 };
 
 /// The maximum size of the metadata and attributes of a client, and of the metadata of a room and its dispatches, in
@@ -30,6 +31,8 @@ pub const LIVEKIT_METADATA_BYTES_MAX: usize = 16 * 1024;
 
 /// The maximum number of keys of a tenant.
 pub const LIVEKIT_KEYS_MAX: usize = 100;
+
+pub(crate) const HOOKS: Hooks = Hooks { due: announcements::overdue_tracks, ..Hooks::NONE };
 
 /// A command for LiveKit's protocol.
 #[derive(Debug, Clone, PartialEq)]
@@ -68,6 +71,17 @@ pub enum LiveKitCommand {
         dispatch: Uuid,
         change: DispatchChange,
     },
+    /// `None` keeps a value.
+    SetRoomTimeouts {
+        meeting: MeetingId,
+        empty: Option<u32>,
+        departure: Option<u32>,
+    },
+    /// Tells the webhooks about the tracks that a participant has not published again in time after reconnecting.
+    ExpireTracks {
+        meeting: MeetingId,
+        participant: ParticipantId,
+    },
 }
 
 /// A change to a [`LiveKitClient`].
@@ -87,6 +101,8 @@ pub enum ClientChange {
         is_encrypted: bool,
     },
     SetSubscribers(Option<Arc<[u8]>>),
+    /// The client leaves, because it has been sent to another room.
+    MoveOut,
 }
 
 /// A change to a [`Dispatch`].
@@ -117,12 +133,15 @@ enum_layout!(LiveKitCommand {
     5 since 3: ChangeClient { meeting, participant, session, change },
     6 since 3: ChangeDispatch { meeting, dispatch, change },
     7 since 4: SealSecret { key, sealed },
+    8 since 4: SetRoomTimeouts { meeting, empty, departure },
+    9 since 4: ExpireTracks { meeting, participant },
 });
 enum_layout!(ClientChange {
     0 since 3: Introduce(client),
     1 since 3: Update { metadata, attributes, permissions },
     2 since 3: Publish { tracks, is_encrypted },
     3 since 3: SetSubscribers(subscribers),
+    4 since 4: MoveOut,
 });
 enum_layout!(DispatchChange {
     0 since 3: Create { agent_name, metadata },
@@ -130,7 +149,7 @@ enum_layout!(DispatchChange {
     2 since 3: Claim { job },
     3 since 3: Settle { job, is_accepted },
 });
-struct_layout!(LiveKitKey { id, tenant, name, plain_secret, created_at, created_by } since 4 { sealed_secret });
+struct_layout!(LiveKitKey { id, tenant, name, plain_secret, created_at, created_by } since 4 { sealed_secret, restricts_creation });
 struct_layout!(LiveKitRoom { name, key, empty_timeout, departure_timeout, metadata, dispatches });
 struct_layout!(Dispatch { id, agent_name, metadata, job });
 struct_layout!(AgentJob { id, claimed_at, is_accepted });
@@ -147,13 +166,17 @@ impl FeatureCommand for LiveKitCommand {
             Self::CreateKey(key) => Properties::audited("livekit_key.create").creates(key.id.uuid()),
             Self::RevokeKey { .. } => Properties::audited("livekit_key.revoke").frees_space(),
             Self::OpenRoom { meeting, .. } => Properties::audited_in("meeting.create", meeting.id),
-            Self::SealSecret { .. } | Self::EndIdleRoom { .. } => Properties::default().frees_space(),
+            Self::SealSecret { .. }
+            | Self::EndIdleRoom { .. }
+            | Self::ExpireTracks { .. }
+            | Self::ChangeClient { change: ClientChange::MoveOut, .. } => Properties::default().frees_space(),
             Self::ChangeDispatch { meeting, change: DispatchChange::Create { .. }, .. } => {
                 Properties::audited_in("agent.dispatch", *meeting)
             }
-            Self::SetRoomMetadata { .. } | Self::ChangeClient { .. } | Self::ChangeDispatch { .. } => {
-                Properties::default()
-            }
+            Self::SetRoomMetadata { .. }
+            | Self::SetRoomTimeouts { .. }
+            | Self::ChangeClient { .. }
+            | Self::ChangeDispatch { .. } => Properties::default(),
         }
     }
 
@@ -202,6 +225,14 @@ impl FeatureCommand for LiveKitCommand {
             }
             Self::ChangeDispatch { meeting, dispatch, change } => {
                 state.change_dispatch(*meeting, *dispatch, change)?;
+            }
+            Self::SetRoomTimeouts { meeting, empty, departure } => {
+                state.set_room_timeouts(*meeting, *empty, *departure)?;
+            }
+            Self::ExpireTracks { meeting, participant } => {
+                if let Some(unchanged) = state.participants.get(&(*meeting, *participant)).cloned() {
+                    state.announce(&unchanged);
+                }
             }
         }
         Ok(Applied::Done)

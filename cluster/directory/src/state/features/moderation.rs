@@ -15,8 +15,10 @@ use std::ops::RangeInclusive;
 use uuid::Uuid;
 
 use crate::model::{
-    MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, Permission, SessionId, Source, WaitingClient,
+    Departure, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, Permission, SessionId, Source,
+    WaitingClient,
 };
+use crate::state::features::participants::departing;
 use crate::state::{Applied, Command, EventKind, Hooks, Rejection, State};
 
 /// The maximum number of participants without an account in one waiting room. Without a limit, one person could join
@@ -117,7 +119,7 @@ impl State {
         let ids = moved.iter().map(|one| one.id).take(LISTED_PARTICIPANTS_MAX).collect();
         for participant in moved {
             let id = participant.id;
-            self.leave(participant);
+            self.leave(departing(participant, Departure::Removed));
             if let Some(left) = self.participant(meeting, id).cloned() {
                 self.put_participant(Participant { status: ParticipantStatus::Waiting, sent_to_wait_in, ..left });
             }

@@ -15,8 +15,8 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::{
-    Activity, Device, DuplicateNames, LostSession, Meeting, MeetingId, MeetingStatus, MeetingType, Participant,
-    ParticipantId, ParticipantStatus, Permission, Role, Source, Succession, Timestamp, UserId,
+    Activity, Departure, Device, DuplicateNames, LostSession, Meeting, MeetingId, MeetingStatus, MeetingType,
+    Participant, ParticipantId, ParticipantStatus, Permission, Role, Source, Succession, Timestamp, UserId,
 };
 use crate::state::features::participants::sessions::allows;
 use crate::state::index::is_live;
@@ -292,7 +292,7 @@ impl State {
         self.clear_audience(meeting);
         let here: Vec<Participant> = self.participants(meeting).filter(|one| is_present(one)).cloned().collect();
         for participant in here {
-            self.end_participation(participant, None);
+            self.end_participation(departing(participant, Departure::MeetingEnded), None);
         }
         self.end_temporary_roles(meeting);
     }
@@ -349,6 +349,12 @@ impl State {
         if reason.is_some() && self.cluster_version() >= 3 {
             participant.removals = participant.removals.saturating_add(1);
         }
+        let departure = match (reason, participant.lost) {
+            (Some(_), _) => Departure::Removed,
+            (None, Some(_)) => Departure::TimedOut,
+            (None, None) => Departure::Left,
+        };
+        participant.departure = participant.departure.or(Some(departure)).filter(|_| self.cluster_version() >= 4);
         participant.session = None;
         participant.lost = None;
         participant.hand_raised_at = None;
@@ -484,6 +490,14 @@ impl State {
     }
 }
 
+/// Notes why a participant is about to leave, if that does not follow from their record.
+pub(crate) fn departing(mut participant: Participant, why: Departure) -> Participant {
+    if is_visible(&participant) {
+        participant.departure = Some(why);
+    }
+    participant
+}
+
 /// Whether a host has moved the participant to the waiting room in this occurrence, and they have not been back since.
 fn is_sent_to_wait(meeting: &Meeting, participant: &Participant) -> bool {
     participant.sent_to_wait_in == Some(meeting.occurrence)
@@ -514,6 +528,7 @@ pub(crate) fn new_participant(
         added_at: now,
         joined_at: None,
         left_at: None,
+        departure: None,
         session: None,
         wait: None,
         lost: None,

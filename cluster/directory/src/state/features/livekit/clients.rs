@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use super::{ClientChange, LIVEKIT_METADATA_BYTES_MAX};
-use crate::model::{LiveKitClient, MeetingId, ParticipantId, ParticipantStatus, SessionId, TenantId, UserId};
+use crate::model::{Departure, LiveKitClient, MeetingId, ParticipantId, ParticipantStatus, SessionId, TenantId, UserId};
+use crate::state::features::participants::departing;
 use crate::state::{Rejection, State};
 
 /// The maximum size of a client's permissions, track descriptions and list of subscribers together, in bytes.
-const MESSAGES_BYTES_MAX: usize = 10 * 1024;
+pub(super) const MESSAGES_BYTES_MAX: usize = 10 * 1024;
 
 /// The same limit before cluster version 4.
 const MESSAGES_BYTES_MAX_V3: usize = 8 * 1024;
@@ -41,7 +42,13 @@ impl State {
             ClientChange::Introduce(_) => self.change_livekit_room(meeting, |_| Ok(()))?,
             ClientChange::Publish { tracks, .. } => {
                 let tracks: Vec<_> = tracks.iter().map(|(track, _)| *track).collect();
-                self.publish_tracks(meeting, id, session, &tracks)?;
+                // Cluster version 3 stores the descriptions in a second step, with an event of its own.
+                let described = (self.cluster_version() >= 4).then(|| Arc::new(client.clone()));
+                self.publish_described_tracks(meeting, id, session, &tracks, described)?;
+            }
+            ClientChange::MoveOut => {
+                self.leave(departing(participant.clone(), Departure::Moved));
+                return Ok(());
             }
             ClientChange::Update { .. } | ClientChange::SetSubscribers(_) => {}
         }
@@ -79,10 +86,11 @@ fn changed(before: Option<&LiveKitClient>, change: &ClientChange) -> Option<Live
         ClientChange::SetSubscribers(subscribers) => {
             LiveKitClient { subscribers: subscribers.clone(), ..before?.clone() }
         }
+        ClientChange::MoveOut => before?.clone(),
     })
 }
 
-fn check_size(client: &LiveKitClient, messages_max: usize) -> Result<(), Rejection> {
+pub(super) fn check_size(client: &LiveKitClient, messages_max: usize) -> Result<(), Rejection> {
     let texts = LiveKitClient::size_of(&client.metadata, &client.attributes);
     let messages = client.tracks.values().chain(&client.subscribers).chain([&client.permissions]);
     let messages: usize = messages.map(|message| message.len()).sum();

@@ -85,6 +85,24 @@ impl State {
             metadata.clone_into(&mut room.metadata);
             Ok(())
         })?;
+        self.notify_of_room(meeting)
+    }
+
+    pub(super) fn set_room_timeouts(
+        &mut self,
+        meeting: MeetingId,
+        empty: Option<u32>,
+        departure: Option<u32>,
+    ) -> Result<(), Rejection> {
+        self.change_livekit_room(meeting, |room| {
+            room.empty_timeout = empty.unwrap_or(room.empty_timeout);
+            room.departure_timeout = departure.unwrap_or(room.departure_timeout);
+            Ok(())
+        })?;
+        self.notify_of_room(meeting)
+    }
+
+    fn notify_of_room(&mut self, meeting: MeetingId) -> Result<(), Rejection> {
         let record = self.unless_ended(meeting)?;
         let (tenant, status) = (record.tenant.clone(), Some(record.status));
         self.emit(EventKind::MeetingChanged { meeting, tenant, status });

@@ -1,5 +1,7 @@
 //! Tests of LiveKit's keys, rooms, clients and dispatches.
 
+mod announcements;
+
 use std::collections::BTreeMap;
 
 use super::{ClientChange, DispatchChange, LIVEKIT_KEYS_MAX, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand};
@@ -20,6 +22,7 @@ fn create_key(n: u128, by: &str) -> Command {
         sealed_secret: None,
         created_at: Timestamp::default(),
         created_by: Some(user(by)),
+        restricts_creation: false,
     };
     Command::LiveKit(LiveKitCommand::CreateKey(record))
 }

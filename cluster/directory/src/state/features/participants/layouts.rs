@@ -3,8 +3,8 @@
 use crate::format::examples::Examples;
 use crate::format::{Decoder, Encoder, FormatError, Layout, enum_layout, struct_layout};
 use crate::model::{
-    Absence, Activity, Device, LostSession, Participant, ParticipantStatus, PublishedTrack, Role, Session, Source,
-    Succession, WaitingClient,
+    Absence, Activity, Departure, Device, LostSession, Participant, ParticipantStatus, PublishedTrack, Role, Session,
+    Source, Succession, WaitingClient,
 };
 
 /// Laid out like an enum, in which the sources after the first of each type are variants of version 4.
@@ -44,6 +44,13 @@ enum_layout!(ParticipantStatus {
 struct_layout!(PublishedTrack { source, muted });
 struct_layout!(Device { platform, browser } since 3 { owner, network });
 struct_layout!(Session { id, node, node_epoch, worker, tracks, opened_at } since 3 { livekit });
+enum_layout!(Departure {
+    0 since 4: Left,
+    1 since 4: TimedOut,
+    2 since 4: Removed,
+    3 since 4: MeetingEnded,
+    4 since 4: Moved,
+});
 struct_layout!(LostSession { id, at });
 struct_layout!(Absence { from, to });
 struct_layout!(WaitingClient { id, node });
@@ -87,4 +94,4 @@ struct_layout!(Participant {
     reverts_to,
     is_erased,
     blocked_as,
-} since 4 { sent_to_wait_in });
+} since 4 { sent_to_wait_in, departure });

@@ -1,10 +1,11 @@
 //! Commands that open, change and close the sessions of participants.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::is_visible;
 use crate::model::{
-    Features, LostSession, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role,
+    Features, LiveKitClient, LostSession, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role,
     Session, SessionId, Source, SourceType,
 };
 use crate::state::index::is_live;
@@ -121,7 +122,7 @@ impl State {
         participant.status = ParticipantStatus::Connected;
         participant.wait = None;
         (participant.lost, participant.ended, participant.predecessor) = (None, None, predecessor);
-        participant.left_at = None;
+        (participant.left_at, participant.departure) = (None, None);
         participant.was_removed = false;
         participant.sent_to_wait_in = None;
         participant.joined_at.get_or_insert(self.now);
@@ -177,6 +178,18 @@ impl State {
         session: SessionId,
         tracks: &[PublishedTrack],
     ) -> Result<Applied, Rejection> {
+        self.publish_described_tracks(meeting, id, session, tracks, None)
+    }
+
+    /// If the tracks change, `client` is stored in the same step, so that no track has another one's description.
+    pub(crate) fn publish_described_tracks(
+        &mut self,
+        meeting: MeetingId,
+        id: ParticipantId,
+        session: SessionId,
+        tracks: &[PublishedTrack],
+        client: Option<Arc<LiveKitClient>>,
+    ) -> Result<Applied, Rejection> {
         let features = self.meetings.get(&meeting).ok_or(Rejection::MeetingNotFound)?.features;
         let mut participant = self.participant(meeting, id).cloned().ok_or(Rejection::ParticipantNotFound)?;
         let open =
@@ -188,6 +201,9 @@ impl State {
             return Err(Rejection::SourceNotAllowed);
         }
         let before = std::mem::replace(&mut open.tracks, by_source(tracks));
+        if client.is_some() && open.tracks != before {
+            open.livekit = client;
+        }
         let knows_all = participant.muted.is_empty();
         // On the first publish, apply the mutes that hosts issued while the client was away and may not know about.
         let muted = if before.is_empty() { self.mute_returned(&mut participant) } else { BTreeSet::new() };

@@ -54,6 +54,8 @@ webhook_events! {
     18 since 3: RecordingReady = "recording.ready",
     19 since 3: RecordingFailed = "recording.failed",
     20 since 3: RecordingDeleted = "recording.deleted",
+    21 since 4: TrackPublished = "track.published",
+    22 since 4: TrackUnpublished = "track.unpublished",
 }
 
 impl WebhookEvent {
@@ -72,6 +74,8 @@ impl WebhookEvent {
             Self::MeetingEnded => Some("room_finished"),
             Self::ParticipantJoined => Some("participant_joined"),
             Self::ParticipantLeft | Self::ParticipantRemoved => Some("participant_left"),
+            Self::TrackPublished => Some("track_published"),
+            Self::TrackUnpublished => Some("track_unpublished"),
             _ => None,
         }
     }
@@ -112,7 +116,7 @@ impl State {
         self.notify_some(event, meeting, content, |_| true);
     }
 
-    fn notify_some(
+    pub(crate) fn notify_some(
         &mut self,
         event: WebhookEvent,
         meeting: MeetingId,
@@ -135,12 +139,17 @@ impl State {
         let Some(participant) = self.participants.get(&(meeting, id)).map(Arc::clone) else { return };
         // In LiveKit's format, a join includes the client's metadata, which follows the session.
         let is_early = event == WebhookEvent::ParticipantJoined && participant.application_identity().is_some();
-        let is_receiver = |webhook: &Webhook| !is_early || webhook.livekit_key.is_none();
+        // From cluster version 4 on, `State::announce` serves the webhooks in that format.
+        let is_announced = self.cluster_version() >= 4;
+        let is_receiver = |webhook: &Webhook| !is_early && !is_announced || webhook.livekit_key.is_none();
         self.notify_some(event, meeting, &EventContent::Participant(participant), is_receiver);
     }
 
-    /// Queues the join of a LiveKit client for the webhooks in LiveKit's format.
+    /// In cluster version 3, queues the join of a LiveKit client for the webhooks in LiveKit's format.
     pub(crate) fn notify_of_livekit_client(&mut self, meeting: MeetingId, id: ParticipantId) {
+        if self.cluster_version() >= 4 {
+            return;
+        }
         let Some(participant) = self.participants.get(&(meeting, id)).map(Arc::clone) else { return };
         let content = EventContent::Participant(participant);
         self.notify_some(WebhookEvent::ParticipantJoined, meeting, &content, |webhook| webhook.livekit_key.is_some());

@@ -20,7 +20,7 @@ fn secret(byte: u8) -> WebhookSecret {
     WebhookSecret { plain_key: [byte; 32], sealed_key: None, expires_at: None }
 }
 
-fn new_webhook(n: u128) -> Webhook {
+pub(crate) fn new_webhook(n: u128) -> Webhook {
     Webhook {
         id: webhook(n),
         tenant: campus(),
