@@ -13,7 +13,7 @@ use serde_json::json;
 
 /// The suffixes of the paths that need no token. The URL of a WHIP or WHEP session or of a calendar feed is
 /// itself the credential.
-const WITHOUT_TOKENS: [&str; 17] = [
+const WITHOUT_TOKENS: [&str; 18] = [
     "/auth/login",
     "/auth/logout",
     "/auth/accept",
@@ -25,6 +25,7 @@ const WITHOUT_TOKENS: [&str; 17] = [
     "/auth/reset/request",
     "/auth/sso/start",
     "/auth/sso/finish",
+    "/auth/sso/logout",
     "/branding/logo",
     "/calendar.ics",
     "/health",

@@ -176,6 +176,17 @@ async function auditKeys(page) {
   assert.deepEqual(await actions.allInnerTexts(), ['Revoked an API key', 'Created an API key']);
 }
 
+/** @param {import('playwright-core').Page} page */
+async function testProvider(page) {
+  await page.goto(`${ORIGIN}/admin/sso`);
+  await page.getByTestId('test-sign-in').click();
+  await page.getByLabel('User', { exact: true }).fill('tess');
+  await page.getByRole('button', { name: 'Continue', exact: true }).click();
+  await page.getByTestId('test-result').getByText('Tess Teacher').waitFor();
+  await page.getByTestId('claims-userinfo').getByText('tess@example.org').waitFor();
+  assert.equal((await request(page, 'GET', '/api/me')).email, ADA.email);
+}
+
 async function resetPassword(page) {
   await page.context().clearCookies();
   await page.goto(`${ORIGIN}/account`);
@@ -206,6 +217,7 @@ test('the first administrator creates an account', { timeout: 300_000 }, async (
   await t.test('she signs out and in again', () => signInAgain(page));
   await t.test('she sees why a webhook fails, and sends an event again', (t) => deliverEvents(page, t));
   await t.test('she finds her API key in the audit trail', () => auditKeys(page));
+  await t.test('she tests the identity provider, and stays signed in', () => testProvider(page));
   await t.test('she resets her password with an emailed link, which works once', () => resetPassword(page));
   assert.deepEqual(page.faults, []);
 });

@@ -13,7 +13,10 @@ import schemathesis
 from valid_requests import DESTROYS, GOOD, HOST, URL, account, member, token
 
 # These operations need an identity provider or a mail server, which this node does not have.
-NEED_SERVERS = {"POST /api/auth/sso/start", "POST /api/auth/sso/finish", "POST /api/auth/reset/request"}
+NEED_SERVERS = {
+    "POST /api/auth/reset/request",
+    *(f"POST /api/auth/sso/{path}" for path in ("start", "finish", "logout", "test/start", "test/finish")),
+}
 
 succeeded = set()
 # For each operation, the path parameters of its valid request, and how many requests it got.

@@ -92,10 +92,12 @@ export {
 export {
   checkResetLink,
   createResetLink,
+  finishSignInTest,
   finishSingleSignOn,
   requestPasswordReset,
   resetPassword,
   signInMethods,
+  startSignInTest,
   startSingleSignOn,
 } from './features/profiles/sign-in';
 export type {
@@ -104,7 +106,9 @@ export type {
   ResetLink,
   SignInMethods,
   SignInProvider,
+  SignInTest,
   StartedSignIn,
+  StartedSignInTest,
 } from './rest/generated';
 export type * from './protocol/messages';
 export { Questions, type QuestionEvents } from './features/questions/questions';

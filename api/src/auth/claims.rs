@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use super::token::TokenError;
 
 /// The claims of a token, with names that depend on the issuer.
-pub(super) type Claims = Map<String, Value>;
+pub(crate) type Claims = Map<String, Value>;
 
 /// Timestamps at or above this value are read as milliseconds. As seconds, they would be in the year 5138 or later.
 const FIRST_MILLISECONDS: i128 = 100_000_000_000;
@@ -27,6 +27,11 @@ fn find<'c>(claims: &'c Claims, path: &str) -> Option<&'c Value> {
     let within =
         || path.match_indices('.').find_map(|(dot, _)| find(claims.get(&path[..dot])?.as_object()?, &path[dot + 1..]));
     claims.get(path).or_else(within).filter(|value| !value.is_null())
+}
+
+/// Whether a claim is present and not empty.
+pub(super) fn has(claims: &Claims, name: &str) -> bool {
+    !list(claims, name).is_ok_and(|values| values.is_empty())
 }
 
 /// Returns a string or an integer as text. Rejects numbers that may have lost precision.
@@ -59,11 +64,32 @@ pub(super) fn id(claims: &Claims, name: &str) -> Result<Option<String>, TokenErr
 
 /// Returns the trimmed values of a descriptive claim. `false` and blank strings count as no value.
 pub(super) fn list(claims: &Claims, name: &str) -> Result<Vec<String>, TokenError> {
-    let values: &[Value] = match find(claims, name) {
+    texts(values(claims, name), name)
+}
+
+/// Like [`list`], but roles can also be the keys of objects: Zitadel maps each role to the organisations that grant it.
+pub(super) fn roles(claims: &Claims, name: &str) -> Result<Vec<String>, TokenError> {
+    let is_grant =
+        |value: &Value| value.as_object().is_some_and(|by| !by.is_empty() && by.values().all(Value::is_string));
+    let mut roles = Vec::new();
+    for value in values(claims, name) {
+        match value.as_object().filter(|object| object.values().all(is_grant)) {
+            Some(object) => roles.extend(object.keys().cloned()),
+            None => roles.extend(texts(slice::from_ref(value), name)?),
+        }
+    }
+    Ok(roles)
+}
+
+fn values<'c>(claims: &'c Claims, name: &str) -> &'c [Value] {
+    match find(claims, name) {
         None => &[],
-        Some(Value::Array(values)) => &values[..],
+        Some(Value::Array(values)) => values,
         Some(value) => slice::from_ref(value),
-    };
+    }
+}
+
+fn texts(values: &[Value], name: &str) -> Result<Vec<String>, TokenError> {
     let values = values.iter().filter(|value| !value.is_null() && **value != Value::Bool(false));
     let texts = values.map(|value| {
         text(value).map(|text| text.trim().to_owned()).ok_or_else(|| fault(name, "must be one or more strings"))
@@ -153,6 +179,18 @@ mod tests {
         }
         assert_eq!(list(&claims, "realm_access.groups"), Ok(Vec::new()));
         assert!(list(&claims, "wrong.roles").unwrap_err().to_string().contains("`wrong.roles`"));
+    }
+
+    #[test]
+    fn the_keys_of_an_object_are_roles_only_if_an_organisation_grants_them() {
+        let read = |value: Value| roles(&claims(json!({ "roles": value })), "roles").ok();
+        let granted = json!({"head": {"2001": "north.example.org"}});
+        assert_eq!(read(granted.clone()), Some(vec!["head".to_owned()]));
+        assert_eq!(read(json!([granted, "staff"])), Some(vec!["head".to_owned(), "staff".to_owned()]));
+        assert_eq!(read(json!({})), Some(Vec::new()));
+        for other in [json!({"admin": false}), json!({"admin": {}}), json!({"admin": {"roles": ["viewer"]}})] {
+            assert_eq!(read(other.clone()), None, "{other}");
+        }
     }
 
     #[test]

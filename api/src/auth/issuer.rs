@@ -5,15 +5,16 @@ use std::sync::{Arc, Once};
 use jsonwebtoken::dangerous::insecure_decode_claims;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header};
 use plenary_directory::clock::Clock;
-use plenary_directory::model::{KeyId, TenantId, Timestamp, UserId, UserKind};
+use plenary_directory::model::{TenantId, Timestamp};
 
 use super::claims::{self, Claims, fault};
 use super::published_keys::PublishedKeys;
-use super::token::{DEFAULT_TENANT, TokenError};
-use super::user::{ADMIN, User};
+use super::token::TokenError;
+use super::user::User;
+use super::user_rules::{ClaimNames, Sources, TrustedEmails, UserRules};
 
 /// The tolerated difference between the clocks of an issuer and this node, in seconds.
-const LEEWAY_SECONDS: i128 = 60;
+pub(super) const LEEWAY_SECONDS: i128 = 60;
 
 /// The maximum token size. It leaves room for a provider's token that lists 200 groups of 40 bytes each.
 const MAX_TOKEN_BYTES: usize = 64 * 1024;
@@ -27,40 +28,6 @@ pub enum Keys {
     Published(PublishedKeys),
 }
 
-/// The names of an issuer's claims.
-#[derive(Debug, Clone)]
-pub struct ClaimNames {
-    /// The user id.
-    pub user: String,
-    /// The tenant.
-    pub tenant: String,
-    /// The display name.
-    pub name: String,
-    /// The email address.
-    pub email: String,
-    /// The user type.
-    pub user_type: String,
-}
-
-impl Default for ClaimNames {
-    fn default() -> Self {
-        let [user, tenant, name, email, user_type] =
-            ["sub", "campus_id", "name", "email", "user_type"].map(str::to_owned);
-        Self { user, tenant, name, email, user_type }
-    }
-}
-
-/// Which email addresses of an issuer are trusted. An address gives access to invitations.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum TrustedEmails {
-    /// Addresses that the issuer has verified (OpenID Connect Core 1.0 §5.1).
-    Verified,
-    /// All addresses, except those that the issuer explicitly marks as unverified.
-    NotDenied,
-    /// All addresses, verified or not.
-    All,
-}
-
 /// A trusted token issuer.
 #[derive(Clone)]
 pub struct Issuer {
@@ -69,14 +36,7 @@ pub struct Issuer {
     signature: Validation,
     /// The required issuer (`iss`) and audience (`aud`).
     parties: [(&'static str, Option<String>); 2],
-    claims: ClaimNames,
-    /// If set, all users of this issuer belong to this tenant.
-    tenant: Option<TenantId>,
-    emails: TrustedEmails,
-    /// The user types of administrators.
-    admins: Vec<String>,
-    /// Whether user ids like those of this cluster's accounts, guests and API keys are refused.
-    refuses_own_ids: bool,
+    pub(super) users: UserRules,
     /// Whether the operator has declared that this issuer's ids name the same people as those of other issuers.
     shares_users: bool,
     clock: Clock,
@@ -86,7 +46,7 @@ pub struct Issuer {
 
 impl std::fmt::Debug for Issuer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Issuer").field("claims", &self.claims).finish_non_exhaustive()
+        f.debug_struct("Issuer").field("claims", &self.users.names).finish_non_exhaustive()
     }
 }
 
@@ -114,17 +74,14 @@ impl Issuer {
         let mut signature = Validation::new(known);
         signature.required_spec_claims.clear();
         (signature.validate_exp, signature.validate_aud) = (false, false);
+        // An issuer with a shared secret is one of the operator's own applications. These usually don't say whether an
+        // address is verified.
+        let emails = if is_shared { TrustedEmails::NotDenied } else { TrustedEmails::Verified };
         Ok(Self {
-            // An issuer with a shared secret is one of the operator's own applications. These usually don't say
-            // whether an address is verified.
-            emails: if is_shared { TrustedEmails::NotDenied } else { TrustedEmails::Verified },
             keys,
             signature,
             parties: [("iss", issuer), ("aud", audience)].map(|(name, party)| (name, party.map(str::to_owned))),
-            claims,
-            tenant: None,
-            admins: vec![ADMIN.to_owned()],
-            refuses_own_ids: false,
+            users: UserRules::new(claims, emails),
             shares_users: false,
             clock: Clock::system(),
             warning: Arc::new(Once::new()),
@@ -140,25 +97,26 @@ impl Issuer {
     /// Assigns all users of the issuer to one tenant, regardless of the tenant claim in their tokens.
     #[must_use]
     pub fn of_tenant(self, tenant: TenantId) -> Self {
-        Self { tenant: Some(tenant), ..self }
+        Self { users: UserRules { tenant: Some(tenant), ..self.users }, ..self }
     }
 
     /// Sets whether email addresses are trusted without `email_verified`.
     #[must_use]
     pub fn trusting_emails(self, trusted: bool) -> Self {
-        Self { emails: if trusted { TrustedEmails::All } else { TrustedEmails::Verified }, ..self }
+        let emails = if trusted { TrustedEmails::All } else { TrustedEmails::Verified };
+        Self { users: UserRules { emails, ..self.users }, ..self }
     }
 
     /// Sets the user types, roles or groups that make a user an administrator.
     #[must_use]
     pub fn with_admins(self, admins: Vec<String>) -> Self {
-        Self { admins, ..self }
+        Self { users: UserRules { admins, ..self.users }, ..self }
     }
 
     /// Refuses user ids like those that this cluster creates, so that the issuer's users can't act as its accounts.
     #[must_use]
     pub fn refusing_own_ids(self) -> Self {
-        Self { refuses_own_ids: true, ..self }
+        Self { users: UserRules { refuses_own_ids: true, ..self.users }, ..self }
     }
 
     /// Sets whether the issuer's tokens may name users of other issuers.
@@ -169,7 +127,7 @@ impl Issuer {
 
     /// Whether this is an identity provider with users of its own. The operator's applications can act as any user.
     const fn is_provider(&self) -> bool {
-        !self.shares_users && (self.refuses_own_ids || matches!(self.keys, Keys::Published(_)))
+        !self.shares_users && (self.users.refuses_own_ids || matches!(self.keys, Keys::Published(_)))
     }
 
     /// The configured issuer URL, if this is an identity provider.
@@ -184,23 +142,9 @@ impl Issuer {
         self.is_provider().then(|| self.provider().map_or_else(claimed, str::to_owned))
     }
 
-    /// The same rules for the ID tokens of a single sign-on. `None` unless the algorithm uses public keys.
-    pub(super) fn of_id_tokens(&self, algorithm: &str, keys: PublishedKeys, iss: &str, aud: &str) -> Option<Self> {
-        let Self { keys, signature, parties, .. } =
-            Self::new(algorithm, Keys::Published(keys), Some(iss), Some(aud), ClaimNames::default()).ok()?;
-        Some(Self { keys, signature, parties, ..self.clone() }.refusing_own_ids())
-    }
-
-    /// Fills in what a user lacks from the claims of the provider's userinfo endpoint.
-    pub(super) fn completed(&self, user: User, info: &Claims) -> User {
-        let type_by_address = || self.is_address(&self.claims.user_type).then(|| self.user_type(info).ok()?)?;
-        User {
-            user_type: user.user_type.or_else(type_by_address),
-            name: user.name.or_else(|| claims::label(info, &self.claims.name)),
-            email: user.email.or_else(|| self.email(info).ok().flatten()),
-            picture: user.picture.or_else(|| claims::label(info, "picture")),
-            ..user
-        }
+    /// The time by the clock against which expiry is checked.
+    pub(super) fn now(&self) -> Timestamp {
+        self.clock.now()
     }
 
     fn verify(&self, token: &str) -> Result<User, TokenError> {
@@ -208,6 +152,25 @@ impl Issuer {
     }
 
     pub(super) fn verify_with_claims(&self, token: &str) -> Result<(User, Claims), TokenError> {
+        let claims = self.signed_claims(token)?;
+        check_times(&claims, self.now())?;
+        // It has the same signature, issuer, audience and subject as a user's token.
+        if is_logout(&claims) {
+            return Err(fault("events", "makes it a logout token, which gives no access"));
+        }
+        let user = self.users.user(Sources::only(&claims))?;
+        if user.email.is_none()
+            && !self.warning.is_completed()
+            && let Some(detail) = self.users.distrust(Sources::only(&claims))
+        {
+            let [(_, issuer), _] = &self.parties;
+            self.warning.call_once(|| tracing::warn!(issuer, detail, "the email address in a token is ignored"));
+        }
+        Ok((user, claims))
+    }
+
+    /// The claims of a token whose signature, issuer and audience are right. Its times are not checked.
+    pub(super) fn signed_claims(&self, token: &str) -> Result<Claims, TokenError> {
         if token.len() > MAX_TOKEN_BYTES {
             return Err(TokenError::Invalid);
         }
@@ -220,8 +183,7 @@ impl Issuer {
             },
         };
         self.check_parties(&claims)?;
-        check_times(&claims, self.clock.now())?;
-        Ok((self.user(&claims)?, claims))
+        Ok(claims)
     }
 
     /// Waits for the issuer's keys to be refetched if the token may be signed with a new key.
@@ -253,121 +215,15 @@ impl Issuer {
         }
         Ok(())
     }
-
-    fn user(&self, claims: &Claims) -> Result<User, TokenError> {
-        let names = &self.claims;
-        let (name, id) = match claims::id(claims, &names.user)? {
-            None if names.user == "sub" => ("user_id", claims::id(claims, "user_id")?),
-            id => (&*names.user, id),
-        };
-        let id = id.ok_or_else(|| fault(&names.user, "is missing: it must identify the user"))?;
-        let is_allowed = UserId::from_untrusted(id.trim()).is_some();
-        if self.is_untrusted_address(claims, name) {
-            let problem = "is an unverified email address, which can't identify a user: verify it at the provider, or \
-                set `trust_emails = true` in `auth.issuers` if users can't choose their address";
-            return Err(fault(name, problem));
-        }
-        if id.trim().parse().is_ok_and(|id| is_reserved(&id, self.refuses_own_ids)) {
-            return Err(fault(name, "has the form of this cluster's own ids, which are reserved"));
-        }
-        let id_fault = match id.parse::<UserId>() {
-            Ok(_) if !id.trim().is_empty() => "must not begin with `mailto:`",
-            Ok(_) | Err(_) => "must have 1 to 261 printable characters",
-        };
-        let id = id.parse::<UserId>().ok().filter(|_| is_allowed);
-        let tenant = match &self.tenant {
-            Some(tenant) => tenant.clone(),
-            None => {
-                let tenant = claims::id(claims, &names.tenant)?;
-                tenant.as_deref().unwrap_or(DEFAULT_TENANT).parse::<TenantId>().map_err(|_| {
-                    fault(
-                        &names.tenant,
-                        "must have at most 128 characters, without line breaks and other control characters",
-                    )
-                })?
-            }
-        };
-        let synonym = || claims::label(claims, "userName").filter(|_| names.name == "name");
-        Ok(User {
-            id: id.ok_or_else(|| fault(name, id_fault))?,
-            tenant,
-            name: claims::label(claims, &names.name).or_else(synonym),
-            email: self.email(claims)?,
-            user_type: self.user_type(claims)?,
-            picture: claims::label(claims, "picture"),
-        })
-    }
-
-    /// Whether the email address in these claims is trusted.
-    fn trusts_address(&self, claims: &Claims) -> bool {
-        let verified = claims::answer(claims, "email_verified");
-        match self.emails {
-            TrustedEmails::All => true,
-            TrustedEmails::NotDenied => verified != Some(false),
-            // Microsoft Entra has a separate claim for addresses in a verified domain.
-            TrustedEmails::Verified => verified.or_else(|| claims::answer(claims, "xms_edov")) == Some(true),
-        }
-    }
-
-    /// Whether a claim holds an email address that users may have chosen. They never choose `sub`.
-    fn is_address(&self, name: &str) -> bool {
-        name == "email" || name == self.claims.email && name != "sub"
-    }
-
-    /// Whether a claim must not give an id or a role, because anybody could have entered its value.
-    fn is_untrusted_address(&self, claims: &Claims, name: &str) -> bool {
-        self.is_address(name) && !self.trusts_address(claims)
-    }
-
-    /// Returns the user's email address if it is trusted.
-    fn email(&self, claims: &Claims) -> Result<Option<String>, TokenError> {
-        let email = claims::list(claims, &self.claims.email)?.into_iter().next();
-        let counts = self.trusts_address(claims);
-        if email.is_some() && !counts && claims::answer(claims, "email_verified").is_none() {
-            self.warning.call_once(|| {
-                let [(_, issuer), _] = &self.parties;
-                tracing::warn!(
-                    issuer,
-                    "the email addresses from an issuer are ignored, because its tokens have no `email_verified`: add \
-                     that claim, or set `trust_emails = true` in `auth.issuers` if its users can't choose their address"
-                );
-            });
-        }
-        Ok(email.filter(|_| counts))
-    }
-
-    /// Returns the user type. If there are several roles or groups, an administrator role takes precedence.
-    fn user_type(&self, claims: &Claims) -> Result<Option<String>, TokenError> {
-        if self.is_untrusted_address(claims, &self.claims.user_type) {
-            return Ok(None);
-        }
-        let mut types = claims::list(claims, &self.claims.user_type)?;
-        if types.iter().any(|one| self.admins.contains(one)) {
-            return Ok(Some(ADMIN.to_owned()));
-        }
-        types.retain(|one| one != ADMIN && !is_role_of_everyone(one));
-        Ok(types.into_iter().next())
-    }
 }
 
-/// Whether an issuer must not use this id. `own_ids` includes those that this cluster gives to its users and keys.
-fn is_reserved(id: &UserId, own_ids: bool) -> bool {
-    match id.kind() {
-        UserKind::ApplicationUser(_) | UserKind::Application => true,
-        UserKind::Account | UserKind::Guest => own_ids,
-        UserKind::Address(_) | UserKind::External => {
-            own_ids && id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
-        }
-    }
-}
-
-/// Whether this is one of the roles that Keycloak gives to every user.
-fn is_role_of_everyone(role: &str) -> bool {
-    matches!(role, "offline_access" | "uma_authorization") || role.starts_with("default-roles-")
+/// Whether these are the claims of a logout token (OpenID Connect Back-Channel Logout 1.0 §2.4).
+pub(super) fn is_logout(claims: &Claims) -> bool {
+    claims.get("events").is_some_and(|events| events["http://schemas.openid.net/event/backchannel-logout"].is_object())
 }
 
 /// Checks `exp` and `nbf` (RFC 7519 §4.1).
-fn check_times(claims: &Claims, now: Timestamp) -> Result<(), TokenError> {
+pub(super) fn check_times(claims: &Claims, now: Timestamp) -> Result<(), TokenError> {
     let now = i128::from(now.millis() / 1000);
     let expiry = claims::seconds(claims, "exp")?.ok_or_else(|| fault("exp", "is missing: a token must expire"))?;
     if expiry + LEEWAY_SECONDS < now {
@@ -382,6 +238,7 @@ fn check_times(claims: &Claims, now: Timestamp) -> Result<(), TokenError> {
 #[cfg(test)]
 mod tests {
     use jsonwebtoken::{EncodingKey, Header, encode, get_current_timestamp};
+    use plenary_directory::model::{KeyId, UserId};
     use serde_json::{Value, json};
 
     use super::*;
@@ -426,12 +283,14 @@ mod tests {
         let by_role = with_claims(ClaimNames { user_type: "email".to_owned(), ..ClaimNames::default() })
             .with_admins(vec!["head@example.org".to_owned()]);
         let by_id = with_claims(ClaimNames { user: "email".to_owned(), ..ClaimNames::default() });
-        let without_address = by_role.verify(&signed(&json!({"sub": "7", "exp": soon()}))).unwrap();
+        let without_address = json!({"sub": "7", "email_verified": true});
         for verified in [Some(true), Some(false), None] {
             let claims = json!({"sub": "7", "email": "head@example.org", "email_verified": verified, "exp": soon()});
             let (token, counts) = (signed(&claims), verified == Some(true));
             assert_eq!(by_role.verify(&token).unwrap().is_admin(), counts);
-            assert_eq!(by_role.completed(without_address.clone(), claims.as_object().unwrap()).is_admin(), counts);
+            let sources = Sources { main: without_address.as_object().unwrap(), extra: claims.as_object() };
+            assert_eq!(by_role.users.user(sources).unwrap().is_admin(), counts);
+            assert_eq!(by_id.users.user(sources).is_ok(), counts);
             assert_eq!(by_id.verify(&token).is_ok(), counts);
             assert!(by_role.clone().trusting_emails(true).verify(&token).unwrap().is_admin());
         }

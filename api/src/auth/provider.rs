@@ -5,36 +5,33 @@
 //! and keys are fetched for each sign-in, so they are never out of date.
 
 mod discovery;
+mod documents;
 mod error;
+mod exchange;
+mod logout_token;
 
-use std::io;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use aws_lc_rs::digest::{SHA256, digest};
-use axum::http::Request;
-use axum::http::header::{ACCEPT, AUTHORIZATION};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use futures_util::future::BoxFuture;
-use jsonwebtoken::decode_header;
-use oauth2::basic::{
-    BasicErrorResponse, BasicRevocationErrorResponse, BasicTokenIntrospectionResponse, BasicTokenType,
-};
-use oauth2::{
-    AsyncHttpClient, AuthType, AuthUrl, AuthorizationCode, ClientId, ClientSecret, CsrfToken, EndpointNotSet,
-    EndpointSet, ExtraTokenFields, HttpRequest, HttpResponse, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope,
-    StandardRevocableToken, StandardTokenResponse, TokenResponse, TokenUrl,
-};
+use oauth2::{CsrfToken, PkceCodeChallenge, Scope};
 use serde::{Deserialize, Serialize};
 use url::Url;
 
 use super::claims::{self, Claims};
-use super::issuer::Issuer;
+use super::issuer::{Issuer, Keys, check_times};
 use super::published_keys::PublishedKeys;
+use super::report::{Received, Report, WarningLog};
+use super::token::TokenError;
 use super::user::User;
+use super::user_rules::{ClaimNames, Sources};
 use crate::ports::web::WebClient;
 use discovery::{Discovery, Metadata};
+use documents::read;
 pub(crate) use error::SignInError;
+pub(crate) use logout_token::{Logout, ProviderSession};
 
 /// The scopes of the user's id, name and email address (Core §5.4).
 const SCOPES: [&str; 3] = ["openid", "profile", "email"];
@@ -70,6 +67,9 @@ pub struct Provider {
     rules: Issuer,
     discovery: Discovery,
     web: Arc<dyn WebClient>,
+    /// Whether the latest successful sign-in sent the client secret in the body, rather than with HTTP Basic.
+    took_secret_in_body: AtomicBool,
+    warnings: WarningLog,
 }
 
 impl std::fmt::Debug for Provider {
@@ -90,40 +90,17 @@ pub(crate) struct Challenge {
 /// The result of a sign-in.
 pub(crate) struct SignedIn {
     pub(crate) user: User,
-    pub(crate) id_token: String,
+    pub(crate) session: ProviderSession,
+    /// The ID token, if the provider has a page for signing out, which may ask for it.
+    pub(crate) sign_out_hint: Option<String>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
-struct IdToken {
-    id_token: Option<String>,
+/// The header of a signed or encrypted token (RFC 7515 §4.1, RFC 7516 §4.1).
+#[derive(Deserialize)]
+struct Header {
+    alg: String,
+    enc: Option<String>,
 }
-
-impl ExtraTokenFields for IdToken {}
-
-/// Carries the requests of `oauth2`.
-struct Transport(Arc<dyn WebClient>);
-
-impl<'c> AsyncHttpClient<'c> for Transport {
-    type Error = io::Error;
-    type Future = BoxFuture<'c, io::Result<HttpResponse>>;
-
-    fn call(&'c self, request: HttpRequest) -> Self::Future {
-        self.0.send(request)
-    }
-}
-
-type Client<HasEndpoints> = oauth2::Client<
-    BasicErrorResponse,
-    StandardTokenResponse<IdToken, BasicTokenType>,
-    BasicTokenIntrospectionResponse,
-    StandardRevocableToken,
-    BasicRevocationErrorResponse,
-    HasEndpoints,
-    EndpointNotSet,
-    EndpointNotSet,
-    EndpointNotSet,
-    HasEndpoints,
->;
 
 impl Provider {
     /// Creates a provider whose users get their tenant, type and email address by the rules of `rules`. The keys,
@@ -136,15 +113,26 @@ impl Provider {
         let name = digest(&SHA256, format!("{} {}", registration.issuer, registration.client_id).as_bytes());
         let id = URL_SAFE_NO_PAD.encode(&name.as_ref()[..9]);
         let label = registration.label.clone().unwrap_or_else(|| discovery.host().to_owned());
-        Ok(Self { id, label, registration, rules, discovery, web })
+        let (took_secret_in_body, warnings) = (AtomicBool::new(false), WarningLog::default());
+        Ok(Self {
+            id,
+            label,
+            registration,
+            rules: rules.refusing_own_ids(),
+            discovery,
+            web,
+            took_secret_in_body,
+            warnings,
+        })
     }
 
     pub(crate) fn issuer(&self) -> &str {
         self.registration.issuer.trim_end_matches('/')
     }
 
-    /// Returns the URL to which the browser must go, and the values that [`Self::finish`] needs.
-    pub(crate) async fn start(&self, redirect_uri: Url) -> Result<(Url, Challenge), SignInError> {
+    /// Returns the URL to which the browser must go, and the values that [`Self::finish`] needs. The `state`
+    /// begins with `state_prefix`.
+    pub(crate) async fn start(&self, redirect_uri: Url, state_prefix: &str) -> Result<(Url, Challenge), SignInError> {
         // A new fetch shows whether the provider is down. The browser would only show an error page of its own.
         let metadata = self.discovery.fetch(&*self.web).await?;
         let (challenge, verifier) = PkceCodeChallenge::new_random_sha256();
@@ -152,7 +140,7 @@ impl Provider {
         let more = self.registration.scopes.iter().map(String::as_str).filter(|scope| !SCOPES.contains(scope));
         let (url, state) = self
             .client(&metadata, &redirect_uri)
-            .authorize_url(CsrfToken::new_random)
+            .authorize_url(|| CsrfToken::new(format!("{state_prefix}{}", CsrfToken::new_random().secret())))
             .add_scopes(SCOPES.into_iter().chain(more).map(|scope| Scope::new(scope.to_owned())))
             .add_extra_param("nonce", nonce.clone())
             .set_pkce_challenge(challenge)
@@ -164,38 +152,37 @@ impl Provider {
     pub(crate) async fn finish(
         &self,
         challenge: &Challenge,
-        code: String,
+        code: &str,
         iss: Option<&str>,
+        report: &mut Report,
     ) -> Result<SignedIn, SignInError> {
         let metadata = self.discovery.latest(&*self.web).await?;
         // RFC 9207 §2.4: a code from another provider must not be sent to this one.
         if iss.map_or(metadata.authorization_response_iss_parameter_supported, |iss| iss != metadata.issuer) {
             return Err(SignInError::Issuer { found: iss.map(str::to_owned), expected: metadata.issuer.clone() });
         }
-        let client = self.client(&metadata, &challenge.redirect_uri);
-        let transport = Transport(Arc::clone(&self.web));
-        let verifier = PkceCodeVerifier::new(challenge.verifier.clone());
-        let exchange = client.exchange_code(AuthorizationCode::new(code)).set_pkce_verifier(verifier);
-        let tokens = exchange.request_async(&transport).await?;
-        let id_token = tokens.extra_fields().id_token.clone();
-        let id_token = id_token.ok_or_else(|| SignInError::Unusable("it has no ID token".to_owned()))?;
-        let (mut user, claims) = self.verify(&metadata, &id_token).await?;
-        // Core §3.1.3.7, steps 5 and 11.
-        if let Some(other) = claims::label(&claims, "azp").filter(|azp| *azp != self.registration.client_id) {
-            return Err(SignInError::Token(claims::fault("azp", format!("names another client, `{other}`"))));
-        }
-        if claims::label(&claims, "nonce").as_ref() != Some(&challenge.nonce) {
-            return Err(SignInError::Nonce);
-        }
-        if user.name.is_none() || user.email.is_none() {
-            match self.user_info(&metadata, tokens.access_token().secret(), &claims).await {
-                Ok(info) => user = self.rules.completed(user, &info),
+        let tokens = self.exchange(&metadata, challenge, code).await?;
+        let id_token = tokens.id_token.ok_or_else(|| SignInError::Unusable("it has no ID token".to_owned()))?;
+        let claims = self.verify_id_token(&metadata, challenge, &id_token).await?;
+        report.received.push(Received { source: "id_token", claims: claims.clone() });
+        let mut info = None;
+        if !self.rules.users.is_complete(&claims) {
+            info = self.user_info(&metadata, tokens.access_token.secret(), &claims).await.unwrap_or_else(|error| {
                 // The user's identity is proven, and some providers refuse this request for all users.
-                Err(error) => tracing::warn!(issuer = self.issuer(), %error, "could not read a user's details"),
-            }
+                report.warn("userinfo_failed", format!("the userinfo endpoint is ignored: {}", error.detail()));
+                None
+            });
         }
-        user.name = user.name.or_else(|| claims::label(&claims, "preferred_username")).or_else(|| user.email.clone());
-        Ok(SignedIn { user, id_token })
+        report.received.extend(info.clone().map(|claims| Received { source: "userinfo", claims }));
+        let sources = Sources { main: &claims, extra: info.as_ref() };
+        let user = self.rules.users.signed_in_user(sources, report).map_err(SignInError::Token)?;
+        let sign_out_hint = metadata.end_session_endpoint.is_some().then_some(id_token);
+        Ok(SignedIn { user, session: ProviderSession::of(&claims), sign_out_hint })
+    }
+
+    /// Logs the warnings of a sign-in, unless they were logged recently.
+    pub(crate) fn log_warnings(&self, report: &Report) {
+        self.warnings.write(self.issuer(), report, self.rules.now());
     }
 
     /// The URL that signs the user out at the provider (RP-Initiated Logout 1.0 §2), if it has one and can be reached.
@@ -208,52 +195,66 @@ impl Provider {
         Some(url)
     }
 
-    fn client(&self, metadata: &Metadata, redirect_uri: &Url) -> Client<EndpointSet> {
-        let mut client = Client::<EndpointNotSet>::new(ClientId::new(self.registration.client_id.clone()));
-        if let Some(secret) = &self.registration.client_secret {
-            client = client.set_client_secret(ClientSecret::new(secret.clone()));
+    /// Core §3.1.3.7.
+    async fn verify_id_token(
+        &self,
+        metadata: &Metadata,
+        challenge: &Challenge,
+        token: &str,
+    ) -> Result<Claims, SignInError> {
+        let claims = self.signed_claims(metadata, token).await?;
+        check_times(&claims, self.rules.now()).map_err(SignInError::Token)?;
+        if let Some(other) = claims::label(&claims, "azp").filter(|azp| *azp != self.registration.client_id) {
+            return Err(SignInError::Token(claims::fault("azp", format!("names another client, `{other}`"))));
         }
-        client
-            .set_auth_type(if metadata.needs_secret_in_body() { AuthType::RequestBody } else { AuthType::BasicAuth })
-            .set_redirect_uri(RedirectUrl::from_url(redirect_uri.clone()))
-            .set_auth_uri(AuthUrl::from_url(metadata.authorization_endpoint.clone()))
-            .set_token_uri(TokenUrl::from_url(metadata.token_endpoint.clone()))
+        if claims::label(&claims, "nonce").as_ref() != Some(&challenge.nonce) {
+            return Err(SignInError::Nonce);
+        }
+        Ok(claims)
     }
 
-    async fn verify(&self, metadata: &Metadata, id_token: &str) -> Result<(User, Claims), SignInError> {
-        let header = decode_header(id_token).map_err(|_| SignInError::Unusable("its ID token is no JWT".to_owned()))?;
-        let algorithm = format!("{:?}", header.alg);
-        let keys = PublishedKeys::default();
-        let rules = self.rules.of_id_tokens(&algorithm, keys.clone(), &metadata.issuer, &self.registration.client_id);
-        let rules = rules.filter(|_| metadata.id_token_signing_alg_values_supported.contains(&algorithm));
-        let rules = rules.ok_or(SignInError::Algorithm(algorithm))?;
+    /// The claims of a token that this provider has signed for this client, with a published key and an algorithm that
+    /// it announces.
+    async fn signed_claims(&self, metadata: &Metadata, token: &str) -> Result<Claims, SignInError> {
+        let header = token.split_once('.').and_then(|(header, _)| URL_SAFE_NO_PAD.decode(header).ok());
+        let header = header.and_then(|json| serde_json::from_slice(&json).ok());
+        let Header { alg, enc } = header.ok_or_else(|| SignInError::Unusable("its token is no JWT".to_owned()))?;
+        if enc.is_some() {
+            return Err(SignInError::Encrypted);
+        }
+        let (keys, iss, aud) = (PublishedKeys::default(), &*metadata.issuer, &*self.registration.client_id);
+        let verifier = Issuer::new(&alg, Keys::Published(keys.clone()), Some(iss), Some(aud), ClaimNames::default());
+        let verifier = verifier.ok().filter(|_| metadata.id_token_signing_alg_values_supported.contains(&alg));
+        let verifier = verifier.ok_or_else(|| SignInError::Algorithm(alg.chars().take(20).collect()))?;
         let json = read(&*self.web, &metadata.jwks_uri, None).await?;
         keys.replace(&json).map_err(|error| SignInError::Unusable(error.to_string()))?;
-        rules.verify_with_claims(id_token).map_err(SignInError::Token)
+        verifier.signed_claims(token).map_err(|error| {
+            // The keys were just fetched, so a token that matches none of them has a wrong signature.
+            SignInError::Token(if error == TokenError::KeysUnavailable { TokenError::Invalid } else { error })
+        })
     }
 
-    async fn user_info(&self, metadata: &Metadata, access_token: &str, claims: &Claims) -> Result<Claims, SignInError> {
-        let Some(url) = &metadata.userinfo_endpoint else { return Ok(Claims::new()) };
-        let json = read(&*self.web, url, Some(access_token)).await?;
-        let info: Claims = serde_json::from_slice(&json).map_err(|error| SignInError::Unusable(error.to_string()))?;
-        // Core §5.3.2.
+    /// The claims of the userinfo endpoint (Core §5.3.2), if the provider has one.
+    async fn user_info(
+        &self,
+        metadata: &Metadata,
+        access_token: &str,
+        claims: &Claims,
+    ) -> Result<Option<Claims>, SignInError> {
+        let Some(url) = metadata.userinfo_endpoint.as_ref().filter(|_| !access_token.is_empty()) else {
+            return Ok(None);
+        };
+        let body = read(&*self.web, url, Some(access_token)).await?;
+        let info = match serde_json::from_slice::<Claims>(&body) {
+            Ok(info) => info,
+            Err(_) if body.starts_with(b"ey") => {
+                self.signed_claims(metadata, String::from_utf8_lossy(&body).trim()).await?
+            }
+            Err(_) => return Err(SignInError::Unusable("its response is neither a JSON object nor a JWT".to_owned())),
+        };
         if claims::label(&info, "sub") != claims::label(claims, "sub") {
             return Err(SignInError::Unusable("it describes another user".to_owned()));
         }
-        Ok(info)
+        Ok(Some(info))
     }
-}
-
-/// Returns the body of a successful GET request.
-async fn read(web: &dyn WebClient, url: &Url, access_token: Option<&str>) -> Result<Vec<u8>, SignInError> {
-    let mut request = Request::get(url.as_str()).header(ACCEPT, "application/json");
-    if let Some(token) = access_token {
-        request = request.header(AUTHORIZATION, format!("Bearer {token}"));
-    }
-    let request = request.body(Vec::new()).map_err(|error| SignInError::Unusable(error.to_string()))?;
-    let response = web.send(request).await.map_err(|error| SignInError::Unreachable(error.to_string()))?;
-    if !response.status().is_success() {
-        return Err(SignInError::Unreachable(format!("{url} responded with {}", response.status())));
-    }
-    Ok(response.into_body())
 }

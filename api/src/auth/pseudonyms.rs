@@ -38,6 +38,11 @@ impl Pseudonyms {
         self.hash(&format!("user\0{tenant}\0{user}"))
     }
 
+    /// The pseudonym of a label by which the identity provider with this id can end sessions.
+    pub(crate) fn of_session_label(&self, provider: &str, label: &str) -> Pseudonym {
+        self.hash(&format!("session\0{provider}\0{label}"))
+    }
+
     /// Whether a host blocked this user before their data was erased.
     pub(crate) fn is_blocked(&self, state: &State, meeting: &Meeting, user: &User) -> bool {
         let by_mail = user.email.as_ref().and_then(|email| UserId::of_address(&email.to_lowercase()));

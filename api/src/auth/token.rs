@@ -17,7 +17,7 @@ use futures_util::future::join_all;
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::{Algorithm, Header, Validation, decode, encode, get_current_timestamp};
 use plenary_directory::clock::Clock;
-use plenary_directory::model::{MeetingId, TenantId, Timestamp, UserId};
+use plenary_directory::model::{MeetingId, Pseudonym, TenantId, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
@@ -99,9 +99,19 @@ pub(crate) enum VerifiedToken {
     Provider(User, String),
     /// A reference to an account on this cluster. The user data is in the account.
     Account(AccountToken),
-    /// The user data from a single sign-on, the log index of its record, and the provider's issuer URL, which tokens of
-    /// version 0.3 lack. Erasure invalidates the token.
-    Session(User, u64, Option<String>),
+    /// The user data from a single sign-on. Erasure and a sign-out at the provider invalidate the token.
+    Session(User, SessionToken),
+}
+
+/// What ties the token of a single sign-on to the directory.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct SessionToken {
+    /// The log index of the sign-in's record.
+    pub(crate) revision: u64,
+    /// The provider's issuer URL, which tokens of version 0.3 lack.
+    pub(crate) provider: Option<String>,
+    /// The labels by which the provider can end the session.
+    pub(crate) labels: Vec<Pseudonym>,
 }
 
 /// The content of a token for an account. It is valid only until the password of the account changes.
@@ -172,6 +182,9 @@ struct UserClaims {
     /// The issuer URL of the provider of a single sign-on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     provider: Option<String>,
+    /// [`SessionToken::labels`]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    labels: Vec<Pseudonym>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     iat: Option<i64>,
     aud: String,
@@ -247,17 +260,16 @@ impl Tokens {
         self.sign(&UserClaims::of(user, expiry(now, lifetime)))
     }
 
-    /// Issues the token of a single sign-on that was recorded at the log index `revision`.
+    /// Issues the token of a single sign-on.
     pub(crate) fn issue_session(
         &self,
         user: &User,
-        provider: &str,
-        revision: u64,
+        SessionToken { revision, provider, labels }: SessionToken,
         now: Timestamp,
         lifetime: Duration,
     ) -> Result<String, TokenError> {
-        let (sign_in_revision, provider) = (Some(revision), Some(provider.to_owned()));
-        self.sign(&UserClaims { sign_in_revision, provider, ..UserClaims::of(user, expiry(now, lifetime)) })
+        let sign_in_revision = Some(revision);
+        self.sign(&UserClaims { sign_in_revision, provider, labels, ..UserClaims::of(user, expiry(now, lifetime)) })
     }
 
     /// Issues a token for an account. It expires `lifetime` after `now`, or when the password changes or the account
@@ -388,13 +400,13 @@ impl UserClaims {
 
     fn into_verified(self) -> Result<VerifiedToken, TokenError> {
         let revisions = (self.password_revision, self.sign_in_revision);
-        let provider = self.provider.clone();
+        let (provider, labels) = (self.provider.clone(), self.labels.clone());
         let user = self.into_user()?;
         Ok(match revisions {
             (Some(password_revision), _) => {
                 VerifiedToken::Account(AccountToken { tenant: user.tenant, id: user.id, password_revision })
             }
-            (None, Some(revision)) => VerifiedToken::Session(user, revision, provider),
+            (None, Some(revision)) => VerifiedToken::Session(user, SessionToken { revision, provider, labels }),
             (None, None) => VerifiedToken::User(user),
         })
     }

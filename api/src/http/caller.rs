@@ -22,7 +22,7 @@ use super::provider_ids;
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::request_key::RequestKey;
-use crate::auth::{AccountToken, DEFAULT_TENANT, TokenError, User, VerifiedToken, parse_key, verify_key};
+use crate::auth::{AccountToken, DEFAULT_TENANT, SessionToken, TokenError, User, VerifiedToken, parse_key, verify_key};
 use crate::client_address::ClientAddress;
 use crate::input::{self, address};
 use crate::limits::rate::Quota;
@@ -224,8 +224,8 @@ async fn verify(app: &App, text: &str, address: ClientAddress) -> Result<User, P
                 let user = normalised(&app.directory().read_local(), user);
                 provider_ids::check_token(app, &provider, &user, address).await.map(|()| user)
             }
-            VerifiedToken::Session(user, revision, provider) => {
-                user_of_session(&*state_at(app, revision, address).await?, user, revision, provider.as_deref())
+            VerifiedToken::Session(user, session) => {
+                user_of_session(&*state_at(app, session.revision, address).await?, user, &session)
             }
             VerifiedToken::Account(token) => {
                 user_of_account(&*state_at(app, token.password_revision, address).await?, &token)
@@ -259,12 +259,15 @@ async fn state_at(app: &App, revision: u64, address: ClientAddress) -> Result<Ar
     if state.revision() < revision { Err(TokenError::Invalid.into()) } else { Ok(state) }
 }
 
-/// Returns the user of a single sign-on, unless their data was erased since or their id has passed to another provider.
-fn user_of_session(state: &State, user: User, revision: u64, provider: Option<&str>) -> Result<User, Problem> {
-    let is_valid = state.profile(&user.tenant, &user.id).is_some_and(|profile| {
-        profile.created_revision <= revision && (provider.is_none() || profile.issuer.as_deref() == provider)
+/// Returns the user of a single sign-on, unless their data was erased since, their id has passed to another provider, or
+/// the provider has ended the session.
+fn user_of_session(state: &State, user: User, session: &SessionToken) -> Result<User, Problem> {
+    let SessionToken { revision, provider, labels } = session;
+    let is_current = state.profile(&user.tenant, &user.id).is_some_and(|profile| {
+        profile.created_revision <= *revision && (provider.is_none() || profile.issuer == *provider)
     });
-    if is_valid { Ok(user) } else { Err(TokenError::Invalid.into()) }
+    let is_ended = labels.iter().any(|label| state.is_signed_out(*label, *revision));
+    if is_current && !is_ended { Ok(user) } else { Err(TokenError::Invalid.into()) }
 }
 
 /// Trims the tenant and user ids from a token, since fixed-width database columns pad them with spaces. A padded id

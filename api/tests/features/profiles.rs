@@ -2,11 +2,14 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod back_channel_logout;
 mod guests;
 mod mock_provider;
+mod providers;
 mod reset;
 mod shared_address;
 mod single_sign_on;
+mod test_sign_in;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};

@@ -98,6 +98,7 @@ pub use features::polls::rejection::PollRejection;
 pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
 pub use features::privacy::erasure::PersonIdentity;
 pub use features::privacy::holds::{Coverage, Recorded};
+pub use features::profiles::sign_outs::SIGN_OUT_LIFETIME;
 pub use features::profiles::{ProfileCommand, ProfilePatch};
 pub use features::quality::{QUALITY_BATCH_MAX, QualityReport, append_period};
 pub use features::questions::rejection::QuestionRejection;
@@ -316,11 +317,15 @@ macro_rules! for_each_table {
             222 since 4: disablings: Table<(TenantId, UserId), crate::state::features::accounts::access::Disabling> => kept,
             /// See [`State::former_names`]; never empty.
             223 since 4: former_names: Table<(TenantId, UserId), Vec<String>> => kept,
+            /// The labels of the sessions that identity providers have ended, and of their requests to do so.
+            224 since 4: sign_outs: Table<u64, crate::state::features::profiles::sign_outs::SignOut> => kept,
+            /// The rows of `sign_outs`, oldest first.
+            225 since 4: sign_out_times: Table<(Timestamp, u64), ()> => kept,
             /// The session that webhooks in LiveKit's format know, if it is not the current one. A row is deleted when
             /// its participant leaves.
-            233 since 4: announced_sessions: Table<(MeetingId, ParticipantId), crate::model::Session> => kept,
+            226 since 4: announced_sessions: Table<(MeetingId, ParticipantId), crate::model::Session> => kept,
             /// The rows of `announced_sessions` with tracks that the current session lacks, and its deadline for them.
-            234 since 4: awaited_tracks: Table<(MeetingId, ParticipantId), Timestamp> => kept,
+            227 since 4: awaited_tracks: Table<(MeetingId, ParticipantId), Timestamp> => kept,
             /// When each rehearsal began. A row is deleted when its meeting ends.
             240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
             /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.

@@ -26,6 +26,9 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 const MAX_RESPONSE_BYTES: usize = 256 * 1024;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Web application firewalls refuse requests without this header.
+const USER_AGENT: &str = concat!("Plenary/", env!("CARGO_PKG_VERSION"));
+
 /// The location of a published key set (a URL or a file), and this node's copy of its keys.
 pub(crate) struct KeySource {
     source: String,
@@ -145,7 +148,7 @@ async fn fetch(source: &str) -> Result<Vec<u8>> {
     let Some(url) = Url::parse(source).ok().filter(|url| matches!(url.scheme(), "http" | "https")) else {
         return Ok(tokio::fs::read(source).await?);
     };
-    let client = reqwest::Client::builder().timeout(FETCH_TIMEOUT).build()?;
+    let client = reqwest::Client::builder().user_agent(USER_AGENT).timeout(FETCH_TIMEOUT).build()?;
     let json = download(&client, url).await?;
     match serde_json::from_slice::<Discovery>(&json) {
         Ok(Discovery { jwks_uri }) => download(&client, jwks_uri.parse()?).await,

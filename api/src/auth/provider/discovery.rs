@@ -7,7 +7,8 @@ use serde::Deserialize;
 use tokio::sync::Mutex;
 use url::Url;
 
-use super::{SignInError, read};
+use super::SignInError;
+use super::documents::read;
 use crate::ports::web::WebClient;
 
 const PATH: &str = "/.well-known/openid-configuration";
@@ -29,10 +30,9 @@ pub(super) struct Metadata {
 }
 
 impl Metadata {
-    /// Whether the provider lacks HTTP Basic authentication for clients, which is the default.
-    pub(super) fn needs_secret_in_body(&self) -> bool {
-        let offers = |method: &str| self.token_endpoint_auth_methods_supported.iter().any(|one| one == method);
-        offers("client_secret_post") && !offers("client_secret_basic")
+    /// Whether the provider announces this way for clients to authenticate.
+    pub(super) fn offers(&self, method: &str) -> bool {
+        self.token_endpoint_auth_methods_supported.iter().any(|one| one == method)
     }
 }
 

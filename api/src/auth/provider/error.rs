@@ -30,10 +30,10 @@ pub(crate) enum SignInError {
     #[error("the provider rejected the sign-in code, because it was already used or has expired: sign in again")]
     Code,
     #[error(
-        "the provider does not accept this server's credentials: ask your administrator to check `client_id` and \
-         `client_secret` in `auth.issuers`"
+        "the provider does not accept this server's credentials ({0}): ask your administrator to check `client_id` \
+         and `client_secret` in `auth.issuers`"
     )]
-    Client,
+    Client(String),
     #[error(
         "the provider refused the sign-in ({0}): try again, or ask your administrator whether you have access to this \
          application"
@@ -47,8 +47,18 @@ pub(crate) enum SignInError {
     #[error("the provider's response can't be used ({0}): try again, or ask your administrator to check the provider")]
     Unusable(String),
     #[error(
-        "the provider's ID token is signed with {0}: ask your administrator to choose a public-key algorithm that the \
-         provider announces, such as RS256"
+        "{from} redirects to another origin, {to}: ask your administrator to correct the redirect at the provider or \
+         its proxy"
+    )]
+    Redirect { from: String, to: String },
+    #[error(
+        "the provider encrypts its tokens, which this server can't read: ask your administrator to remove this \
+         application's encryption key at the provider"
+    )]
+    Encrypted,
+    #[error(
+        "the provider signs its tokens with {0}: ask your administrator to choose a signing key or a public-key \
+         algorithm that the provider announces, such as RS256"
     )]
     Algorithm(String),
     #[error("the provider's ID token was rejected: {}", token_problem(.0))]
@@ -58,6 +68,8 @@ pub(crate) enum SignInError {
          another `claims.user` or `tenant` in `auth.issuers`"
     )]
     ReservedId,
+    #[error("this user is disabled: ask an administrator to enable them")]
+    Disabled,
 }
 
 impl SignInError {
@@ -70,21 +82,34 @@ impl SignInError {
             Self::Issuer { .. } => "wrong_issuer",
             Self::Token(TokenError::Claim { name, .. }) if name == "iss" => "wrong_issuer",
             Self::Token(TokenError::Claim { name, .. }) if name == "aud" || name == "azp" => "wrong_audience",
-            Self::Token(_) | Self::Algorithm(_) => "invalid_id_token",
+            Self::Token(_) | Self::Algorithm(_) | Self::Encrypted => "invalid_id_token",
             Self::Code => "invalid_code",
-            Self::Client => "invalid_client",
+            Self::Client(_) => "invalid_client",
             Self::Refused(_) => "refused",
             Self::Unreachable(_) => "unreachable",
-            Self::Unusable(_) => "invalid_response",
+            Self::Unusable(_) | Self::Redirect { .. } => "invalid_response",
             Self::ReservedId => "reserved_id",
+            Self::Disabled => "disabled",
         }
+    }
+
+    /// The cause without the advice for the person who is signing in.
+    pub(crate) fn detail(&self) -> String {
+        if let Self::Unreachable(detail) | Self::Unusable(detail) = self {
+            return detail.clone();
+        }
+        if let Self::Token(error) = self { error.to_string() } else { self.to_string() }
     }
 
     /// The error for an error response of the provider (RFC 6749 §4.1.2.1 and §5.2).
     pub(crate) fn refused(error: &str, description: Option<&str>) -> Self {
-        let said = description.map_or_else(|| format!("`{error}`"), |description| format!("`{error}`, {description}"));
-        Self::Refused(said.chars().take(300).collect())
+        Self::Refused(quote(error, description))
     }
+}
+
+fn quote(error: &str, description: Option<&str>) -> String {
+    let said = description.map_or_else(|| format!("`{error}`"), |description| format!("`{error}`, {description}"));
+    said.chars().take(300).collect()
 }
 
 fn token_problem(error: &TokenError) -> String {
@@ -92,8 +117,11 @@ fn token_problem(error: &TokenError) -> String {
         TokenError::Claim { name, problem } => {
             format!("its claim `{name}` {problem}. Ask your administrator to check the provider and `auth.issuers`")
         }
-        TokenError::Expired | TokenError::NotYetValid { .. } => {
-            "it has expired or is not valid yet. Ask your administrator to check the clocks of both servers".to_owned()
+        TokenError::Expired => "it has expired. Ask your administrator to check the clocks of both servers".to_owned(),
+        TokenError::NotYetValid { seconds } => {
+            format!(
+                "it is not valid until {seconds} s from now. Ask your administrator to check the clocks of both servers"
+            )
         }
         TokenError::Invalid | TokenError::KeysUnavailable => {
             "its signature matches none of the provider's keys. Try again, or ask your administrator".to_owned()
@@ -104,16 +132,19 @@ fn token_problem(error: &TokenError) -> String {
 impl From<RequestTokenError<io::Error, BasicErrorResponse>> for SignInError {
     fn from(error: RequestTokenError<io::Error, BasicErrorResponse>) -> Self {
         match error {
-            RequestTokenError::ServerResponse(response) => match response.error() {
-                BasicErrorResponseType::InvalidGrant => Self::Code,
-                BasicErrorResponseType::InvalidClient | BasicErrorResponseType::UnauthorizedClient => Self::Client,
-                other @ (BasicErrorResponseType::InvalidRequest
-                | BasicErrorResponseType::InvalidScope
-                | BasicErrorResponseType::UnsupportedGrantType
-                | BasicErrorResponseType::Extension(_)) => {
-                    Self::refused(other.as_ref(), response.error_description().map(String::as_str))
+            RequestTokenError::ServerResponse(response) => {
+                let said = quote(response.error().as_ref(), response.error_description().map(String::as_str));
+                match response.error() {
+                    BasicErrorResponseType::InvalidGrant => Self::Code,
+                    BasicErrorResponseType::InvalidClient | BasicErrorResponseType::UnauthorizedClient => {
+                        Self::Client(said)
+                    }
+                    BasicErrorResponseType::InvalidRequest
+                    | BasicErrorResponseType::InvalidScope
+                    | BasicErrorResponseType::UnsupportedGrantType
+                    | BasicErrorResponseType::Extension(_) => Self::Refused(said),
                 }
-            },
+            }
             RequestTokenError::Request(error) => Self::Unreachable(error.to_string()),
             // The parser's message is left out, because it can quote a token.
             RequestTokenError::Parse(..) => Self::Unusable("its token endpoint sent no OAuth response".to_owned()),

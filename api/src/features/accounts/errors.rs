@@ -34,6 +34,10 @@ impl From<AccountRejection> for Problem {
                 Code::Conflict,
                 "there are too many open invitations: revoke some with DELETE /api/auth/invitations/:id",
             ),
+            AccountRejection::TooManySignOuts => Self::new(
+                Code::Conflict,
+                "identity providers have ended too many sessions in the last 13 hours: disable the user instead",
+            ),
         }
     }
 }

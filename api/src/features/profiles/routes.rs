@@ -1,6 +1,6 @@
 //! The endpoints for a user's own identity.
 
-use super::{me, reset, single_sign_on};
+use super::{me, reset, sign_out, single_sign_on, test_sign_in};
 use crate::http::endpoint::{Access, Endpoint};
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
@@ -22,7 +22,22 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
                 "Send the query parameters of the provider's redirect. The response sets the cookie of the web \
                  client. In the errors `SIGN_IN_FAILED` and `ISSUER_UNAVAILABLE`, `errors[0].code` is the cause.",
             ),
-        Endpoint::post("/api/auth/logout", "Sign out", Access::Anyone, single_sign_on::sign_out).description(
+        Endpoint::post("/api/auth/sso/test/start", "Start a test sign-in", Access::Admin, test_sign_in::start)
+            .body(single_sign_on::read_provider)
+            .description("Open `url` in a browser, and sign in. The provider redirects to `redirect_uri`."),
+        Endpoint::post("/api/auth/sso/test/finish", "Finish a test sign-in", Access::Admin, test_sign_in::finish)
+            .body(test_sign_in::read_finish)
+            .description(
+                "Send `test` and the query parameters of the provider's redirect. The response describes the sign-in, \
+                 also if it would fail. No user or session is created or changed.",
+            ),
+        Endpoint::post("/api/auth/sso/logout", "End sessions for a provider", Access::Anyone, sign_out::by_provider)
+            .body(sign_out::read_logout)
+            .description(
+                "The URL for OpenID Connect Back-Channel Logout 1.0. Providers send the field as a form. Each token \
+                 works once.",
+            ),
+        Endpoint::post("/api/auth/logout", "Sign out", Access::Anyone, sign_out::by_user).description(
             "Deletes the cookie of the web client. Tokens stay valid until they expire or the password is changed.",
         ),
         Endpoint::post("/api/auth/reset/request", "Request a password reset by email", Access::Anyone, reset::request)

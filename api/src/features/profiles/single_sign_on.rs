@@ -1,4 +1,4 @@
-//! Signing in and out through an identity provider.
+//! Signing in through an identity provider.
 //!
 //! The provider redirects to the page `/login`, which passes the response on to [`finish`]. All requests therefore come
 //! from this origin, and all cookies can be `SameSite=Strict`.
@@ -8,14 +8,17 @@ use std::time::Duration;
 use axum::http::header::SET_COOKIE;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::AppendHeaders;
+use plenary_directory::state::{AccountRejection, SIGN_OUT_LIFETIME};
 
-use super::view::{FinishedSignIn, SignInMethods, SignInProvider, SignedOut, StartedSignIn};
+use super::provider_users::admit;
+use super::token_hint;
+use super::view::{FinishedSignIn, SignInMethods, SignInProvider, StartedSignIn};
 use crate::app::App;
-use crate::auth::{Provider, SignInError, SignInFlow, SignedIn, User};
+use crate::auth::{Provider, Report, SessionToken, SignInError, SignInFlow, SignedIn};
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
 use crate::http::body::JsonObject;
-use crate::http::caller::{count_anonymous, normalised};
+use crate::http::caller::count_anonymous;
 use crate::http::fields::Fields;
 use crate::http::origin::{Cookie, Site, USER_COOKIE};
 use crate::http::problem::{Code, Problem};
@@ -23,27 +26,25 @@ use crate::http::provider_ids;
 use crate::http::response::ApiResponse;
 
 /// The page to which providers send the browser after signing in and after signing out.
-const RETURN_PAGE: &str = "/login";
+pub(super) const RETURN_PAGE: &str = "/login";
 
 /// A session lasts for a working day. A role or an account that the provider withdraws takes effect within this time.
 const SESSION_LIFETIME: Duration = Duration::from_hours(12);
 
+const _: () = assert!(SESSION_LIFETIME.as_secs() < SIGN_OUT_LIFETIME.as_secs(), "an ended session stays ended");
+
 /// Holds the [`SignInFlow`].
 const FLOW_COOKIE: Cookie = Cookie { name: "plenary_sign_in", path: "/api/auth/sso" };
 
-/// Holds the provider's id, a dot, and the ID token, with which the provider signs the user out without asking.
-const PROVIDER_COOKIE: Cookie = Cookie { name: "plenary_provider", path: "/api/auth/logout" };
+/// Holds the provider's id, a dot, and the packed ID token, with which the provider signs the user out without asking.
+pub(super) const PROVIDER_COOKIE: Cookie = Cookie { name: "plenary_provider", path: "/api/auth/logout" };
 
-/// The limits, in bytes, for the optional content of cookies. By default, nginx refuses responses with more than 4 KiB of
-/// headers.
-const ID_TOKEN_MAX: usize = 1_800;
-const PICTURE_MAX: usize = 300;
+/// The limits, in bytes, for the session's token together with the ID token, and for the page to return to. By default,
+/// nginx refuses responses with more than 4 KiB of headers.
+const TOKENS_MAX: usize = 3_000;
 const NEXT_MAX: usize = 1_500;
 
-/// The maximum length of a name in characters, as for accounts.
-const NAME_MAX: usize = 100;
-
-type WithCookies<T> = (AppendHeaders<Vec<(HeaderName, HeaderValue)>>, ApiResponse<T>);
+pub(super) type WithCookies<T> = (AppendHeaders<Vec<(HeaderName, HeaderValue)>>, ApiResponse<T>);
 
 /// `GET /api/auth/methods`.
 pub(super) async fn methods(app: App) -> ApiResponse<SignInMethods> {
@@ -62,14 +63,25 @@ pub(super) async fn start(
     let (id, next) = body.read(read_start)?;
     check_origin(&site)?;
     count_anonymous(&app, client)?;
-    let provider = find(&app, &id)?;
+    let (started, flow) = begin(&app, &site, find(&app, &id)?, "", next).await?;
+    Ok((set([site.cookie(FLOW_COOKIE, &flow, SignInFlow::LIFETIME)]), ApiResponse::without_revision(started)))
+}
+
+/// Returns where the browser must go, and the token of the [`SignInFlow`].
+pub(super) async fn begin(
+    app: &App,
+    site: &Site,
+    provider: &Provider,
+    state_prefix: &str,
+    next: String,
+) -> Result<(StartedSignIn, String), Problem> {
     // Without `http.url`, this URL comes from the `Host` header. The provider accepts only registered URLs.
-    let redirect_uri = site.link(&app, RETURN_PAGE);
-    let started = provider.start(redirect_uri.parse().map_err(|_| Problem::internal())?).await;
+    let redirect_uri = site.link(app, RETURN_PAGE);
+    let started = provider.start(redirect_uri.parse().map_err(|_| Problem::internal())?, state_prefix).await;
     let (url, challenge) = started.map_err(|error| failure(provider, &error))?;
-    let flow = app.tokens.issue_sign_in_flow(SignInFlow { provider: id, next, challenge }, app.services.clock.now());
-    let cookie = site.cookie(FLOW_COOKIE, &flow.map_err(|_| Problem::internal())?, SignInFlow::LIFETIME);
-    Ok((set([cookie]), ApiResponse::without_revision(StartedSignIn { url: url.into(), redirect_uri })))
+    let flow = SignInFlow { provider: provider.id.clone(), next, challenge };
+    let flow = app.tokens.issue_sign_in_flow(flow, app.services.clock.now()).map_err(|_| Problem::internal())?;
+    Ok((StartedSignIn { url: url.into(), redirect_uri }, flow))
 }
 
 /// `POST /api/auth/sso/finish`.
@@ -93,57 +105,54 @@ pub(super) async fn finish(
     // Each attempt costs a request to the provider. Only failures count, since a whole school may share an address.
     let (failures, who) = (&app.quotas.failed_sign_ins, client.to_string());
     failures.peek(app.services.clock.now(), &who).transpose().map_err(Problem::rate_limited)?;
-    let SignedIn { user, id_token } = provider.finish(&challenge, code, iss.as_deref()).await.map_err(|error| {
+    let mut report = Report::default();
+    let mut signed_in = provider.finish(&challenge, &code, iss.as_deref(), &mut report).await.map_err(|error| {
         failures.take(app.services.clock.now(), &who);
+        provider.log_warnings(&report);
         failure(provider, &error)
     })?;
-    let (user, revision) = record(&app, provider, user, client).await?;
-    let session =
-        app.tokens.issue_session(&user, provider.issuer(), revision, app.services.clock.now(), SESSION_LIFETIME);
-    let hint = if id_token.len() <= ID_TOKEN_MAX { id_token.as_str() } else { "" };
+    let state = app.directory().read_linearizable().await?;
+    signed_in.user = admit(&app, &state, provider.issuer(), signed_in.user, &mut report)
+        .map_err(|error| failure(provider, &error))?;
+    let revision = provider_ids::record(&app, provider.issuer(), &signed_in.user, client).await?;
+    people::remember(&app, &signed_in.user).await;
+    let [session, at_provider] = session_of(&app, provider, &signed_in, revision, &mut report)?;
+    provider.log_warnings(&report);
     let cookies = set([
-        site.cookie(USER_COOKIE, &session.map_err(|_| Problem::internal())?, SESSION_LIFETIME),
-        site.cookie(PROVIDER_COOKIE, &format!("{}.{hint}", provider.id), SESSION_LIFETIME),
+        site.cookie(USER_COOKIE, &session, SESSION_LIFETIME),
+        site.cookie(PROVIDER_COOKIE, &at_provider, SESSION_LIFETIME),
         site.cookie(FLOW_COOKIE, "", Duration::ZERO),
     ]);
-    let data = FinishedSignIn { next, name: user.name, expires_in: SESSION_LIFETIME.as_secs() };
+    let data = FinishedSignIn { next, name: signed_in.user.name, expires_in: SESSION_LIFETIME.as_secs() };
     Ok((cookies, ApiResponse::new(revision, data).with_message("Signed in")))
 }
 
-/// `POST /api/auth/logout`: deletes the cookies of the web client.
-pub(super) async fn sign_out(app: App, site: Site, headers: HeaderMap) -> WithCookies<SignedOut> {
-    let session = PROVIDER_COOKIE.value_in(&headers).filter(|_| site.is_same_origin);
-    let mut provider_url = None;
-    if let Some((id, id_token)) = session.and_then(|value| value.split_once('.'))
-        && let Ok(provider) = find(&app, id)
-    {
-        let hint = Some(id_token).filter(|token| !token.is_empty());
-        provider_url = provider.sign_out_url(hint, &site.link(&app, RETURN_PAGE)).await.map(String::from);
+/// The values of [`USER_COOKIE`] and [`PROVIDER_COOKIE`] for a sign-in that was recorded at the log index `revision`.
+pub(super) fn session_of(
+    app: &App,
+    provider: &Provider,
+    SignedIn { user, session, sign_out_hint }: &SignedIn,
+    revision: u64,
+    report: &mut Report,
+) -> Result<[String; 2], Problem> {
+    let labels = session.labels().iter().map(|label| app.pseudonyms.of_session_label(&provider.id, label)).collect();
+    let content = SessionToken { revision, provider: Some(provider.issuer().to_owned()), labels };
+    let token = app.tokens.issue_session(user, content, app.services.clock.now(), SESSION_LIFETIME);
+    let token = token.map_err(|_| Problem::internal())?;
+    let hint = sign_out_hint.as_ref().and_then(|hint| token_hint::pack(hint, TOKENS_MAX.saturating_sub(token.len())));
+    if sign_out_hint.is_some() && hint.is_none() {
+        let message = "the ID token is too large to keep, so the provider may refuse to sign the user out: let it send \
+            fewer groups, or send them only through its userinfo endpoint";
+        report.warn("token_too_large", message);
     }
-    let delete = |cookie| site.cookie(cookie, "", Duration::ZERO);
-    let cookies = set([delete(USER_COOKIE), session.and_then(|_| delete(PROVIDER_COOKIE))]);
-    (cookies, ApiResponse::without_revision(SignedOut { provider_url }).with_message("Signed out"))
+    Ok([token, format!("{}.{}", provider.id, hint.unwrap_or_default())])
 }
 
-/// Records a sign-in. Returns the user as the session describes them, and the revision of the record.
-async fn record(app: &App, provider: &Provider, user: User, client: ClientAddress) -> Result<(User, u64), Problem> {
-    let state = app.directory().read_linearizable().await?;
-    let name = user.name.as_ref().map(|name| name.chars().take(NAME_MAX).collect());
-    let picture = user.picture.clone().filter(|url| url.len() <= PICTURE_MAX);
-    let user = normalised(&state, User { name, picture, ..user });
-    if provider_ids::is_taken(app, &state, provider.issuer(), &user) {
-        return Err(failure(provider, &SignInError::ReservedId));
-    }
-    let revision = provider_ids::record(app, provider.issuer(), &user, client).await?;
-    people::remember(app, &user).await;
-    Ok((user, revision))
-}
-
-fn providers(app: &App) -> impl Iterator<Item = &Provider> {
+pub(super) fn providers(app: &App) -> impl Iterator<Item = &Provider> {
     app.settings.providers.iter().map(|provider| &**provider)
 }
 
-fn find<'a>(app: &'a App, id: &str) -> Result<&'a Provider, Problem> {
+pub(super) fn find<'a>(app: &'a App, id: &str) -> Result<&'a Provider, Problem> {
     let message = "there is no such identity provider: reload the sign-in page, or check GET /api/auth/methods";
     let unknown = || Problem::of_field(Code::NotFound, "provider", "not_found", message);
     providers(app).find(|provider| provider.id == id).ok_or_else(unknown)
@@ -155,7 +164,7 @@ fn check_origin(site: &Site) -> Result<(), Problem> {
     if site.is_same_origin { Ok(()) } else { Err(Problem::new(Code::AccessDenied, message)) }
 }
 
-fn set<const N: usize>(cookies: [Option<HeaderValue>; N]) -> AppendHeaders<Vec<(HeaderName, HeaderValue)>> {
+pub(super) fn set<const N: usize>(cookies: [Option<HeaderValue>; N]) -> AppendHeaders<Vec<(HeaderName, HeaderValue)>> {
     AppendHeaders(cookies.into_iter().flatten().map(|cookie| (SET_COOKIE, cookie)).collect())
 }
 
@@ -165,16 +174,24 @@ fn failure(provider: &Provider, error: &SignInError) -> Problem {
     problem(error)
 }
 
-fn problem(error: &SignInError) -> Problem {
+pub(super) fn problem(error: &SignInError) -> Problem {
+    if *error == SignInError::Disabled {
+        return AccountRejection::Disabled.into();
+    }
     let code = if matches!(error, SignInError::Unreachable(_)) { Code::IssuerUnavailable } else { Code::SignInFailed };
     Problem::of_field(code, "provider", error.cause(), error.to_string())
 }
 
+pub(super) fn read_provider(fields: &mut Fields<'_>) -> Option<String> {
+    fields.about("provider", "The `id` of a provider in `GET /api/auth/methods`.");
+    let provider = fields.text("provider", 1..=100);
+    fields.require("provider", provider)
+}
+
 /// Reads the provider's id and the path to return to.
 pub(super) fn read_start(fields: &mut Fields<'_>) -> Option<(String, String)> {
-    fields.about("provider", "The `id` of a provider in `GET /api/auth/methods`.");
+    let provider = read_provider(fields);
     fields.about("next", "The path of the page to open afterwards, without the path of `http.url`. Default: `/`.");
-    let provider = fields.text("provider", 1..=100);
     let next = fields.text("next", 1..=NEXT_MAX).unwrap_or_else(|| "/".to_owned());
     // Browsers read `//host` and `/\host` as other sites, and ignore tabs and line breaks in URLs.
     let is_plain = next.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
@@ -182,14 +199,14 @@ pub(super) fn read_start(fields: &mut Fields<'_>) -> Option<(String, String)> {
         let message = "the page to return to is not on this site: `next` must be a URL-encoded path, such as /schedule";
         fields.add_error("next", "other_site", message);
     }
-    Some((fields.require("provider", provider)?, next))
+    Some((provider?, next))
 }
 
 /// The parameters of the provider's redirect (RFC 6749 §4.1.2, RFC 9207).
 pub(super) struct AuthorizationResponse {
-    state: Option<String>,
-    iss: Option<String>,
-    code: Result<String, SignInError>,
+    pub(super) state: Option<String>,
+    pub(super) iss: Option<String>,
+    pub(super) code: Result<String, SignInError>,
 }
 
 pub(super) fn read_response(fields: &mut Fields<'_>) -> AuthorizationResponse {

@@ -1,8 +1,10 @@
 //! The JSON representation of profiles, sign-in methods and reset links.
 
-use plenary_directory::model::{Profile, Timestamp};
+use plenary_directory::model::{Profile, TenantId, Timestamp, UserId};
 use schemars::JsonSchema;
 use serde::Serialize;
+
+use crate::auth::{Note, Received, Report, SignInError, User};
 
 /// A user's preferences, and where they sign in.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -52,6 +54,69 @@ pub(super) struct FinishedSignIn {
     pub(super) name: Option<String>,
     /// The session's lifetime in seconds.
     pub(super) expires_in: u64,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct StartedSignInTest {
+    /// The provider's sign-in page.
+    pub(super) url: String,
+    /// The page to which the provider sends the browser back.
+    pub(super) redirect_uri: String,
+    /// The token that finishes the test within 30 minutes.
+    pub(super) test: String,
+}
+
+/// The result of a test sign-in. It has either `user` or `failure`.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct SignInTest {
+    /// The provider's name.
+    provider: String,
+    /// The user who would be signed in.
+    user: Option<TestedUser>,
+    failure: Option<SignInFailure>,
+    /// What the provider sent. It is empty unless that could be verified.
+    received: Vec<Received>,
+    /// What is missing or was ignored, and why.
+    notes: Vec<Note>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct TestedUser {
+    user_id: UserId,
+    campus_id: TenantId,
+    name: Option<String>,
+    email: Option<String>,
+    user_type: Option<String>,
+    profile_image: Option<String>,
+}
+
+/// Why a sign-in fails.
+#[derive(Debug, Serialize, JsonSchema)]
+struct SignInFailure {
+    /// A stable code, such as `invalid_client`.
+    code: &'static str,
+    /// The cause and the fix, in English.
+    message: String,
+}
+
+impl SignInTest {
+    pub(super) fn new(
+        provider: String,
+        outcome: Result<User, SignInError>,
+        Report { received, notes }: Report,
+    ) -> Self {
+        let failure =
+            outcome.as_ref().err().map(|error| SignInFailure { code: error.cause(), message: error.to_string() });
+        let user = outcome.ok().map(|User { id, tenant, name, email, user_type, picture }| TestedUser {
+            user_id: id,
+            campus_id: tenant,
+            name,
+            email,
+            user_type,
+            profile_image: picture,
+        });
+        Self { provider, user, failure, received, notes }
+    }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]

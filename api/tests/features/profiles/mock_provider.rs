@@ -32,11 +32,39 @@ pub(super) struct Behaviour {
     pub(super) discovery: Value,
     /// Added to each ID token.
     pub(super) claims: Value,
+    /// A string is sent as it is. `null` makes the endpoint refuse.
     pub(super) user_info: Value,
+    /// Added to each response of the token endpoint. `null` removes a field.
+    pub(super) tokens: Value,
+    pub(super) secret_place: SecretPlace,
+    /// The number of requests with a wrong secret.
+    pub(super) refusals: usize,
+    /// The discovery document's URL redirects here.
+    pub(super) discovery_redirect: Option<&'static str>,
     pub(super) signing: (Algorithm, EncodingKey),
     keys: Value,
     /// The authorization request of each unused code.
     codes: BTreeMap<String, Parameters>,
+}
+
+/// Where the token endpoint looks for the client secret.
+#[derive(Clone, Copy)]
+pub(super) enum SecretPlace {
+    Basic,
+    Body,
+    /// In both places, but without percent-decoding HTTP Basic.
+    UndecodedBasicOrBody,
+}
+
+/// The client secret, in the form that `openssl rand -base64` gives it.
+const SECRET: &str = "made+up/secret==";
+
+/// Adds fields to an object, and removes those that are `null`.
+pub(super) fn merged(mut object: Value, changes: &Value) -> Value {
+    let fields = object.as_object_mut().unwrap();
+    fields.extend(changes.as_object().unwrap().clone());
+    fields.retain(|_, value| !value.is_null());
+    object
 }
 
 /// A new private key, and its public key as a JWK.
@@ -55,7 +83,7 @@ impl MockProvider {
         let (private, public) = new_key();
         let behaviour = Behaviour {
             is_down: false,
-            secret: "secret",
+            secret: SECRET,
             discovery: json!({
                 "issuer": issuer,
                 "authorization_endpoint": format!("{issuer}/authorize"),
@@ -68,6 +96,10 @@ impl MockProvider {
             }),
             claims: json!({"name": "Ada", "email": "ada@example.org", "email_verified": true}),
             user_info: json!({"sub": "ada"}),
+            tokens: json!({}),
+            secret_place: SecretPlace::Basic,
+            refusals: 0,
+            discovery_redirect: None,
             signing: (Algorithm::EdDSA, private),
             keys: json!({"keys": [public]}),
             codes: BTreeMap::new(),
@@ -82,15 +114,20 @@ impl MockProvider {
     /// The provider as a node is configured with it.
     pub(super) fn registered(self: &Arc<Self>) -> Arc<Provider> {
         let claims = ClaimNames { user_type: "roles".to_owned(), ..ClaimNames::default() };
+        self.registered_with(claims, false)
+    }
+
+    /// Like [`Self::registered`], with these values of `claims` and `trust_emails`.
+    pub(super) fn registered_with(self: &Arc<Self>, claims: ClaimNames, trusts_emails: bool) -> Arc<Provider> {
         let rules = Issuer::new("RS256", Keys::Published(PublishedKeys::default()), None, None, claims).unwrap();
         let registration = Registration {
             issuer: format!("{}/", self.issuer),
             client_id: "plenary".to_owned(),
-            client_secret: Some("secret".to_owned()),
+            client_secret: Some(SECRET.to_owned()),
             label: None,
             scopes: vec!["email".to_owned(), "groups".to_owned()],
         };
-        let rules = rules.with_admins(vec!["head".to_owned()]);
+        let rules = rules.with_admins(vec!["head".to_owned()]).trusting_emails(trusts_emails);
         Arc::new(Provider::new(registration, rules, Arc::clone(self) as _).unwrap())
     }
 
@@ -104,13 +141,18 @@ impl MockProvider {
     /// A bearer token for a user.
     pub(super) fn token(&self, sub: &str, tenant: &str) -> String {
         let claims = json!({"iss": self.issuer, "sub": sub, "campus_id": tenant, "exp": get_current_timestamp() + 600});
-        encode(&Header::new(Algorithm::EdDSA), &claims, &self.behaviour().signing.1).unwrap()
+        self.sign(&claims)
+    }
+
+    pub(super) fn sign(&self, claims: &Value) -> String {
+        let (algorithm, key) = &self.behaviour().signing;
+        encode(&Header::new(*algorithm), claims, key).unwrap()
     }
 
     /// Signs in at an authorization URL, and returns the parameters of the redirect.
     pub(super) fn authorize(&self, url: &Value) -> Value {
         let (request, code) = (query_of(url), uuid::Uuid::new_v4().to_string());
-        let response = json!({"code": code, "state": request["state"], "iss": self.issuer});
+        let response = json!({"code": code, "state": request["state"], "iss": self.behaviour().discovery["issuer"]});
         self.behaviour().codes.insert(code, request);
         response
     }
@@ -118,13 +160,20 @@ impl MockProvider {
     fn exchange(&self, request: &Request<Vec<u8>>) -> (u16, Value) {
         let mut behaviour = self.behaviour();
         let form: Parameters = form_urlencoded::parse(request.body()).into_owned().collect();
-        let is_client = if behaviour.discovery["token_endpoint_auth_methods_supported"].is_null() {
-            let basic = format!("Basic {}", STANDARD.encode(format!("plenary:{}", behaviour.secret)));
-            request.headers()["authorization"] == basic
-        } else {
-            form["client_secret"] == behaviour.secret
+        let is_in_basic = |secret: &str| {
+            let basic = format!("Basic {}", STANDARD.encode(format!("plenary:{secret}")));
+            request.headers().get("authorization").is_some_and(|sent| *sent == basic)
+        };
+        let is_in_body = form.get("client_secret").is_some_and(|sent| sent == behaviour.secret);
+        let is_client = match behaviour.secret_place {
+            SecretPlace::Basic => {
+                is_in_basic(&form_urlencoded::byte_serialize(behaviour.secret.as_bytes()).collect::<String>())
+            }
+            SecretPlace::Body => is_in_body,
+            SecretPlace::UndecodedBasicOrBody => is_in_body || is_in_basic(behaviour.secret),
         };
         if !is_client {
+            behaviour.refusals += 1;
             return (401, json!({"error": "invalid_client"}));
         }
         let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, form["code_verifier"].as_bytes()));
@@ -138,23 +187,33 @@ impl MockProvider {
             json!({"iss": self.issuer, "aud": "plenary", "sub": "ada", "exp": expiry, "nonce": asked["nonce"]});
         claims.as_object_mut().unwrap().extend(behaviour.claims.as_object().unwrap().clone());
         let id_token = encode(&Header::new(behaviour.signing.0), &claims, &behaviour.signing.1).unwrap();
-        (200, json!({"access_token": "access", "token_type": "Bearer", "id_token": id_token}))
+        let tokens = json!({"access_token": "access", "token_type": "Bearer", "id_token": id_token});
+        (200, merged(tokens, &behaviour.tokens))
     }
 
     fn respond(&self, request: &Request<Vec<u8>>) -> io::Result<Response<Vec<u8>>> {
         if self.behaviour().is_down {
             return Err(io::ErrorKind::ConnectionRefused.into());
         }
+        let redirect = self.behaviour().discovery_redirect;
         let (status, body) = match request.uri().to_string().strip_prefix(self.issuer).unwrap() {
-            "/.well-known/openid-configuration" => (200, self.behaviour().discovery.clone()),
+            "/.well-known/openid-configuration" if redirect.is_some() => {
+                let moved = Response::builder().status(301).header("location", redirect.unwrap());
+                return Ok(moved.body(Vec::new()).unwrap());
+            }
+            "/.well-known/openid-configuration" | "/index.php/apps/oidc/openid-configuration" => {
+                (200, self.behaviour().discovery.clone())
+            }
             "/keys" => (200, self.behaviour().keys.clone()),
             "/token" => self.exchange(request),
             "/userinfo" if request.headers()["authorization"] == "Bearer access" => {
-                (200, self.behaviour().user_info.clone())
+                let info = self.behaviour().user_info.clone();
+                (if info.is_null() { 401 } else { 200 }, info)
             }
             _ => (404, Value::Null),
         };
-        Ok(Response::builder().status(status).body(body.to_string().into_bytes()).unwrap())
+        let body = body.as_str().map_or_else(|| body.to_string(), str::to_owned);
+        Ok(Response::builder().status(status).body(body.into_bytes()).unwrap())
     }
 }
 

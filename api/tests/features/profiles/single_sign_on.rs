@@ -5,23 +5,26 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use axum::http::StatusCode;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, EncodingKey};
+use plenary_api::auth::Tokens;
 use plenary_api::settings::{Limits, Settings};
 use serde_json::{Value, json};
 
-use super::mock_provider::{MockProvider, new_key, query_of};
+use super::mock_provider::{MockProvider, SecretPlace, new_key, query_of};
 use super::{account, cause, minutes_later};
 use crate::support::{Answer, World, request};
 
 /// A page of `https://example.org/video`, with its cookies.
 #[derive(Clone, Default)]
-struct Browser {
+pub(super) struct Browser {
     /// The `Set-Cookie` header of each cookie, by name.
     cookies: BTreeMap<String, String>,
 }
 
 impl Browser {
-    async fn ask(&mut self, world: &World, method: &str, path: &str, body: Value) -> Answer {
+    pub(super) async fn ask(&mut self, world: &World, method: &str, path: &str, body: Value) -> Answer {
         let path = format!("/video{path}");
         let mut request = request(method, &path, None, Some(body.to_string()));
         let applies = |cookie: &&String| {
@@ -45,7 +48,7 @@ impl Browser {
     async fn start(&mut self, world: &World, provider: &MockProvider, next: &str) -> Answer {
         let methods = self.ask(world, "GET", "/api/auth/methods", json!({})).await.json();
         let mut listed = methods["data"]["providers"].as_array().unwrap().iter();
-        let id = &listed.find(|one| provider.issuer.ends_with(one["label"].as_str().unwrap())).unwrap()["id"];
+        let id = &listed.find(|one| provider.issuer.contains(one["label"].as_str().unwrap())).unwrap()["id"];
         self.ask(world, "POST", "/api/auth/sso/start", json!({"provider": id, "next": next})).await
     }
 
@@ -58,23 +61,23 @@ impl Browser {
         self.ask(world, "POST", "/api/auth/sso/finish", response).await
     }
 
-    async fn sign_in(&mut self, world: &World, provider: &MockProvider) -> Answer {
+    pub(super) async fn sign_in(&mut self, world: &World, provider: &MockProvider) -> Answer {
         let response = self.visit(world, provider).await;
         self.finish(world, response).await
     }
 
     /// The current user, or `null`.
-    async fn me(&mut self, world: &World) -> Value {
+    pub(super) async fn me(&mut self, world: &World) -> Value {
         self.ask(world, "GET", "/api/me", json!({})).await.json()["data"].clone()
     }
 }
 
-fn settings(providers: &[&Arc<MockProvider>]) -> Settings {
+pub(super) fn settings(providers: &[&Arc<MockProvider>]) -> Settings {
     let providers = providers.iter().map(|provider| provider.registered()).collect();
     Settings { providers, url: Some("https://example.org/video".to_owned()), ..World::new().settings }
 }
 
-fn scene() -> (World, Arc<MockProvider>, Browser) {
+pub(super) fn scene() -> (World, Arc<MockProvider>, Browser) {
     let provider = MockProvider::new("https://id.example.org");
     (World::with(settings(&[&provider])), provider, Browser::default())
 }
@@ -120,6 +123,7 @@ async fn details_come_from_userinfo_and_only_verified_addresses_count() {
     let (world, provider, mut browser) = scene();
     provider.behaviour().claims = json!({"preferred_username": "ada.l"});
     provider.behaviour().discovery["token_endpoint_auth_methods_supported"] = json!(["client_secret_post"]);
+    provider.behaviour().secret_place = SecretPlace::Body;
     for (sub, verified, expected) in [
         ("ada", true, json!(["Ada", "ada@example.org"])),
         ("ada", false, json!(["Ada", null])),
@@ -131,6 +135,76 @@ async fn details_come_from_userinfo_and_only_verified_addresses_count() {
         let me = browser.me(&world).await;
         assert_eq!(json!([me["name"], me["email"]]), expected, "{sub} {verified}");
     }
+}
+
+#[tokio::test]
+async fn signed_userinfo_counts_only_with_the_right_signature_issuer_and_audience() {
+    let (world, provider, mut browser) = scene();
+    provider.behaviour().claims = json!({});
+    let stranger = MockProvider::new(provider.issuer);
+    for (signer, iss, aud, expected) in [
+        (&provider, provider.issuer, "plenary", json!("admin")),
+        (&stranger, provider.issuer, "plenary", Value::Null),
+        (&provider, "https://other.example", "plenary", Value::Null),
+        (&provider, provider.issuer, "another", Value::Null),
+    ] {
+        let signed = signer.sign(&json!({"iss": iss, "aud": aud, "sub": "ada", "roles": ["head"]}));
+        provider.behaviour().user_info = json!(signed);
+        assert_eq!(browser.sign_in(&world, &provider).await.status, StatusCode::OK);
+        assert_eq!(browser.me(&world).await["user_type"], expected, "{iss} {aud}");
+    }
+}
+
+#[tokio::test]
+async fn userinfo_neither_overrides_the_id_token_nor_vouches_for_its_address() {
+    let (world, provider, mut browser) = scene();
+    provider.behaviour().claims = json!({"roles": ["student"], "email": "head@example.org"});
+    provider.behaviour().user_info =
+        json!({"sub": "ada", "roles": ["head"], "email_verified": true, "campus_id": "north"});
+    browser.sign_in(&world, &provider).await;
+    let me = browser.me(&world).await;
+    assert_eq!(json!([me["user_type"], me["email"], me["campus_id"]]), json!(["student", null, "default"]));
+}
+
+#[tokio::test]
+async fn the_secret_is_sent_in_the_way_that_worked_last() {
+    let (world, provider, mut browser) = scene();
+    let both = json!(["client_secret_basic", "client_secret_post"]);
+    provider.behaviour().discovery["token_endpoint_auth_methods_supported"] = both;
+    for (place, refusals) in [(SecretPlace::Basic, 0), (SecretPlace::Body, 1), (SecretPlace::Basic, 2)] {
+        provider.behaviour().secret_place = place;
+        for _ in 0..2 {
+            assert_eq!(browser.sign_in(&world, &provider).await.status, StatusCode::OK);
+        }
+        assert_eq!(provider.behaviour().refusals, refusals);
+    }
+}
+
+#[tokio::test]
+async fn a_redirect_to_another_origin_or_in_a_circle_is_refused() {
+    let (world, provider, mut browser) = scene();
+    for (target, words) in [
+        ("https://other.example/document", ["another origin", "https://other.example"]),
+        ("http://id.example.org/document", ["another origin", "http://id.example.org"]),
+        ("/.well-known/openid-configuration", ["redirects more than", "administrator"]),
+    ] {
+        provider.behaviour().discovery_redirect = Some(target);
+        assert_failed(&browser.start(&world, &provider, "/").await, "invalid_response", words);
+    }
+}
+
+#[tokio::test]
+async fn a_user_in_many_groups_is_signed_out_with_their_id_token() {
+    let (world, provider, mut browser) = scene();
+    let groups: Vec<String> = (0..100).map(|number| format!("North School course {number} teaching staff")).collect();
+    provider.behaviour().claims["groups"] = json!(groups);
+    let headers = browser.sign_in(&world, &provider).await.headers;
+    let size: usize = headers.iter().map(|(name, value)| name.as_str().len() + value.len() + 4).sum();
+    assert!(size < 4096, "nginx refuses {size} bytes of headers");
+    let out = browser.ask(&world, "POST", "/api/auth/logout", json!({})).await.json();
+    let hint = &query_of(&out["data"]["provider_url"])["id_token_hint"];
+    let verifier = Tokens::new(&[0; 32]).with_issuers(vec![provider.with_keys()]);
+    assert_eq!(verifier.verify_user(hint).unwrap().id.as_str(), "ada");
 }
 
 #[tokio::test]
@@ -244,6 +318,14 @@ async fn an_id_token_must_be_signed_with_a_published_key() {
     assert_failed(&browser.sign_in(&world, &provider).await, "invalid_id_token", ["signature", "administrator"]);
     provider.behaviour().signing = (Algorithm::HS256, EncodingKey::from_secret(b"secret"));
     assert_failed(&browser.sign_in(&world, &provider).await, "invalid_id_token", ["HS256", "RS256"]);
+    for (header, rest, words) in [
+        (json!({"alg": "none"}), "e30.", ["none", "RS256"]),
+        (json!({"alg": "RSA-OAEP-256", "enc": "A256CBC-HS512"}), "a.b.c.d", ["encrypts", "encryption key"]),
+    ] {
+        let token = format!("{}.{rest}", URL_SAFE_NO_PAD.encode(header.to_string()));
+        provider.behaviour().tokens = json!({"id_token": token});
+        assert_failed(&browser.sign_in(&world, &provider).await, "invalid_id_token", words);
+    }
 }
 
 #[tokio::test]

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use axum::http::{HeaderMap, Request};
 use axum::routing::get;
 use axum::{Json, Router};
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{Algorithm, EncodingKey, Header, encode, get_current_timestamp};
 use parking_lot::Mutex;
 use plenary_api::auth::{TokenError, Tokens, User};
+use plenary_api::ports::web::WebClient;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
@@ -147,6 +149,18 @@ async fn roles_and_addresses_are_read_as_providers_write_them() {
     for (claim, admins, trust_emails, claims, expected) in table {
         assert_eq!(sign_in(claim, &[admins], trust_emails, claims.clone()).await, expected, "{claim} {admins}");
     }
+}
+
+#[tokio::test]
+async fn requests_to_a_provider_name_their_sender() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}/", listener.local_addr().unwrap());
+    let echo = get(async |headers: HeaderMap| headers["user-agent"].as_bytes().to_vec());
+    let mut tasks = JoinSet::new();
+    tasks.spawn(async move { axum::serve(listener, Router::new().route("/", echo)).await.unwrap() });
+    let response = ProviderClient::new().unwrap().send(Request::get(&url).body(Vec::new()).unwrap()).await;
+    assert!(response.unwrap().body().starts_with(b"Plenary/"));
+    assert!(fetch(&url).await.unwrap().starts_with(b"Plenary/"));
 }
 
 #[test]

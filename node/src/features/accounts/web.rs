@@ -9,7 +9,7 @@ use hyper::{Request, Response};
 use plenary_api::ports::web::WebClient;
 use reqwest::redirect::Policy;
 
-use super::read_body;
+use super::{USER_AGENT, read_body};
 
 /// The timeout of one request. The web client waits for ten seconds, and must learn why a sign-in has failed.
 const TIMEOUT: Duration = Duration::from_secs(6);
@@ -20,7 +20,7 @@ pub(super) struct ProviderClient(reqwest::Client);
 impl ProviderClient {
     pub(super) fn new() -> Result<Self> {
         // A redirect could send the client secret or an access token to another server.
-        Ok(Self(reqwest::Client::builder().timeout(TIMEOUT).redirect(Policy::none()).build()?))
+        Ok(Self(reqwest::Client::builder().user_agent(USER_AGENT).timeout(TIMEOUT).redirect(Policy::none()).build()?))
     }
 }
 

@@ -1,6 +1,14 @@
 // Single sign-on and password resets.
 import type { Api } from '../../rest/api';
-import type { FinishedSignIn, ResetAccount, ResetLink, SignInMethods, StartedSignIn } from '../../rest/generated';
+import type {
+  FinishedSignIn,
+  ResetAccount,
+  ResetLink,
+  SignInMethods,
+  SignInTest,
+  StartedSignIn,
+  StartedSignInTest,
+} from '../../rest/generated';
 
 /** The query parameters of a provider's redirect that the server needs. */
 const RESPONSE_PARAMETERS = ['code', 'state', 'iss', 'error', 'error_description'];
@@ -16,8 +24,21 @@ export async function startSingleSignOn(api: Api, provider: string, next = '/'):
 
 /** Finishes a single sign-on with the query of the provider's redirect. The session is kept in an HttpOnly cookie. */
 export async function finishSingleSignOn(api: Api, query: URLSearchParams): Promise<FinishedSignIn> {
-  const response = Object.fromEntries([...query].filter(([name]) => RESPONSE_PARAMETERS.includes(name)));
-  return api.request('POST', 'api/auth/sso/finish', response);
+  return api.request('POST', 'api/auth/sso/finish', responseIn(query));
+}
+
+/** For administrators: starts a sign-in that only shows its result. Keep `test`, and open `url`. */
+export async function startSignInTest(api: Api, provider: string): Promise<StartedSignInTest> {
+  return api.request('POST', 'api/auth/sso/test/start', { provider });
+}
+
+/** Finishes a test with the query of the provider's redirect. It creates and changes no user and no session. */
+export async function finishSignInTest(api: Api, test: string, query: URLSearchParams): Promise<SignInTest> {
+  return api.request('POST', 'api/auth/sso/test/finish', { ...responseIn(query), test });
+}
+
+function responseIn(query: URLSearchParams): Record<string, string> {
+  return Object.fromEntries([...query].filter(([name]) => RESPONSE_PARAMETERS.includes(name)));
 }
 
 /** Sends a reset link to the address if it has an account. The result doesn't reveal whether it has one. */

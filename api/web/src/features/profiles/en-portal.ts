@@ -60,3 +60,23 @@ export const myAccountText = translated('myAccount', {
   eraseConfirm: 'Delete account',
   cancel: 'Cancel',
 });
+
+export const singleSignOnText = translated('singleSignOn', {
+  title: 'Single sign-on',
+  intro:
+    "Sign in at a provider to see what it sends, and which user results. A test creates no user, and doesn't change your session.",
+  none: 'No identity provider',
+  noneHint: 'An operator can add one under auth.issuers in the configuration.',
+  provider: 'Identity provider',
+  test: 'Test sign-in',
+  works: (provider: string) => `Signing in with ${provider} works`,
+  fails: (provider: string) => `Signing in with ${provider} fails`,
+  missing: 'None',
+  userId: 'User ID',
+  tenant: 'Organisation',
+  notes: 'Missing or ignored',
+  warning: 'Warning',
+  claimsOf: (source: string) => `Claims received (${source})`,
+  claim: 'Claim',
+  value: 'Value',
+});

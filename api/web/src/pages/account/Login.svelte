@@ -8,6 +8,7 @@
   import PasswordForm from '../../features/accounts/PasswordForm.svelte';
   import SignInFrame from '../../features/accounts/SignInFrame.svelte';
   import Providers from '../../features/profiles/Providers.svelte';
+  import { pageOfTest } from '../../features/profiles/sign-in-test';
   import { ROOT } from '../../rest/link';
   import { takeReturnPath } from '../../storage/prefs';
   import { portalText } from '../../text/portal';
@@ -37,6 +38,11 @@
       // Move the secret out of the path, where links from version 0.1 have it: paths end up in history and logs.
       if (location.hash === '') history.replaceState(null, '', `${ROOT}invite/#${invitation}`);
       providers = [];
+      return;
+    }
+    const testPage = pageOfTest(query);
+    if (testPage !== undefined) {
+      location.replace(testPage);
       return;
     }
     // A reload or the Back button must neither send the code again nor return to the provider.

@@ -42,6 +42,13 @@ it('does not lead to another site', async () => {
   await opens('/');
 });
 
+it('passes the response to a test sign-in on, and signs nobody in', async () => {
+  history.replaceState(null, '', '/login?code=7&state=test-1');
+  render(Login, { invitation: undefined });
+  await opens('/admin/sso?code=7&state=test-1');
+  server.checkNothingElse();
+});
+
 it('creates an account with the address of an invitation', async () => {
   server.respond('POST /api/auth/invitation', { email: ADA.email });
   render(Login, { invitation: 'secret' });

@@ -11,6 +11,7 @@ import { outboxText } from '../../features/mail/en-portal';
 import { allMeetingsText } from '../../features/meetings/en-portal';
 import { clusterText } from '../../features/nodes/en-portal';
 import { retentionText } from '../../features/privacy/en-portal';
+import { singleSignOnText } from '../../features/profiles/en-portal';
 import { usageText } from '../../features/quotas/en-portal';
 import { webhooksText } from '../../features/webhooks/en-portal';
 import type { Session } from '../../portal/session';
@@ -29,6 +30,11 @@ export const SECTIONS = {
     title: invitationsText.title,
     icon: 'send',
     load: () => import('../../features/accounts/Invitations.svelte'),
+  },
+  sso: {
+    title: singleSignOnText.title,
+    icon: 'lock',
+    load: () => import('../../features/profiles/SingleSignOn.svelte'),
   },
   meetings: {
     title: allMeetingsText.title,

@@ -1,11 +1,12 @@
 //! What users do with their own identity: preferences, single sign-on and password resets.
 
 mod reset;
+pub(crate) mod sign_outs;
 
 use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{Account, Author, MeetingId, Person, Profile, TenantId, UserId};
+use crate::model::{Account, Author, MeetingId, Person, Profile, Pseudonym, TenantId, UserId};
 use crate::state::{AccountRejection, Applied, FeatureCommand, Properties, Rejection, State};
 
 /// The maximum size of one text in a command, in bytes.
@@ -23,6 +24,8 @@ pub enum ProfileCommand {
     MailResetLinks { accounts: Vec<(TenantId, UserId)> },
     /// Records in the audit trail that an administrator has created a reset link. The link itself is not stored.
     RecordResetLink { tenant: TenantId, user: UserId },
+    /// Ends the single sign-on sessions that have one of these labels. Rejected if `request` was carried out before.
+    SignOut { request: Pseudonym, labels: Vec<Pseudonym> },
 }
 
 /// The changes to a profile. `None` keeps a value, and an empty text removes a preference.
@@ -41,6 +44,7 @@ enum_layout!(ProfileCommand {
     1 since 3: SignIn { tenant, user, issuer },
     2 since 3: MailResetLinks { accounts },
     3 since 3: RecordResetLink { tenant, user },
+    4 since 4: SignOut { request, labels },
 });
 
 impl FeatureCommand for ProfileCommand {
@@ -55,6 +59,7 @@ impl FeatureCommand for ProfileCommand {
             Self::SignIn { .. } => Properties::audited("account.sign_in").by_anyone().frees_space(),
             Self::MailResetLinks { .. } => Properties::default(),
             Self::RecordResetLink { .. } => Properties::audited("account.create_reset_link").frees_space(),
+            Self::SignOut { .. } => Properties::default().frees_space(),
         }
     }
 
@@ -64,7 +69,9 @@ impl FeatureCommand for ProfileCommand {
             Self::SignIn { tenant, user, issuer } => {
                 check_size([issuer])?;
                 state.change_profile(tenant, user, |profile| profile.issuer = Some(issuer.clone()));
+                state.delete_expired_sign_outs();
             }
+            Self::SignOut { request, labels } => state.sign_out(*request, labels)?,
             Self::MailResetLinks { accounts } => state.mail_reset_links(accounts),
             Self::RecordResetLink { tenant, user } => {
                 state.account(tenant, user).ok_or(AccountRejection::NotFound)?;

@@ -24,6 +24,9 @@ pub enum AccountRejection {
     /// The tenant has reached the limit of open invitations.
     #[error("too many invitations are open")]
     TooManyInvitations,
+    /// The cluster has reached the limit of sign-outs that it remembers.
+    #[error("too many recent sign-outs")]
+    TooManySignOuts,
 }
 
 enum_layout!(AccountRejection {
@@ -34,4 +37,5 @@ enum_layout!(AccountRejection {
     211 since 3: LastAdministrator,
     212 since 3: ImportInterrupted,
     220 since 4: Disabled,
+    225 since 4: TooManySignOuts,
 });

@@ -1,0 +1,225 @@
+//! Turns an issuer's claims into a user. The caller has verified where the claims come from.
+
+mod notes;
+
+use plenary_directory::model::{KeyId, TenantId, UserId, UserKind};
+
+use super::claims::{self, Claims, fault};
+use super::report::Report;
+use super::token::{DEFAULT_TENANT, TokenError};
+use super::user::{ADMIN, User};
+
+/// The claims with a login name, which a user without a display name is called by. AD FS sends only the last two.
+const LOGIN_NAMES: [&str; 3] = ["preferred_username", "upn", "unique_name"];
+
+/// The names of an issuer's claims.
+#[derive(Debug, Clone)]
+pub struct ClaimNames {
+    /// The user id.
+    pub user: String,
+    /// The tenant.
+    pub tenant: String,
+    /// The display name.
+    pub name: String,
+    /// The email address.
+    pub email: String,
+    /// The user type.
+    pub user_type: String,
+}
+
+impl Default for ClaimNames {
+    fn default() -> Self {
+        let [user, tenant, name, email, user_type] =
+            ["sub", "campus_id", "name", "email", "user_type"].map(str::to_owned);
+        Self { user, tenant, name, email, user_type }
+    }
+}
+
+/// Which email addresses of an issuer are trusted. An address gives access to invitations.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum TrustedEmails {
+    /// Addresses that the issuer has verified (OpenID Connect Core 1.0 §5.1).
+    Verified,
+    /// All addresses, except those that the issuer explicitly marks as unverified.
+    NotDenied,
+    /// All addresses, verified or not.
+    All,
+}
+
+/// What an issuer has said about one user.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Sources<'c> {
+    /// The claims of the token.
+    pub(super) main: &'c Claims,
+    /// Claims that fill the gaps in `main`, such as those of the userinfo endpoint. They never decide the tenant, since
+    /// the user would be in another one whenever they can't be fetched.
+    pub(super) extra: Option<&'c Claims>,
+}
+
+impl<'c> Sources<'c> {
+    pub(super) const fn only(main: &'c Claims) -> Self {
+        Self { main, extra: None }
+    }
+
+    fn all(self) -> impl Iterator<Item = &'c Claims> {
+        [self.main].into_iter().chain(self.extra)
+    }
+
+    fn label(self, name: &str) -> Option<String> {
+        self.all().find_map(|claims| claims::label(claims, name))
+    }
+}
+
+/// The operator's settings for the users of one issuer.
+#[derive(Debug, Clone)]
+pub(super) struct UserRules {
+    pub(super) names: ClaimNames,
+    /// If set, all users of this issuer belong to this tenant.
+    pub(super) tenant: Option<TenantId>,
+    pub(super) emails: TrustedEmails,
+    /// The user types of administrators.
+    pub(super) admins: Vec<String>,
+    /// Whether user ids like those of this cluster's accounts, guests and API keys are refused.
+    pub(super) refuses_own_ids: bool,
+}
+
+impl UserRules {
+    pub(super) fn new(names: ClaimNames, emails: TrustedEmails) -> Self {
+        Self { names, tenant: None, emails, admins: vec![ADMIN.to_owned()], refuses_own_ids: false }
+    }
+
+    pub(super) fn user(&self, sources: Sources<'_>) -> Result<User, TokenError> {
+        Ok(User {
+            id: self.id(sources)?,
+            tenant: self.tenant(sources.main)?,
+            name: self.name(sources),
+            email: self.email(sources)?,
+            user_type: self.user_type(sources)?,
+            // Microsoft Entra links to a picture that can't be loaded without an access token.
+            picture: sources.label("picture").filter(|url| !url.starts_with("https://graph.microsoft.com/")),
+        })
+    }
+
+    /// The user of a sign-in, who needs some name. Explains in `report` what is missing or ignored.
+    pub(super) fn signed_in_user(&self, sources: Sources<'_>, report: &mut Report) -> Result<User, TokenError> {
+        let user = self.user(sources)?;
+        self.explain(sources, &user, report);
+        let login = || LOGIN_NAMES.iter().find_map(|name| sources.label(name));
+        Ok(User { name: user.name.clone().or_else(login).or_else(|| user.email.clone()), ..user })
+    }
+
+    /// Whether these claims leave nothing that another source could add.
+    pub(super) fn is_complete(&self, claims: &Claims) -> bool {
+        claims::has(claims, &self.names.user_type)
+            && self.user(Sources::only(claims)).is_ok_and(|user| user.name.is_some() && user.email.is_some())
+    }
+
+    /// The source to read a claim from. An address and the mark that it is verified always come from the same one.
+    fn source_of<'c>(&self, name: &str, Sources { main, extra }: Sources<'c>) -> &'c Claims {
+        let is_better = |extra: &&Claims| {
+            let is_needed = !claims::has(main, name)
+                || self.is_untrusted_address(main, name) && !self.is_untrusted_address(extra, name);
+            is_needed && claims::roles(extra, name).is_ok_and(|values| !values.is_empty())
+        };
+        extra.filter(is_better).unwrap_or(main)
+    }
+
+    fn id(&self, sources: Sources<'_>) -> Result<UserId, TokenError> {
+        let wanted = &*self.names.user;
+        let claims = self.source_of(wanted, sources);
+        let (name, id) = match claims::id(claims, wanted)? {
+            None if wanted == "sub" => ("user_id", claims::id(claims, "user_id")?),
+            id => (wanted, id),
+        };
+        let id = id.ok_or_else(|| fault(wanted, "is missing: it must identify the user"))?;
+        if self.is_untrusted_address(claims, name) {
+            let problem = "is an unverified email address, which can't identify a user: verify it at the provider, or \
+                set `trust_emails = true` in `auth.issuers` if users can't choose their address";
+            return Err(fault(name, problem));
+        }
+        if id.trim().parse().is_ok_and(|id| is_reserved(&id, self.refuses_own_ids)) {
+            return Err(fault(name, "has the form of this cluster's own ids, which are reserved"));
+        }
+        let parsed = id.parse().ok().filter(|_| !id.trim().is_empty());
+        let parsed = parsed.ok_or_else(|| fault(name, "must have 1 to 261 printable characters"))?;
+        UserId::from_untrusted(id.trim()).map(|_| parsed).ok_or_else(|| fault(name, "must not begin with `mailto:`"))
+    }
+
+    fn tenant(&self, claims: &Claims) -> Result<TenantId, TokenError> {
+        if let Some(tenant) = &self.tenant {
+            return Ok(tenant.clone());
+        }
+        let problem = "must have at most 128 characters, without line breaks and other control characters";
+        let tenant = claims::id(claims, &self.names.tenant)?;
+        tenant.as_deref().unwrap_or(DEFAULT_TENANT).parse().map_err(|_| fault(&self.names.tenant, problem))
+    }
+
+    fn name(&self, sources: Sources<'_>) -> Option<String> {
+        let synonym = || sources.label("userName").filter(|_| self.names.name == "name");
+        let of_parts = || {
+            let parts: Vec<String> =
+                ["given_name", "family_name"].iter().filter_map(|one| sources.label(one)).collect();
+            Some(parts.join(" ")).filter(|name| !name.is_empty())
+        };
+        sources.label(&self.names.name).or_else(synonym).or_else(of_parts)
+    }
+
+    /// Whether the email address in these claims is trusted.
+    fn trusts_address(&self, claims: &Claims) -> bool {
+        let verified = claims::answer(claims, "email_verified");
+        match self.emails {
+            TrustedEmails::All => true,
+            TrustedEmails::NotDenied => verified != Some(false),
+            // Microsoft Entra has a separate claim for addresses in a verified domain.
+            TrustedEmails::Verified => verified.or_else(|| claims::answer(claims, "xms_edov")) == Some(true),
+        }
+    }
+
+    /// Whether a claim holds an email address that users may have chosen. They never choose `sub`.
+    fn is_address(&self, name: &str) -> bool {
+        name == "email" || name == self.names.email && name != "sub"
+    }
+
+    /// Whether a claim must not give an id or a role, because anybody could have entered its value.
+    fn is_untrusted_address(&self, claims: &Claims, name: &str) -> bool {
+        self.is_address(name) && !self.trusts_address(claims)
+    }
+
+    /// Returns the user's email address if it is trusted.
+    fn email(&self, sources: Sources<'_>) -> Result<Option<String>, TokenError> {
+        let claims = self.source_of(&self.names.email, sources);
+        Ok(claims::list(claims, &self.names.email)?.into_iter().next().filter(|_| self.trusts_address(claims)))
+    }
+
+    /// The user's roles or groups.
+    fn roles(&self, sources: Sources<'_>) -> Result<Vec<String>, TokenError> {
+        let name = &self.names.user_type;
+        let claims = self.source_of(name, sources);
+        if self.is_untrusted_address(claims, name) { Ok(Vec::new()) } else { claims::roles(claims, name) }
+    }
+
+    /// Returns the user type. If there are several roles or groups, an administrator role takes precedence.
+    fn user_type(&self, sources: Sources<'_>) -> Result<Option<String>, TokenError> {
+        let roles = self.roles(sources)?;
+        if roles.iter().any(|one| self.admins.contains(one)) {
+            return Ok(Some(ADMIN.to_owned()));
+        }
+        Ok(roles.into_iter().find(|one| one != ADMIN && !is_role_of_everyone(one)))
+    }
+}
+
+/// Whether an issuer must not use this id. `own_ids` includes those that this cluster gives to its users and keys.
+fn is_reserved(id: &UserId, own_ids: bool) -> bool {
+    match id.kind() {
+        UserKind::ApplicationUser(_) | UserKind::Application => true,
+        UserKind::Account | UserKind::Guest => own_ids,
+        UserKind::Address(_) | UserKind::External => {
+            own_ids && id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
+        }
+    }
+}
+
+/// Whether this is one of the roles that Keycloak gives to every user.
+fn is_role_of_everyone(role: &str) -> bool {
+    matches!(role, "offline_access" | "uma_authorization") || role.starts_with("default-roles-")
+}

@@ -1,0 +1,88 @@
+//! Ends sessions: at the request of the user, or of their identity provider.
+
+use std::time::Duration;
+
+use axum::http::HeaderMap;
+use plenary_directory::directory::ProposeError;
+use plenary_directory::state::{Command, ProfileCommand, Rejection};
+
+use super::single_sign_on::{PROVIDER_COOKIE, RETURN_PAGE, WithCookies, find, providers, set};
+use super::token_hint;
+use super::view::SignedOut;
+use crate::app::App;
+use crate::auth::{Logout, Provider, SignInError};
+use crate::client_address::ClientAddress;
+use crate::http::body::JsonObject;
+use crate::http::fields::Fields;
+use crate::http::origin::{Site, USER_COOKIE};
+use crate::http::problem::{Code, Problem};
+use crate::http::response::{ApiResponse, MessageResponse};
+
+/// `POST /api/auth/logout`: deletes the cookies of the web client.
+pub(super) async fn by_user(app: App, site: Site, headers: HeaderMap) -> WithCookies<SignedOut> {
+    let session = PROVIDER_COOKIE.value_in(&headers).filter(|_| site.is_same_origin);
+    let mut provider_url = None;
+    if let Some((id, hint)) = session.and_then(|value| value.split_once('.'))
+        && let Ok(provider) = find(&app, id)
+    {
+        let hint = token_hint::unpack(hint);
+        provider_url = provider.sign_out_url(hint.as_deref(), &site.link(&app, RETURN_PAGE)).await.map(String::from);
+    }
+    let delete = |cookie| site.cookie(cookie, "", Duration::ZERO);
+    let cookies = set([delete(USER_COOKIE), session.and_then(|_| delete(PROVIDER_COOKIE))]);
+    (cookies, ApiResponse::without_revision(SignedOut { provider_url }).with_message("Signed out"))
+}
+
+/// `POST /api/auth/sso/logout` (OpenID Connect Back-Channel Logout 1.0 §2.5).
+pub(super) async fn by_provider(app: App, client: ClientAddress, body: JsonObject) -> Result<MessageResponse, Problem> {
+    let token = body.read(read_logout)?;
+    let Some(provider) = providers(&app).find(|provider| provider.is_named_in(&token)) else {
+        let message = "the token must be an unencrypted JWT whose `iss` and `aud` are the `issuer` and `client_id` of \
+            an entry in `auth.issuers`";
+        return Err(invalid("unknown_provider", message));
+    };
+    // Each attempt costs a request to the provider. Only failures count, since one address sends all sign-outs.
+    let (failures, who) = (&app.quotas.failed_sign_ins, client.to_string());
+    failures.peek(app.services.clock.now(), &who).transpose().map_err(Problem::rate_limited)?;
+    let revision = end_sessions(&app, provider, &token).await.inspect_err(|problem| {
+        failures.take(app.services.clock.now(), &who);
+        let error = problem.message.as_str();
+        tracing::warn!(issuer = provider.issuer(), error, "a back-channel logout failed");
+    })?;
+    tracing::info!(issuer = provider.issuer(), "an identity provider signed a user out");
+    Ok(MessageResponse::new(revision, "Signed out"))
+}
+
+async fn end_sessions(app: &App, provider: &Provider, token: &str) -> Result<u64, Problem> {
+    let Logout { request, session } = provider.verify_logout(token).await.map_err(|error| refusal(&error))?;
+    let hash = |label: &String| app.pseudonyms.of_session_label(&provider.id, label);
+    let (request, labels) = (hash(&request), session.ended_labels().iter().map(hash).collect());
+    let replayed = || invalid("replayed", "this token was already used: each sign-out needs a new `jti`");
+    // The state machine checks this too, but a replay should not cost a log entry.
+    if app.directory().read_local().knows_sign_out(request) {
+        return Err(replayed());
+    }
+    match app.directory().propose(None, Command::Profile(ProfileCommand::SignOut { request, labels })).await {
+        Ok(written) => Ok(written.revision),
+        Err(ProposeError::Rejected(Rejection::AlreadyExists)) => Err(replayed()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn refusal(error: &SignInError) -> Problem {
+    if let SignInError::Unreachable(_) = error {
+        return Problem::new(Code::IssuerUnavailable, error.to_string());
+    }
+    invalid("invalid", error.detail())
+}
+
+/// §2.8 asks for the status 400.
+fn invalid(cause: &str, message: impl Into<String>) -> Problem {
+    Problem::of_field(Code::ValidationFailed, "logout_token", cause, message)
+}
+
+pub(super) fn read_logout(fields: &mut Fields<'_>) -> Option<String> {
+    fields.about("logout_token", "The provider's logout token.");
+    let token = fields.text("logout_token", 1..=16_000);
+    fields.require("logout_token", token)
+}
