@@ -3,6 +3,7 @@
 use livekit_protocol::participant_info::State as Status;
 use livekit_protocol::{DisconnectReason, LeaveRequest, TrackSource, WebhookEvent};
 use plenary_api::LiveKitEvent;
+use plenary_api::auth::SigningSecrets;
 use plenary_directory::directory::Directory as _;
 use plenary_directory::state::State;
 use serde_json::json;
@@ -10,6 +11,7 @@ use serde_json::json;
 use super::admission::left;
 use super::grants::{publishes, session_of};
 use super::{Application, Client, Request, Response};
+use crate::support::SECRET;
 use crate::support::socket::LiveServer;
 
 /// Waits until a client sees someone leave, and returns why.
@@ -30,7 +32,8 @@ pub(super) async fn add_webhook(application: &Application<'_>) {
 /// The events about participants that the webhook would be sent, oldest first.
 pub(super) fn events(state: &State) -> Vec<WebhookEvent> {
     let webhook = state.all_webhooks().next().unwrap();
-    let sent = |delivery| LiveKitEvent::new(state, delivery, webhook.livekit_key.unwrap(), state.now()).unwrap();
+    let (key, secrets) = (webhook.livekit_key.unwrap(), SigningSecrets::new(SECRET));
+    let sent = |delivery| LiveKitEvent::new(state, delivery, key, &secrets, state.now()).unwrap();
     let all = state.deliveries_before(webhook.id, None).map(|one| serde_json::from_str(&sent(one).body).unwrap());
     let mut events: Vec<_> = all.filter(|event: &WebhookEvent| event.participant.is_some()).collect();
     events.reverse();

@@ -52,7 +52,7 @@ fn answer(sdp: &str, tracks: &[&str], slots: &[&str]) -> Result<String, OfferErr
     };
     let tracks = tracks.iter().map(|mid| {
         let at =
-            unused.iter().rposition(|source| matches!(source, Source::Screen | Source::Camera) == kind(mid)).unwrap();
+            unused.iter().rposition(|source| matches!(*source, Source::Screen | Source::Camera) == kind(mid)).unwrap();
         ((*mid).to_owned(), unused.remove(at))
     });
     let (tracks, slots) = (tracks.collect(), slots.iter().map(|mid| (*mid).to_owned()).collect());

@@ -109,6 +109,12 @@ impl RowKey for String {
     }
 }
 
+impl RowKey for Timestamp {
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        u64::read(bytes).map(|key| Self::from_millis((key ^ (1 << 63)).cast_signed()))
+    }
+}
+
 impl RowKey for NodeId {
     fn read(bytes: &mut &[u8]) -> Option<Self> {
         u64::read(bytes).map(Self::new)
