@@ -31,7 +31,10 @@ export interface Routes {
   "POST api/auth/reset/check": ResetAccount;
   "POST api/auth/reset/request": null;
   "POST api/auth/sso/finish": FinishedSignIn;
+  "POST api/auth/sso/logout": null;
   "POST api/auth/sso/start": StartedSignIn;
+  "POST api/auth/sso/test/finish": SignInTest;
+  "POST api/auth/sso/test/start": StartedSignInTest;
   "GET api/branding": Branding;
   "PATCH api/branding": Branding;
   "GET api/codes/{}": CodeTarget;
@@ -482,6 +485,8 @@ export interface CreatedInvitation {
 
 /** A new key for LiveKit's SDKs. */
 export interface CreatedLiveKitKey {
+  /** Present, and `false`, if joins don't create rooms. */
+  auto_create?: boolean;
   created_at: string;
   /** What LiveKit calls the API key. */
   id: string;
@@ -1076,6 +1081,8 @@ export interface ListedRecording {
 
 /** A key for LiveKit's SDKs. */
 export interface LiveKitKey {
+  /** Present, and `false`, if joins don't create rooms. */
+  auto_create?: boolean;
   created_at: string;
   /** What LiveKit calls the API key. */
   id: string;
@@ -1873,6 +1880,13 @@ export interface ReactionSummary {
   reaction: string;
 }
 
+/** The claims in one response of the provider. */
+export interface ReceivedClaims {
+  claims: object;
+  /** `id_token` or `userinfo`. */
+  source: string;
+}
+
 /** A time range in which a participant spoke or shared a screen. */
 export interface RecordedChapter {
   end_ms: number;
@@ -2201,6 +2215,14 @@ export interface SharedFile {
   uploaded_at: string;
 }
 
+/** Why a sign-in fails. */
+export interface SignInFailure {
+  /** A stable code, such as `invalid_client`. */
+  code: string;
+  /** The cause and the fix, in English. */
+  message: string;
+}
+
 /** How a user signs in: with the `password` of an account, or with a token of an identity `provider` or an application. `none` means that their account was removed, while their data remains. */
 export type SignInMethod = 'password' | 'provider' | 'none';
 
@@ -2211,11 +2233,34 @@ export interface SignInMethods {
   providers: SignInProvider[];
 }
 
+/** Says that something is missing or was ignored. */
+export interface SignInNote {
+  /** A stable code, such as `email_unverified`. */
+  code: string;
+  /** Whether the configuration may be wrong. */
+  is_warning: boolean;
+  /** The cause and the fix, in English. */
+  message: string;
+}
+
 /** An identity provider for single sign-on. */
 export interface SignInProvider {
   id: string;
   /** The name to show. */
   label: string;
+}
+
+/** The result of a test sign-in. It has either `user` or `failure`. */
+export interface SignInTest {
+  failure: SignInFailure | null;
+  /** What is missing or was ignored, and why. */
+  notes: SignInNote[];
+  /** The provider's name. */
+  provider: string;
+  /** What the provider sent. It is empty unless that could be verified. */
+  received: ReceivedClaims[];
+  /** The user who would be signed in. */
+  user: TestedUser | null;
 }
 
 export interface SignedOut {
@@ -2271,6 +2316,15 @@ export interface StartedMeeting {
 export interface StartedSignIn {
   /** The page to which the provider sends the browser back. */
   redirect_uri: string;
+  /** The provider's sign-in page. */
+  url: string;
+}
+
+export interface StartedSignInTest {
+  /** The page to which the provider sends the browser back. */
+  redirect_uri: string;
+  /** The token that finishes the test within 30 minutes. */
+  test: string;
   /** The provider's sign-in page. */
   url: string;
 }
@@ -2367,6 +2421,15 @@ export interface TenantUsers {
   /** The number of matching users on all pages. */
   total: number;
   users: TenantUser[];
+}
+
+export interface TestedUser {
+  campus_id: string;
+  email: string | null;
+  name: string | null;
+  profile_image: string | null;
+  user_id: string;
+  user_type: string | null;
 }
 
 export interface TimelineInterval {
@@ -2624,7 +2687,7 @@ export interface WebhookDeliveryDetails {
 
 export type WebhookDisabledBy = 'administrator' | 'receiver' | 'account_removal';
 
-export type WebhookEventType = 'meeting.created' | 'meeting.updated' | 'meeting.started' | 'meeting.paused' | 'meeting.resumed' | 'meeting.ended' | 'meeting.deleted' | 'participant.waiting' | 'participant.joined' | 'participant.left' | 'participant.removed' | 'message.sent' | 'file.shared' | 'poll.closed' | 'question.asked' | 'question.answered' | 'webhook.test' | 'recording.started' | 'recording.ready' | 'recording.failed' | 'recording.deleted';
+export type WebhookEventType = 'meeting.created' | 'meeting.updated' | 'meeting.started' | 'meeting.paused' | 'meeting.resumed' | 'meeting.ended' | 'meeting.deleted' | 'participant.waiting' | 'participant.joined' | 'participant.left' | 'participant.removed' | 'message.sent' | 'file.shared' | 'poll.closed' | 'question.asked' | 'question.answered' | 'webhook.test' | 'recording.started' | 'recording.ready' | 'recording.failed' | 'recording.deleted' | 'track.published' | 'track.unpublished';
 
 /** A webhook with its new secret, which no later response contains. */
 export interface WebhookWithSecret {
