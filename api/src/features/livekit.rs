@@ -74,7 +74,8 @@ async fn create(
     let (id, secret) = (KeyId::from_uuid(Uuid::now_v7()), URL_SAFE_NO_PAD.encode(bytes));
     let (created_at, created_by) = (app.services.clock.now(), Some(user.id.clone()));
     let (tenant, plain_secret) = (user.tenant.clone(), secret.clone());
-    let key = LiveKitKey { id, tenant, name, plain_secret, sealed_secret: None, created_at, created_by, restricts_creation };
+    let key =
+        LiveKitKey { id, tenant, name, plain_secret, sealed_secret: None, created_at, created_by, restricts_creation };
     let key = app.signing_secrets.protect_key(&app.directory().read_local(), key);
     let command = Command::LiveKit(LiveKitCommand::CreateKey(key.clone()));
     let written = app.propose(user.audit_context(), None, command).await?;

@@ -5,8 +5,8 @@ use livekit_protocol::{
     DisconnectReason, Job, ParticipantInfo, ParticipantPermission, Room, ServerInfo, TrackInfo, TrackSource, TrackType,
 };
 use plenary_directory::model::{
-    Departure, Dispatch, MediaKind, Meeting, MeetingId, Participant, ParticipantId, PublishedTrack, Source, SourceType, UserId,
-    UserKind,
+    Departure, Dispatch, MediaKind, Meeting, MeetingId, Participant, ParticipantId, PublishedTrack, Source, SourceType,
+    UserId, UserKind,
 };
 use plenary_directory::state::State;
 use prost::Message;

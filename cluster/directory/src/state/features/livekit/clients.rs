@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::{ClientChange, LIVEKIT_METADATA_BYTES_MAX};
-use crate::model::{Departure, LiveKitClient, MeetingId, ParticipantId, ParticipantStatus, SessionId, TenantId, UserId};
+use crate::model::{
+    Departure, LiveKitClient, MeetingId, ParticipantId, ParticipantStatus, SessionId, TenantId, UserId,
+};
 use crate::state::features::participants::departing;
 use crate::state::{Rejection, State};
 

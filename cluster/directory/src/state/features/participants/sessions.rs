@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::is_visible;
 use crate::model::{
-    Features, LiveKitClient, LostSession, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role,
-    Session, SessionId, Source, SourceType,
+    Features, LiveKitClient, LostSession, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus,
+    PublishedTrack, Role, Session, SessionId, Source, SourceType,
 };
 use crate::state::index::is_live;
 use crate::state::{Applied, Command, Rejection, State, WebhookEvent};
