@@ -35,6 +35,8 @@ export const webhooksText = translated('webhooks', {
     'participant.waiting': 'Participant entered the waiting room',
     'participant.joined': 'Participant joined',
     'participant.left': 'Participant left',
+    'track.published': 'LiveKit track published',
+    'track.unpublished': 'LiveKit track unpublished',
     'participant.removed': 'Participant removed',
     'message.sent': 'Chat message to everyone',
     'file.shared': 'File shared',

@@ -2587,6 +2587,8 @@ export const portal: PortalTexts = {
       'participant.waiting': 'دخول مشارك إلى غرفة الانتظار',
       'participant.joined': 'انضمام مشارك',
       'participant.left': 'مغادرة مشارك',
+      'track.published': 'نشر مسار LiveKit',
+      'track.unpublished': 'إيقاف نشر مسار LiveKit',
       'participant.removed': 'إزالة مشارك',
       'message.sent': 'رسالة دردشة إلى الجميع',
       'file.shared': 'مشاركة ملف',

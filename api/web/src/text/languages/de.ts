@@ -2691,6 +2691,8 @@ export const portal: PortalTexts = {
       'participant.waiting': 'Teilnehmer hat den Warteraum betreten',
       'participant.joined': 'Teilnehmer beigetreten',
       'participant.left': 'Teilnehmer gegangen',
+      'track.published': 'LiveKit-Track veröffentlicht',
+      'track.unpublished': 'LiveKit-Track zurückgezogen',
       'participant.removed': 'Teilnehmer entfernt',
       'message.sent': 'Chatnachricht an alle',
       'file.shared': 'Datei geteilt',

@@ -2686,6 +2686,8 @@ export const portal: PortalTexts = {
       'participant.waiting': 'Un participante entró en la sala de espera',
       'participant.joined': 'Un participante se unió',
       'participant.left': 'Un participante salió',
+      'track.published': 'Pista de LiveKit publicada',
+      'track.unpublished': 'Pista de LiveKit retirada',
       'participant.removed': 'Participante expulsado',
       'message.sent': 'Mensaje de chat para todos',
       'file.shared': 'Archivo compartido',

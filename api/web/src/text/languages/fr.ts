@@ -2729,6 +2729,8 @@ export const portal: PortalTexts = {
       'participant.waiting': 'Arrivée d’un participant en salle d’attente',
       'participant.joined': 'Arrivée d’un participant',
       'participant.left': 'Départ d’un participant',
+      'track.published': 'Piste LiveKit publiée',
+      'track.unpublished': 'Piste LiveKit retirée',
       'participant.removed': 'Exclusion d’un participant',
       'message.sent': 'Message de chat à tous',
       'file.shared': 'Fichier partagé',

@@ -2568,6 +2568,8 @@ export const portal: PortalTexts = {
       'participant.waiting': '参加者の待機室への入室',
       'participant.joined': '参加者の入室',
       'participant.left': '参加者の退出',
+      'track.published': 'LiveKit トラックの公開',
+      'track.unpublished': 'LiveKit トラックの公開停止',
       'participant.removed': '参加者の強制退出',
       'message.sent': '全員宛てのチャットメッセージ',
       'file.shared': 'ファイルの共有',

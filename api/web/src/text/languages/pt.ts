@@ -2677,6 +2677,8 @@ export const portal: PortalTexts = {
       'participant.waiting': 'Participante entrou na sala de espera',
       'participant.joined': 'Participante entrou',
       'participant.left': 'Participante saiu',
+      'track.published': 'Faixa do LiveKit publicada',
+      'track.unpublished': 'Faixa do LiveKit retirada',
       'participant.removed': 'Participante removido',
       'message.sent': 'Mensagem no chat para todos',
       'file.shared': 'Arquivo compartilhado',

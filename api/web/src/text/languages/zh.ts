@@ -2459,6 +2459,8 @@ export const portal: PortalTexts = {
       'participant.waiting': '参会者已进入等候室',
       'participant.joined': '参会者已加入',
       'participant.left': '参会者已离开',
+      'track.published': 'LiveKit 轨道已发布',
+      'track.unpublished': 'LiveKit 轨道已取消发布',
       'participant.removed': '参会者已被移出',
       'message.sent': '发给所有人的聊天消息',
       'file.shared': '文件已共享',
