@@ -19,6 +19,9 @@ use plenary_directory::clock::Clock;
 
 use crate::config::{Config, ConfigError, invalid};
 
+/// Sent to identity providers, whose web application firewalls refuse requests without this header.
+const USER_AGENT: &str = concat!("Plenary/", env!("CARGO_PKG_VERSION"));
+
 /// Checks the settings that features parse themselves, so that a mistake is reported before the node bootstraps or joins
 /// a cluster.
 ///

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::USER_AGENT;
 use crate::config;
 use web::ProviderClient;
 
@@ -25,9 +26,6 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// The largest response of a provider that is accepted, in bytes, and the timeout for fetching it.
 const MAX_RESPONSE_BYTES: usize = 256 * 1024;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Web application firewalls refuse requests without this header.
-const USER_AGENT: &str = concat!("Plenary/", env!("CARGO_PKG_VERSION"));
 
 /// The location of a published key set (a URL or a file), and this node's copy of its keys.
 pub(crate) struct KeySource {

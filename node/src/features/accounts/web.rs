@@ -9,7 +9,8 @@ use hyper::{Request, Response};
 use plenary_api::ports::web::WebClient;
 use reqwest::redirect::Policy;
 
-use super::{USER_AGENT, read_body};
+use super::read_body;
+use crate::features::USER_AGENT;
 
 /// The timeout of one request. The web client waits for ten seconds, and must learn why a sign-in has failed.
 const TIMEOUT: Duration = Duration::from_secs(6);

@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use super::InvalidSetting;
 use super::refusal::{Refusal, Stage};
 use crate::config::OAuth;
+use crate::features::USER_AGENT;
 
 /// The timeout of a token request, including its response.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -84,7 +85,7 @@ impl TokenSource {
         ];
         let form = fields.map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, ESCAPED)));
         // Follow no redirects, and bypass proxies for loopback URLs, so that no third party sees the secret.
-        let client = Client::builder().timeout(TIMEOUT).redirect(Policy::none());
+        let client = Client::builder().user_agent(USER_AGENT).timeout(TIMEOUT).redirect(Policy::none());
         let client = if is_loopback(&self.url) { client.no_proxy() } else { client }.build()?;
         let request = client.post(self.url.clone()).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
         let response = request.body(form.join("&")).send().await?;
