@@ -83,11 +83,6 @@ test("a provider's user signs in, chooses a time zone, exports their data and de
   await page.getByRole('button', { name: 'Sign out of School' }).click();
   await page.getByTestId('provider').click();
   await page.getByLabel('User', { exact: true }).waitFor();
-
-  await page.goto(`${ORIGIN}/login`);
-  await provider.close();
-  await page.getByTestId('provider').click();
-  await page.getByRole('alert').getByText("can't be reached").waitFor();
   assert.deepEqual(page.faults, []);
   await page.context().close();
 });
@@ -220,4 +215,15 @@ test('the first administrator creates an account', { timeout: 300_000 }, async (
   await t.test('she tests the identity provider, and stays signed in', () => testProvider(page));
   await t.test('she resets her password with an emailed link, which works once', () => resetPassword(page));
   assert.deepEqual(page.faults, []);
+});
+
+// This stops the provider, so it comes last.
+test('the sign-in page says that the provider is down', async () => {
+  const page = await newPage(browser);
+  await page.goto(`${ORIGIN}/login`);
+  await provider.close();
+  await page.getByTestId('provider').click();
+  await page.getByRole('alert').getByText("can't be reached").waitFor();
+  assert.deepEqual(page.faults, []);
+  await page.context().close();
 });
