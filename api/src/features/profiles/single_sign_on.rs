@@ -28,6 +28,9 @@ use crate::http::response::ApiResponse;
 /// The page to which providers send the browser after signing in and after signing out.
 pub(super) const RETURN_PAGE: &str = "/login";
 
+/// Begins the `state` of a test. The provider redirects to the sign-in page, which must pass the response on.
+pub(super) const TEST_PREFIX: &str = "test-";
+
 /// A session lasts for a working day. A role or an account that the provider withdraws takes effect within this time.
 const SESSION_LIFETIME: Duration = Duration::from_hours(12);
 
@@ -95,6 +98,8 @@ pub(super) async fn finish(
     let AuthorizationResponse { state, iss, code } = body.read(|fields| Some(read_response(fields)))?;
     check_origin(&site)?;
     let flow = FLOW_COOKIE.value_in(&headers).and_then(|token| app.tokens.verify_sign_in_flow(token).ok());
+    // Someone who helps with a test hands its code to an administrator, who must not get their session with it.
+    let flow = flow.filter(|flow| !flow.challenge.state.starts_with(TEST_PREFIX));
     let SignInFlow { provider, next, challenge } = flow.ok_or_else(|| problem(&SignInError::NotStarted))?;
     // The state is checked first, so that a link from somebody else can't put its own error text on the page.
     if state.as_ref() != Some(&challenge.state) {

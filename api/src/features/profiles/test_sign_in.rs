@@ -1,7 +1,9 @@
 //! Lets an administrator try a single sign-on. It writes nothing to the directory and sets no cookie.
 
 use super::provider_users::admit;
-use super::single_sign_on::{AuthorizationResponse, begin, find, problem, read_provider, read_response, session_of};
+use super::single_sign_on::{
+    AuthorizationResponse, TEST_PREFIX, begin, find, problem, read_provider, read_response, session_of,
+};
 use super::view::{SignInTest, StartedSignInTest};
 use crate::app::App;
 use crate::auth::{Challenge, Provider, Report, SignInError, SignInFlow, SignedIn, User};
@@ -12,9 +14,6 @@ use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::ApiResponse;
 
-/// Begins the `state` of a test. The provider redirects to the sign-in page, which must pass the response on.
-const STATE_PREFIX: &str = "test-";
-
 /// `POST /api/auth/sso/test/start`.
 pub(super) async fn start(
     app: App,
@@ -23,7 +22,7 @@ pub(super) async fn start(
     body: JsonObject,
 ) -> Result<ApiResponse<StartedSignInTest>, Problem> {
     let provider = find(&app, &body.read(read_provider)?)?;
-    let (sign_in, flow) = begin(&app, &site, provider, STATE_PREFIX, String::new()).await?;
+    let (sign_in, flow) = begin(&app, &site, provider, TEST_PREFIX, String::new()).await?;
     let data = StartedSignInTest { url: sign_in.url, redirect_uri: sign_in.redirect_uri, test: flow };
     Ok(ApiResponse::without_revision(data))
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::cause;
 use super::mock_provider::{MockProvider, merged, query_of};
 use super::single_sign_on::scene;
-use crate::support::{Answer, World};
+use crate::support::{Answer, World, request};
 
 async fn ask(world: &World, path: &str, body: Value) -> Answer {
     let admin = world.token_with("root", "default", Some("admin"));
@@ -103,6 +103,20 @@ async fn a_test_reports_the_failure_that_a_user_would_get() {
     let denied = json!({"state": query_of(&started["url"])["state"], "error": "access_denied"});
     assert_eq!(finish(&world, &started, denied.clone()).await.json()["data"]["failure"]["code"], "refused");
     assert_eq!(cause(&finish(&world, &other, denied.clone()).await), "wrong_state");
-    assert_eq!(cause(&finish(&world, &json!({"test": "a.b.c"}), denied.clone()).await), "not_started");
-    assert_eq!(cause(&browser.ask(&world, "POST", "/api/auth/sso/finish", denied).await), "not_started");
+    assert_eq!(cause(&finish(&world, &json!({"test": "a.b.c"}), denied).await), "not_started");
+}
+
+#[tokio::test]
+async fn a_test_cannot_be_finished_as_a_real_sign_in() {
+    let (world, provider, _) = scene();
+    let started = start(&world).await;
+    let response = provider.authorize(&started["url"]);
+    let mut request = request("POST", "/video/api/auth/sso/finish", None, Some(response.to_string()));
+    let cookie = format!("plenary_sign_in={}", started["test"].as_str().unwrap());
+    for (name, value) in [("sec-fetch-site", "same-origin"), ("cookie", cookie.as_str())] {
+        request.headers_mut().insert(name, value.parse().unwrap());
+    }
+    let answer = world.send(request).await;
+    assert!(!answer.headers.contains_key("set-cookie"), "{answer:?}");
+    assert_eq!(cause(&answer), "not_started");
 }
