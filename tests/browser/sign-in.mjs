@@ -197,7 +197,7 @@ async function resetPassword(page) {
   await page.getByTestId('password-changed').getByText('Password changed').waitFor();
 
   await page.goto(link);
-  await page.getByRole('alert').getByText('already used').waitFor();
+  await page.getByRole('alert').getByText('the password has changed').waitFor();
   assert.ok(!node.log().includes(link.split('#')[1]), 'the log must not have the secret');
 }
 

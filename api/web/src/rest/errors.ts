@@ -12,10 +12,12 @@ interface Coded {
 /** The prefix of the server's message when a host gave a reason for a removal. */
 const REMOVED_BECAUSE = 'a host removed you from the meeting: ';
 
-/** The codes for which only the server's message says which value, limit or setting is the cause. */
+/** The codes for which only the server's message names the cause, such as a value, a limit or an expiry. */
 const DETAILED = [
   'CONFLICT',
   'INVALID_FIELD',
+  'INVALID_RESET_LINK',
+  'INVITATION_NOT_FOUND',
   'ISSUER_UNAVAILABLE',
   'MEMORY_LOW',
   'PAYLOAD_TOO_LARGE',

@@ -4,6 +4,5 @@ export const errors = {
   EMAIL_TAKEN: 'This email already has an account. Sign in instead.',
   ACCOUNT_DISABLED: 'Your account is disabled. Contact your administrator.',
   INVALID_CREDENTIALS: 'Wrong email or password. Try again.',
-  INVITATION_NOT_FOUND:
-    'This invitation has expired or was already used. Sign in if you have an account, or ask for a new one.',
+  INVITATION_NOT_FOUND: "This invitation isn't valid. Sign in if you have an account, or ask for a new one.",
 };

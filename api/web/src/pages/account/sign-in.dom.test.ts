@@ -60,14 +60,14 @@ it('creates an account with the address of an invitation', async () => {
   await opens('/');
 });
 
-it('says that an invitation was already used', async () => {
-  server.refuse('POST /api/auth/accept', 404, { code: 'INVITATION_NOT_FOUND' });
+it('says why an invitation is not valid', async () => {
+  server.refuse('POST /api/auth/accept', 404, { code: 'INVITATION_NOT_FOUND', message: 'it has expired' });
   render(Login, { invitation: 'secret' });
   await server.received('POST /api/auth/invitation');
   await fill({ name: 'Ada', ...ADA });
   await click('submit');
   await server.received('POST /api/auth/accept');
-  await showsAlert('was already used');
+  await showsAlert('ask for a new one. (Technical details: it has expired)');
 });
 
 it('requests a reset link', async () => {

@@ -1394,12 +1394,11 @@ export const call: CallTexts = {
     INVALID_CREDENTIALS: 'E-Mail-Adresse oder Passwort ist falsch. Versuchen Sie es erneut.',
     INVALID_FIELD: 'Der Server hat das nicht akzeptiert. Prüfen Sie Ihre Eingaben.',
     INVALID_MEETING_PASSWORD: 'Das Meetingpasswort ist falsch. Versuchen Sie es erneut.',
-    INVALID_RESET_LINK:
-      'Dieser Link ist abgelaufen, unvollständig oder wurde bereits verwendet. Fordern Sie einen neuen an.',
+    INVALID_RESET_LINK: 'Dieser Link funktioniert nicht. Fordern Sie einen neuen an.',
     INVALID_TOKEN:
       'Ihre Anmeldung oder Ihr Link ist nicht mehr gültig. Melden Sie sich erneut an oder bitten Sie um einen neuen Link.',
     INVITATION_NOT_FOUND:
-      'Diese Einladung ist abgelaufen oder wurde bereits verwendet. Melden Sie sich an, wenn Sie ein Konto haben, oder bitten Sie um eine neue Einladung.',
+      'Diese Einladung ist nicht gültig. Melden Sie sich an, wenn Sie ein Konto haben, oder bitten Sie um eine neue Einladung.',
     ISSUER_UNAVAILABLE:
       'Der Identitätsanbieter ist nicht erreichbar. Versuchen Sie es später erneut oder wenden Sie sich an Ihren Administrator.',
     LAST_HOST: 'Ein Meeting braucht einen Host. Machen Sie zuerst eine andere Person zum Host.',

@@ -1379,10 +1379,9 @@ export const call: CallTexts = {
     INVALID_CREDENTIALS: 'El correo o la contraseña son incorrectos. Vuelva a intentarlo.',
     INVALID_FIELD: 'El servidor no aceptó los datos. Revise lo que escribió.',
     INVALID_MEETING_PASSWORD: 'La contraseña de la reunión es incorrecta. Vuelva a intentarlo.',
-    INVALID_RESET_LINK: 'Este enlace ha caducado, ya se usó o está incompleto. Solicite uno nuevo.',
+    INVALID_RESET_LINK: 'Este enlace no funciona. Solicite uno nuevo.',
     INVALID_TOKEN: 'Su sesión o su enlace ya no son válidos. Vuelva a iniciar sesión o pida un enlace nuevo.',
-    INVITATION_NOT_FOUND:
-      'Esta invitación ha caducado o ya se usó. Inicie sesión si tiene cuenta, o pida una invitación nueva.',
+    INVITATION_NOT_FOUND: 'Esta invitación no es válida. Inicie sesión si tiene cuenta, o pida una invitación nueva.',
     ISSUER_UNAVAILABLE:
       'No se puede conectar con el proveedor de identidad. Inténtelo más tarde o consulte a su administrador.',
     LAST_HOST: 'La reunión necesita un anfitrión. Asigne antes ese rol a otra persona.',

@@ -1436,10 +1436,10 @@ export const call: CallTexts = {
     INVALID_CREDENTIALS: 'Adresse e-mail ou mot de passe incorrect. Réessayez.',
     INVALID_FIELD: 'Le serveur a refusé ces données. Vérifiez votre saisie.',
     INVALID_MEETING_PASSWORD: 'Le mot de passe de la réunion est incorrect. Réessayez.',
-    INVALID_RESET_LINK: 'Ce lien a expiré, a déjà été utilisé ou est incomplet. Demandez-en un nouveau.',
+    INVALID_RESET_LINK: 'Ce lien ne fonctionne pas. Demandez-en un nouveau.',
     INVALID_TOKEN: 'Votre session ou votre lien n’est plus valide. Reconnectez-vous ou demandez un nouveau lien.',
     INVITATION_NOT_FOUND:
-      'Cette invitation a expiré ou a déjà été utilisée. Connectez-vous si vous avez un compte, ou demandez-en une nouvelle.',
+      'Cette invitation n’est pas valide. Connectez-vous si vous avez un compte, ou demandez-en une nouvelle.',
     ISSUER_UNAVAILABLE:
       'Le fournisseur d’identité est injoignable. Réessayez plus tard ou contactez votre administrateur.',
     LAST_HOST: 'Une réunion doit avoir un hôte. Nommez d’abord un autre hôte.',

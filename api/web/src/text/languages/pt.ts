@@ -1371,10 +1371,9 @@ export const call: CallTexts = {
     INVALID_CREDENTIALS: 'E-mail ou senha incorretos. Tente novamente.',
     INVALID_FIELD: 'O servidor não aceitou os dados. Verifique o que você inseriu.',
     INVALID_MEETING_PASSWORD: 'Senha da reunião incorreta. Tente novamente.',
-    INVALID_RESET_LINK: 'Este link expirou, já foi usado ou está incompleto. Peça um novo.',
+    INVALID_RESET_LINK: 'Este link não funciona. Peça um novo.',
     INVALID_TOKEN: 'Seu login ou link não é mais válido. Faça login de novo ou peça um novo link.',
-    INVITATION_NOT_FOUND:
-      'Este convite expirou ou já foi usado. Faça login, se tiver uma conta, ou peça um novo convite.',
+    INVITATION_NOT_FOUND: 'Este convite não é válido. Faça login, se tiver uma conta, ou peça um novo convite.',
     ISSUER_UNAVAILABLE:
       'Não foi possível acessar o provedor de identidade. Tente mais tarde ou fale com o administrador.',
     LAST_HOST: 'A reunião precisa de um anfitrião. Primeiro, passe essa função a outra pessoa.',
