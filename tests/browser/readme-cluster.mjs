@@ -52,10 +52,10 @@ async function startCluster(t, machines) {
 
 const raft = async (node) => JSON.parse(await node.run('cluster', 'status', '--json')).raft;
 
-/** The warnings and problems of `plenary doctor`, apart from those that depend on the machine that runs the test. */
+/** The warnings and problems of `plenary doctor`, apart from those that depend on the test's machine or on the date. */
 async function faults(node) {
   const { findings } = JSON.parse(await node.run('doctor', '--json').catch(({ stdout }) => stdout));
-  return findings.filter(({ check, fix }) => fix !== null && !['limits', 'load', 'disk', 'ffmpeg'].includes(check));
+  return findings.filter(({ check, fix }) => fix !== null && !['limits', 'load', 'disk', 'ffmpeg', 'time_zones'].includes(check));
 }
 
 async function startMeeting(node) {
