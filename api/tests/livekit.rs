@@ -101,8 +101,10 @@ impl Client {
 
     /// Reads messages until `find` returns something.
     async fn until<T>(&mut self, find: impl Fn(Response) -> Option<T>) -> T {
+        // One deadline for all frames, since the node's pings never end.
+        let deadline = tokio::time::Instant::now() + DEADLINE;
         loop {
-            let frame = timeout(DEADLINE, self.0.next()).await.unwrap().unwrap().unwrap();
+            let frame = tokio::time::timeout_at(deadline, self.0.next()).await.unwrap().unwrap().unwrap();
             if let Message::Binary(bytes) = frame
                 && let Some(found) = SignalResponse::decode(bytes).unwrap().message.and_then(&find)
             {
