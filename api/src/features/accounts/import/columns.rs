@@ -5,8 +5,8 @@ use serde::Serialize;
 
 use super::rows::Row;
 use super::vocabulary::{
-    ACTIVE, EMAIL, FIRST_NAME, FULL_NAME, GUEST_EMAIL, INACTIVE, LAST_NAME, NAME_BESIDE_FIRST_NAME, NO, POSSIBLE_EMAIL,
-    PRINCIPAL_NAME, ROLE, SECOND_LAST_NAME, STATUS, Terms, folded,
+    ACTIVE, EMAIL, FIRST_NAME, FULL_NAME, GUEST_EMAIL, INACTIVE, LAST_NAME, NAME_BESIDE_FIRST_NAME, NO, NO_VALUE,
+    POSSIBLE_EMAIL, PRINCIPAL_NAME, ROLE, SECOND_LAST_NAME, STATUS, Terms, folded,
 };
 
 /// What a column of an imported file contains. `status`: whether the person's account is in use.
@@ -165,7 +165,7 @@ impl Columns {
             // Programs write 0.0 in a column of numbers that has empty cells.
             let is_no = NO.has(&value) || row.cell(column).replace(',', ".").parse() == Ok(0.0_f64);
             if self.inactive_flags.contains(&column) {
-                !value.is_empty() && !is_no && !ACTIVE.has(&value)
+                !value.is_empty() && !NO_VALUE.has(&value) && !is_no && !ACTIVE.has(&value)
             } else {
                 INACTIVE.has(&value) || self.active_flags.contains(&column) && is_no
             }

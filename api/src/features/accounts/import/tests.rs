@@ -145,6 +145,8 @@ fn suspended_and_departed_people_are_skipped() {
         ("suspended", "0", "1"),
         ("suspended", "0.0", "1.0"),
         ("deleted", "", "1"),
+        ("Terminated", "N/A", "2026-05-23"),
+        ("Ausgeschieden", "nie", "23.05.2026"),
     ] {
         // A suspended account neither conflicts with a later one at its address, nor needs a valid address.
         let file =

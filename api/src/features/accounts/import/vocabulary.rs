@@ -122,3 +122,9 @@ pub(super) static INACTIVE: Terms = Terms::new(
 
 /// Excel translates `FALSE` when it saves a file.
 pub(super) static NO: Terms = Terms::new("false, no, n, null, falsch, nein, faux, non, falso, não, いいえ, 否, لا, خطأ");
+
+/// What people and programs write instead of a date that doesn't exist.
+pub(super) static NO_VALUE: Terms = Terms::new(
+    "n/a, na, none, never, nan, nat, k. A., keine, nie, aucun, aucune, jamais, ninguno, ninguna, nunca, nenhum, nenhuma, \
+     なし, 无, لا يوجد",
+);
