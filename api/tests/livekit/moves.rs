@@ -105,3 +105,16 @@ async fn a_participant_stays_if_the_destination_would_not_admit_them() {
     let _hidden = application.join("ada", "lab", &json!({"hidden": true})).await;
     assert_eq!(move_ada(&application, &start(json!({})).await).await.code(), "permission_denied");
 }
+
+#[tokio::test]
+async fn consent_to_recording_does_not_move_to_the_destination() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let attributes = json!({"plenary.recording_consent": "true"});
+    let claims = json!({"sub": "ada", "attributes": attributes, "video": {"room": "lab", "roomJoin": true}});
+    let mut ada = connect(&server, "/rtc", &application.sign(&claims)).await.unwrap();
+    ada.joined().await;
+    let (_, (_ada, joined, _)) = tokio::join!(move_ada(&application, "hall"), follow(&server, ada));
+    let hall = joined.room.unwrap().sid.replace("RM_", "").parse().unwrap();
+    assert_eq!(server.world.directory.read_local().consents(hall).count(), 0);
+}

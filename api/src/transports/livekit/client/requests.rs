@@ -24,7 +24,7 @@ use crate::transports::livekit::access::Access;
 use crate::transports::livekit::{rooms, view};
 
 /// The attribute that holds a participant's consent to being recorded: `true` or `false`.
-const CONSENT: &str = "plenary.recording_consent";
+pub(crate) const CONSENT: &str = "plenary.recording_consent";
 
 /// The maximum size of a list of allowed subscribers. A longer list allows nobody.
 const MAX_SUBSCRIBERS_BYTES: usize = 4_000;

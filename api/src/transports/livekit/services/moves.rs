@@ -14,6 +14,7 @@ use super::{Call, Failure, running};
 use crate::http::problem::{Code, Problem};
 use crate::room_bus::LiveKitNotice;
 use crate::transports::livekit::access::Access;
+use crate::transports::livekit::client::CONSENT;
 use crate::transports::livekit::token::{self, Claims, Grants};
 use crate::transports::livekit::{admission, rooms, view};
 
@@ -56,7 +57,9 @@ pub(super) async fn move_participant(
 
 /// The claims with which a participant joins another room as they are now.
 fn claims_of(record: &Participant, room: &str) -> Claims {
-    let client = record.livekit().cloned().unwrap_or_default();
+    let mut client = record.livekit().cloned().unwrap_or_default();
+    // Consent to recording is given for one meeting.
+    client.attributes.remove(CONSENT);
     Claims {
         sub: view::identity(record),
         name: record.name.clone(),
