@@ -1,9 +1,11 @@
 //! What a key can read of the rooms that it has created.
 
+use plenary_api::settings::{Limits, Settings};
 use plenary_directory::directory::Directory as _;
 use serde_json::{Value, json};
 
 use super::Application;
+use crate::support::World;
 use crate::support::socket::LiveServer;
 
 #[tokio::test]
@@ -66,4 +68,24 @@ async fn a_key_reads_the_public_chat_and_the_attendance_of_its_own_rooms_and_not
     assert_eq!(answer.status, 404, "a meeting that a user has created");
     world.ask("DELETE", &format!("/api/livekit/keys/{}", ours.id), Some(&ours.admin), None).await;
     assert_eq!(world.ask("GET", &path("/chat"), Some(&token), None).await.status, 401, "a revoked key");
+}
+
+#[tokio::test]
+async fn a_participant_who_reads_the_chat_is_rate_limited_but_the_application_is_not() {
+    let limits = Limits { requests: 5, ..Limits::NONE };
+    let server = LiveServer::with(World::with(Settings { limits, ..World::new().settings })).await;
+    let application = Application::of(&server, "campus").await;
+    let (_ada, joined) = application.join("ada", "lab", &json!({})).await;
+    let path = format!("/api/meeting/{}/chat", joined.room.unwrap().sid.replace("RM_", ""));
+    let table = [
+        (application.token("bob", "lab", &json!({})), 429),
+        (application.token("cyd", "lab", &json!({"roomAdmin": true})), 429),
+        (application.sign(&json!({"video": {"roomAdmin": true, "room": "lab"}})), 200),
+    ];
+    for (token, status) in table {
+        for _ in 0..5 {
+            server.world.ask("GET", &path, Some(&token), None).await;
+        }
+        assert_eq!(server.world.ask("GET", &path, Some(&token), None).await.status, status);
+    }
 }

@@ -36,11 +36,7 @@ impl FromRequestParts<App> for Credentials {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
         let address = ClientAddress::from_request_parts(parts, app).await?;
         Ok(Self(match authenticate(app, parts, address).await {
-            // Only participants are counted. The application's own calls are like those with an API key.
-            Ok(access) if !access.claims.video.room_join => Ok(access),
-            Ok(access) => {
-                count_request(app, &format!("{} {}", access.key.id, access.claims.sub), parts).map(|()| access)
-            }
+            Ok(access) => access.count_request(app, parts).map(|()| access),
             Err(problem) => count_anonymous(app, address).and(Err(problem)),
         }))
     }
@@ -75,6 +71,14 @@ pub(super) async fn authenticate(app: &App, parts: &Parts, address: ClientAddres
 }
 
 impl Access {
+    /// Charges a participant's request to their rate limit. The application's own calls are like those with an API key.
+    pub(super) fn count_request(&self, app: &App, parts: &Parts) -> Result<(), Problem> {
+        if !self.claims.video.room_join {
+            return Ok(());
+        }
+        count_request(app, &format!("{} {}", self.key.id, self.claims.sub), parts)
+    }
+
     /// Fails unless the token has a grant.
     pub(super) fn require(&self, is_granted: bool, name: &str) -> Result<(), Problem> {
         let message = || format!("the token lacks the grant `{name}`");

@@ -25,6 +25,7 @@ pub(crate) fn reader<'r>(
             return Ok(None);
         }
         let access = authenticate(app, parts, address).await?;
+        access.count_request(app, parts)?;
         let (id, grants) = (UserId::of_application(access.key.id), &access.claims.video);
         let state = app.directory().read_linearizable().await?;
         let record = state.listed_meeting(meeting).filter(|record| record.creator == id);
