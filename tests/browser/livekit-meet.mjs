@@ -67,16 +67,15 @@ async function interrupt(pages) {
   const answers = await Promise.all(pages.map((page) => page.evaluate(() => window.room.engine.pcManager.publisher.getRemoteDescription().sdp)));
   const media = [...answers.join('').matchAll(/^a=candidate:(?:\S+ ){5}(\d+)/gmu)].map(([, port]) => port);
   const ports = new Set([...media, ...shared.origins.map((origin) => new URL(origin).port)]);
-  for (const protocol of ['udp', 'tcp']) {
-    for (const port of ports) execFileSync('iptables', `-A INPUT -p ${protocol} -m multiport --ports ${port} -j DROP`.split(' '));
-  }
+  const rules = ['udp', 'tcp'].flatMap((protocol) => [...ports].map((port) => `INPUT -p ${protocol} -m multiport --ports ${port} -j DROP`.split(' ')));
+  for (const rule of rules) execFileSync('iptables', ['-A', ...rule]);
   try {
     await sleep(OUTAGE_MS / 2);
     const during = await Promise.all(pages.map(received));
     await sleep(OUTAGE_MS / 2);
     assert.deepEqual(await Promise.all(pages.map(received)), during, 'nothing arrives');
   } finally {
-    execFileSync('iptables', ['-F', 'INPUT']);
+    for (const rule of rules) execFileSync('iptables', ['-D', ...rule]);
   }
 }
 
