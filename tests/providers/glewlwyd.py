@@ -92,6 +92,8 @@ class Glewlwyd:
             "cert": public.stdout,
             "jwks-show": True,
             "auth-type-code-enabled": True,
+            # Without it, the userinfo endpoint takes every token for expired.
+            "access-token-duration": 3600,
             "secret-type": "pairwise",
             "allowed-scope": SCOPES,
             "name-claim": "mandatory",
