@@ -98,7 +98,11 @@ pub(crate) fn check(
     let mut trial: Rtc = template.build(now);
     // Cloning is far cheaper than parsing again, which matters when many clients send offers after a node fails.
     let dry_run = offer.clone().into();
-    let answer = trial.sdp_api().accept_offer(dry_run).map_err(|error| OfferError::Unsupported(error.to_string()))?;
+    let answer = trial.sdp_api().accept_offer(dry_run).map_err(|error| {
+        // If str0m has dropped an m-line, it only reports that the BUNDLE group is too long.
+        let dropped = check_answer(&lines, &offer.to_sdp_string()).err();
+        dropped.unwrap_or_else(|| OfferError::Unsupported(error.to_string()))
+    })?;
     check_answer(&lines, &answer.to_sdp_string())?;
     // The session keeps the mids. Collecting from `into_iter` would reuse the much larger allocation of the lines.
     let mids = lines.iter().map(|line| line.mid.clone()).collect();
