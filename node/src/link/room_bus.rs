@@ -193,7 +193,11 @@ pub(crate) fn receive(request: &Bytes, deliver: impl Fn(&RoomNotice, Instant)) -
 
 #[cfg(test)]
 mod tests {
+    use plenary_api::room_bus::LiveKitNotice;
+    use plenary_directory::clock::Clock;
+    use plenary_directory::local::Local;
     use plenary_directory::model::ParticipantId;
+    use plenary_directory::state::Command;
     use uuid::Uuid;
 
     use super::*;
@@ -223,11 +227,15 @@ mod tests {
         assert_eq!(outbox.take_behind(), [slow], "it has missed what did not fit");
     }
 
-    #[test]
-    fn a_reply_goes_to_the_node_of_its_caller_who_is_no_participant() {
-        let directory = plenary_directory::local::Local::single(plenary_directory::clock::Clock::system(), 1);
-        let (state, node, caller) = (directory.read_local(), NodeId::new(1), ParticipantId::from_uuid(Uuid::nil()));
-        let content = NoticeContent::LiveKit(plenary_api::room_bus::LiveKitNotice::Reply { node, response: None });
+    #[tokio::test]
+    async fn a_reply_goes_to_the_node_of_its_caller_who_is_no_participant() {
+        let (directory, node) = (Local::single(Clock::system(), 1), NodeId::new(1));
+        let addresses = directory.read_local().node(node).expect("registered").addresses.clone();
+        let (zone, version) = (String::new(), "0.4.0+format.4".to_owned());
+        let upgrade = Command::RegisterNode { node, addresses, workers: 1, zone, version };
+        directory.propose(None, upgrade).await.expect("registered");
+        let (state, caller) = (directory.read_local(), ParticipantId::from_uuid(Uuid::nil()));
+        let content = NoticeContent::LiveKit(LiveKitNotice::Reply { node, response: None });
         let meeting = MeetingId::from_uuid(Uuid::nil());
         let notice = RoomNotice { meeting, from: caller, to: Some(caller), room: None, content };
         assert_eq!([NodeId::new(2), node].map(|this| recipients(&state, this, &notice)), [vec![node], vec![]]);
