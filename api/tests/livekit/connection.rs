@@ -7,7 +7,7 @@ use futures_util::StreamExt;
 use livekit_protocol::leave_request::Action;
 use livekit_protocol::{
     AddTrackRequest, AudioTrackFeature, MuteTrackRequest, PacketTrailerFeature, SessionDescription, SimulcastCodec,
-    TrackInfo, TrackSource, TrackType, VideoLayer,
+    TrackInfo, TrackSource, TrackType, UpdateParticipantMetadata, VideoLayer,
 };
 use plenary_api::ports::media::{MediaCommand, MediaEvent};
 use plenary_directory::directory::Directory as _;
@@ -86,6 +86,23 @@ async fn dynacast_turns_off_simulcast_layers_but_never_an_svc_stream() {
         });
         assert_eq!(enabled.await, expected, "{codec}");
     }
+}
+
+#[tokio::test]
+async fn attributes_sent_right_after_a_first_name_do_not_undo_it() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let (mut agent, joined) = application.join("agent-7", "lab", &json!({"canUpdateOwnMetadata": true})).await;
+    let rename = UpdateParticipantMetadata { name: "Tutor".to_owned(), ..Default::default() };
+    let attributes = [("lk.agent.state".to_owned(), "listening".to_owned())].into();
+    let describe =
+        UpdateParticipantMetadata { name: joined.participant.unwrap().name, attributes, ..Default::default() };
+    for request in [rename, describe] {
+        agent.send(Request::UpdateMetadata(request)).await;
+    }
+    agent.pending().await;
+    let seen = application.join("ada", "lab", &json!({})).await.1.other_participants.remove(0);
+    assert_eq!([&seen.name, &seen.attributes["lk.agent.state"]], ["Tutor", "listening"]);
 }
 
 #[tokio::test]

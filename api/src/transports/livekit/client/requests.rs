@@ -122,7 +122,13 @@ impl Client {
         timeout(LEAVE_TIME, leaves).await.ok().flatten().unwrap_or(End::MEDIA_FAILED)
     }
 
-    async fn update_metadata(&mut self, request: UpdateParticipantMetadata) -> Result<(), Problem> {
+    async fn update_metadata(&mut self, mut request: UpdateParticipantMetadata) -> Result<(), Problem> {
+        // SDKs repeat the name that they last saw. Without a name, that is the identity here, but empty with LiveKit.
+        // It must not undo a new name that the client has sent a moment earlier.
+        let changes_more = !request.attributes.is_empty() || !request.metadata.is_empty();
+        if changes_more && view::display_name(&self.entry.access.claims.sub).as_ref() == Some(&request.name) {
+            request.name.clear();
+        }
         self.socket.pace.charge(COST_OF_CHANGE, Instant::now());
         self.entry.access.require(self.roster.permissions().can_update_metadata, "canUpdateOwnMetadata")?;
         let state = self.app.directory().read_local();
