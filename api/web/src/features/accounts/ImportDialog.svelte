@@ -35,6 +35,12 @@
   const invited = $derived((result ?? preview)?.people.filter(isInvited) ?? []);
   const administrators = $derived(invited.filter(({ user_type: type }) => type === ADMIN).length);
   const isImportable = $derived(preview?.faults.length === 0);
+  /** The server reads no row until the administrator has confirmed or corrected its guess of the columns. */
+  const hasUnclearColumns = $derived(
+    preview?.faults.length === 1 &&
+      preview.people.length + preview.skipped.length === 0 &&
+      corrections.columns === undefined,
+  );
   /** The response has the last word, because a byte-order mark overrides the choice. */
   const encoding = $derived(
     (activity === undefined ? preview?.encoding : undefined) ?? corrections.encoding ?? preview?.encoding ?? '',
@@ -111,27 +117,6 @@
         onclick={({ currentTarget }) => (currentTarget.value = '')}
         onchange={({ currentTarget }) => choose(currentTarget.files?.[0])}
       />
-      {#if file && (preview !== undefined || error !== '')}
-        <div class="stack settings" inert={activity === 'inviting'}>
-          <label class="field encoding">
-            <span>{words.encoding}</span>
-            <select data-testid="import-encoding" bind:value={() => encoding, (value) => correct({ encoding: value })}>
-              {#if !ENCODINGS.includes(encoding)}<option value={encoding}>{encoding}</option>{/if}
-              {#each ENCODINGS as name (name)}<option value={name}>{encodingLabel(name)}</option>{/each}
-            </select>
-          </label>
-          {#if preview?.is_encoding_guessed}
-            <p class="guessed warn-colours" data-testid="encoding-guessed">{words.encodingGuessed}</p>
-          {/if}
-          {#if preview}
-            <ImportColumns
-              columns={preview.columns}
-              chosen={corrections.columns}
-              onchange={(columns) => correct({ columns })}
-            />
-          {/if}
-        </div>
-      {/if}
     {/if}
     <p class="summary" role="status" data-testid="import-summary">
       {#if result}
@@ -146,10 +131,31 @@
     </p>
     {#if error !== ''}
       <div role="alert" data-testid="import-faults">
-        <p class="error-text">{error}</p>
+        {#if !hasUnclearColumns}<p class="error-text">{error}</p>{/if}
         <ul>
           {#each faults as fault, index (index)}<li><bdi lang="en">{fault}</bdi></li>{/each}
         </ul>
+      </div>
+    {/if}
+    {#if result === undefined && file && (preview !== undefined || error !== '')}
+      <div class="stack settings" inert={activity === 'inviting'}>
+        <label class="field encoding">
+          <span>{words.encoding}</span>
+          <select data-testid="import-encoding" bind:value={() => encoding, (value) => correct({ encoding: value })}>
+            {#if !ENCODINGS.includes(encoding)}<option value={encoding}>{encoding}</option>{/if}
+            {#each ENCODINGS as name (name)}<option value={name}>{encodingLabel(name)}</option>{/each}
+          </select>
+        </label>
+        {#if preview?.is_encoding_guessed && !hasUnclearColumns}
+          <p class="guessed warn-colours" data-testid="encoding-guessed">{words.encodingGuessed}</p>
+        {/if}
+        {#if preview}
+          <ImportColumns
+            columns={preview.columns}
+            chosen={corrections.columns}
+            onchange={(fields) => correct({ columns: fields })}
+          />
+        {/if}
       </div>
     {/if}
     {#if result}
@@ -168,7 +174,7 @@
         <button type="button" class="button plain small" onclick={onclose}>{invitationsText.done}</button>
       </div>
     {:else if preview}
-      {@const { people, skipped, is_mailed: canMail } = preview}
+      {@const { people, skipped, columns, is_mailed: canMail } = preview}
       {#if isImportable && invited.length > 0 && canMail}
         <label class="send">
           <input type="checkbox" data-testid="send-emails" bind:checked={sendsEmail} />{words.send}
@@ -186,6 +192,15 @@
             onclick={() => void invite()}
           >
             {words.submit(invited.length)}
+          </button>
+        {:else if hasUnclearColumns}
+          <button
+            type="button"
+            class="button small"
+            data-testid="confirm-columns"
+            onclick={() => correct({ columns: columns.map(({ field }) => field) })}
+          >
+            {words.useColumns}
           </button>
         {/if}
         <button type="button" class="button plain small" onclick={onclose}>{usersText.cancel}</button>

@@ -48,3 +48,9 @@
 {#if rows.length > shown}
   <button type="button" class="button plain small" onclick={() => (shown += STEP)}>{portalText.portal.showMore}</button>
 {/if}
+
+<style>
+  .badge {
+    white-space: normal;
+  }
+</style>

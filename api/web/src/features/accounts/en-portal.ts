@@ -156,6 +156,7 @@ export const invitationsText = translated('invitations', {
       "The file doesn't name its encoding. Check the names below, and choose another encoding if they look wrong.",
     columns: 'Columns',
     unusedColumns: 'Unused columns',
+    useColumns: 'Use these columns',
     fields: { first_name: 'First name', last_name: 'Last name', status: 'Account status', ignored: 'Not used' },
     reasons: {
       inactive: 'Suspended or left',

@@ -61,6 +61,17 @@ it('offers the columns of a file with faults, but no import', async () => {
   expect(textsOf('import-columns', 'bdi')).toHaveLength(12);
 });
 
+it('lets the administrator confirm columns that are not clear', async () => {
+  server.respond(ROUTE, { ...PREVIEW, people: [], skipped: [], faults: ['the meaning of the columns is not clear'] });
+  await choose();
+  await showsAlert('the meaning of the columns is not clear');
+  server.respond(ROUTE, PREVIEW);
+  await click('confirm-columns');
+  await server.received(ROUTE);
+  expect(server.queries.get(ROUTE)).toMatchObject({ columns: 'email,ignored', dry_run: 'true' });
+  await screen.findByTestId('confirm-import');
+});
+
 it('lets the administrator choose the encoding of a file that could not be read', async () => {
   server.refuse(ROUTE, 400, { code: 'VALIDATION_FAILED', message: 'row 3 has characters in another encoding' });
   await choose();

@@ -1844,6 +1844,7 @@ export const portal: PortalTexts = {
       encodingGuessed: 'لا يحدد الملف ترميزه. تحقّق من الأسماء أدناه، واختر ترميزًا آخر إذا ظهرت بشكل غير صحيح.',
       columns: 'الأعمدة',
       unusedColumns: 'الأعمدة غير المستخدمة',
+      useColumns: 'استخدام هذه الأعمدة',
       fields: { first_name: 'الاسم الأول', last_name: 'اسم العائلة', status: 'حالة الحساب', ignored: 'غير مستخدم' },
       reasons: {
         inactive: 'موقوف أو غادر',

@@ -1902,6 +1902,7 @@ export const portal: PortalTexts = {
         'Die Datei nennt ihre Kodierung nicht. Prüfen Sie die Namen unten und wählen Sie eine andere Kodierung, falls sie falsch aussehen.',
       columns: 'Spalten',
       unusedColumns: 'Nicht verwendete Spalten',
+      useColumns: 'Diese Spalten verwenden',
       fields: { first_name: 'Vorname', last_name: 'Nachname', status: 'Kontostatus', ignored: 'Nicht verwendet' },
       reasons: {
         inactive: 'Gesperrt oder ausgeschieden',

@@ -1909,6 +1909,7 @@ export const portal: PortalTexts = {
         'El archivo no indica su codificación. Revise los nombres de abajo y elija otra codificación si no se ven bien.',
       columns: 'Columnas',
       unusedColumns: 'Columnas sin usar',
+      useColumns: 'Usar estas columnas',
       fields: {
         first_name: 'Nombre de pila',
         last_name: 'Apellidos',

@@ -1942,6 +1942,7 @@ export const portal: PortalTexts = {
         'Le fichier n’indique pas son encodage. Vérifiez les noms ci-dessous et choisissez un autre encodage s’ils sont mal affichés.',
       columns: 'Colonnes',
       unusedColumns: 'Colonnes non utilisées',
+      useColumns: 'Utiliser ces colonnes',
       fields: { first_name: 'Prénom', last_name: 'Nom de famille', status: 'État du compte', ignored: 'Non utilisée' },
       reasons: {
         inactive: 'Suspension ou départ',

@@ -1803,6 +1803,7 @@ export const portal: PortalTexts = {
         'ファイルに文字コードの指定がありません。下の名前を確認し、文字化けしている場合は別の文字コードを選択してください。',
       columns: '列',
       unusedColumns: '使用しない列',
+      useColumns: 'この列を使用',
       fields: { first_name: '名', last_name: '姓', status: 'アカウントの状態', ignored: '使用しない' },
       reasons: {
         inactive: '停止中または退職済み',

@@ -1900,6 +1900,7 @@ export const portal: PortalTexts = {
         'O arquivo não informa a codificação. Confira os nomes abaixo e escolha outra codificação se estiverem errados.',
       columns: 'Colunas',
       unusedColumns: 'Colunas não utilizadas',
+      useColumns: 'Usar estas colunas',
       fields: {
         first_name: 'Primeiro nome',
         last_name: 'Sobrenome',

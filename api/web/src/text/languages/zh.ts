@@ -1723,6 +1723,7 @@ export const portal: PortalTexts = {
       encodingGuessed: '文件未注明编码。请检查下方的姓名，如有乱码，请选择其他编码。',
       columns: '列',
       unusedColumns: '未使用的列',
+      useColumns: '使用这些列',
       fields: { first_name: '名', last_name: '姓', status: '账号状态', ignored: '不使用' },
       reasons: { inactive: '已停用或已离职', no_email: '没有邮箱地址', guest_without_email: '没有邮箱的访客' },
       send: '通过邮件向每个人发送各自的链接',
