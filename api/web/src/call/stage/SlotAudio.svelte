@@ -4,20 +4,19 @@
 
   let { stream, mid, audible }: { stream: MediaStream; mid: string; audible: boolean } = $props();
 
-  let holder: HTMLElement | undefined = $state();
   /** Derived, so that playback restarts only when the stream changes, and not when other slot properties do. */
   const played = $derived(stream);
 
-  $effect(() => {
+  function play(holder: HTMLElement): () => void {
     const audio = speakerElement();
-    holder?.replaceChildren(audio);
+    holder.replaceChildren(audio);
     $effect(() => {
       audio.muted = !audible;
       audio.dataset.slotMid = mid;
     });
     // Most browsers allow sound after the click on "Join".
     return playOnSpeaker(audio, played);
-  });
+  }
 </script>
 
-<div bind:this={holder} hidden></div>
+<div {@attach play} hidden></div>
