@@ -81,7 +81,8 @@ impl Access {
 
     /// Fails unless the token has a grant.
     pub(super) fn require(&self, is_granted: bool, name: &str) -> Result<(), Problem> {
-        let message = || format!("the token lacks the grant `{name}`");
+        let scope = if name == "roomAdmin" { " for this room" } else { "" };
+        let message = || format!("the token lacks the grant `{name}`{scope}");
         if is_granted { Ok(()) } else { Err(Problem::new(Code::AccessDenied, message())) }
     }
 
