@@ -15,8 +15,8 @@ impl UserRules {
     pub(super) fn explain(&self, sources: Sources<'_>, user: &User, report: &mut Report) {
         if user.name.is_none() {
             let message = format!(
-                "the provider sent neither `{}` nor `given_name` and `family_name`, so the login name or the address \
-                 is shown: add the claim at the provider, or set `claims.name`",
+                "the provider sent neither `{}` nor `given_name` and `family_name`, so the user has no name: \
+                 add the claim at the provider, or set `claims.name`",
                 self.names.name
             );
             report.warn("name_missing", message);
@@ -65,8 +65,8 @@ impl UserRules {
         if !roles.is_empty() {
             let admins = self.admins.join("`, `");
             let message = format!(
-                "no value of `{name}` is in `admins` (`{admins}`), so the user is no administrator. The first value is \
-                 their user type, apart from `{ADMIN}` and Keycloak's default roles"
+                "no value of `{name}` is in `admins` (`{admins}`), so the user is no administrator. If they should be \
+                 one, add their value to `admins`"
             );
             return report.inform("not_admin", message);
         }

@@ -12,11 +12,14 @@
 
   const { user, failure, notes, received } = $derived(result);
   const shown = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
+  const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 </script>
 
 {#snippet explanation(message: string)}
   <span lang="en" dir="ltr">
-    {#each message.split('`') as part, index (index)}{#if index % 2 === 1}<code>{part}</code>{:else}{part}{/if}{/each}
+    {#each capitalised(message).split('`') as part, index (index)}{#if index % 2 === 1}<code>
+          {part}
+        </code>{:else}{part}{/if}{/each}
   </span>
 {/snippet}
 

@@ -44,13 +44,13 @@ async function runTest(result: SignInTest): Promise<void> {
 it('shows the user, the notes and the claims of a test', async () => {
   await runTest(RESULT);
   for (const text of ['School', 'Grace', 'Administrator', 'f3a1', 'north']) await shows('test-result', text);
-  await shows('test-notes', 'set trust_emails = true');
+  await shows('test-notes', 'Set trust_emails = true');
   for (const text of ['<b>Grace</b>', '["head"]']) await shows('claims-id_token', text);
 });
 
 it('shows why a sign-in would fail', async () => {
   await runTest({ ...RESULT, user: null, failure: { code: 'invalid_client', message: 'check `client_secret`' } });
-  await showsAlert('check client_secret');
+  await showsAlert('Check client_secret');
 });
 
 it('moves to the host to which the provider redirects', async () => {
