@@ -142,10 +142,10 @@ fn convert_name(value: &mut Value, names: &[Value], path: &str) -> Result<(), Fi
 
 /// Whether two spellings mean the same name: `ScreenAudio` and `screen-audio` match `screen_audio`.
 fn is_same(given: &str, name: &str) -> bool {
-    let letters = |text: &str| -> String {
-        text.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
-    };
-    given.len() <= MAX_NAME_BYTES && letters(given) == letters(name)
+    fn letters(text: &str) -> impl Iterator<Item = char> {
+        text.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase)
+    }
+    given.len() <= MAX_NAME_BYTES && letters(given).eq(letters(name))
 }
 
 fn scalar(value: &Value, wanted: &str) -> Option<Value> {
