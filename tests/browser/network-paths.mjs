@@ -40,6 +40,8 @@ before(async () => {
   browser = await launch();
 });
 afterEach(async () => {
+  // The pages of a failed test would slow down the next ones.
+  await Promise.all(browser.contexts().map((context) => context.close()));
   for (const table of TABLES) await run(table, ['-F', 'OUTPUT']);
   for (const one of running.splice(0).reverse()) await one.stop();
 });
