@@ -32,7 +32,6 @@ mod probes;
 mod providers;
 mod speech;
 mod time_zones;
-mod tls;
 mod turn;
 
 use std::collections::BTreeMap;

@@ -11,6 +11,7 @@ pub mod config;
 mod data_folder;
 mod doctor;
 pub mod features;
+mod ffmpeg;
 pub mod gateway;
 pub mod link;
 pub mod membership;
@@ -21,6 +22,7 @@ mod storage;
 pub mod telemetry;
 mod ticks;
 mod time_zones;
+mod tls_client;
 mod turn;
 pub mod workers;
 

@@ -8,10 +8,10 @@ use rustls::CertificateError;
 
 use super::Doctor;
 use super::finding::{Finding, Level};
-use super::tls;
 use crate::certificates::{CertificateStatus, Certificates};
 use crate::clock::now;
 use crate::config::Config;
+use crate::tls_client;
 
 pub(super) const CHECK: &str = "certificate";
 
@@ -41,7 +41,7 @@ impl Doctor {
     pub(super) async fn check_certificates(&self) -> Vec<Finding> {
         let Some(certificates) = &self.certificates else { return Vec::new() };
         let check = async |status: CertificateStatus| {
-            let connected = tls::connect(tls::own_port(&self.config), &status.domain).await;
+            let connected = tls_client::connect(tls_client::own_port(&self.config), &status.domain).await;
             judge(&status, &connected.map_or_else(|error| Handshake::failed(&error), |_| Handshake::Accepted), now())
         };
         join_all(certificates.status().into_iter().map(check)).await

@@ -12,8 +12,9 @@ use tokio::net::{TcpStream, lookup_host};
 use self::client::{Connection, Failure};
 use super::finding::Finding;
 use super::probes::connect_udp;
-use super::{CHECK_TIMEOUT, Doctor, tls};
+use super::{CHECK_TIMEOUT, Doctor};
 use crate::config;
+use crate::tls_client;
 
 pub(super) const CHECK: &str = "turn";
 
@@ -34,7 +35,7 @@ impl Doctor {
             return vec![Finding::skipped(CHECK, "the built-in server starts when the node has reached a quorum")];
         }
         let credentials = server.server(&self.identity.token_keys().borrow(), &"doctor", self.directory.time());
-        let Ok(stream) = tls::connect(tls::own_port(&self.config), &self.config.tls.domain).await else {
+        let Ok(stream) = tls_client::connect(tls_client::own_port(&self.config), &self.config.tls.domain).await else {
             return vec![Finding::skipped(CHECK, "the built-in server needs a certificate that this machine accepts")];
         };
         vec![match Connection::Stream(Box::new(stream)).allocate(&credentials).await {
@@ -80,7 +81,7 @@ async fn allocate(host: &str, port: u16, transport: Transport, credentials: &Ice
             Connection::Datagrams(connect_udp(address.ok_or(Failure::Silent)?).await?)
         }
         Transport::Tcp => Connection::Stream(Box::new(TcpStream::connect((host, port)).await?)),
-        Transport::Tls => Connection::Stream(Box::new(tls::connect((host, port), host).await?)),
+        Transport::Tls => Connection::Stream(Box::new(tls_client::connect((host, port), host).await?)),
     };
     connection.allocate(credentials).await
 }

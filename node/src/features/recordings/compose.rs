@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! tracks ─► mix a minute (sound) ──► encode ──► a file ──────────────┐
-//! tracks ─► draw a scene (scenes, picture, texts) ─► H.264 ─► write the MP4 ─► storage
+//! tracks ─► draw a scene (scenes, picture) ────────► H.264 ─► write the MP4 ─► storage
 //! timeline ─► pictures (whiteboard) ─┘
 //! ```
 //!
@@ -12,13 +12,11 @@
 //! marks each gap.
 
 mod composer;
-mod ffmpeg;
 mod picture;
 mod scenes;
 mod sound;
 #[cfg(test)]
 mod tests;
-mod texts;
 mod whiteboard;
 
 use std::io;
@@ -34,8 +32,9 @@ use tokio::time::sleep;
 use tokio_util::io::ReaderStream;
 use uuid::Uuid;
 
-use self::composer::{Composer, ScratchFolder};
+use self::composer::Composer;
 use super::{Recorder, Task};
+use crate::ffmpeg::{Ffmpeg, FfmpegError, ScratchFolder};
 use crate::ticks;
 
 /// How often a node looks for a recording to compose, and checks that the current one is still wanted.
@@ -55,11 +54,8 @@ enum ComposeError {
         "ffmpeg is missing on node {0}: install it on every node, for example with `apt-get install ffmpeg`, and try again"
     )]
     NoFfmpeg(NodeId),
-    #[error("ffmpeg has failed: {0}")]
-    Ffmpeg(String),
-    /// Stopped by a signal. Ctrl-C, for example, reaches all processes of a terminal.
-    #[error("ffmpeg was stopped: {0}")]
-    Stopped(String),
+    #[error(transparent)]
+    Ffmpeg(#[from] FfmpegError),
     #[error("the disk of node {0} is nearly full: tell the operator, and try again")]
     Full(NodeId),
     #[error(transparent)]
@@ -73,7 +69,14 @@ enum ComposeError {
 impl ComposeError {
     /// Whether another attempt may succeed.
     const fn is_temporary(&self) -> bool {
-        matches!(self, Self::Stopped(_) | Self::Storage(StorageError::Unavailable(_) | StorageError::Interrupted(_)))
+        matches!(self, Self::Ffmpeg(error) if error.is_temporary())
+            || matches!(self, Self::Storage(StorageError::Unavailable(_) | StorageError::Interrupted(_)))
+    }
+
+    /// Explains an error from writing to ffmpeg. If it has stopped reading, its log has the cause.
+    async fn explained_by(self, ffmpeg: Ffmpeg) -> Self {
+        let is_closed = matches!(&self, Self::File(error) if error.kind() == io::ErrorKind::BrokenPipe);
+        if is_closed { ffmpeg.finish().await.err().map_or(self, Self::from) } else { self }
     }
 }
 

@@ -1,10 +1,9 @@
 //! Composes one recording in a scratch folder.
 
 use std::collections::BTreeMap;
-use std::fs::{self, DirBuilder};
+use std::fs;
 use std::future::ready;
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -24,13 +23,14 @@ use tokio::process::ChildStdin;
 use tokio::time::{Instant, sleep};
 
 use super::ComposeError;
-use super::ffmpeg::{Ffmpeg, throttle};
-use super::picture::{Canvas, Drawing, FRAME_RATE, TEXTS, draw, title};
+use super::picture::{Drawing, TEXTS, draw, title};
 use super::scenes::{Scene, Shown, Stage, scenes, typical_ms};
 use super::sound::{self, Mix};
-use super::texts::{Text, chapters, subtitles};
 use super::whiteboard::{PICTURES, Pictures};
 use crate::features::recordings::{Recorder, Task};
+use crate::ffmpeg::layout::{Canvas, FRAME_RATE};
+use crate::ffmpeg::texts::{Text, chapters, subtitles};
+use crate::ffmpeg::{Ffmpeg, ScratchFolder, throttle, with_lowest_priority};
 use crate::storage::check_room;
 
 const SOUND: &str = "sound.m4a";
@@ -77,9 +77,6 @@ const MIN_CAPTIONED_GAP_MS: u64 = 1_500;
 /// A block of silent audio, written repeatedly.
 static SILENCE: [u8; 64 * 1_024] = [0; 64 * 1_024];
 
-/// The scratch folder of a composite. It is deleted on drop.
-pub(super) struct ScratchFolder(pub(super) PathBuf);
-
 /// Composes one recording.
 pub(super) struct Composer<'r> {
     recorder: &'r Recorder,
@@ -88,25 +85,6 @@ pub(super) struct Composer<'r> {
     index: RecordingIndex,
     folder: &'r Path,
     reported_at: Instant,
-}
-
-impl ScratchFolder {
-    pub(super) fn new(folder: &Path) -> io::Result<Self> {
-        let scratch = Self(folder.to_owned());
-        DirBuilder::new().mode(0o700).recursive(true).create(folder)?;
-        Ok(scratch)
-    }
-}
-
-impl Drop for ScratchFolder {
-    fn drop(&mut self) {
-        match fs::remove_dir_all(&self.0) {
-            Err(error) if error.kind() != ErrorKind::NotFound => {
-                tracing::warn!(%error, folder = %self.0.display(), "could not delete a scratch folder; trying again at the next start");
-            }
-            Ok(()) | Err(_) => {}
-        }
-    }
 }
 
 impl<'r> Composer<'r> {
@@ -156,12 +134,12 @@ impl<'r> Composer<'r> {
                 self.run(&arguments, &tracks, ready(Ok(())), encoder.input()).await
             };
             if let Err(error) = mixed {
-                return Err(encoder.explain(error).await);
+                return Err(error.explained_by(encoder).await);
             }
             done += span.duration_ms();
             self.report(done * SOUND_PERCENT / whole).await;
         }
-        encoder.finish().await
+        Ok(encoder.finish().await?)
     }
 
     /// Writes the video, with the mixed audio, to a file.
@@ -185,11 +163,11 @@ impl<'r> Composer<'r> {
             drawing.texts.extend(lost.map(|ms| Text::Notice(canvas.whole(), missing(ms))));
             fs::write(self.folder.join(TEXTS), subtitles(canvas, &drawing.texts))?;
             if let Err(error) = self.encode(canvas, scene, &drawing, &mut whiteboards, writer.input()).await {
-                return Err(writer.explain(error).await);
+                return Err(error.explained_by(writer).await);
             }
             self.report(SOUND_PERCENT + done * (99 - SOUND_PERCENT) / whole).await;
         }
-        writer.finish().await
+        Ok(writer.finish().await?)
     }
 
     /// Encodes a scene. `whiteboards` keeps each whiteboard as the earlier scenes have left it.
@@ -239,14 +217,13 @@ impl<'r> Composer<'r> {
             tracing::warn!(%fault, "there is no disk space for the composite video of a recording");
             return Err(ComposeError::Full(self.recorder.node));
         }
-        let ffmpeg =
-            Ffmpeg::start(self.recorder.settings.ffmpeg, self.folder, log, input, arguments).map_err(|error| {
-                if error.kind() == ErrorKind::NotFound {
-                    ComposeError::NoFfmpeg(self.recorder.node)
-                } else {
-                    error.into()
-                }
-            })?;
+        let arguments: Vec<&str> = arguments.into_iter().collect();
+        let start = || Ffmpeg::start(self.recorder.settings.ffmpeg, self.folder, log, input, arguments);
+        // Tests use normal priority, since a busy machine would starve the process.
+        let started = if cfg!(test) { start() } else { with_lowest_priority(start) };
+        let ffmpeg = started.map_err(|error| {
+            if error.kind() == ErrorKind::NotFound { ComposeError::NoFfmpeg(self.recorder.node) } else { error.into() }
+        })?;
         if let Some(free_bytes) = crate::memory::free_bytes() {
             ffmpeg.limit_memory(free_bytes);
         }
@@ -271,7 +248,7 @@ impl<'r> Composer<'r> {
         let process = ffmpeg.process.id();
         let finished = async {
             copy(&mut written, output).await?;
-            ffmpeg.finish().await
+            ffmpeg.finish().await.map_err(ComposeError::from)
         };
         let failed = async {
             match served.await {

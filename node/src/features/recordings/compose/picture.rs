@@ -1,18 +1,11 @@
 //! Builds the ffmpeg arguments that draw a scene: a large picture, a small one beside it, and texts.
 
-use plenary_directory::model::Source;
 use plenary_recording::{RecordingIndex, Span, Track};
 
 use super::scenes::{Scene, Shown, Stage};
-use super::texts::{Area, Text};
 use super::whiteboard::{PICTURES, PICTURES_PER_SECOND};
-
-/// The frame rate of the composite, which is the usual frame rate of cameras.
-pub(super) const FRAME_RATE: u64 = 30;
-
-/// The colours of the background, and of the tiles of participants without video.
-const BACKGROUND: &str = "0x202124";
-const TILE: &str = "0x3c4043";
+use crate::ffmpeg::layout::{Area, BACKGROUND, Canvas, FRAME_RATE, TILE, fit};
+use crate::ffmpeg::texts::Text;
 
 /// The encoder settings. Without B-frames, the scenes can be concatenated into one file. Every browser and phone can
 /// play 4:2:0 in the `high` profile.
@@ -39,13 +32,6 @@ const ENCODER: &[&str] = &[
     "pipe:1",
 ];
 
-/// The size of the video in pixels.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Canvas {
-    pub(super) width: u32,
-    pub(super) height: u32,
-}
-
 /// The file with the texts of a scene, in ffmpeg's working folder.
 pub(super) const TEXTS: &str = "texts.ass";
 
@@ -61,37 +47,6 @@ pub(super) struct Drawing {
     pub(super) texts: Vec<Text>,
     /// The number of inputs.
     inputs: usize,
-}
-
-impl Canvas {
-    /// A canvas large enough to keep the text on shared screens readable.
-    pub(super) fn fitting(index: &RecordingIndex) -> Self {
-        let is_large =
-            |track: &Track| track.info.source.first() == Source::Screen && track.size().0.min(track.size().1) > 720;
-        if index.tracks().iter().any(is_large) {
-            Self { width: 1_920, height: 1_080 }
-        } else {
-            Self { width: 1_280, height: 720 }
-        }
-    }
-
-    /// Scales a length given for a 720p video to this canvas.
-    pub(super) const fn scaled(self, length: u32) -> u32 {
-        length * self.height / 720
-    }
-
-    pub(super) const fn whole(self) -> Area {
-        Area { x: 0, y: 0, width: self.width, height: self.height }
-    }
-
-    /// The areas for the stage and for the speaker's tile beside it.
-    pub(super) const fn beside(self) -> (Area, Area) {
-        let (screen, margin) = (self.width * 4 / 5, self.scaled(8));
-        // Round down, since the encoder needs even dimensions.
-        let width = (self.width - screen - 2 * margin) & !1;
-        let speaker = Area { x: screen + margin, y: margin, width, height: (width * 9 / 16) & !1 };
-        (Area { width: screen, ..self.whole() }, speaker)
-    }
 }
 
 /// Draws a scene with the given number of frames. `name` returns a participant's display name.
@@ -196,15 +151,6 @@ pub(super) fn input(number: usize, track: &Track) -> [String; 4] {
 pub(super) fn seconds(to_ms: u64, from_ms: u64) -> String {
     let (sign, ms) = if to_ms < from_ms { ("-", from_ms - to_ms) } else { ("", to_ms - from_ms) };
     format!("{sign}{}.{:03}", ms / 1_000, ms % 1_000)
-}
-
-/// The filters that put a picture of any size into an area of the canvas.
-fn fit(Area { x, y, width, height }: Area, canvas: Area, colour: &str) -> String {
-    format!(
-        "scale=w={width}:h={height}:force_original_aspect_ratio=decrease:force_divisible_by=2,\
-         pad=w={}:h={}:x={x}+({width}-iw)/2:y={y}+({height}-ih)/2:color={colour}:eval=frame,setsar=1,format=yuv420p",
-        canvas.width, canvas.height
-    )
 }
 
 #[cfg(test)]

@@ -19,9 +19,9 @@ use tokio::net::unix::pipe::Sender;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-use super::ffmpeg::with_lowest_priority;
-use super::texts::Area;
 use crate::balance::cpu::is_limited;
+use crate::ffmpeg::layout::Area;
+use crate::ffmpeg::with_lowest_priority;
 
 /// The named pipe for the pictures, in ffmpeg's working folder.
 pub(super) const PICTURES: &str = "whiteboard";

@@ -1,4 +1,8 @@
-//! Runs the system's ffmpeg at the lowest priority, and with a memory limit, so that it only uses what calls don't need.
+//! Runs the system's ffmpeg with limits, so that it only uses what calls don't need.
+
+pub(crate) mod layout;
+mod scratch;
+pub(crate) mod texts;
 
 use std::fs::File;
 use std::io;
@@ -13,7 +17,7 @@ use tokio::process::{Child, ChildStdin, Command};
 use tokio::runtime::Handle;
 use tokio::time::sleep;
 
-use super::ComposeError;
+pub(crate) use self::scratch::ScratchFolder;
 use crate::balance::cpu::is_limited;
 
 /// The nice value for the lowest CPU priority. By default, it also sets the I/O priority.
@@ -48,17 +52,35 @@ const STOPPED: i32 = 255;
 const GENERAL: &[&str] =
     &["-hide_banner", "-loglevel", "error", "-nostdin", "-y", "-filter_threads", "1", "-filter_complex_threads", "1"];
 
+/// Why a run has failed. Hosts see this text.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FfmpegError {
+    #[error("ffmpeg has failed: {0}")]
+    Failed(String),
+    /// Stopped by a signal. Ctrl-C, for example, reaches all processes of a terminal.
+    #[error("ffmpeg was stopped: {0}")]
+    Stopped(String),
+}
+
+impl FfmpegError {
+    /// Whether another attempt may succeed.
+    pub(crate) const fn is_temporary(&self) -> bool {
+        matches!(self, Self::Stopped(_))
+    }
+}
+
 /// A running ffmpeg process. It is killed on drop.
-pub(super) struct Ffmpeg {
-    pub(super) process: Child,
+pub(crate) struct Ffmpeg {
+    pub(crate) process: Child,
     /// The file that receives its error output.
     log: PathBuf,
     inputs: u64,
 }
 
 impl Ffmpeg {
-    /// Starts the ffmpeg executable `program` in a folder. Its errors go to the file `log` there.
-    pub(super) fn start<'a>(
+    /// Starts the ffmpeg executable `program` in a folder, with the priority of this thread. Its errors go to the file
+    /// `log` there.
+    pub(crate) fn start<'a>(
         program: &str,
         folder: &Path,
         log: &str,
@@ -70,32 +92,36 @@ impl Ffmpeg {
         command.args(GENERAL).args(arguments).current_dir(folder).kill_on_drop(true);
         command.stdin(input).stdout(Stdio::piped()).stderr(File::create(&log)?);
         let inputs = command.as_std().get_args().filter(|argument| *argument == "-i").count() as u64;
-        // Tests use normal priority, since a busy machine would starve the process.
-        let process = if cfg!(test) { command.spawn() } else { with_lowest_priority(move || command.spawn()) }?;
-        Ok(Self { process, log, inputs })
+        Ok(Self { process: command.spawn()?, log, inputs })
     }
 
     /// Lets ffmpeg's allocations fail before it has used up `free_bytes`. Kubernetes would otherwise kill the whole
     /// container, and with it the calls. ffmpeg allocates little before it gets input, so call this before sending any.
-    pub(super) fn limit_memory(&self, free_bytes: u64) {
+    pub(crate) fn limit_memory(&self, free_bytes: u64) {
+        self.allow_memory(free_bytes - free_bytes / RESERVE_DIVISOR);
+    }
+
+    /// Lets ffmpeg's allocations fail above this total.
+    pub(crate) fn allow_memory(&self, bytes: u64) {
+        self.limit(Resource::Data, bytes + (self.inputs * THREADS_PER_INPUT + OTHER_THREADS) * STACK_BYTES);
+    }
+
+    pub(crate) fn limit(&self, resource: Resource, limit: u64) {
         let Some(process) = self.process.id().and_then(|id| Pid::from_raw(id.cast_signed())) else { return };
-        let stacks = (self.inputs * THREADS_PER_INPUT + OTHER_THREADS) * STACK_BYTES;
-        let limit = Some(free_bytes - free_bytes / RESERVE_DIVISOR + stacks);
-        if let Err(error) = prlimit(Some(process), Resource::Data, Rlimit { current: limit, maximum: limit }) {
-            tracing::debug!(%error, "could not limit the memory of ffmpeg");
+        if let Err(error) = prlimit(Some(process), resource, Rlimit { current: Some(limit), maximum: Some(limit) }) {
+            tracing::debug!(%error, ?resource, "could not limit ffmpeg");
         }
     }
 
     /// The standard input of ffmpeg, which must have been piped.
-    pub(super) const fn input(&mut self) -> &mut ChildStdin {
+    pub(crate) const fn input(&mut self) -> &mut ChildStdin {
         self.process.stdin.as_mut().expect("it was started with a pipe")
     }
 
     /// Closes the input, and waits for ffmpeg to exit.
-    pub(super) async fn finish(mut self) -> Result<(), ComposeError> {
-        let status = self.process.wait().await?;
-        let log = tokio::fs::read(&self.log).await.unwrap_or_default();
-        let log = String::from_utf8_lossy(&log);
+    pub(crate) async fn finish(mut self) -> Result<(), FfmpegError> {
+        let status = self.process.wait().await.map_err(|error| FfmpegError::Failed(error.to_string()))?;
+        let log = self.log().await;
         // A decoder without memory only skips frames.
         if status.success() && !lacks_memory(&log) {
             return Ok(());
@@ -104,21 +130,20 @@ impl Ffmpeg {
         Err(failure(status, &log))
     }
 
-    /// Explains an error from writing to the input. If ffmpeg has stopped reading, its log has the cause.
-    pub(super) async fn explain(self, error: ComposeError) -> ComposeError {
-        let is_closed = matches!(&error, ComposeError::File(error) if error.kind() == io::ErrorKind::BrokenPipe);
-        if is_closed { self.finish().await.err().unwrap_or(error) } else { error }
+    /// What ffmpeg has logged so far.
+    pub(crate) async fn log(&self) -> String {
+        String::from_utf8_lossy(&tokio::fs::read(&self.log).await.unwrap_or_default()).into_owned()
     }
 }
 
 /// Derives the error from ffmpeg's exit status and log.
-fn failure(status: ExitStatus, log: &str) -> ComposeError {
+fn failure(status: ExitStatus, log: &str) -> FfmpegError {
     let has_signal = |signal: Signal| status.signal() == Some(signal.as_raw());
     if has_signal(Signal::KILL) {
-        return ComposeError::Ffmpeg("it was killed, probably because the node ran out of memory".to_owned());
+        return FfmpegError::Failed("it was killed, probably because the node ran out of memory".to_owned());
     }
     if lacks_memory(log) {
-        return ComposeError::Ffmpeg(
+        return FfmpegError::Failed(
             "it needs more memory than the node has free: tell the operator, and try again".to_owned(),
         );
     }
@@ -128,9 +153,9 @@ fn failure(status: ExitStatus, log: &str) -> ComposeError {
     let lines: Vec<String> = lines.map(|line| line.chars().take(LINE_MAX).collect()).collect();
     let reason = if lines.is_empty() { status.to_string() } else { lines.join("; ") };
     if status.code() == Some(STOPPED) || has_signal(Signal::TERM) || has_signal(Signal::INT) {
-        ComposeError::Stopped(reason)
+        FfmpegError::Stopped(reason)
     } else {
-        ComposeError::Ffmpeg(reason)
+        FfmpegError::Failed(reason)
     }
 }
 
@@ -146,7 +171,7 @@ fn without_context(line: &str) -> &str {
 
 /// Pauses ffmpeg periodically under a container's CPU limit. Priorities don't help there: at the limit, all threads are
 /// throttled, including the media workers.
-pub(super) async fn throttle(process: Option<u32>) {
+pub(crate) async fn throttle(process: Option<u32>) {
     let process = process.and_then(|id| Pid::from_raw(i32::try_from(id).ok()?)).filter(|_| is_limited());
     let Some(process) = process else { return std::future::pending().await };
     loop {
@@ -160,7 +185,7 @@ pub(super) async fn throttle(process: Option<u32>) {
 
 /// Runs a function, or starts a process, at the lowest priority. A process inherits the priority of the thread that
 /// starts it, and a thread can't raise its priority again, so this uses a temporary thread.
-pub(super) fn with_lowest_priority<T: Send>(start: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
+pub(crate) fn with_lowest_priority<T: Send>(start: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
     let runtime = Handle::current();
     let start = || {
         let _entered = runtime.enter();
@@ -233,7 +258,7 @@ mod tests {
 
     #[test]
     fn systemd_leaves_ffmpeg_to_the_node() {
-        let unit = include_str!("../../../../../deploy/plenary.service");
+        let unit = include_str!("../../deploy/plenary.service");
         for setting in ["KillMode=mixed", "OOMPolicy=continue"] {
             assert!(unit.lines().any(|line| line == setting), "{setting}");
         }

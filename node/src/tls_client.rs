@@ -13,7 +13,7 @@ use tokio_rustls::client::TlsStream;
 use crate::config::Config;
 
 /// The address at which a running node reaches its own TLS port.
-pub(super) fn own_port(config: &Config) -> SocketAddr {
+pub(crate) fn own_port(config: &Config) -> SocketAddr {
     let mut address = config.tls.listen;
     if address.ip().is_unspecified() {
         address.set_ip(if address.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() });
@@ -22,7 +22,7 @@ pub(super) fn own_port(config: &Config) -> SocketAddr {
 }
 
 /// Connects to `address`, and verifies that its certificate is valid for `host`.
-pub(super) async fn connect(address: impl ToSocketAddrs, host: &str) -> io::Result<TlsStream<TcpStream>> {
+pub(crate) async fn connect(address: impl ToSocketAddrs, host: &str) -> io::Result<TlsStream<TcpStream>> {
     let mut authorities = RootCertStore::empty();
     let installed = tokio::task::spawn_blocking(rustls_native_certs::load_native_certs).await?;
     authorities.add_parsable_certificates(installed.certs);

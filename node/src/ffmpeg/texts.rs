@@ -1,4 +1,4 @@
-//! The texts of a composite: names, which are burnt in as subtitles, and chapters.
+//! The texts of a video: names, which are burnt in as subtitles, and chapters.
 //!
 //! Names are untrusted input. They are written to files whose formats can't access the file system or the network, and
 //! never become part of a command or a filter.
@@ -7,7 +7,7 @@ use std::fmt::Write;
 
 use plenary_recording::Span;
 
-use super::picture::Canvas;
+use super::layout::{Area, Canvas};
 
 /// The width of most letters, in percent of the font size.
 const NARROW: u32 = 62;
@@ -18,18 +18,9 @@ const WIDE: u32 = 100;
 /// The smallest font size that is readable on a phone.
 const SMALLEST: u32 = 14;
 
-/// The rectangle that a text is placed in, in pixels.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Area {
-    pub(super) x: u32,
-    pub(super) y: u32,
-    pub(super) width: u32,
-    pub(super) height: u32,
-}
-
 /// A text in the picture.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Text {
+pub(crate) enum Text {
     /// A name in the middle of an area that has no video.
     Name(Area, String),
     /// A label at the bottom of an area with video.
@@ -40,13 +31,13 @@ pub(super) enum Text {
 
 impl Text {
     /// A participant's name: a label if the area shows their video, otherwise centred.
-    pub(super) const fn of(area: Area, name: String, has_picture: bool) -> Self {
+    pub(crate) const fn of(area: Area, name: String, has_picture: bool) -> Self {
         if has_picture { Self::Label(area, name) } else { Self::Name(area, name) }
     }
 }
 
 /// Formats texts as an Advanced SubStation Alpha file.
-pub(super) fn subtitles(canvas: Canvas, texts: &[Text]) -> String {
+pub(crate) fn subtitles(canvas: Canvas, texts: &[Text]) -> String {
     let Canvas { width, height } = canvas;
     let mut file = format!(
         "[Script Info]\nScriptType: v4.00+\nPlayResX: {width}\nPlayResY: {height}\nWrapStyle: 2\nScaledBorderAndShadow: yes\n\n\
@@ -119,7 +110,7 @@ fn escaped(text: &str) -> String {
 }
 
 /// The ffmpeg metadata file with the title and the chapters. Times are relative to the video.
-pub(super) fn chapters(title: &str, chapters: impl IntoIterator<Item = (Span, String)>) -> String {
+pub(crate) fn chapters(title: &str, chapters: impl IntoIterator<Item = (Span, String)>) -> String {
     let mut joined: Vec<(Span, String)> = Vec::new();
     for (span, name) in chapters {
         match joined.last_mut() {
