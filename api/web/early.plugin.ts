@@ -13,7 +13,7 @@ const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta
 
 /** The modules of `load.ts` and the translations, which run before `main.ts`, and those of the API documentation. */
 const NOT_MAIN =
-  /(?:\/src\/(?:load|text\/(?:translation|format|locale)|storage\/(?:prefs|store)|docs)\.ts|\/docs\.html|preload-helper.*)$|rapidoc/u;
+  /(?:\/src\/(?:load|text\/(?:translation|fallback|format|locale)|storage\/(?:prefs|store)|docs)\.ts|\/docs\.html|preload-helper.*)$|rapidoc/u;
 
 /** Keeps the first load in one file. The bundler would split off all that a lazy page shares, which compresses worse. */
 export const firstLoad: Rolldown.CodeSplittingGroup = {

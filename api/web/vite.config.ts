@@ -15,7 +15,7 @@ import { html as messages } from './src/text/en.ts';
 const node = process.env['PLENARY_NODE_URL'] ?? 'http://127.0.0.1:4500';
 
 /** Replaces `{{key}}` in the HTML pages with the message of that name. */
-const htmlMessages: Plugin = {
+export const htmlMessages: Plugin = {
   name: 'html-messages',
   transformIndexHtml: (html) =>
     html.replace(/\{\{(\w+)\}\}/gu, (_, key: string) => messages[key as keyof typeof messages]),

@@ -139,6 +139,7 @@ export type {
   Visit,
 } from './rest/generated';
 export { Recordings, type RecordingEvents } from './features/recordings/recordings';
+export { Streams, type StreamDestination, type StreamEvents, type WatchLink } from './features/streams/streams';
 export {
   Api,
   browserName,

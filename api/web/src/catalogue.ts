@@ -18,6 +18,7 @@ type InCall = typeof import('./features/backgrounds/en') &
   typeof import('./features/questions/en') &
   typeof import('./features/reactions/en') &
   typeof import('./features/recordings/en') &
+  typeof import('./features/streams/en') &
   typeof import('./features/whiteboards/en');
 
 type InPortal = typeof import('./features/accounts/en-portal') &
@@ -51,6 +52,7 @@ declare module './text/types' {
   interface English {
     call: typeof en & Groups<InCall> & { errors: Labels };
     portal: typeof enPortal & Groups<InPortal> & { audit: { groups: Labels; actions: Labels } };
+    live: Groups<typeof import('./features/streams/en-live')>;
   }
 }
 

@@ -7,11 +7,17 @@
   import type { Call } from './call.svelte';
   import DeviceErrorBanner from './devices/DeviceErrorBanner.svelte';
   import ScreenErrorBanner from './devices/ScreenErrorBanner.svelte';
+  import { streamParts } from './dialogs';
   import ReconnectBanner from './ReconnectBanner.svelte';
 
   let { call }: { call: Call } = $props();
 
   const { breakouts, captions, devices, moderation, notices, permissions, recordings, roster } = $derived(call);
+  const StreamQuestion = $derived(streamParts.module?.StreamQuestion);
+
+  $effect(() => {
+    if (call.liveStream.current) void streamParts.load();
+  });
 </script>
 
 {#if call.phase === 'reconnecting' || call.mediaError !== undefined}
@@ -22,6 +28,9 @@
   />
 {/if}
 <ConsentQuestion {recordings} {notices} hasLiveCaptions={captions.isLive} />
+<div role="status">
+  {#if StreamQuestion}<StreamQuestion liveStream={call.liveStream} {notices} />{/if}
+</div>
 <HostPrompts
   {moderation}
   {devices}

@@ -3,6 +3,7 @@
   import EncryptionBadge from '../features/encryption/EncryptionBadge.svelte';
   import CopyLink from '../features/meetings/CopyLink.svelte';
   import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
+  import LiveIndicator from '../features/streams/LiveIndicator.svelte';
   import { text } from '../text';
   import Logo from '../ui/brand/Logo.svelte';
   import Icon from '../ui/Icon.svelte';
@@ -19,12 +20,13 @@
     <span class="mark"><Logo isLink={false} /></span>
     <h1 class="truncate" dir="auto">{call.meetingName}</h1>
   </div>
+  <LiveIndicator liveStream={call.liveStream} self={roster.self} onopen={() => (call.openDialog = 'stream')} />
   <RecordingIndicator {recordings} onopen={() => (call.openDialog = 'recording')} />
   <EncryptionBadge encryption={call.encryption} onopen={() => (call.openDialog = 'encryption')} />
   <button
     type="button"
     class="people borderless quiet hover-fill"
-    class:recorded={recordings.current !== undefined}
+    class:recorded={recordings.current !== undefined || call.liveStream.current !== undefined}
     aria-label={count}
     aria-expanded={call.openPanel === 'people'}
     title={count}

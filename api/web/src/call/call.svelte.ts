@@ -29,6 +29,7 @@ import { questionsText } from '../features/questions/en';
 import { QuestionState } from '../features/questions/questions.svelte';
 import { ReactionState } from '../features/reactions/reactions.svelte';
 import { RecordingState } from '../features/recordings/recordings.svelte';
+import { StreamState } from '../features/streams/streams.svelte';
 import { WhiteboardState } from '../features/whiteboards/whiteboards.svelte';
 import { staySignedIn } from '../rest/activity';
 import { rememberSecret } from '../storage/prefs';
@@ -93,6 +94,7 @@ export class Call {
   readonly breakouts: BreakoutState;
   readonly whiteboards: WhiteboardState;
   readonly recordings: RecordingState;
+  readonly liveStream: StreamState;
   readonly captions: CaptionState;
   readonly encryption: EncryptionState;
   readonly meeting: Meeting;
@@ -126,6 +128,7 @@ export class Call {
       link,
       () => void rememberSecret('room', this.meeting.id, api.roomToken),
     );
+    this.liveStream = new StreamState(this.meeting);
     this.captions = new CaptionState(this.meeting, this.notices);
     this.chat = new ChatState(this.meeting, this.notices, {
       isOpen: () => this.openPanel === CHAT,

@@ -1,6 +1,7 @@
 // The dialogs of a call. Their code is loaded separately from the call. Set `Call.openDialog` to open one.
 import type { Component } from 'svelte';
 
+import { language } from '../text';
 import { callShortcuts } from './bar/call-shortcuts';
 import type { Call } from './call.svelte';
 import { OnDemand } from './on-demand.svelte';
@@ -22,10 +23,20 @@ function dialog<Props extends { onclose: () => void }>(
   return { code: new OnDemand(load), props } as unknown as CallDialog;
 }
 
+async function loadStreamParts(): Promise<typeof import('../features/streams/parts')> {
+  const parts = await import('../features/streams/parts');
+  await parts.loadTexts([language]);
+  return parts;
+}
+
+/** The question of consent to a live stream comes with the code of its dialog. */
+export const streamParts = new OnDemand(loadStreamParts);
+
 // prettier-ignore
 export const DIALOGS = {
   invitation: dialog(() => import('./invitation/InvitationDialog.svelte'), (call) => ({ call })),
   recording: dialog(() => import('../features/recordings/RecordingDialog.svelte'), ({ recordings, roster, permissions }) => ({ recordings, roster, permissions })),
+  stream: dialog(loadStreamParts, ({ liveStream, roster, breakouts }) => ({ liveStream, roster, everyone: breakouts.everyone })),
   whiteboards: dialog(() => import('../features/whiteboards/WhiteboardsDialog.svelte'), ({ whiteboards, breakouts, roster, permissions, notices }) => ({ whiteboards, breakouts, roster, permissions, notices })),
   settings: dialog(() => import('./devices/SettingsDialog.svelte'), ({ devices, settingsTab }) => ({ devices, tab: settingsTab })),
   statistics: dialog(() => import('../features/quality/StatisticsDialog.svelte'), ({ meeting, roster, phase, mediaError, unavailable }) => ({ meeting, roster, isConnected: phase === 'live' && mediaError === undefined, hasPausedVideo: unavailable.paused.length > 0 })),

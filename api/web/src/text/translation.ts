@@ -1,8 +1,9 @@
 // Chooses the page's language and loads its file from `languages/`. This module runs before the rest of the page, so it
 // must not import any text.
 import { loadPrefs } from '../storage/prefs';
+import { firstAvailable, type Texts, withFallback } from './fallback';
 
-type Texts = Partial<Record<string, unknown>>;
+export { withFallback };
 
 // Each query makes the file a module of its own, from which the build removes the other exports.
 const CALL = import.meta.glob<Texts>('./languages/*.ts', { query: '?call', import: 'call' });
@@ -25,14 +26,6 @@ export const availableLanguages = ['en', ...Object.keys(CALL).map((file) => file
 /** The translation of this page. It is absent for English. */
 export let translation: { language: string; call: Texts; portal: Texts | undefined } | undefined;
 
-/** Takes each text from `own`, or from `english` if it has not been translated yet. */
-export function withFallback<English>(own: unknown, english: English): English {
-  if (own === undefined) return english;
-  if (typeof english !== 'object' || Array.isArray(english)) return own as English;
-  const entries = Object.entries(english as Texts).map(([key, one]) => [key, withFallback((own as Texts)[key], one)]);
-  return Object.fromEntries(entries) as English;
-}
-
 /** A feature's texts in the page's language. `group` is their key in the files of `languages/`. */
 export function translated<English>(group: string, english: English): English {
   return withFallback(translation?.call[group] ?? translation?.portal?.[group], english);
@@ -43,11 +36,7 @@ export function chooseLanguage(
   preferred: readonly string[],
   available: readonly string[] = availableLanguages,
 ): string {
-  for (const tag of preferred) {
-    const found = [tag, tag.split('-')[0]].find((one) => one !== undefined && available.includes(one));
-    if (found !== undefined) return found;
-  }
-  return 'en';
+  return firstAvailable(preferred, available);
 }
 
 /** The available language that the user chose for their account, or else in this browser. Empty if there is none. */

@@ -10,9 +10,12 @@ import { formatterFor } from './format';
 import { availableLanguages, fileOf, needsPortal, withFallback } from './translation';
 
 const FILES = import.meta.glob<Record<string, unknown>>('./languages/*.ts');
-const OF_FEATURES = import.meta.glob<Record<string, Group>>('../{features,pages}/*/en{,-portal,-errors,-audit}.ts', {
-  eager: true,
-});
+const OF_FEATURES = import.meta.glob<Record<string, Group>>(
+  '../{features,pages}/*/en{,-portal,-errors,-audit,-live}.ts',
+  {
+    eager: true,
+  },
+);
 const IS_FULL_RUN = import.meta.env['FULL_TESTS'] === 'yes';
 
 interface Group {

@@ -1,7 +1,7 @@
-// The types of the three parts of a language's file.
+// The types of the parts of a language's file.
 import type enMail from './en-mail.json';
 
-/** The English texts of the `call` and of the `portal`. `catalogue.ts` declares both, since it knows the features. */
+/** The English texts of `call`, `portal` and `live`. `catalogue.ts` declares them, since it knows the features. */
 // eslint-disable-next-line @typescript-eslint/no-empty-object-type
 export interface English {}
 
@@ -14,4 +14,5 @@ type Translated<Texts> = Texts extends string
 
 export type CallTexts = Translated<English['call']>;
 export type PortalTexts = Translated<English['portal']>;
+export type LiveTexts = Translated<English['live']>;
 export type MailTexts = Partial<typeof enMail>;

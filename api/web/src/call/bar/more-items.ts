@@ -7,6 +7,7 @@ import { isAway, toggleAway } from '../../features/participants/away';
 import { awayText } from '../../features/participants/en';
 import { statisticsText } from '../../features/quality/en';
 import { recordingText } from '../../features/recordings/en';
+import { streamsText } from '../../features/streams/en';
 import { whiteboardsText } from '../../features/whiteboards/en';
 import { text } from '../../text';
 import type { MenuItem } from '../../ui/menu-item';
@@ -26,6 +27,7 @@ export function moreEntries(call: Call): MoreEntries {
   const canRecord = permissions.mayRecord && !call.encryption.isOn;
   // Hosts get the recording entry if they can record; other participants get it once a recording exists.
   const hasRecording = (canModerate(roster.self) && canRecord) || recordings.wasRecorded;
+  const canStream = canModerate(roster.self) && permissions.mayStream && !call.encryption.isOn;
   const hasWhiteboards = permissions.denial('draw') === undefined || whiteboards.list.length > 0;
   const hasKeys = !matchMedia('(hover: none)').matches;
   const panels = availablePanels(call).filter(({ isInMenu }) => isInMenu);
@@ -36,6 +38,7 @@ export function moreEntries(call: Call): MoreEntries {
       { name: 'away', icon: 'clock', label: isAway(roster.self) ? awayText.back : awayText.leave, shortcut: 'B', run: () => toggleAway(call.meeting, devices) },
       { name: 'invite', icon: 'link', label: text.invitation.title, run: open('invitation') },
       { name: 'recording', icon: 'record', label: recordingText.title, shortcut: 'O', when: hasRecording, run: open('recording') },
+      { name: 'stream', icon: 'globe', label: streamsText.title, when: canStream || call.liveStream.current !== undefined, run: open('stream') },
       { name: 'whiteboards', icon: 'whiteboard', label: whiteboardsText.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },
       ...panels.map((panel) => panelControl(call, panel)),
     ]),

@@ -24,6 +24,10 @@ export class Permissions {
   readonly mayRecord = $derived(
     !this.settings.disabled.includes('recording') && hasRight(this.settings.policy, 'record'),
   );
+  /** Likewise for streaming, which guests may do only if a policy says so. */
+  readonly mayStream = $derived.by(
+    () => this.settings.policy?.rights.includes('stream') ?? this.roster.self?.guest !== true,
+  );
   /** When this occurrence began, as a `Date.now()` timestamp. It is loaded only for an acting host. */
   #startedAt = $state(Infinity);
   /** The user's state for which `assignedRole` was determined. */

@@ -12,6 +12,7 @@ export const RIGHTS: readonly Right[] = [
   'record',
   'share_publicly',
   'encrypt',
+  'stream',
 ];
 
 export type Preset = (typeof PRESETS)[number];

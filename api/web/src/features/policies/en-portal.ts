@@ -39,6 +39,7 @@ export const policiesText = translated('policies', {
       invite_outsiders: 'Invite outsiders',
       admit_guests: 'Admit guests',
       record: 'Record',
+      stream: 'Stream live',
       share_publicly: 'Share recordings publicly',
       encrypt: 'Encrypt end to end',
     },

@@ -1,6 +1,6 @@
 // Arabic.
 import { formatterFor } from '../format.ts';
-import type { CallTexts, MailTexts, PortalTexts } from '../types.ts';
+import type { CallTexts, LiveTexts, MailTexts, PortalTexts } from '../types.ts';
 
 const { anyOf, day, isolate, languageName, list, number, percent, plural, size, time } = formatterFor('ar');
 
@@ -1119,6 +1119,10 @@ export const call: CallTexts = {
     forbid: 'منع كتابة الترجمة النصية',
     jump: (at) => `التشغيل من ${isolate(at)}`,
   },
+  streams: {
+    title: 'البث المباشر',
+    live: 'مباشر',
+  },
   recordings: {
     title: 'التسجيلات',
     none: 'يمكنك مشاهدة التسجيلات التي تمت أثناء وجودك في الاجتماع، أو التي شاركها معك أحد المضيفين.',
@@ -1418,6 +1422,9 @@ export const call: CallTexts = {
     QUESTION_NOT_FOUND: 'أزال المضيف هذا السؤال.',
     QUOTA_REACHED: 'نفدت إحدى الحصص. احذف ما لم يعد لازمًا، أو تواصل مع المسؤول.',
     RATE_LIMIT_EXCEEDED: 'محاولات كثيرة جدًا. انتظر دقيقة ثم أعد المحاولة.',
+    NO_STREAM: 'انتهى البث.',
+    NO_ENCODER: 'لا يوجد خادم متاح للبث الآن.',
+    STREAM_RUNNING: 'هذا الاجتماع قيد البث.',
     RECORDING_DISABLED: 'لا يمكن تسجيل هذا الاجتماع.',
     RECORDING_ENDED: 'انتهى التسجيل. ابدأ تسجيلًا جديدًا.',
     RECORDING_HELD: 'وضع أحد المسؤولين هذا التسجيل قيد التحفّظ، لذا لا يمكن حذفه.',
@@ -1545,6 +1552,7 @@ export const portal: PortalTexts = {
       'meeting.': 'الاجتماعات',
       participant: 'المشاركون',
       'waiting_room.': 'غرفة الانتظار',
+      'stream.': 'البث المباشر',
       'recording.': 'التسجيلات',
       'captions.': 'الترجمة النصية',
       'message.': 'الدردشة',
@@ -1593,6 +1601,14 @@ export const portal: PortalTexts = {
       'participant.set_role': 'تغيير دور مشارك',
       'waiting_room.move': 'نقل أشخاص إلى غرفة الانتظار',
       'waiting_room.write': 'تغيير رسالة غرفة الانتظار',
+      'stream.start': 'بدء بث',
+      'stream.stop': 'إيقاف بث',
+      'stream.agree': 'الموافقة على الظهور في البث',
+      'stream.decline': 'رفض الظهور في البث',
+      'stream.add_target': 'إضافة وجهة بث',
+      'stream.remove_target': 'إزالة وجهة بث',
+      'stream.create_link': 'إنشاء رابط مشاهدة',
+      'stream.revoke_link': 'إبطال رابط مشاهدة',
       'recording.start': 'بدء تسجيل',
       'recording.pause': 'إيقاف تسجيل مؤقتًا',
       'recording.resume': 'استئناف تسجيل',
@@ -2289,6 +2305,7 @@ export const portal: PortalTexts = {
         invite_outsiders: 'دعوة أشخاص خارجيين',
         admit_guests: 'قبول الضيوف',
         record: 'التسجيل',
+        stream: 'البث المباشر',
         share_publicly: 'مشاركة التسجيلات علنًا',
         encrypt: 'التشفير التام بين الأطراف',
       },
@@ -2777,6 +2794,9 @@ export const portal: PortalTexts = {
       'poll.closed': 'إغلاق استطلاع',
       'question.asked': 'طرح سؤال',
       'question.answered': 'الإجابة عن سؤال',
+      'stream.started': 'بدء بث',
+      'stream.stopped': 'إيقاف بث',
+      'stream.target_failed': 'فشل وجهة بث',
       'recording.started': 'بدء تسجيل',
       'recording.ready': 'تسجيل جاهز للتشغيل',
       'recording.failed': 'فشل تسجيل',
@@ -2911,6 +2931,66 @@ export const portal: PortalTexts = {
       submit: 'متابعة',
       invalid: 'هذا ليس الرابط الشخصي الوارد في الدعوة. انسخ الرابط كاملًا من الرسالة.',
     },
+  },
+};
+
+export const live: LiveTexts = {
+  consent: {
+    question: 'يُبث هذا الاجتماع مباشرةً. هل تريد الظهور في البث؟',
+    hint: 'قد يُتاح للعامة صوتك وصورتك وشاشتك المشتركة واسمك ونص كلامك.',
+    agree: 'تضميني',
+    decline: 'عدم تضميني',
+    agreed: 'أنت ضمن البث المباشر.',
+    declined: 'لست ضمن البث المباشر.',
+    changeLater: 'لتغيير ذلك، اختر «مباشر» في الأعلى.',
+  },
+  dialog: {
+    status: {
+      none: 'لا يُبث هذا الاجتماع.',
+      starting: 'جارٍ بدء البث…',
+      live: 'تُبث الغرفة الرئيسية مباشرةً.',
+      interrupted: 'انقطع البث. سيُستأنف تلقائيًا.',
+    },
+    start: 'بدء البث',
+    startHint: 'ستظهر في البث. وسيُسأل الآخرون أولًا.',
+    stop: 'إيقاف البث',
+    stopQuestion: 'هل تريد إيقاف البث لجميع المشاهدين؟',
+    included: 'ضمن البث',
+    nobody: 'لا أحد',
+    link: {
+      title: 'رابط المشاهدة',
+      hint: 'يمكن لمن لديه الرابط المشاهدة دون الانضمام إلى الاجتماع.',
+      create: 'إنشاء رابط',
+      copy: 'نسخ الرابط',
+      embed: 'نسخ رمز التضمين',
+      copied: 'تم النسخ',
+      revoke: 'إبطال الرابط',
+      revokeQuestion: 'هل تريد إبطال الرابط؟ سيتوقف البث لدى مشاهديه.',
+    },
+    targets: {
+      title: 'الوجهات',
+      hint: 'يمكنك البث إلى ثلاث خدمات RTMP كحد أقصى، مثل YouTube أو PeerTube.',
+      add: 'إضافة وجهة',
+      url: 'عنوان الخادم',
+      key: 'مفتاح البث',
+      connect: 'اتصال',
+      remove: 'إزالة',
+      connecting: 'جارٍ الاتصال…',
+      live: 'متصل',
+      failed: 'فشل الاتصال.',
+    },
+  },
+  watch: {
+    interrupted: 'انقطع البث. سيُستأنف تلقائيًا.',
+    loading: 'جارٍ الاتصال…',
+    title: 'البث المباشر',
+    live: 'مباشر',
+    waiting: 'لم يبدأ البث بعد. سيُعرض هنا تلقائيًا.',
+    ended: 'انتهى البث.',
+    invalid: 'هذا الرابط غير صالح. اطلب رابطًا جديدًا من المنظّم.',
+    unsupported: 'يتعذّر تشغيل البث في هذا المتصفح. جرّب متصفحًا آخر.',
+    unmute: 'تشغيل الصوت',
+    captions: 'الترجمة النصية',
   },
 };
 

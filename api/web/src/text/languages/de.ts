@@ -1,6 +1,6 @@
 // German.
 import { formatterFor } from '../format.ts';
-import type { CallTexts, MailTexts, PortalTexts } from '../types.ts';
+import type { CallTexts, LiveTexts, MailTexts, PortalTexts } from '../types.ts';
 
 const { anyOf, day, languageName, list, number, percent, plural, size, time } = formatterFor('de');
 
@@ -1144,6 +1144,10 @@ export const call: CallTexts = {
     forbid: 'Untertiteleingabe nicht erlauben',
     jump: (at) => `Ab ${at} abspielen`,
   },
+  streams: {
+    title: 'Livestream',
+    live: 'LIVE',
+  },
   recordings: {
     title: 'Aufzeichnungen',
     none: 'Sie sehen Aufzeichnungen, die während Ihrer Teilnahme entstanden sind oder die ein Host mit Ihnen geteilt hat.',
@@ -1460,6 +1464,9 @@ export const call: CallTexts = {
     QUOTA_REACHED:
       'Ein Kontingent ist ausgeschöpft. Löschen Sie nicht mehr Benötigtes oder wenden Sie sich an Ihren Administrator.',
     RATE_LIMIT_EXCEEDED: 'Zu viele Versuche. Versuchen Sie es in einer Minute erneut.',
+    NO_STREAM: 'Der Stream ist beendet.',
+    NO_ENCODER: 'Kein Server kann dieses Meeting gerade übertragen.',
+    STREAM_RUNNING: 'Dieses Meeting wird gerade übertragen.',
     RECORDING_DISABLED: 'Dieses Meeting kann nicht aufgezeichnet werden.',
     RECORDING_ENDED: 'Die Aufzeichnung ist beendet. Starten Sie eine neue.',
     RECORDING_HELD: 'Ein Administrator hat für diese Aufzeichnung eine Löschsperre gesetzt.',
@@ -1595,6 +1602,7 @@ export const portal: PortalTexts = {
       'meeting.': 'Meetings',
       participant: 'Teilnehmer',
       'waiting_room.': 'Warteraum',
+      'stream.': 'Livestreams',
       'recording.': 'Aufzeichnungen',
       'captions.': 'Untertitel',
       'message.': 'Chat',
@@ -1643,6 +1651,14 @@ export const portal: PortalTexts = {
       'participant.set_role': 'Rolle eines Teilnehmers geändert',
       'waiting_room.move': 'Personen in den Warteraum verschoben',
       'waiting_room.write': 'Nachricht im Warteraum geändert',
+      'stream.start': 'Livestream gestartet',
+      'stream.stop': 'Livestream beendet',
+      'stream.agree': 'Übertragung zugestimmt',
+      'stream.decline': 'Übertragung abgelehnt',
+      'stream.add_target': 'Streamziel hinzugefügt',
+      'stream.remove_target': 'Streamziel entfernt',
+      'stream.create_link': 'Zuschauerlink erstellt',
+      'stream.revoke_link': 'Zuschauerlink widerrufen',
       'recording.start': 'Aufzeichnung gestartet',
       'recording.pause': 'Aufzeichnung pausiert',
       'recording.resume': 'Aufzeichnung fortgesetzt',
@@ -2379,6 +2395,7 @@ export const portal: PortalTexts = {
         invite_outsiders: 'Externe einladen',
         admit_guests: 'Gäste einlassen',
         record: 'Aufzeichnen',
+        stream: 'Live streamen',
         share_publicly: 'Aufzeichnungen öffentlich teilen',
         encrypt: 'Ende-zu-Ende verschlüsseln',
       },
@@ -2901,6 +2918,9 @@ export const portal: PortalTexts = {
       'poll.closed': 'Umfrage beendet',
       'question.asked': 'Frage gestellt',
       'question.answered': 'Frage beantwortet',
+      'stream.started': 'Livestream gestartet',
+      'stream.stopped': 'Livestream beendet',
+      'stream.target_failed': 'Streamziel ausgefallen',
       'recording.started': 'Aufzeichnung gestartet',
       'recording.ready': 'Aufzeichnung abspielbereit',
       'recording.failed': 'Aufzeichnung fehlgeschlagen',
@@ -3047,6 +3067,66 @@ export const portal: PortalTexts = {
       invalid:
         'Das ist nicht der persönliche Link aus einer Einladung. Kopieren Sie den vollständigen Link aus der E-Mail.',
     },
+  },
+};
+
+export const live: LiveTexts = {
+  consent: {
+    question: 'Dieses Meeting wird live übertragen. Möchten Sie im Stream erscheinen?',
+    hint: 'Ihre Stimme, Ihr Video, Ihr geteilter Bildschirm, Ihr Name und Ihre Untertitel können öffentlich werden.',
+    agree: 'Mich übertragen',
+    decline: 'Ohne mich',
+    agreed: 'Sie sind im Livestream.',
+    declined: 'Sie sind nicht im Livestream.',
+    changeLater: 'Zum Ändern wählen Sie oben LIVE.',
+  },
+  dialog: {
+    status: {
+      none: 'Dieses Meeting wird nicht übertragen.',
+      starting: 'Der Stream startet…',
+      live: 'Der Hauptraum wird live übertragen.',
+      interrupted: 'Der Stream wurde unterbrochen. Er wird automatisch fortgesetzt.',
+    },
+    start: 'Live gehen',
+    startHint: 'Sie erscheinen im Stream. Alle anderen werden zuerst gefragt.',
+    stop: 'Stream beenden',
+    stopQuestion: 'Den Stream für alle beenden?',
+    included: 'Im Stream',
+    nobody: 'Niemand',
+    link: {
+      title: 'Zuschauerlink',
+      hint: 'Alle mit diesem Link können zuschauen, aber nicht teilnehmen.',
+      create: 'Link erstellen',
+      copy: 'Link kopieren',
+      embed: 'Einbettungscode kopieren',
+      copied: 'Kopiert',
+      revoke: 'Link widerrufen',
+      revokeQuestion: 'Link widerrufen? Damit kann dann niemand mehr zuschauen.',
+    },
+    targets: {
+      title: 'Ziele',
+      hint: 'Streamen Sie an bis zu drei RTMP-Dienste wie YouTube oder PeerTube.',
+      add: 'Ziel hinzufügen',
+      url: 'Server-URL',
+      key: 'Streamschlüssel',
+      connect: 'Verbinden',
+      remove: 'Entfernen',
+      connecting: 'Verbindung wird hergestellt…',
+      live: 'Verbunden',
+      failed: 'Die Verbindung ist fehlgeschlagen.',
+    },
+  },
+  watch: {
+    interrupted: 'Der Stream wurde unterbrochen. Er wird automatisch fortgesetzt.',
+    loading: 'Verbindung wird hergestellt…',
+    title: 'Livestream',
+    live: 'LIVE',
+    waiting: 'Der Stream hat noch nicht begonnen. Er startet hier automatisch.',
+    ended: 'Der Stream ist beendet.',
+    invalid: 'Dieser Link ist ungültig. Bitten Sie den Veranstalter um einen neuen.',
+    unsupported: 'Dieser Browser kann den Stream nicht abspielen. Versuchen Sie einen anderen.',
+    unmute: 'Ton einschalten',
+    captions: 'Untertitel',
   },
 };
 

@@ -1,6 +1,6 @@
 // Spanish.
 import { formatterFor } from '../format.ts';
-import type { CallTexts, MailTexts, PortalTexts } from '../types.ts';
+import type { CallTexts, LiveTexts, MailTexts, PortalTexts } from '../types.ts';
 
 const { anyOf, day, languageName, list, number, percent, plural, size, time } = formatterFor('es');
 
@@ -1127,6 +1127,10 @@ export const call: CallTexts = {
     forbid: 'No permitir escribir subtítulos',
     jump: (at) => `Reproducir desde ${at}`,
   },
+  streams: {
+    title: 'Transmisión en directo',
+    live: 'EN DIRECTO',
+  },
   recordings: {
     title: 'Grabaciones',
     none: 'Puede ver las grabaciones hechas mientras estaba en la reunión y las que un anfitrión haya compartido con usted.',
@@ -1439,6 +1443,9 @@ export const call: CallTexts = {
     QUESTION_NOT_FOUND: 'El anfitrión eliminó esta pregunta.',
     QUOTA_REACHED: 'Se agotó una cuota. Elimine lo que ya no necesite o consulte a su administrador.',
     RATE_LIMIT_EXCEEDED: 'Demasiados intentos. Espere un minuto y vuelva a intentarlo.',
+    NO_STREAM: 'La transmisión ha terminado.',
+    NO_ENCODER: 'Ningún servidor puede transmitir esta reunión ahora.',
+    STREAM_RUNNING: 'Esta reunión se está transmitiendo.',
     RECORDING_DISABLED: 'Esta reunión no se puede grabar.',
     RECORDING_ENDED: 'La grabación ha finalizado. Inicie una nueva.',
     RECORDING_HELD: 'Un administrador protegió esta grabación, así que no se puede eliminar.',
@@ -1603,6 +1610,7 @@ export const portal: PortalTexts = {
       'meeting.': 'Reuniones',
       participant: 'Participantes',
       'waiting_room.': 'Sala de espera',
+      'stream.': 'Transmisiones',
       'recording.': 'Grabaciones',
       'captions.': 'Subtítulos',
       'message.': 'Chat',
@@ -1651,6 +1659,14 @@ export const portal: PortalTexts = {
       'participant.set_role': 'Cambió el rol de un participante',
       'waiting_room.move': 'Movió a personas a la sala de espera',
       'waiting_room.write': 'Cambió el mensaje de la sala de espera',
+      'stream.start': 'Inició una transmisión',
+      'stream.stop': 'Detuvo una transmisión',
+      'stream.agree': 'Aceptó aparecer en la transmisión',
+      'stream.decline': 'Rechazó aparecer en la transmisión',
+      'stream.add_target': 'Añadió un destino de transmisión',
+      'stream.remove_target': 'Quitó un destino de transmisión',
+      'stream.create_link': 'Creó un enlace para ver',
+      'stream.revoke_link': 'Revocó un enlace para ver',
       'recording.start': 'Inició una grabación',
       'recording.pause': 'Pausó una grabación',
       'recording.resume': 'Reanudó una grabación',
@@ -2382,6 +2398,7 @@ export const portal: PortalTexts = {
         invite_outsiders: 'Invitar a personas externas',
         admit_guests: 'Admitir visitantes',
         record: 'Grabar',
+        stream: 'Transmitir en directo',
         share_publicly: 'Compartir grabaciones públicamente',
         encrypt: 'Cifrar de extremo a extremo',
       },
@@ -2899,6 +2916,9 @@ export const portal: PortalTexts = {
       'poll.closed': 'Encuesta cerrada',
       'question.asked': 'Pregunta enviada',
       'question.answered': 'Pregunta respondida',
+      'stream.started': 'Transmisión iniciada',
+      'stream.stopped': 'Transmisión detenida',
+      'stream.target_failed': 'Fallo de un destino de transmisión',
       'recording.started': 'Grabación iniciada',
       'recording.ready': 'Grabación lista para reproducir',
       'recording.failed': 'Grabación fallida',
@@ -3046,6 +3066,66 @@ export const portal: PortalTexts = {
       submit: 'Continuar',
       invalid: 'Este no es el enlace personal de una invitación. Copie el enlace completo del correo.',
     },
+  },
+};
+
+export const live: LiveTexts = {
+  consent: {
+    question: 'Esta reunión se transmite en directo. ¿Quiere aparecer en la transmisión?',
+    hint: 'Su voz, vídeo, pantalla compartida, nombre y subtítulos pueden hacerse públicos.',
+    agree: 'Incluirme',
+    decline: 'No incluirme',
+    agreed: 'Aparece en la transmisión.',
+    declined: 'No aparece en la transmisión.',
+    changeLater: 'Para cambiarlo, seleccione EN DIRECTO arriba.',
+  },
+  dialog: {
+    status: {
+      none: 'Esta reunión no se está transmitiendo.',
+      starting: 'Iniciando la transmisión…',
+      live: 'La sala principal está en directo.',
+      interrupted: 'La transmisión se interrumpió. Continuará automáticamente.',
+    },
+    start: 'Transmitir',
+    startHint: 'Usted aparecerá en la transmisión. A los demás se les preguntará antes.',
+    stop: 'Detener transmisión',
+    stopQuestion: '¿Detener la transmisión para todos?',
+    included: 'En la transmisión',
+    nobody: 'Nadie',
+    link: {
+      title: 'Enlace para ver',
+      hint: 'Cualquiera con este enlace puede ver la reunión, pero no unirse.',
+      create: 'Crear enlace',
+      copy: 'Copiar enlace',
+      embed: 'Copiar código de inserción',
+      copied: 'Copiado',
+      revoke: 'Revocar enlace',
+      revokeQuestion: '¿Revocar el enlace? Sus espectadores perderán la transmisión.',
+    },
+    targets: {
+      title: 'Destinos',
+      hint: 'Transmita a un máximo de tres servicios RTMP, como YouTube o PeerTube.',
+      add: 'Añadir destino',
+      url: 'URL del servidor',
+      key: 'Clave de transmisión',
+      connect: 'Conectar',
+      remove: 'Quitar',
+      connecting: 'Conectando…',
+      live: 'Conectado',
+      failed: 'La conexión falló.',
+    },
+  },
+  watch: {
+    interrupted: 'La transmisión se interrumpió. Continuará automáticamente.',
+    loading: 'Conectando…',
+    title: 'Transmisión en directo',
+    live: 'EN DIRECTO',
+    waiting: 'La transmisión aún no ha empezado. Se reproducirá aquí automáticamente.',
+    ended: 'La transmisión ha terminado.',
+    invalid: 'Este enlace no es válido. Pida otro al organizador.',
+    unsupported: 'Este navegador no puede reproducir la transmisión. Pruebe con otro.',
+    unmute: 'Activar sonido',
+    captions: 'Subtítulos',
   },
 };
 

@@ -1,6 +1,6 @@
 // French.
 import { formatterFor } from '../format.ts';
-import type { CallTexts, MailTexts, PortalTexts } from '../types.ts';
+import type { CallTexts, LiveTexts, MailTexts, PortalTexts } from '../types.ts';
 
 const { anyOf, day, languageName, list, number, percent, plural, size, time } = formatterFor('fr');
 
@@ -1177,6 +1177,10 @@ export const call: CallTexts = {
     forbid: 'Interdire la saisie de sous-titres',
     jump: (at) => `Lire à partir de ${at}`,
   },
+  streams: {
+    title: 'Diffusion en direct',
+    live: 'DIRECT',
+  },
   recordings: {
     title: 'Enregistrements',
     none: 'Vous pouvez voir les enregistrements réalisés en votre présence et ceux qu’un hôte a partagés avec vous.',
@@ -1498,6 +1502,9 @@ export const call: CallTexts = {
     QUESTION_NOT_FOUND: 'L’hôte a supprimé cette question.',
     QUOTA_REACHED: 'Un quota est atteint. Supprimez ce qui n’est plus utile ou contactez votre administrateur.',
     RATE_LIMIT_EXCEEDED: 'Trop de tentatives. Patientez une minute, puis réessayez.',
+    NO_STREAM: 'La diffusion est terminée.',
+    NO_ENCODER: 'Aucun serveur ne peut diffuser cette réunion pour le moment.',
+    STREAM_RUNNING: 'Cette réunion est en cours de diffusion.',
     RECORDING_DISABLED: 'Cette réunion ne peut pas être enregistrée.',
     RECORDING_ENDED: 'L’enregistrement est terminé. Démarrez-en un nouveau.',
     RECORDING_HELD: 'Un administrateur a protégé cet enregistrement\u00a0: il ne peut pas être supprimé.',
@@ -1634,6 +1641,7 @@ export const portal: PortalTexts = {
       'meeting.': 'Réunions',
       participant: 'Participants',
       'waiting_room.': 'Salle d’attente',
+      'stream.': 'Diffusions en direct',
       'recording.': 'Enregistrements',
       'captions.': 'Sous-titres',
       'message.': 'Chat',
@@ -1682,6 +1690,14 @@ export const portal: PortalTexts = {
       'participant.set_role': 'A modifié le rôle d’un participant',
       'waiting_room.move': 'A placé des personnes en salle d’attente',
       'waiting_room.write': 'A modifié le message de la salle d’attente',
+      'stream.start': 'A démarré une diffusion',
+      'stream.stop': 'A arrêté une diffusion',
+      'stream.agree': 'A accepté la diffusion',
+      'stream.decline': 'A refusé la diffusion',
+      'stream.add_target': 'A ajouté une destination de diffusion',
+      'stream.remove_target': 'A retiré une destination de diffusion',
+      'stream.create_link': 'A créé un lien de visionnage',
+      'stream.revoke_link': 'A révoqué un lien de visionnage',
       'recording.start': 'A démarré un enregistrement',
       'recording.pause': 'A mis un enregistrement en pause',
       'recording.resume': 'A repris un enregistrement',
@@ -2419,6 +2435,7 @@ export const portal: PortalTexts = {
         invite_outsiders: 'Inviter des personnes externes',
         admit_guests: 'Admettre des invités',
         record: 'Enregistrer',
+        stream: 'Diffuser en direct',
         share_publicly: 'Partager publiquement des enregistrements',
         encrypt: 'Chiffrer de bout en bout',
       },
@@ -2946,6 +2963,9 @@ export const portal: PortalTexts = {
       'poll.closed': 'Sondage clos',
       'question.asked': 'Question posée',
       'question.answered': 'Réponse à une question',
+      'stream.started': 'Diffusion démarrée',
+      'stream.stopped': 'Diffusion arrêtée',
+      'stream.target_failed': 'Échec d’une destination de diffusion',
       'recording.started': 'Enregistrement démarré',
       'recording.ready': 'Enregistrement prêt à être lu',
       'recording.failed': 'Échec de l’enregistrement',
@@ -3095,6 +3115,66 @@ export const portal: PortalTexts = {
       submit: 'Continuer',
       invalid: 'Ce n’est pas le lien personnel d’une invitation. Copiez le lien complet depuis l’e-mail.',
     },
+  },
+};
+
+export const live: LiveTexts = {
+  consent: {
+    question: 'Cette réunion est diffusée en direct. Voulez-vous y apparaître\u00a0?',
+    hint: 'Vos voix, vidéo, écran partagé, nom et sous-titres peuvent devenir publics.',
+    agree: 'M’inclure',
+    decline: 'Ne pas m’inclure',
+    agreed: 'Vous êtes dans la diffusion.',
+    declined: 'Vous n’êtes pas dans la diffusion.',
+    changeLater: 'Pour changer d’avis, sélectionnez DIRECT en haut.',
+  },
+  dialog: {
+    status: {
+      none: 'Cette réunion n’est pas diffusée.',
+      starting: 'La diffusion démarre…',
+      live: 'La salle principale est en direct.',
+      interrupted: 'La diffusion a été interrompue. Elle reprendra automatiquement.',
+    },
+    start: 'Passer en direct',
+    startHint: 'Vous serez dans la diffusion. Les autres devront d’abord accepter.',
+    stop: 'Arrêter la diffusion',
+    stopQuestion: 'Arrêter la diffusion pour tous\u00a0?',
+    included: 'Dans la diffusion',
+    nobody: 'Personne',
+    link: {
+      title: 'Lien de visionnage',
+      hint: 'Ce lien permet à quiconque de regarder la réunion, mais pas de la rejoindre.',
+      create: 'Créer un lien',
+      copy: 'Copier le lien',
+      embed: 'Copier le code d’intégration',
+      copied: 'Copié',
+      revoke: 'Révoquer le lien',
+      revokeQuestion: 'Révoquer le lien\u00a0? Ses spectateurs perdront la diffusion.',
+    },
+    targets: {
+      title: 'Destinations',
+      hint: 'Diffusez vers trois services RTMP au plus, comme YouTube ou PeerTube.',
+      add: 'Ajouter une destination',
+      url: 'URL du serveur',
+      key: 'Clé de diffusion',
+      connect: 'Connecter',
+      remove: 'Retirer',
+      connecting: 'Connexion…',
+      live: 'Connecté',
+      failed: 'La connexion a échoué.',
+    },
+  },
+  watch: {
+    interrupted: 'La diffusion a été interrompue. Elle reprendra automatiquement.',
+    loading: 'Connexion…',
+    title: 'Diffusion en direct',
+    live: 'DIRECT',
+    waiting: 'La diffusion n’a pas encore commencé. Elle démarrera ici automatiquement.',
+    ended: 'La diffusion est terminée.',
+    invalid: 'Ce lien n’est pas valide. Demandez-en un autre à l’organisateur.',
+    unsupported: 'Ce navigateur ne peut pas lire la diffusion. Essayez-en un autre.',
+    unmute: 'Activer le son',
+    captions: 'Sous-titres',
   },
 };
 

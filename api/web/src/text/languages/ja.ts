@@ -1,6 +1,6 @@
 // Japanese.
 import { formatterFor } from '../format.ts';
-import type { CallTexts, MailTexts, PortalTexts } from '../types.ts';
+import type { CallTexts, LiveTexts, MailTexts, PortalTexts } from '../types.ts';
 
 const { anyOf, day, languageName, list, number, percent, size, time } = formatterFor('ja');
 
@@ -1076,6 +1076,10 @@ export const call: CallTexts = {
     forbid: '字幕の入力許可を取り消す',
     jump: (at) => `${at}から再生`,
   },
+  streams: {
+    title: 'ライブ配信',
+    live: 'ライブ',
+  },
   recordings: {
     title: '録画',
     none: '自分の参加中に行われた録画と、ホストから共有された録画を視聴できます。',
@@ -1373,6 +1377,9 @@ export const call: CallTexts = {
     QUESTION_NOT_FOUND: 'ホストがこの質問を削除しました。',
     QUOTA_REACHED: '利用上限に達しました。不要なものを削除するか、管理者にお問い合わせください。',
     RATE_LIMIT_EXCEEDED: '試行回数が多すぎます。1分ほど待ってからもう一度お試しください。',
+    NO_STREAM: '配信は終了しました。',
+    NO_ENCODER: '現在、配信できるサーバーがありません。',
+    STREAM_RUNNING: 'この会議は配信中です。',
     RECORDING_DISABLED: 'この会議は録画できません。',
     RECORDING_ENDED: '録画は終了しています。新しく録画を開始してください。',
     RECORDING_HELD: 'この録画は管理者が保全しているため、削除できません。',
@@ -1502,6 +1509,7 @@ export const portal: PortalTexts = {
       'meeting.': '会議',
       participant: '参加者',
       'waiting_room.': '待機室',
+      'stream.': 'ライブ配信',
       'recording.': '録画',
       'captions.': '字幕',
       'message.': 'チャット',
@@ -1550,6 +1558,14 @@ export const portal: PortalTexts = {
       'participant.set_role': '参加者の役割を変更',
       'waiting_room.move': '参加者を待機室に移動',
       'waiting_room.write': '待機室へのメッセージを変更',
+      'stream.start': '配信を開始',
+      'stream.stop': '配信を停止',
+      'stream.agree': '配信に同意',
+      'stream.decline': '配信を拒否',
+      'stream.add_target': '配信先を追加',
+      'stream.remove_target': '配信先を削除',
+      'stream.create_link': '視聴リンクを作成',
+      'stream.revoke_link': '視聴リンクを無効化',
       'recording.start': '録画を開始',
       'recording.pause': '録画を一時停止',
       'recording.resume': '録画を再開',
@@ -2251,6 +2267,7 @@ export const portal: PortalTexts = {
         invite_outsiders: '外部の人を招待',
         admit_guests: 'ゲストの参加を許可',
         record: '録画',
+        stream: 'ライブ配信',
         share_publicly: '録画を一般公開',
         encrypt: 'エンドツーエンドで暗号化',
       },
@@ -2752,6 +2769,9 @@ export const portal: PortalTexts = {
       'poll.closed': 'アンケートの締め切り',
       'question.asked': '質問の投稿',
       'question.answered': '質問への回答',
+      'stream.started': '配信の開始',
+      'stream.stopped': '配信の停止',
+      'stream.target_failed': '配信先のエラー',
       'recording.started': '録画の開始',
       'recording.ready': '録画の準備完了',
       'recording.failed': '録画の失敗',
@@ -2886,6 +2906,66 @@ export const portal: PortalTexts = {
       submit: '続行',
       invalid: '招待メールの専用リンクではありません。メールからリンク全体をコピーしてください。',
     },
+  },
+};
+
+export const live: LiveTexts = {
+  consent: {
+    question: 'この会議はライブ配信中です。配信に出演しますか？',
+    hint: '音声、映像、共有画面、名前、字幕が公開される可能性があります。',
+    agree: '自分を含める',
+    decline: '自分を含めない',
+    agreed: 'あなたは配信に含まれています。',
+    declined: 'あなたは配信に含まれていません。',
+    changeLater: '変更するには上部の「ライブ」を選択します。',
+  },
+  dialog: {
+    status: {
+      none: 'この会議は配信されていません。',
+      starting: '配信を開始しています…',
+      live: 'メインルームを配信中です。',
+      interrupted: '配信が中断されました。自動的に再開します。',
+    },
+    start: '配信を開始',
+    startHint: 'あなたは配信に含まれます。他の参加者には事前に確認します。',
+    stop: '配信を停止',
+    stopQuestion: 'すべての視聴者への配信を停止しますか？',
+    included: '配信に含まれる人',
+    nobody: 'なし',
+    link: {
+      title: '視聴リンク',
+      hint: 'リンクを知っている人は誰でも視聴できますが、会議には参加できません。',
+      create: 'リンクを作成',
+      copy: 'リンクをコピー',
+      embed: '埋め込みコードをコピー',
+      copied: 'コピーしました',
+      revoke: 'リンクを無効化',
+      revokeQuestion: 'リンクを無効にしますか？このリンクでは視聴できなくなります。',
+    },
+    targets: {
+      title: '配信先',
+      hint: 'YouTube や PeerTube など、最大 3 つの RTMP サービスに配信できます。',
+      add: '配信先を追加',
+      url: 'サーバー URL',
+      key: 'ストリームキー',
+      connect: '接続',
+      remove: '削除',
+      connecting: '接続中…',
+      live: '接続済み',
+      failed: '接続に失敗しました。',
+    },
+  },
+  watch: {
+    interrupted: '配信が中断されました。自動的に再開します。',
+    loading: '接続中…',
+    title: 'ライブ配信',
+    live: 'ライブ',
+    waiting: '配信はまだ始まっていません。始まると自動的に再生されます。',
+    ended: '配信は終了しました。',
+    invalid: 'このリンクは無効です。主催者に新しいリンクを依頼してください。',
+    unsupported: 'このブラウザでは再生できません。別のブラウザをお試しください。',
+    unmute: '音声をオンにする',
+    captions: '字幕',
   },
 };
 

@@ -1,6 +1,6 @@
 // Portuguese (Brazilian).
 import { formatterFor } from '../format.ts';
-import type { CallTexts, MailTexts, PortalTexts } from '../types.ts';
+import type { CallTexts, LiveTexts, MailTexts, PortalTexts } from '../types.ts';
 
 const { anyOf, day, languageName, list, number, percent, plural, size, time } = formatterFor('pt');
 
@@ -1119,6 +1119,10 @@ export const call: CallTexts = {
     forbid: 'Não permitir escrever legendas',
     jump: (at) => `Reproduzir a partir de ${at}`,
   },
+  streams: {
+    title: 'Transmissão ao vivo',
+    live: 'AO VIVO',
+  },
   recordings: {
     title: 'Gravações',
     none: 'Você pode ver as gravações feitas enquanto estava na reunião e as que um anfitrião compartilhou com você.',
@@ -1431,6 +1435,9 @@ export const call: CallTexts = {
     QUESTION_NOT_FOUND: 'O anfitrião removeu esta pergunta.',
     QUOTA_REACHED: 'Uma cota se esgotou. Exclua o que não é mais necessário ou fale com o administrador.',
     RATE_LIMIT_EXCEEDED: 'Muitas tentativas. Aguarde um minuto e tente novamente.',
+    NO_STREAM: 'A transmissão terminou.',
+    NO_ENCODER: 'Nenhum servidor pode transmitir esta reunião agora.',
+    STREAM_RUNNING: 'Esta reunião está sendo transmitida.',
     RECORDING_DISABLED: 'Esta reunião não pode ser gravada.',
     RECORDING_ENDED: 'A gravação terminou. Inicie uma nova.',
     RECORDING_HELD: 'Um administrador protegeu esta gravação, por isso ela não pode ser excluída.',
@@ -1595,6 +1602,7 @@ export const portal: PortalTexts = {
       'meeting.': 'Reuniões',
       participant: 'Participantes',
       'waiting_room.': 'Sala de espera',
+      'stream.': 'Transmissões',
       'recording.': 'Gravações',
       'captions.': 'Legendas',
       'message.': 'Chat',
@@ -1643,6 +1651,14 @@ export const portal: PortalTexts = {
       'participant.set_role': 'Alterou a função de um participante',
       'waiting_room.move': 'Moveu pessoas para a sala de espera',
       'waiting_room.write': 'Alterou a mensagem da sala de espera',
+      'stream.start': 'Iniciou uma transmissão',
+      'stream.stop': 'Parou uma transmissão',
+      'stream.agree': 'Aceitou aparecer na transmissão',
+      'stream.decline': 'Recusou aparecer na transmissão',
+      'stream.add_target': 'Adicionou um destino de transmissão',
+      'stream.remove_target': 'Removeu um destino de transmissão',
+      'stream.create_link': 'Criou um link para assistir',
+      'stream.revoke_link': 'Revogou um link para assistir',
       'recording.start': 'Iniciou uma gravação',
       'recording.pause': 'Pausou uma gravação',
       'recording.resume': 'Retomou uma gravação',
@@ -2370,6 +2386,7 @@ export const portal: PortalTexts = {
         invite_outsiders: 'Convidar pessoas externas',
         admit_guests: 'Admitir visitantes',
         record: 'Gravar',
+        stream: 'Transmitir ao vivo',
         share_publicly: 'Compartilhar gravações publicamente',
         encrypt: 'Criptografar de ponta a ponta',
       },
@@ -2883,6 +2900,9 @@ export const portal: PortalTexts = {
       'poll.closed': 'Votação encerrada',
       'question.asked': 'Pergunta feita',
       'question.answered': 'Pergunta respondida',
+      'stream.started': 'Transmissão iniciada',
+      'stream.stopped': 'Transmissão encerrada',
+      'stream.target_failed': 'Falha em destino de transmissão',
       'recording.started': 'Gravação iniciada',
       'recording.ready': 'Gravação pronta para reprodução',
       'recording.failed': 'Falha na gravação',
@@ -3028,6 +3048,66 @@ export const portal: PortalTexts = {
       submit: 'Continuar',
       invalid: 'Este não é o link pessoal de um convite. Copie o link completo do e-mail.',
     },
+  },
+};
+
+export const live: LiveTexts = {
+  consent: {
+    question: 'Esta reunião está sendo transmitida ao vivo. Quer aparecer na transmissão?',
+    hint: 'Sua voz, vídeo, tela compartilhada, nome e legendas podem se tornar públicos.',
+    agree: 'Incluir-me',
+    decline: 'Não me incluir',
+    agreed: 'Você está na transmissão.',
+    declined: 'Você não está na transmissão.',
+    changeLater: 'Para mudar, selecione AO VIVO no topo.',
+  },
+  dialog: {
+    status: {
+      none: 'Esta reunião não está sendo transmitida.',
+      starting: 'Iniciando a transmissão…',
+      live: 'A sala principal está ao vivo.',
+      interrupted: 'A transmissão foi interrompida. Ela continuará automaticamente.',
+    },
+    start: 'Transmitir',
+    startHint: 'Você estará na transmissão. Os demais serão consultados antes.',
+    stop: 'Parar transmissão',
+    stopQuestion: 'Parar a transmissão para todos?',
+    included: 'Na transmissão',
+    nobody: 'Ninguém',
+    link: {
+      title: 'Link para assistir',
+      hint: 'Qualquer pessoa com este link pode assistir, mas não entrar na reunião.',
+      create: 'Criar link',
+      copy: 'Copiar link',
+      embed: 'Copiar código de incorporação',
+      copied: 'Copiado',
+      revoke: 'Revogar link',
+      revokeQuestion: 'Revogar o link? Os espectadores perderão a transmissão.',
+    },
+    targets: {
+      title: 'Destinos',
+      hint: 'Transmita para até três serviços RTMP, como YouTube ou PeerTube.',
+      add: 'Adicionar destino',
+      url: 'URL do servidor',
+      key: 'Chave de transmissão',
+      connect: 'Conectar',
+      remove: 'Remover',
+      connecting: 'Conectando…',
+      live: 'Conectado',
+      failed: 'A conexão falhou.',
+    },
+  },
+  watch: {
+    interrupted: 'A transmissão foi interrompida. Ela continuará automaticamente.',
+    loading: 'Conectando…',
+    title: 'Transmissão ao vivo',
+    live: 'AO VIVO',
+    waiting: 'A transmissão ainda não começou. Ela será exibida aqui automaticamente.',
+    ended: 'A transmissão terminou.',
+    invalid: 'Este link não é válido. Peça outro ao organizador.',
+    unsupported: 'Este navegador não reproduz a transmissão. Tente outro.',
+    unmute: 'Ativar som',
+    captions: 'Legendas',
   },
 };
 

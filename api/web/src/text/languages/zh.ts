@@ -1,6 +1,6 @@
 // Simplified Chinese.
 import { formatterFor } from '../format.ts';
-import type { CallTexts, MailTexts, PortalTexts } from '../types.ts';
+import type { CallTexts, LiveTexts, MailTexts, PortalTexts } from '../types.ts';
 
 const { anyOf, day, languageName, list, number, percent, size, time } = formatterFor('zh');
 
@@ -1037,6 +1037,10 @@ export const call: CallTexts = {
     forbid: '不允许输入字幕',
     jump: (at) => `从 ${at} 开始播放`,
   },
+  streams: {
+    title: '直播',
+    live: '直播中',
+  },
   recordings: {
     title: '录制内容',
     none: '您可以查看您参会期间的录制内容，以及主持人分享给您的录制内容。',
@@ -1306,6 +1310,9 @@ export const call: CallTexts = {
     QUESTION_NOT_FOUND: '主持人已移除此问题。',
     QUOTA_REACHED: '配额已用尽。请删除不再需要的内容，或联系管理员。',
     RATE_LIMIT_EXCEEDED: '尝试次数过多，请一分钟后重试。',
+    NO_STREAM: '直播已结束。',
+    NO_ENCODER: '目前没有服务器可以直播此会议。',
+    STREAM_RUNNING: '此会议正在直播。',
     RECORDING_DISABLED: '此会议无法录制。',
     RECORDING_ENDED: '录制已结束。请开始新的录制。',
     RECORDING_HELD: '管理员已保全此录制内容，因此无法删除。',
@@ -1430,6 +1437,7 @@ export const portal: PortalTexts = {
       'meeting.': '会议',
       participant: '参会者',
       'waiting_room.': '等候室',
+      'stream.': '直播',
       'recording.': '录制内容',
       'captions.': '字幕',
       'message.': '聊天',
@@ -1478,6 +1486,14 @@ export const portal: PortalTexts = {
       'participant.set_role': '更改了参会者的角色',
       'waiting_room.move': '将参会者移至等候室',
       'waiting_room.write': '更改了等候室消息',
+      'stream.start': '开始了直播',
+      'stream.stop': '停止了直播',
+      'stream.agree': '同意了被直播',
+      'stream.decline': '拒绝了被直播',
+      'stream.add_target': '添加了推流目标',
+      'stream.remove_target': '移除了推流目标',
+      'stream.create_link': '创建了观看链接',
+      'stream.revoke_link': '撤销了观看链接',
       'recording.start': '开始了录制',
       'recording.pause': '暂停了录制',
       'recording.resume': '恢复了录制',
@@ -2147,6 +2163,7 @@ export const portal: PortalTexts = {
         invite_outsiders: '邀请外部人员',
         admit_guests: '准入访客',
         record: '录制',
+        stream: '直播',
         share_publicly: '公开分享录制内容',
         encrypt: '端到端加密',
       },
@@ -2637,6 +2654,9 @@ export const portal: PortalTexts = {
       'poll.closed': '投票已结束',
       'question.asked': '问题已提出',
       'question.answered': '问题已回答',
+      'stream.started': '直播已开始',
+      'stream.stopped': '直播已停止',
+      'stream.target_failed': '推流目标失败',
       'recording.started': '录制已开始',
       'recording.ready': '录制内容可以播放',
       'recording.failed': '录制失败',
@@ -2762,6 +2782,66 @@ export const portal: PortalTexts = {
       submit: '继续',
       invalid: '这不是邀请中的专属链接。请从邮件中复制完整链接。',
     },
+  },
+};
+
+export const live: LiveTexts = {
+  consent: {
+    question: '此会议正在直播。您要出现在直播中吗？',
+    hint: '您的声音、视频、共享屏幕、姓名和字幕可能会公开。',
+    agree: '包含我',
+    decline: '不包含我',
+    agreed: '您已在直播中。',
+    declined: '您不在直播中。',
+    changeLater: '如需更改，请选择顶部的“直播中”。',
+  },
+  dialog: {
+    status: {
+      none: '此会议未在直播。',
+      starting: '正在开始直播…',
+      live: '主会场正在直播。',
+      interrupted: '直播已中断，将自动恢复。',
+    },
+    start: '开始直播',
+    startHint: '您将出现在直播中。其他人需先同意。',
+    stop: '停止直播',
+    stopQuestion: '要对所有观众停止直播吗？',
+    included: '直播中的人员',
+    nobody: '无',
+    link: {
+      title: '观看链接',
+      hint: '任何人都可通过此链接观看，但无法加入会议。',
+      create: '创建链接',
+      copy: '复制链接',
+      embed: '复制嵌入代码',
+      copied: '已复制',
+      revoke: '撤销链接',
+      revokeQuestion: '要撤销链接吗？其观众将无法继续观看。',
+    },
+    targets: {
+      title: '推流目标',
+      hint: '最多可推流到三个 RTMP 服务，例如 YouTube 或 PeerTube。',
+      add: '添加目标',
+      url: '服务器地址',
+      key: '推流密钥',
+      connect: '连接',
+      remove: '移除',
+      connecting: '正在连接…',
+      live: '已连接',
+      failed: '连接失败。',
+    },
+  },
+  watch: {
+    interrupted: '直播已中断，将自动恢复。',
+    loading: '正在连接…',
+    title: '直播',
+    live: '直播中',
+    waiting: '直播尚未开始，开始后将自动播放。',
+    ended: '直播已结束。',
+    invalid: '此链接无效。请向组织者索取新链接。',
+    unsupported: '此浏览器无法播放直播。请换用其他浏览器。',
+    unmute: '打开声音',
+    captions: '字幕',
   },
 };
 
