@@ -3,29 +3,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { join, leave, receivesMedia, visit, showsWidth } from './lib/browser.mjs';
+import { onlyCodec } from './lib/devices.mjs';
 import { useRelayingCluster } from './lib/stage.mjs';
 
 const CODECS = ['VP8', 'VP9', 'H264', 'AV1'];
 
 const shared = useRelayingCluster(3);
-
-/** Before the page loads: makes its camera use only this codec and, with a mode, a single SVC stream. */
-const only = (codec, scalabilityMode) => (page) =>
-  page.addInitScript(([codec, scalabilityMode]) => {
-    const { prototype } = RTCPeerConnection;
-    const add = prototype.addTransceiver;
-    prototype.addTransceiver = function (track, init) {
-      if (scalabilityMode && init?.sendEncodings?.length > 1) {
-        init = { ...init, sendEncodings: [{ scalabilityMode, maxBitrate: 2_000_000 }] };
-      }
-      const transceiver = add.call(this, track, init);
-      if (init?.direction === 'sendonly' && transceiver.receiver.track.kind === 'video') {
-        const { codecs } = RTCRtpSender.getCapabilities('video');
-        transceiver.setCodecPreferences(codecs.filter(({ mimeType }) => [`video/${codec}`, 'video/rtx'].includes(mimeType)));
-      }
-      return transceiver;
-    };
-  }, [codec, scalabilityMode]);
 
 /** The codecs of the videos that a page receives. */
 const arriving = (page) =>
@@ -39,7 +22,7 @@ test(`${CODECS.join(', ')}: each is received in the size of the window`, { timeo
   const viewer = await visit(shared.browser, shared.cluster.nodes[1].url, { devices: false, viewport: { width: 400, height: 300 }, scale: 1 });
   await join(viewer, 'Viewer');
   for (const [turn, codec] of CODECS.entries()) {
-    const publisher = await visit(shared.browser, shared.cluster.nodes[turn % 2 === 0 ? 0 : 2].url, { prepare: only(codec), scale: 0.25 });
+    const publisher = await visit(shared.browser, shared.cluster.nodes[turn % 2 === 0 ? 0 : 2].url, { prepare: onlyCodec(codec), scale: 0.25 });
     await join(publisher, codec);
     await receivesMedia(viewer, `the subscriber of ${codec}`);
     assert.deepEqual(await arriving(viewer), [codec]);
@@ -66,7 +49,7 @@ const sending = (page) =>
 
 for (const [codec, mode] of [['VP9', 'L3T3_KEY'], ['VP9', 'L3T3'], ['AV1', 'L3T3']]) {
   test(`${codec} with SVC (${mode}): each subscriber receives the layer of its window size`, { timeout: 300_000 }, async (t) => {
-    const publisher = await visit(shared.browser, shared.cluster.nodes[0].url, { prepare: only(codec, mode), scale: 0.25 });
+    const publisher = await visit(shared.browser, shared.cluster.nodes[0].url, { prepare: onlyCodec(codec, mode), scale: 0.25 });
     await join(publisher, 'Publisher');
     const watch = async (node, viewport) => {
       const viewer = await visit(shared.browser, shared.cluster.nodes[node].url, { devices: false, viewport, scale: 1 });

@@ -1,17 +1,19 @@
 // LiveKit's unmodified server SDKs and agent framework. They use another node than the participants.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { statSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 
-import { AccessToken, AgentDispatchClient, DataPacket_Kind, EgressClient, RoomServiceClient, WebhookReceiver } from 'livekit-server-sdk';
+import { AccessToken, AgentDispatchClient, DataPacket_Kind, EgressClient, EgressStatus, EncodedFileOutput, RoomServiceClient, StreamOutput, StreamProtocol, WebhookReceiver } from 'livekit-server-sdk';
 
 import { eventually, until } from './lib/browser.mjs';
 import { inBrowser, inNode, inPython, receives, socketUrl, startAll, startProgram, useLiveKit } from './lib/livekit.mjs';
 import { ask, post } from './lib/rest.mjs';
+import { RTMP, startRtmp, STREAMING } from './lib/streams.mjs';
 
-Object.assign(process.env, { PLENARY__WEBHOOKS__ALLOW_HTTP: 'true', PLENARY__WEBHOOKS__PRIVATE_NETWORKS: '127.0.0.0/8' });
+Object.assign(process.env, STREAMING, { PLENARY__WEBHOOKS__ALLOW_HTTP: 'true' });
 const shared = useLiveKit(2);
 
 function startPython(t, name) {
@@ -173,9 +175,26 @@ test('PerformRpc calls a method of a client on another node', async (t) => {
   assert.deepEqual(await perform('whisper', ''), { code: 'invalid_argument', msg: 'RpcError 1400: Method not supported at destination' });
 });
 
-test('egress names what Plenary offers instead', async () => {
-  const egress = new EgressClient(shared.origins[0], shared.key.id, shared.key.secret);
-  await assert.rejects(egress.listEgress(), { code: 'unimplemented', message: /recordings/u });
+test('a room composite egress is a stream or a recording, and other options are refused by name', async (t) => {
+  const { origins, key } = shared;
+  const egress = new EgressClient(origins[1], key.id, key.secret);
+  const rtmp = await startRtmp();
+  t.after(rtmp.stop);
+  await startAll(t, key, 'show', { yellow: (token) => inNode(origins[0], token) });
+  const stream = new StreamOutput({ protocol: StreamProtocol.RTMP, urls: [`${RTMP}/s3cret`] });
+  await assert.rejects(egress.startRoomCompositeEgress('show', { stream }, { customBaseUrl: 'http://127.0.0.1/layout' }), { message: /custom_base_url/u });
+
+  const active = () => egress.listEgress({ roomName: 'show', active: true });
+  for (const output of [{ stream }, { file: new EncodedFileOutput() }]) {
+    const started = await egress.startRoomCompositeEgress('show', output);
+    assert.equal(started.roomName, 'show');
+    const listed = await until('the egress is active', async () => (await active()).find(({ status }) => status === EgressStatus.EGRESS_ACTIVE));
+    assert.equal(listed.egressId, started.egressId);
+    if (output.stream) await until('the RTMP server is fed', () => rtmp.recordings('s3cret').some((file) => statSync(file).size > 5000));
+    const stopped = await egress.stopEgress(started.egressId);
+    assert.doesNotMatch(JSON.stringify([started, listed, stopped]), /s3cret/u);
+    await until('the egress has ended', async () => (await active()).length === 0);
+  }
 });
 
 test('an agent that echoes audio is dispatched, heard, and stopped', async (t) => {

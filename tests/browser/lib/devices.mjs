@@ -24,3 +24,21 @@ export const drawnScreen = (page) =>
       return Promise.resolve(canvas.captureStream(10));
     };
   });
+
+/** Makes the camera use only this codec and, with a mode, a single SVC stream. */
+export const onlyCodec = (codec, scalabilityMode) => (page) =>
+  page.addInitScript(([codec, scalabilityMode]) => {
+    const { prototype } = RTCPeerConnection;
+    const add = prototype.addTransceiver;
+    prototype.addTransceiver = function (track, init) {
+      if (scalabilityMode && init?.sendEncodings?.length > 1) {
+        init = { ...init, sendEncodings: [{ scalabilityMode, maxBitrate: 2_000_000 }] };
+      }
+      const transceiver = add.call(this, track, init);
+      if (init?.direction === 'sendonly' && transceiver.receiver.track.kind === 'video') {
+        const { codecs } = RTCRtpSender.getCapabilities('video');
+        transceiver.setCodecPreferences(codecs.filter(({ mimeType }) => [`video/${codec}`, 'video/rtx'].includes(mimeType)));
+      }
+      return transceiver;
+    };
+  }, [codec, scalabilityMode]);
