@@ -34,6 +34,7 @@ use crate::limits::background::Background;
 use crate::limits::concurrency::ConcurrencyLimit;
 use crate::limits::connections::ConnectionLimits;
 use crate::limits::rate::Quotas;
+use crate::ports::encoders::Encoders;
 use crate::ports::media::Media;
 use crate::ports::peers::Peers;
 use crate::ports::relays::Relays;
@@ -76,6 +77,8 @@ pub struct Services {
     pub peers: Arc<dyn Peers>,
     /// The media links between the nodes.
     pub relays: Arc<dyn Relays>,
+    /// The encoders of live streams.
+    pub encoders: Arc<dyn Encoders>,
     /// The object storage for files and recordings.
     pub storage: Arc<dyn Storage>,
 }

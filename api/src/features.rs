@@ -32,6 +32,7 @@ pub(crate) mod reactions;
 pub mod recordings;
 pub(crate) mod revocation;
 pub(crate) mod scheduling;
+pub mod streams;
 pub mod webhooks;
 pub mod whiteboards;
 
@@ -82,6 +83,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Recordings", recordings::routes::endpoints()),
         tagged("Recordings", recordings::shares::endpoints()),
         tagged("Scheduling", scheduling::routes::endpoints()),
+        tagged("Streams", streams::routes::endpoints()),
         tagged("Webhooks", webhooks::routes::endpoints()),
         tagged("Whiteboards", whiteboards::routes::endpoints()),
     ];
@@ -113,6 +115,7 @@ impl From<FeatureRejection> for Problem {
             FeatureRejection::Poll(rejection) => rejection.into(),
             FeatureRejection::Question(rejection) => rejection.into(),
             FeatureRejection::Recording(rejection) => rejection.into(),
+            FeatureRejection::Stream(rejection) => rejection.into(),
             FeatureRejection::Webhook(rejection) => rejection.into(),
             FeatureRejection::Whiteboard(rejection) => rejection.into(),
         }

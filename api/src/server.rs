@@ -129,7 +129,11 @@ impl Server {
         let nodes = node_url::routes(&self.app, SessionRoutes(self.finish(self.session_routes())));
         let sessions = self.session_routes().merge(nodes).merge(self.socket_io.routes());
         let livekit = livekit::routes(&self.app, &self.rest, &self.resumable);
-        routes::routes(&self.app).merge(assets::routes()).merge(sessions).merge(livekit)
+        routes::routes(&self.app)
+            .merge(assets::routes())
+            .merge(features::streams::watch::routes())
+            .merge(sessions)
+            .merge(livekit)
     }
 
     /// The routes of signalling, WHIP and WHEP.

@@ -81,7 +81,11 @@ pub struct Settings {
     pub speech_recognition: bool,
     /// Whether this node's speech model works at the moment.
     pub speech_model_is_ready: Arc<dyn Fn() -> bool + Send + Sync>,
-    /// The allowed webhook receivers.
+    /// The base URL of watch links, without a trailing slash, if a CDN serves them.
+    pub cdn_url: Option<String>,
+    /// The maximum number of running streams of a tenant.
+    pub tenant_streams: u32,
+    /// The allowed webhook receivers and RTMP targets.
     pub receivers: ReceiverRules,
     /// The keys that encrypt personal data in the audit trail. They must be the same on all nodes of the cluster.
     pub keyring: Arc<Keyring>,
@@ -122,6 +126,8 @@ impl Settings {
             storage_quota: StorageQuota::default(),
             speech_recognition: false,
             speech_model_is_ready: Arc::new(|| true),
+            cdn_url: None,
+            tenant_streams: 20,
             receivers: ReceiverRules::default(),
             keyring,
         }

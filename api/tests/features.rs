@@ -30,6 +30,7 @@ mod recordings;
 mod refusals;
 mod rehearsals;
 mod scheduling;
+mod streams;
 mod usage;
 mod webhooks;
 mod whiteboards;

@@ -4,6 +4,7 @@
 
 mod admission;
 mod connection;
+mod egress;
 mod events;
 mod grants;
 mod history;

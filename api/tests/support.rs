@@ -2,6 +2,7 @@
 
 pub(crate) mod campus;
 pub(crate) mod conformance;
+pub(crate) mod encoders;
 pub(crate) mod forged;
 pub(crate) mod peers;
 pub(crate) mod recorder;
@@ -222,6 +223,7 @@ impl World {
             weak_connections: WeakConnections::default(),
             peers: Arc::clone(&peers) as _,
             relays: Arc::clone(&media) as _,
+            encoders: Arc::new(encoders::FakeEncoders(Ok(directory.status().node))),
             storage: Arc::clone(&storage) as _,
         };
         let whiteboards = Whiteboards::new(services.room_bus.clone());

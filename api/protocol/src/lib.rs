@@ -21,6 +21,7 @@ mod reactions;
 mod recordings;
 mod reply;
 mod request;
+mod streams;
 mod whiteboards;
 
 pub use accept::{accept, request_schema};
@@ -43,6 +44,7 @@ pub use reactions::*;
 pub use recordings::*;
 pub use reply::*;
 pub use request::*;
+pub use streams::*;
 pub use whiteboards::*;
 
 /// The supported protocol version.

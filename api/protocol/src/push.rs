@@ -17,6 +17,7 @@ use crate::questions::QuestionList;
 use crate::reactions::ReactionCount;
 use crate::recordings::{ConsentList, RecordingList};
 use crate::reply::{IceServer, PoolSize};
+use crate::streams::StreamNotice;
 use crate::whiteboards::{Drawing, WhiteboardInfo};
 
 /// The frame of a push.
@@ -223,6 +224,9 @@ pub enum Push {
     Recordings(RecordingList),
     /// The recording consent of the participants. Only hosts and co-hosts receive this. The lists are complete.
     Consents(ConsentList),
+    /// The live stream has started, changed or stopped, or a consent to it has changed. Also sent after `joined` if a
+    /// stream is running.
+    Stream(StreamNotice),
     /// New captions from the client's room. Earlier lines are at `GET /api/meeting/:id/captions`.
     Captions {
         /// The new lines, in order.

@@ -10,8 +10,8 @@ use plenary_protocol::{
     PollResults, PollState, Pool, PoolSize, ProtocolError, Push, PushFrame, QuestionInfo, QuestionList, QuestionState,
     ReactionCount, RecordingInfo, RecordingList, RecordingState, Reply, ReplyFrame, Request, RequestFrame,
     ResultsForName, ResumedSession, Resumption, RosterChange, ServerFrame, SlotAnnouncement, SourceName, StandbyNode,
-    TrackInfo, UnsupportedTrack, VERSION, VideoInterest, Waiting, WaitingFor, WaitingPerson, WaitingRoomMessage,
-    WantedTrack, WhiteboardInfo, accept,
+    StreamInfo, StreamNotice, StreamState, StreamTargetInfo, StreamTargetState, TrackInfo, UnsupportedTrack, VERSION,
+    VideoInterest, Waiting, WaitingFor, WaitingPerson, WaitingRoomMessage, WantedTrack, WhiteboardInfo, accept,
 };
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_assert_eq, prop_oneof, proptest};
@@ -686,4 +686,25 @@ proptest! {
     ) {
         check_round_trip::<ServerFrame>(frame);
     }
+}
+
+#[test]
+fn streams() {
+    let (server, problem) = (text("rtmps://live.example:443"), Some(text("refused")));
+    let targets = vec![StreamTargetInfo { id: 1, server, status: StreamTargetState::Failed, problem }];
+    let (id, started_at) = (text("stream_1"), text("2025-07-30T10:05:00Z"));
+    let stream = StreamInfo { id, started_at, status: StreamState::Live, problem: None, node: Some(2), targets };
+    let (stream, consenting) = (Some(Box::new(stream)), vec![text("participant_1")]);
+    push(
+        Push::Stream(StreamNotice { stream, consent: Some(true), consent_needed: false, consenting }),
+        &json!({"v": 1, "seq": 3, "type": "stream", "stream": {
+                "id": "stream_1", "started_at": "2025-07-30T10:05:00Z", "status": "live", "problem": null, "node": 2,
+                "targets": [{"id": 1, "server": "rtmps://live.example:443", "status": "failed", "problem": "refused"}]},
+            "consent": true, "consent_needed": false, "consenting": ["participant_1"]}),
+    );
+    push(
+        Push::Stream(StreamNotice::default()),
+        &json!({"v": 1, "seq": 3, "type": "stream", "stream": null, "consent": null, "consent_needed": false,
+            "consenting": []}),
+    );
 }

@@ -78,6 +78,8 @@ actions! {
     ViewRecordings = "see recordings", RoomToken, Current;
     /// Start and stop recordings, and see who has agreed to be recorded.
     Record = "record this meeting", CoHost, Current;
+    /// Start and stop live streams, and manage their targets and the watch link.
+    Stream = "stream this meeting", CoHost, Current;
     /// Read, change and delete stored data regardless of attendance: recordings, captions, named votes, breakout room
     /// chats, and all data of earlier occurrences.
     ManageStoredData = "manage the stored data of this meeting", CoHost, Assigned;
@@ -167,6 +169,7 @@ mod tests {
             (Action::ManageBreakoutRooms, [YES, YES, NO, NO, NO], YES),
             (Action::ViewRecordings, [YES; 5], YES),
             (Action::Record, [YES, YES, NO, NO, NO], YES),
+            (Action::Stream, [YES, YES, NO, NO, NO], YES),
             (Action::ManageStoredData, [YES, YES, NO, NO, NO], NO),
         ];
         assert_eq!(table.map(|(action, ..)| action), Action::ALL);

@@ -85,6 +85,16 @@ impl SigningSecrets {
         commands
     }
 
+    /// Encrypts another kind of secret. `label` names its kind and its record.
+    pub(crate) fn seal(&self, label: &str, secret: &[u8]) -> Vec<u8> {
+        sealing::seal(&self.first_secret, label, secret)
+    }
+
+    /// Decrypts the result of [`Self::seal`].
+    pub(crate) fn open(&self, label: &str, sealed: &[u8]) -> Option<Vec<u8>> {
+        sealing::open(&self.first_secret, label, sealed)
+    }
+
     fn seal_key(&self, key: &LiveKitKey) -> Vec<u8> {
         sealing::seal(&self.first_secret, &key_label(key.id), key.plain_secret.as_bytes())
     }

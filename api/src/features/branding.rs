@@ -2,4 +2,4 @@
 
 mod fields;
 pub(crate) mod routes;
-mod view;
+pub(crate) mod view;

@@ -43,6 +43,10 @@ const WORKER_POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-
 const DOCS_POLICY: &str = "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; object-src 'none'; \
     base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
+/// hls.js plays from a `blob:` URL, and starts its worker from one. Any site may frame the watch page.
+const WATCH_POLICY: &str = "default-src 'self'; img-src 'self' data:; media-src 'self' blob:; worker-src 'self' blob:; \
+    object-src 'none'; base-uri 'none'; form-action 'none'";
+
 /// Only this origin can use the camera, the microphone and screen capture. The wake lock, picture-in-picture and the
 /// choice of the speaker are allowed by default.
 const PERMISSIONS: &str = "camera=(self), microphone=(self), display-capture=(self), geolocation=(), usb=()";
@@ -82,7 +86,9 @@ pub(crate) fn routes() -> Router<App> {
         .route(
             "/assets/{*path}",
             get(async |headers: HeaderMap, Path(path): Path<String>| {
+                // A watch page in a sandboxed frame has no origin, so it loads its scripts with CORS.
                 file(&headers, &format!("assets/{path}"), FOREVER)
+                    .map(|file| ([(ACCESS_CONTROL_ALLOW_ORIGIN, "*")], file))
             }),
         )
         .route("/client/{file}", get(async |headers: HeaderMap, Path(name): Path<String>| library(&headers, &name)))
@@ -148,6 +154,15 @@ fn page(app: &App, headers: &HeaderMap, name: &str, policy: &str) -> Result<Resp
     let headers = response.headers_mut();
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_str(policy).map_err(|_| Problem::internal())?);
     headers.insert(HeaderName::from_static("permissions-policy"), HeaderValue::from_static(PERMISSIONS));
+    Ok(response)
+}
+
+/// The page at `/live/SECRET`. Its URLs are relative, because a CDN may serve it under any path.
+pub(crate) fn watch_page(headers: &HeaderMap) -> Result<Response, Problem> {
+    let EmbeddedFile { data, metadata } = find("watch.html")?;
+    let html = String::from_utf8_lossy(&data).replace("=\"/", "=\"../").into_response();
+    let mut response = respond(headers, &metadata.sha256_hash(), html, metadata.mimetype(), "public, max-age=60");
+    response.headers_mut().insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(WATCH_POLICY));
     Ok(response)
 }
 

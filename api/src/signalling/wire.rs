@@ -12,6 +12,7 @@ use crate::features::meetings::view::settings_of;
 use crate::features::moderation::view::message_in;
 use crate::features::policies::view::policy_of;
 use crate::features::recordings::summary::{consent_list, recording_list};
+use crate::features::streams::view::stream_notice;
 use crate::features::whiteboards::view::whiteboards_of;
 use crate::http::problem::Problem;
 use crate::ports::media::source;
@@ -88,8 +89,8 @@ pub(crate) struct List {
 }
 
 /// The lists of a meeting for a participant. Sessions request them after a `ListChanged`, `MeetingChanged`,
-/// `WaitingChanged`, `RecordingsChanged` or `LiveCaptionsChanged` event, and when their participant's room or role
-/// changes.
+/// `WaitingChanged`, `RecordingsChanged`, `StreamChanged` or `LiveCaptionsChanged` event, and when their participant's
+/// room or role changes.
 pub(super) fn lists_of(state: &State, meeting: MeetingId, me: ParticipantId, is_host: bool) -> Vec<List> {
     let settings = state.meeting(meeting).map(|record| settings_of(state, record)).unwrap_or_default();
     let settings = MeetingSettings { policy: policy_of(state, meeting, me), ..settings };
@@ -100,9 +101,12 @@ pub(super) fn lists_of(state: &State, meeting: MeetingId, me: ParticipantId, is_
     let recordings = recording_list(state, meeting, me, is_host);
     let is_empty = recordings == RecordingList::default();
     let recordings = List { is_empty, push: Push::Recordings(recordings) };
+    let stream = stream_notice(state, meeting, me, is_host);
+    let stream = List { is_empty: stream.stream.is_none(), push: Push::Stream(stream) };
     // The settings are always sent last. When a client that moved here receives them, it knows that any list it has
     // not received is empty.
-    let mut lists = vec![rooms, whiteboards, recordings, List { is_empty: false, push: Push::Settings(settings) }];
+    let mut lists =
+        vec![rooms, whiteboards, recordings, stream, List { is_empty: false, push: Push::Settings(settings) }];
     if is_host {
         let consents = consent_list(state, meeting);
         lists.push(List { is_empty: consents == ConsentList::default(), push: Push::Consents(consents) });

@@ -83,6 +83,7 @@ const ACCEPT_POST: HeaderName = HeaderName::from_static("accept-post");
 const ACCEPT_PATCH: HeaderName = HeaderName::from_static("accept-patch");
 /// The header that gives recording consent, for clients in which a header is easier to set than a URL parameter.
 const RECORDING_CONSENT: HeaderName = HeaderName::from_static("plenary-recording-consent");
+const STREAMING_CONSENT: HeaderName = HeaderName::from_static("plenary-streaming-consent");
 /// The maximum size of an offer. It is enough for a hundred m-lines.
 const MAX_OFFER_BYTES: usize = 256 * 1024;
 
@@ -105,7 +106,7 @@ pub(crate) fn routes() -> Router<App> {
     let origins = CorsLayer::new()
         .allow_origin(Any)
         .allow_methods([Method::POST, Method::PATCH, Method::DELETE])
-        .allow_headers([AUTHORIZATION, CONTENT_TYPE, IF_MATCH, RECORDING_CONSENT])
+        .allow_headers([AUTHORIZATION, CONTENT_TYPE, IF_MATCH, RECORDING_CONSENT, STREAMING_CONSENT])
         .expose_headers([LOCATION, LINK, ETAG]);
     let accepts = SetResponseHeaderLayer::if_not_present(ACCEPT_POST, HeaderValue::from_static(SDP));
     router.layer(DefaultBodyLimit::max(MAX_OFFER_BYTES)).layer(origins).layer(accepts)
@@ -201,11 +202,11 @@ async fn open(
             headers,
             ..
         } = request;
-        let recording_consent = options.recording_consent(&headers)?;
+        let consents = options.consents(&headers)?;
         let token = match credentials {
-            JoinCredentials::Participant(participant) => participant.into_token(recording_consent).await?,
+            JoinCredentials::Participant(participant) => participant.into_token(consents).await?,
             JoinCredentials::User(user) => {
-                let request = options.join_request(protocol, user.as_deref(), address, recording_consent)?;
+                let request = options.join_request(protocol, user.as_deref(), address, consents)?;
                 request.join(&app, meeting, user.map(|user| *user)).await?.token
             }
         };

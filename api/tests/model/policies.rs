@@ -82,6 +82,7 @@ impl Model {
             Attempt::AdmitGuest => hosts && may("admit_guests"),
             Attempt::Promote => hosts && self.has("student", "host"),
             Attempt::Record => hosts && may("record") && is_free("recording_enabled"),
+            Attempt::CreateWatchLink => hosts && may("stream"),
             Attempt::SharePublicly => hosts && may("share_publicly"),
             Attempt::Create => may("create_meetings"),
             Attempt::CreateEncrypted => may("create_meetings") && may("encrypt"),

@@ -17,7 +17,7 @@ const COLUMNS: [(&str, Option<&str>); 7] = [
 
 /// Each attempt, its result in each of the [`COLUMNS`], and the missing rights and the locks that forbid it.
 #[rustfmt::skip]
-const TABLE: [(Attempt, &str, &str); 23] = [
+const TABLE: [(Attempt, &str, &str); 24] = [
     (Attempt::TurnOffWaitingRoom,   "+ + - - - + -", "host waiting_room_enabled"),
     (Attempt::AllowGuests,          "+ + - - - + +", "host admit_guests guests_allowed"),
     (Attempt::OpenPrivateChat,      "+ - - - - - +", "host private_chat"),
@@ -29,6 +29,7 @@ const TABLE: [(Attempt, &str, &str); 23] = [
     (Attempt::AdmitGuest,           "+ + - - - + +", "host admit_guests"),
     (Attempt::Promote,              "+ - - - - - +", "host"),
     (Attempt::Record,               "+ + - - - + -", "host record recording_enabled"),
+    (Attempt::CreateWatchLink,      "+ + - - - + -", "host stream"),
     (Attempt::SharePublicly,        "+ - - - - + -", "host share_publicly"),
     (Attempt::Create,               "+ + - - - + +", "host create_meetings"),
     (Attempt::CreateEncrypted,      "+ - - - - + +", "host create_meetings encrypt"),
@@ -69,7 +70,7 @@ fn single_rules() -> Vec<(String, Value)> {
 
 async fn check(transport: Transport) {
     let mut wrong = Vec::new();
-    let mut compare = |what: String, actual: Vec<(Attempt, bool)>, expected: [(Attempt, bool); 23]| {
+    let mut compare = |what: String, actual: Vec<(Attempt, bool)>, expected: [(Attempt, bool); 24]| {
         let differing = actual.into_iter().zip(expected).filter(|(actual, expected)| actual != expected);
         wrong.extend(differing.map(|((attempt, is_allowed), _)| format!("{what}: {attempt:?} allowed: {is_allowed}")));
     };

@@ -198,6 +198,7 @@ async fn send(world: &World, scene: &Scene, target: &Target, method: &str, path:
     let whom = if path.contains("/blocked/") { "blocked" } else { "attendee" };
     let path = path.replace("{participant_id}", scene.participant(whom)).replace("{occurrence_id}", OCCURRENCE);
     let path = path.replace("{reaction}", "%F0%9F%91%8D").replace("{file_name}", "chat.txt");
+    let path = path.replace("{secret}/{file}", "{secret}/status.json");
     let path = path.replace("{delivery_id}", &target.delivery);
     let path = match (path.find('{'), path.find('}')) {
         (Some(start), Some(end)) => format!("{}{}{}", &path[..start], target.id, &path[end + 1..]),
@@ -305,6 +306,14 @@ impl Target {
             }
             (method, path) if path.ends_with("/help") || (path.contains("/breakout-rooms") && method != "get") => {
                 target.id = scene.open_breakout_room(world, "attendee").await;
+            }
+            (_, path) if path.starts_with("/live/") || path.contains("/stream") && !path.ends_with("/start") => {
+                let start = format!("/api/meeting/{}/stream/start", scene.meeting);
+                let body = json!({"targets": [{"url": "rtmp://live.example/app/key"}]});
+                let started = world.ask("POST", &start, Some(&world.token("host")), Some(&body)).await.json();
+                let link = text(&started["data"]["link"]["watch_url"]);
+                let id = if path.starts_with("/live/") { link.rsplit('/').next().unwrap() } else { "1" };
+                id.clone_into(&mut target.id);
             }
             (_, "/api/codes/{code}") => {
                 let meeting = format!("/api/meeting/{}", scene.meeting);

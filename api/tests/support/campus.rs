@@ -30,7 +30,7 @@ const REFUSALS: [&str; 8] = [
     "permission_denied",
 ];
 
-pub(crate) const RIGHTS: [&str; 8] = [
+pub(crate) const RIGHTS: [&str; 9] = [
     "host",
     "create_meetings",
     "personal_room",
@@ -39,6 +39,7 @@ pub(crate) const RIGHTS: [&str; 8] = [
     "record",
     "share_publicly",
     "encrypt",
+    "stream",
 ];
 
 /// The strictest value of each setting that can be locked.
@@ -72,6 +73,7 @@ pub(crate) enum Attempt {
     /// Makes a student co-host.
     Promote,
     Record,
+    CreateWatchLink,
     SharePublicly,
     Create,
     CreateEncrypted,
@@ -91,7 +93,7 @@ pub(crate) enum Attempt {
 }
 
 impl Attempt {
-    pub(crate) const ALL: [Self; 23] = [
+    pub(crate) const ALL: [Self; 24] = [
         Self::TurnOffWaitingRoom,
         Self::AllowGuests,
         Self::OpenPrivateChat,
@@ -103,6 +105,7 @@ impl Attempt {
         Self::AdmitGuest,
         Self::Promote,
         Self::Record,
+        Self::CreateWatchLink,
         Self::SharePublicly,
         Self::Create,
         Self::CreateEncrypted,
@@ -243,6 +246,7 @@ impl Campus {
             Attempt::Promote => {
                 ("PATCH", format!("participants/{}/role", self.student), json!({"new_role": "co_host"}))
             }
+            Attempt::CreateWatchLink => ("PUT", "stream/link".into(), json!({})),
             Attempt::Record => ("POST", "recordings/start".into(), json!({})),
             Attempt::SharePublicly => {
                 ("PUT", format!("recordings/{}/share", self.recording), json!({"audience": "anyone"}))

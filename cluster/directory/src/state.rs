@@ -112,6 +112,13 @@ pub use features::recordings::consents::ConsentCommand;
 pub use features::recordings::rejection::RecordingRejection;
 pub use features::recordings::shares::ShareCommand;
 pub use features::recordings::{JoinedParts, RECORDINGS_MAX, RecordingCommand, RecordingPatch};
+pub use features::streams::STREAM_TARGETS_MAX;
+pub use features::streams::command::StreamCommand;
+pub use features::streams::links::{WatchLink, WatchSecret};
+pub use features::streams::records::{
+    Destination, EncoderStatus, NewStream, Stream, StreamId, StreamIdKind, StreamTarget, TargetFailure, TargetStatus,
+};
+pub use features::streams::rejection::StreamRejection;
 pub use features::webhooks::rejection::WebhookRejection;
 pub use features::webhooks::{
     AttemptResult, Delivery, DeliveryAttempt, DeliveryStatus, DisabledBy, EventContent, RESPONSE_TEXT_MAX,
@@ -304,6 +311,13 @@ macro_rules! for_each_table {
             136 since 3: livekit_room_names: Table<(TenantId, String), MeetingId> => kept,
             /// The policy of each tenant that has chosen one.
             160 since 4: policies: Table<TenantId, crate::state::features::policies::StoredPolicy> => kept,
+            /// The rows of these two tables are deleted when their meeting ends.
+            180 since 4: streams: Table<MeetingId, Arc<crate::state::Stream>> => kept,
+            181 since 4: stream_consents: Table<(MeetingId, ParticipantId), crate::state::features::streams::consents::StreamConsent> => kept,
+            /// A link is revoked when its meeting is deleted.
+            182 since 4: watch_links: Table<MeetingId, crate::state::WatchLink> => kept,
+            /// The rows of `watch_links`, by the digest of their secret.
+            183 since 4: watched_meetings: Table<u128, MeetingId> => kept,
             /// The archived content of series, by the log index at which it was sealed.
             200 since 4: segments: Table<(MeetingId, u64), Segment> => deleted_by(delete_segments),
             /// The chunks that have arrived of segments that are being restored.

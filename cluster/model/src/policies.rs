@@ -38,10 +38,12 @@ pub enum Right {
     SharePublicly,
     /// Use end-to-end encryption.
     Encrypt,
+    /// Stream meetings live.
+    Stream,
 }
 
 impl Right {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Host,
         Self::CreateMeetings,
         Self::PersonalRoom,
@@ -50,6 +52,7 @@ impl Right {
         Self::Record,
         Self::SharePublicly,
         Self::Encrypt,
+        Self::Stream,
     ];
 
     /// The name in the API.
@@ -64,6 +67,7 @@ impl Right {
             Self::Record => "record",
             Self::SharePublicly => "share_publicly",
             Self::Encrypt => "encrypt",
+            Self::Stream => "stream",
         }
     }
 }

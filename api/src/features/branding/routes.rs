@@ -83,13 +83,20 @@ async fn logo(app: App, address: ClientAddress, query: Parameters) -> Result<Fil
     let missing = || Problem::new(Code::NotFound, "this tenant has no logo: use `logo_url` from GET /api/branding");
     let logo = logo.ok_or_else(missing)?;
     let is_current = version == Some(version_of(logo));
+    Ok(FileResponse::new(logo_response(
+        logo,
+        if is_current { "public, max-age=31536000, immutable" } else { "no-store" },
+    )))
+}
+
+pub(crate) fn logo_response(logo: &plenary_directory::model::Logo, caching: &str) -> axum::response::Response {
     let headers = [
         (CONTENT_TYPE, logo.media_type.as_str()),
         (CONTENT_DISPOSITION, "attachment"),
         (CONTENT_SECURITY_POLICY, POLICY),
-        (CACHE_CONTROL, if is_current { "public, max-age=31536000, immutable" } else { "no-store" }),
+        (CACHE_CONTROL, caching),
     ];
-    Ok(FileResponse::new((headers, logo.bytes.to_vec()).into_response()))
+    (headers, logo.bytes.to_vec()).into_response()
 }
 
 fn default_tenant() -> TenantId {

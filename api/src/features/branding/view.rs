@@ -33,11 +33,17 @@ pub(crate) struct LegalLinkView {
 
 impl BrandingView {
     pub(super) fn new(app: &App, site: &Site, tenant: &TenantId, branding: Branding) -> Self {
-        let Branding { name, colour, logo, links } = branding;
         let tenant = utf8_percent_encode(tenant.as_str(), NON_ALPHANUMERIC);
-        let path = |logo| format!("/api/branding/logo?campus_id={tenant}&version={}", version_of(&logo));
+        Self::with_logo_at(branding, |version| {
+            site.link(app, &format!("/api/branding/logo?campus_id={tenant}&version={version}"))
+        })
+    }
+
+    /// `url_of` returns the URL for a version of the logo.
+    pub(crate) fn with_logo_at(branding: Branding, url_of: impl FnOnce(String) -> String) -> Self {
+        let Branding { name, colour, logo, links } = branding;
         let links = links.into_iter().map(|LegalLink { label, url }| LegalLinkView { label, url }).collect();
-        Self { name, colour, logo_url: logo.map(|logo| site.link(app, &path(logo))), links }
+        Self { name, colour, logo_url: logo.map(|logo| url_of(version_of(&logo))), links }
     }
 }
 

@@ -25,6 +25,7 @@ use crate::balance::load::{Placement, Reservation};
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
 use crate::features::recordings::consent::give_consent;
+use crate::features::streams::commands::program_consent;
 use crate::http::access::{invited_by_email, role_in};
 use crate::http::body::JsonObject;
 use crate::http::caller::{GuestKey, MeetingPath};
@@ -213,6 +214,9 @@ impl JoinRequest {
         if let Some(agrees) = self.recording_consent {
             let context = AuditContext { tenant: &tenant, actor: &actor, request: None };
             give_consent(app, context, id, participant, ConsentSource::Program, agrees).await?;
+        }
+        if let Some(command) = program_consent(app, id, participant, self.streaming_consent) {
+            app.propose(AuditContext { tenant: &tenant, actor: &actor, request: None }, Some(id), command).await?;
         }
         let state = app.directory().read_local();
         let room = state.meeting(id).ok_or_else(Problem::meeting_not_found)?.room;

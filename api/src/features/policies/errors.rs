@@ -36,5 +36,6 @@ const fn description(right: Right) -> &'static str {
         Right::Record => "record meetings",
         Right::SharePublicly => "share recordings with anyone",
         Right::Encrypt => "use end-to-end encryption",
+        Right::Stream => "stream meetings",
     }
 }

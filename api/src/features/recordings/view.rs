@@ -349,7 +349,7 @@ impl ConsentView {
 }
 
 /// The player page of a recording, under the id of its meeting or of its share.
-pub(super) fn page_url(app: &App, site: &Site, under: MeetingId, recording: RecordingId) -> String {
+pub(crate) fn page_url(app: &App, site: &Site, under: MeetingId, recording: RecordingId) -> String {
     site.link(app, &format!("/m/{under}/recordings/{recording}"))
 }
 

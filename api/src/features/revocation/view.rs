@@ -58,7 +58,7 @@ impl Revocations {
                 Secret::Share { meeting, recording } if after.recording_share(meeting, recording).is_none() => {
                     all.withdrawn_shares.push(WithdrawnShare { meeting_id: meeting, recording_id: recording });
                 }
-                Secret::Share { .. } | Secret::CalendarFeed(_) => {}
+                Secret::Share { .. } | Secret::CalendarFeed(_) | Secret::WatchLink(_) => {}
             }
         }
         all

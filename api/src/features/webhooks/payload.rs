@@ -23,7 +23,7 @@ use crate::features::recordings::view::RecordingRecord;
 pub async fn payload(directory: &dyn Directory, state: Arc<State>, delivery: &Delivery) -> Result<Value, ProposeError> {
     let need = match delivery.content {
         // The delivery has its own copy of these records.
-        EventContent::Meeting(_) | EventContent::Participant(_) => None,
+        EventContent::Meeting(_) | EventContent::Participant(_) | EventContent::Stream { .. } => None,
         EventContent::Webhook | EventContent::Recording(_) => Some(Need::Nothing),
         EventContent::Message(sequence) => Some(Need::MessageAt(sequence)),
         EventContent::File(file) => Some(Need::File(file)),
@@ -57,6 +57,11 @@ fn data(state: &State, delivery: &Delivery) -> Value {
         EventContent::Question(question) => {
             let question = state.question(meeting, *question);
             ("question", json!(question.and_then(|question| question_info(state, question, host))))
+        }
+        EventContent::Stream { stream, failure: None } => ("stream_id", json!(stream)),
+        EventContent::Stream { stream, failure: Some(failure) } => {
+            let target = json!({"id": failure.id, "server": failure.server, "problem": failure.problem});
+            return json!({"meeting_id": meeting, "stream_id": stream, "target": target});
         }
         EventContent::Recording(id) => {
             let recording = state.recording(meeting, *id).map(|one| RecordingRecord::new(state, one, state.now()));

@@ -105,6 +105,12 @@ codes! {
     RecordingEnded = CONFLICT, "RECORDING_ENDED", "The recording has ended";
     /// The recording is on hold and can't be deleted.
     RecordingHeld = CONFLICT, "RECORDING_HELD", "The recording is on hold";
+    /// The meeting already has a live stream.
+    StreamRunning = CONFLICT, "STREAM_RUNNING", "The meeting is already being streamed";
+    /// The request needs a running stream.
+    NoStream = CONFLICT, "NO_STREAM", "The meeting is not being streamed";
+    /// No node has `ffmpeg` and the capacity for another stream.
+    NoEncoder = SERVICE_UNAVAILABLE, "NO_ENCODER", "No node can encode the stream";
     /// Another account has this email address.
     EmailTaken = CONFLICT, "EMAIL_TAKEN", "The email address is already in use";
     /// Several tenants have an account with this email address and password.

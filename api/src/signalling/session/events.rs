@@ -74,6 +74,7 @@ impl Session {
                 EventKind::WaitingChanged { .. }
                 | EventKind::ListChanged { .. }
                 | EventKind::RecordingsChanged { .. }
+                | EventKind::StreamChanged { .. }
                 | EventKind::LiveCaptionsChanged { .. } => lists = true,
                 EventKind::CaptionsAdded { captions, .. } => {
                     pushes.extend(captions_push(event.revision, captions, self.room, |id| shared.is_unverified(id)));

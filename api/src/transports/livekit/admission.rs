@@ -81,7 +81,9 @@ fn request_of(state: &State, access: &Access, meeting: MeetingId, id: UserId) ->
     }
     let name = display_name(&claims.name).or_else(|| display_name(&claims.sub)).unwrap_or_default();
     // An answer from an earlier visit must not outlive the token that gave it.
-    let has_answered = state.participant_of(meeting, &id).is_some_and(|one| state.consent(meeting, one.id).is_some());
+    let earlier = state.participant_of(meeting, &id);
+    let was_streamed = earlier.is_some_and(|one| state.may_stream(meeting, one.id));
+    let has_answered = earlier.is_some_and(|one| state.consent(meeting, one.id).is_some());
     let (tenant, user_type) = (key.tenant.clone(), Some(GUEST.to_owned()));
     let user = User { id, tenant, name: Some(name.clone()), email: None, user_type, picture: None };
     let request = JoinRequest {
@@ -95,7 +97,10 @@ fn request_of(state: &State, access: &Access, meeting: MeetingId, id: UserId) ->
         invitation: None,
         request: None,
         rejoin: None,
-        recording_consent: client::consent_in(&claims.attributes).or_else(|| has_answered.then_some(false)),
+        recording_consent: client::consent_in(&claims.attributes, client::CONSENT)
+            .or_else(|| has_answered.then_some(false)),
+        streaming_consent: client::consent_in(&claims.attributes, client::STREAMING_CONSENT)
+            .or_else(|| was_streamed.then_some(false)),
     };
     Ok((request, user))
 }

@@ -32,7 +32,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until};
 
 pub(super) use self::data::fuzz_packet;
-pub(super) use self::requests::{CONSENT, consent_in, update};
+pub(super) use self::requests::{CONSENT, STREAMING_CONSENT, consent_in, update};
 pub(super) use self::sdk::Sdk;
 use super::access::Access;
 use super::resume::{self, Registration, Resumable};

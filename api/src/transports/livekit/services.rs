@@ -1,6 +1,7 @@
 //! LiveKit's server API over Twirp: each call is a POST with a message in protobuf or JSON.
 
 mod dispatches;
+mod egress;
 mod moves;
 mod participants;
 mod rooms;
@@ -25,6 +26,7 @@ use serde_json::json;
 use super::access::{Access, Credentials};
 use super::{json, protobuf};
 use crate::app::App;
+use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
 use crate::input::encoding::media_type;
 
@@ -34,6 +36,7 @@ const PROTOBUF: &str = "application/protobuf";
 struct Call {
     app: App,
     access: Access,
+    site: Site,
     is_protobuf: bool,
     body: Bytes,
 }
@@ -42,12 +45,13 @@ pub(super) async fn call(
     app: App,
     Path((service, method)): Path<(String, String)>,
     Credentials(access): Credentials,
+    site: Site,
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
     let is_protobuf = media_type(&headers).as_deref() == Some(PROTOBUF);
     let call = match access {
-        Ok(access) => Call { app, access, is_protobuf, body },
+        Ok(access) => Call { app, access, site, is_protobuf, body },
         Err(problem) => return Failure::from(problem).into_response(),
     };
     let unimplemented = |instead: &str| {
@@ -71,7 +75,10 @@ pub(super) async fn call(
         ("AgentDispatchService", "CreateDispatch") => call.run(dispatches::create).await,
         ("AgentDispatchService", "ListDispatch") => call.run(dispatches::list).await,
         ("AgentDispatchService", "DeleteDispatch") => call.run(dispatches::delete).await,
-        ("Egress", _) => unimplemented("record with POST /api/meeting/:id/recordings/start, or receive with WHEP"),
+        ("Egress", "StartRoomCompositeEgress") => call.run(egress::start).await,
+        ("Egress", "ListEgress") => call.run(egress::list).await,
+        ("Egress", "StopEgress") => call.run(egress::stop).await,
+        ("Egress", _) => unimplemented("use StartRoomCompositeEgress for streams and recordings, or receive with WHEP"),
         ("Ingress", _) => unimplemented("publish with WHIP at /whip/:id"),
         ("SIP", _) => unimplemented("connect a SIP gateway as a participant, or with WHIP and WHEP"),
         _ => error(StatusCode::NOT_FOUND, "bad_route", &format!("there is no {service}/{method}")),
@@ -95,6 +102,10 @@ impl Call {
         };
         let request = match request {
             Ok(request) => request,
+            // The parser may quote a value, and an RTMP URL contains a stream key.
+            Err(fault) if fault.to_lowercase().contains("rtmp") => {
+                return error(StatusCode::BAD_REQUEST, "malformed", "the body is invalid: check `stream_outputs`");
+            }
             Err(fault) => return error(StatusCode::BAD_REQUEST, "malformed", &format!("the body is invalid: {fault}")),
         };
         match handle(self, request).await {

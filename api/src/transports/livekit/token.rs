@@ -56,6 +56,9 @@ pub(super) struct Grants {
     pub(super) room_create: bool,
     pub(super) room_list: bool,
     pub(super) room_admin: bool,
+    /// May start, list and stop egresses.
+    #[serde(skip_serializing)]
+    pub(super) room_record: bool,
     /// The room to which participants may be moved.
     pub(super) destination_room: String,
     /// May register as an agent worker.

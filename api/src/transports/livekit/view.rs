@@ -54,7 +54,7 @@ pub(super) fn room(state: &State, meeting: &Meeting) -> Room {
         metadata: room.map(|room| room.metadata.clone()).unwrap_or_default(),
         num_participants: count(listed().count()),
         num_publishers: count(listed().filter(|one| tracks(one).next().is_some()).count()),
-        active_recording: is_recorded(state, meeting.id, None),
+        active_recording: is_recorded(state, meeting.id, None) || state.stream(meeting.id).is_some(),
         ..Room::default()
     }
 }

@@ -4,9 +4,12 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_directory::model::ConsentSource;
 
+use super::options::Consents;
 use crate::app::App;
+use crate::auth::audit::AuditContext;
 use crate::auth::{Action, User};
 use crate::features::recordings::consent::give_consent;
+use crate::features::streams::commands::program_consent;
 use crate::http::caller::{MaybeCaller, bearer_token};
 use crate::http::participation::ParticipantRequest;
 use crate::http::problem::Problem;
@@ -28,14 +31,21 @@ pub(crate) struct ExistingParticipant {
 }
 
 impl ExistingParticipant {
-    /// Stores the client's recording consent, if it sent one, and returns the room token.
-    pub(crate) async fn into_token(self, recording_consent: Option<bool>) -> Result<String, Problem> {
+    /// Stores the client's consents, if it sent any, and returns the room token.
+    pub(super) async fn into_token(self, consents: Consents) -> Result<String, Problem> {
         let Self { token, request } = self;
-        if let Some(agrees) = recording_consent {
+        if consents.recording.or(consents.streaming).is_some() {
             let state = request.check(Action::TakePart).await?;
             let participant = request.participant(&state).ok_or_else(|| request.not_connected())?.id;
-            let context = request.requester.audit_context();
-            give_consent(&request.app, context, request.id, participant, ConsentSource::Program, agrees).await?;
+            if let Some(agrees) = consents.recording {
+                let context = request.requester.audit_context();
+                give_consent(&request.app, context, request.id, participant, ConsentSource::Program, agrees).await?;
+            }
+            if let Some(command) = program_consent(&request.app, request.id, participant, consents.streaming) {
+                // The idempotency key can stand for only one command.
+                let context = AuditContext { request: None, ..request.requester.audit_context() };
+                request.app.propose(context, Some(request.id), command).await?;
+            }
         }
         Ok(token)
     }

@@ -33,8 +33,13 @@ fn post(protocol: Protocol) -> Value {
         "description": "Whether the client's media may be recorded. By default, it is not. The header \
             `Plenary-Recording-Consent` has the same effect.",
     });
+    let streaming = json!({
+        "name": "streaming_consent", "in": "query", "schema": {"type": "boolean"},
+        "description": "Whether the client's media may be streamed live. By default, it is not. The header \
+            `Plenary-Streaming-Consent` has the same effect.",
+    });
     let parameters = match protocol {
-        Protocol::Whip => json!([parameter("meeting_id"), name, consent]),
+        Protocol::Whip => json!([parameter("meeting_id"), name, consent, streaming]),
         Protocol::Whep => json!([parameter("meeting_id"), name]),
     };
     let created = json!({

@@ -6,7 +6,7 @@ use axum::http::request::Parts;
 use plenary_directory::model::Device;
 use url::form_urlencoded;
 
-use super::{Protocol, RECORDING_CONSENT};
+use super::{Protocol, RECORDING_CONSENT, STREAMING_CONSENT};
 use crate::auth::User;
 use crate::client_address::ClientAddress;
 use crate::features::participants::join::JoinRequest;
@@ -22,6 +22,8 @@ pub(super) struct Options {
     name: Option<String>,
     /// The recording consent, which can also be sent in the [`RECORDING_CONSENT`] header.
     recording_consent: Option<String>,
+    /// Likewise, with the [`STREAMING_CONSENT`] header.
+    streaming_consent: Option<String>,
 }
 
 impl<S: Send + Sync> FromRequestParts<S> for Options {
@@ -29,7 +31,11 @@ impl<S: Send + Sync> FromRequestParts<S> for Options {
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
         let query = parts.uri.query().unwrap_or_default();
-        Ok(Self { name: parameter(query, "name")?, recording_consent: parameter(query, "recording_consent")? })
+        Ok(Self {
+            name: parameter(query, "name")?,
+            recording_consent: parameter(query, "recording_consent")?,
+            streaming_consent: parameter(query, "streaming_consent")?,
+        })
     }
 }
 
@@ -44,20 +50,36 @@ fn parameter(query: &str, name: &str) -> Result<Option<String>, Problem> {
     Ok(Some(first.into_owned()))
 }
 
-impl Options {
-    /// The client's recording consent, if it sent one.
-    pub(super) fn recording_consent(&self, headers: &HeaderMap) -> Result<Option<bool>, Problem> {
-        let in_header = headers.get(&RECORDING_CONSENT).map(|value| value.to_str().unwrap_or("?"));
-        let given = self.recording_consent.as_deref().or(in_header).map(text::symbol).unwrap_or_default();
-        match given.to_lowercase().as_str() {
-            "" => Ok(None),
-            "true" | "1" | "yes" => Ok(Some(true)),
-            "false" | "0" | "no" => Ok(Some(false)),
-            _ => {
-                let message = "`recording_consent` must be `true` or `false`";
-                Err(Problem::of_field(Code::ValidationFailed, "recording_consent", "wrong_type", message))
-            }
+/// The client's answers, if it sent any.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Consents {
+    pub(super) recording: Option<bool>,
+    pub(super) streaming: Option<bool>,
+}
+
+fn consent(
+    name: &str,
+    in_query: Option<&str>,
+    header: Option<&axum::http::HeaderValue>,
+) -> Result<Option<bool>, Problem> {
+    let in_header = header.map(|value| value.to_str().unwrap_or("?"));
+    match in_query.or(in_header).map(text::symbol).unwrap_or_default().to_lowercase().as_str() {
+        "" => Ok(None),
+        "true" | "1" | "yes" => Ok(Some(true)),
+        "false" | "0" | "no" => Ok(Some(false)),
+        _ => {
+            let message = format!("`{name}` must be `true` or `false`");
+            Err(Problem::of_field(Code::ValidationFailed, name, "wrong_type", message))
         }
+    }
+}
+
+impl Options {
+    pub(super) fn consents(&self, headers: &HeaderMap) -> Result<Consents, Problem> {
+        Ok(Consents {
+            recording: consent("recording_consent", self.recording_consent.as_deref(), headers.get(RECORDING_CONSENT))?,
+            streaming: consent("streaming_consent", self.streaming_consent.as_deref(), headers.get(STREAMING_CONSENT))?,
+        })
     }
 
     pub(super) fn join_request(
@@ -65,7 +87,7 @@ impl Options {
         protocol: Protocol,
         user: Option<&User>,
         address: ClientAddress,
-        recording_consent: Option<bool>,
+        consents: Consents,
     ) -> Result<JoinRequest, Problem> {
         let given = self.name.map(|name| text::line(&name)).filter(|name| !name.is_empty());
         let fault = given.as_ref().and_then(|name| {
@@ -91,7 +113,8 @@ impl Options {
             invitation: None,
             request: None,
             rejoin: None,
-            recording_consent,
+            recording_consent: consents.recording,
+            streaming_consent: consents.streaming,
         })
     }
 }

@@ -81,7 +81,9 @@ impl State {
             Command::DrainNode { node, time_ms, rate } => self.drain_node(*node, *time_ms, *rate),
             Command::UndrainNode { node } => self.undrain_node(*node),
             Command::MoveNode { node, addresses, names } => self.move_node(*node, addresses, names),
-            Command::NodeDown { node, epoch } => self.node_down(*node, *epoch),
+            Command::NodeDown { node, epoch } => {
+                self.node_down(*node, *epoch).inspect(|_| self.announce_streams_on(*node))
+            }
             Command::CreateMeeting(new) => self.create_meeting(new),
             Command::UpdateMeeting { meeting, patch, expected } => self.update_meeting(*meeting, patch, *expected),
             Command::DeleteMeeting { meeting } => self.delete_meeting(*meeting),

@@ -507,6 +507,7 @@ pub enum Command {
     Consent(ConsentCommand),
     /// Shares a recording, or withdraws its share.
     Share(super::ShareCommand),
+    Stream(super::StreamCommand),
     Caption(CaptionCommand),
     Webhook(WebhookCommand),
     Archive(ArchiveCommand),
@@ -533,7 +534,7 @@ macro_rules! feature_commands {
 
 feature_commands! {
     Account, Agenda, Archive, Breakout, CalendarFeed, Caption, Certificate, Consent, File, LiveKit, Object, PersonalRoom,
-    Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share, Webhook, Whiteboard,
+    Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share, Stream, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {
@@ -622,4 +623,5 @@ enum_layout!(Command {
     270 since 4: Batch(commands),
     271 since 4: MuteTrack { meeting, participant, session, source, muted },
     300 since 4: Policy(command),
+    360 since 4: Stream(command),
 });

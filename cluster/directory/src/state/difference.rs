@@ -22,6 +22,8 @@ pub enum Topic {
     Objects,
     /// The nodes and the recordings.
     Recordings,
+    /// The nodes and the running streams.
+    Streams,
     Mail,
     Webhooks,
     Whiteboards,
@@ -30,12 +32,13 @@ pub enum Topic {
 }
 
 impl Topic {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::Nodes,
         Self::Settings,
         Self::Certificates,
         Self::Objects,
         Self::Recordings,
+        Self::Streams,
         Self::Mail,
         Self::Webhooks,
         Self::Whiteboards,
@@ -55,6 +58,7 @@ impl Topic {
             Self::Certificates => same_nodes() && same!(domains, node_domains),
             Self::Objects => same_nodes() && same!(objects, archives),
             Self::Recordings => same_nodes() && same!(recordings),
+            Self::Streams => same_nodes() && same!(streams),
             Self::Mail => same!(mails) && new.mail_pause == old.mail_pause,
             Self::Webhooks => same!(webhooks, deliveries),
             Self::Whiteboards => same!(whiteboards, whiteboard_elements),

@@ -127,6 +127,10 @@ pub enum EventKind {
     RecordingsChanged {
         meeting: MeetingId,
     },
+    /// A stream has started, changed or stopped, or a consent to it has changed.
+    StreamChanged {
+        meeting: MeetingId,
+    },
     /// Speech recognition was turned on or off, or assigned to another node.
     LiveCaptionsChanged {
         meeting: MeetingId,
@@ -187,6 +191,7 @@ impl EventKind {
             | Self::QuestionChanged { meeting, .. }
             | Self::Voted { meeting, .. }
             | Self::ListChanged { meeting, .. }
+            | Self::StreamChanged { meeting }
             | Self::RecordingsChanged { meeting }
             | Self::LiveCaptionsChanged { meeting }
             | Self::CaptionsAdded { meeting, .. }
@@ -220,6 +225,7 @@ enum_layout!(EventKind {
     22 since 2: CaptionsChanged { meeting },
     23 since 2: NewObjectDeleted { meeting, file, object },
     24 since 2: ListChanged { meeting, list },
+    360 since 4: StreamChanged { meeting },
 });
 enum_layout!(MeetingList { 0 since 2: Whiteboards, 1 since 2: BreakoutRooms, 2 since 2: Consents });
 enum_layout!(Ballot { 0: Poll(poll), 1: Question(question) });

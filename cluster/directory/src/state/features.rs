@@ -31,6 +31,7 @@ pub(crate) mod questions;
 pub(crate) mod quotas;
 pub(crate) mod reactions;
 pub(crate) mod recordings;
+pub(crate) mod streams;
 pub(crate) mod webhooks;
 pub(crate) mod whiteboards;
 
@@ -57,6 +58,7 @@ pub(crate) const HOOKS: &[Hooks] = &[
     moderation::HOOKS,
     breakouts::HOOKS,
     livekit::HOOKS,
+    streams::consents::HOOKS,
 ];
 
 /// The rejection of one feature. All of them share the variant numbers of [`super::Rejection`].
@@ -73,6 +75,7 @@ pub enum FeatureRejection {
     Poll(#[from] polls::rejection::PollRejection),
     Question(#[from] questions::rejection::QuestionRejection),
     Recording(#[from] recordings::rejection::RecordingRejection),
+    Stream(#[from] streams::rejection::StreamRejection),
     Webhook(#[from] webhooks::rejection::WebhookRejection),
     Whiteboard(#[from] whiteboards::rejection::WhiteboardRejection),
 }
@@ -88,6 +91,7 @@ enum_layout!(FeatureRejection {} nested {
     Poll(polls::rejection::PollRejection),
     Question(questions::rejection::QuestionRejection),
     Recording(recordings::rejection::RecordingRejection),
+    Stream(streams::rejection::StreamRejection),
     Webhook(webhooks::rejection::WebhookRejection),
     Whiteboard(whiteboards::rejection::WhiteboardRejection),
 });

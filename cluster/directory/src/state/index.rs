@@ -267,6 +267,7 @@ impl State {
                 self.remove_proofs_of(meeting, id);
             }
             self.remove_consent(meeting, id);
+            self.remove_stream_consent(meeting, id);
             self.remove_absences(meeting, id);
             self.returns.remove(&(meeting, id));
             self.remove_quality(meeting, id);

@@ -64,6 +64,7 @@ impl State {
         self.check_quality()?;
         self.check_breakouts()?;
         self.check_recordings()?;
+        self.check_streams()?;
         self.check_captions()?;
         self.check_mails()?;
         self.check_chat_reactions()?;

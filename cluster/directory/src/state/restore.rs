@@ -5,7 +5,7 @@
 
 use std::net::SocketAddr;
 
-use super::{Applied, Command, ObjectCommand, Proposal, ProposalId, RecordingCommand, Rejection, State};
+use super::{Applied, Command, ObjectCommand, Proposal, ProposalId, RecordingCommand, Rejection, State, StreamCommand};
 use crate::model::{Node, NodeAddresses, NodeId, ObjectPlace, StoredObject, Timestamp};
 
 impl State {
@@ -14,6 +14,7 @@ impl State {
     ///
     /// Live meetings stay live, so that people can join again. Their participants leave and their recordings stop at
     /// the time of the backup, so that the time until the restore counts neither as attendance nor as recorded time.
+    /// Streams stop too.
     ///
     /// # Errors
     /// The rejection of one of these changes, which is a bug.
@@ -41,7 +42,9 @@ impl State {
         let leaves = self.disconnected_before(later).filter_map(|one| {
             Some(Command::CloseSession { meeting: one.meeting, participant: one.id, session: one.lost?.id, left: true })
         });
-        let commands: Vec<Command> = stops.map(Command::Recording).chain(leaves).collect();
+        let streams = self.streams().map(|one| StreamCommand::Stop { meeting: one.meeting, stream: one.id });
+        let commands: Vec<Command> =
+            stops.map(Command::Recording).chain(streams.map(Command::Stream)).chain(leaves).collect();
         for command in commands {
             // A rejection is harmless: it means that an earlier command has already had this effect.
             let _ = self.apply_offline(command);

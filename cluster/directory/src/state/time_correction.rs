@@ -20,6 +20,7 @@ impl State {
         self.correct_webhooks(to);
         self.correct_certificates(to);
         self.correct_policies(to);
+        self.correct_streams(to);
         Applied::Done
     }
 

@@ -16,7 +16,7 @@ const ORGANISING: [Right; 5] =
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Preset {
-    /// No limits, as without a policy.
+    /// As without a policy: no limits, except that guests can't stream.
     Open,
     /// Only staff hold meetings.
     School,
@@ -46,7 +46,7 @@ fn open() -> Policy {
     Policy {
         roles: Vec::new(),
         other_roles: Right::ALL.into(),
-        guests: Right::ALL.into(),
+        guests: Right::ALL.into_iter().filter(|right| *right != Right::Stream).collect(),
         domains: BTreeSet::new(),
         meeting_defaults: MeetingDefaults::default(),
         locked: BTreeSet::new(),
@@ -58,7 +58,7 @@ fn open() -> Policy {
 
 fn school() -> Policy {
     let role = |name: &str, rights| RoleRights { role: name.to_owned(), rights };
-    let staff = |name: &str| role(name, ORGANISING.into_iter().chain([Right::Record]).collect());
+    let staff = |name: &str| role(name, ORGANISING.into_iter().chain([Right::Record, Right::Stream]).collect());
     Policy {
         roles: vec![staff(APPLICATION_ROLE), staff("staff"), role("student", BTreeSet::new()), staff("teacher")],
         other_roles: BTreeSet::new(),

@@ -52,6 +52,7 @@ pub(crate) enum EventType {
     BreakoutRoomsChanged,
     ConsentsChanged,
     RecordingsChanged,
+    StreamChanged,
     LiveCaptionsChanged,
     CaptionsAdded,
     CaptionsChanged,
@@ -223,6 +224,7 @@ impl EventView {
             },
             EventKind::WaitingChanged { meeting } => (EventType::WaitingRoomChanged, meeting),
             EventKind::RecordingsChanged { meeting } => (EventType::RecordingsChanged, meeting),
+            EventKind::StreamChanged { meeting } => (EventType::StreamChanged, meeting),
             EventKind::LiveCaptionsChanged { meeting } => (EventType::LiveCaptionsChanged, meeting),
             EventKind::CaptionsChanged { meeting } => (EventType::CaptionsChanged, meeting),
         };

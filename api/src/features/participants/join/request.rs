@@ -33,6 +33,8 @@ pub(crate) struct JoinRequest {
     pub(crate) rejoin: Option<Rejoin>,
     /// Whether an automated client consents to having its media recorded.
     pub(crate) recording_consent: Option<bool>,
+    /// Likewise, to having it streamed.
+    pub(crate) streaming_consent: Option<bool>,
 }
 
 impl JoinRequest {
@@ -43,6 +45,7 @@ impl JoinRequest {
         fields.about("device_info", "The participant's device.");
         fields.about("audience", "Join as a viewer, who is neither listed nor counted in `max_participants`.");
         fields.about("recording_consent", "An automated client's consent to be recorded. People are asked instead.");
+        fields.about("streaming_consent", "An automated client's consent to be streamed. People are asked instead.");
         fields.about("invitation", "The text after `#invitation=` in an invitation link. It replaces the password.");
         let name = fields.text("participant_name", 1..=MAX_NAME_LENGTH).or(known_name);
         // Avoid `require`, because the OpenAPI document must show the name as optional for callers with a user token.
@@ -64,6 +67,7 @@ impl JoinRequest {
         });
         let audience = fields.boolean("audience").unwrap_or(false);
         let recording_consent = fields.boolean("recording_consent");
+        let streaming_consent = fields.boolean("streaming_consent");
         let invitation = fields.text("invitation", 1..=2048).map(|text| invitation_token(&text).to_owned());
         name.map(|name| Self {
             name,
@@ -76,6 +80,7 @@ impl JoinRequest {
             request: None,
             rejoin: None,
             recording_consent,
+            streaming_consent,
             is_vouched_for: false,
         })
     }

@@ -17,6 +17,7 @@ use tokio::time::{Instant, timeout};
 
 use super::{Client, End};
 use crate::app::App;
+use crate::features::streams::commands::program_consent;
 use crate::http::problem::{Code, Problem};
 use crate::room_bus::{LiveKitNotice, NoticeContent, RoomNotice};
 use crate::signalling::COST_OF_CHANGE;
@@ -26,6 +27,9 @@ use crate::transports::livekit::{rooms, view};
 /// The attribute that holds a participant's consent to being recorded: `true` or `false`.
 pub(crate) const CONSENT: &str = "plenary.recording_consent";
 
+/// Likewise, for live streams.
+pub(crate) const STREAMING_CONSENT: &str = "plenary.streaming_consent";
+
 /// The maximum size of a list of allowed subscribers. A longer list allows nobody.
 const MAX_SUBSCRIBERS_BYTES: usize = 4_000;
 
@@ -33,8 +37,8 @@ const MAX_SUBSCRIBERS_BYTES: usize = 4_000;
 const LEAVE_TIME: Duration = Duration::from_millis(500);
 
 /// The consent that these attributes state, if any.
-pub(crate) fn consent_in(attributes: &BTreeMap<String, String>) -> Option<bool> {
-    attributes.get(CONSENT).map(|value| value.trim().eq_ignore_ascii_case("true"))
+pub(crate) fn consent_in(attributes: &BTreeMap<String, String>, name: &str) -> Option<bool> {
+    attributes.get(name).map(|value| value.trim().eq_ignore_ascii_case("true"))
 }
 
 /// Changes a LiveKit participant's name, metadata, attributes and permissions. Empty texts keep their values.
@@ -53,11 +57,12 @@ pub(crate) async fn update(
     if let Some(name) = view::display_name(&request.name).filter(|name| *name != record.name) {
         commands.push(Command::RenameParticipant { meeting, participant, name, by_themselves });
     }
-    if let Some(agrees) = consent_in(&attributes) {
+    if let Some(agrees) = consent_in(&attributes, CONSENT) {
         let answer = if agrees { ConsentAnswer::Agreed } else { ConsentAnswer::Declined };
         let given_by = ConsentSource::Program;
         commands.push(Command::Consent(ConsentCommand::Answer { meeting, participant, answer, given_by }));
     }
+    commands.extend(program_consent(app, meeting, participant, consent_in(&attributes, STREAMING_CONSENT)));
     let metadata = Some(request.metadata).filter(|metadata| !metadata.is_empty());
     let permissions = permissions.map(|permissions| permissions.encode_to_vec().into());
     let change = ClientChange::Update { metadata, attributes, permissions };

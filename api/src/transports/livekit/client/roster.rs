@@ -196,7 +196,7 @@ impl Client {
                 });
                 self.refresh((!reset).then(|| ids.collect())).await;
             }
-            Push::Meeting { .. } | Push::Recordings(_) => self.refresh(Some(BTreeSet::new())).await,
+            Push::Meeting { .. } | Push::Recordings(_) | Push::Stream(_) => self.refresh(Some(BTreeSet::new())).await,
             Push::Message(message) => self.tell_chat_message(&message)?,
             Push::ConnectionQuality { changes } => {
                 let mut ids = Vec::new();

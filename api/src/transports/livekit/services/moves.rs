@@ -14,7 +14,7 @@ use super::{Call, Failure, running};
 use crate::http::problem::{Code, Problem};
 use crate::room_bus::LiveKitNotice;
 use crate::transports::livekit::access::Access;
-use crate::transports::livekit::client::CONSENT;
+use crate::transports::livekit::client::{CONSENT, STREAMING_CONSENT};
 use crate::transports::livekit::token::{self, Claims, Grants};
 use crate::transports::livekit::{admission, rooms, view};
 
@@ -60,6 +60,7 @@ fn claims_of(record: &Participant, room: &str) -> Claims {
     let mut client = record.livekit().cloned().unwrap_or_default();
     // Consent to recording is given for one meeting.
     client.attributes.remove(CONSENT);
+    client.attributes.remove(STREAMING_CONSENT);
     Claims {
         sub: view::identity(record),
         name: record.name.clone(),

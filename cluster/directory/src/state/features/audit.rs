@@ -230,7 +230,7 @@ impl State {
     }
 
     /// The target of a command, if it is not a meeting or a participant: the id of a key, an invitation, a shared
-    /// recording or a webhook, or a person's subject number.
+    /// recording or a webhook, a stream's servers, or a person's subject number.
     fn about(&self, command: &Command) -> Option<String> {
         if let Command::CreateKey(key) = command {
             return Some(key.id.to_string());
@@ -240,6 +240,9 @@ impl State {
         }
         if let Command::Webhook(command) = command {
             return command.webhook().map(|id| id.to_string());
+        }
+        if let Command::Stream(command) = command {
+            return command.servers();
         }
         if let Command::Share(command) = command {
             return Some(command.recording().to_string());

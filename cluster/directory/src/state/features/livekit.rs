@@ -208,6 +208,7 @@ impl FeatureCommand for LiveKitCommand {
             Self::RevokeKey { tenant, key } => {
                 state.livekit_key(*key).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?;
                 state.livekit_keys.remove(key);
+                state.stop_streams_of_key(*key);
                 state.remove_maker(Secret::LiveKitKey(*key));
             }
             Self::SealSecret { key, sealed } => {

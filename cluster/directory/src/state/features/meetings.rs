@@ -182,6 +182,8 @@ impl State {
         }
         let meeting = Arc::clone(meeting);
         self.index.shares.clear_meeting(id);
+        self.end_streaming(id);
+        self.revoke_watch_link(id);
         self.delete_rows_of(id);
         self.notify(WebhookEvent::MeetingDeleted, id, &EventContent::Meeting(Arc::clone(&meeting)));
         self.meetings.remove(&id);
@@ -239,6 +241,7 @@ impl State {
         let meeting = Meeting { status, locked: false, ended_at, occurrence, ..Meeting::clone(meeting) };
         self.stop_recordings(id, |_| true);
         self.end_live_captions(id);
+        self.end_streaming(id);
         self.disconnect_all(id);
         self.remove_waiting_room_message(id);
         self.end_polls(id);

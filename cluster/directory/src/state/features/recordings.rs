@@ -104,13 +104,14 @@ impl State {
         self.recordings(meeting).any(|one| one.is_held || one.delete_at.is_some_and(|at| at > now))
     }
 
-    /// The nodes that subscribe to a meeting's media for recording or speech recognition, each paired with the room
-    /// that it subscribes to.
+    /// The nodes that subscribe to a meeting's media for recording, streaming or speech recognition, each paired with
+    /// the room that it subscribes to.
     pub fn listeners(&self, meeting: MeetingId) -> impl Iterator<Item = (RoomId, NodeId)> {
         let main = self.meeting(meeting).map(|record| record.room);
         let recorded = self.running_recordings_of(meeting);
         let recorders = recorded.filter_map(move |one| Some((one.room.or(main)?, one.recorder?.node)));
-        recorders.chain(self.recognized_rooms(meeting))
+        let encoder = main.zip(self.stream(meeting).map(|stream| stream.encoder.node));
+        recorders.chain(self.recognized_rooms(meeting)).chain(encoder)
     }
 
     pub(crate) fn execute_recording_command(&mut self, command: &RecordingCommand) -> Result<Applied, Rejection> {

@@ -64,6 +64,7 @@ impl State {
         if let Some(key) = self.keys.remove(&id) {
             self.index.change_key(Some(&key), None);
             self.remove_maker(Secret::ApiKey(id));
+            self.stop_streams_of_key(id);
         }
     }
 }

@@ -95,9 +95,11 @@ impl State {
                 Secret::ApiKey(id) => self.remove_key(id),
                 Secret::LiveKitKey(id) => {
                     self.livekit_keys.remove(&id);
+                    self.stop_streams_of_key(id);
                 }
                 Secret::Invitation(id) => self.remove_invitation(id),
                 Secret::Webhook(_) => {}
+                Secret::WatchLink(meeting) => self.revoke_watch_link(meeting),
                 Secret::Share { meeting, recording } => {
                     self.recording_shares.remove(&(meeting, recording));
                 }

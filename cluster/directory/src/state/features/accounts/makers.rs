@@ -27,6 +27,8 @@ pub enum Secret {
     },
     /// A calendar feed, by its digest.
     CalendarFeed(u128),
+    /// The link to the streams of a meeting.
+    WatchLink(MeetingId),
 }
 
 enum_layout!(Secret {
@@ -36,6 +38,7 @@ enum_layout!(Secret {
     3 since 4: Webhook(id),
     4 since 4: Share { meeting, recording },
     5 since 4: CalendarFeed(digest),
+    6 since 4: WatchLink(meeting),
 });
 
 /// The kind and the id of a [`Secret`], as the key of a row.
@@ -50,6 +53,7 @@ impl Secret {
             Self::Webhook(id) => (3, id.uuid().as_u128()),
             Self::Share { recording, .. } => (4, recording.uuid().as_u128()),
             Self::CalendarFeed(digest) => (5, digest),
+            Self::WatchLink(meeting) => (6, meeting.uuid().as_u128()),
         }
     }
 }
@@ -86,6 +90,10 @@ impl State {
                 return (!keeps_link).then_some(Secret::Share { meeting, recording }).into_iter().collect();
             }
             Command::CalendarFeed(CalendarFeedCommand::Create { digest, .. }) => Secret::CalendarFeed(*digest),
+            Command::Stream(command) => {
+                let unlinked = command.linked_meeting().filter(|meeting| self.watch_link(*meeting).is_none());
+                return unlinked.map(Secret::WatchLink).into_iter().collect();
+            }
             _ => return Vec::new(),
         }]
     }
@@ -152,7 +160,7 @@ impl State {
             Secret::LiveKitKey(id) => &self.livekit_key(id)?.created_by,
             Secret::Invitation(id) => &self.invitation(id)?.created_by,
             Secret::Webhook(id) => &self.webhook(tenant, id)?.created_by,
-            Secret::Share { .. } | Secret::CalendarFeed(_) => return None,
+            Secret::Share { .. } | Secret::CalendarFeed(_) | Secret::WatchLink(_) => return None,
         };
         named.as_ref().filter(|named| key_named(named).is_some() || self.is_only_a_person(tenant, named))
     }

@@ -24,6 +24,8 @@ impl State {
     /// The nodes that serve participants or viewers of a meeting.
     pub fn nodes_serving(&self, meeting: MeetingId) -> impl Iterator<Item = &Node> {
         let mut nodes: BTreeSet<NodeId> = self.audience_nodes(meeting).collect();
+        // The encoder needs the notices with interim captions.
+        nodes.extend(self.stream(meeting).map(|stream| stream.encoder.node));
         // Search the shorter of the two lists.
         if self.connected_count(meeting) as usize <= self.nodes.len() {
             nodes.extend(self.connected(meeting).filter_map(|one| Some(one.session.as_ref()?.node)));

@@ -10,7 +10,7 @@ use crate::model::{
 use crate::state::index::is_live;
 use crate::state::{
     ClientChange, Command, Invitee, LiveKitCommand, MeetingPatch, NewMeeting, PersonalRoomCommand, PolicyRejection,
-    Proposal, RecordingCommand, ScheduleCommand, ShareCommand, State,
+    Proposal, RecordingCommand, ScheduleCommand, ShareCommand, State, StreamCommand,
 };
 
 type Checked = Result<(), PolicyRejection>;
@@ -147,6 +147,12 @@ impl<'c> Checks<'c> {
             Command::Recording(RecordingCommand::Start { .. } | RecordingCommand::Resume { .. }) => {
                 self.of_author(Right::Host)?;
                 self.of_author(Right::Record)
+            }
+            Command::Stream(
+                StreamCommand::Start(_) | StreamCommand::AddTarget { .. } | StreamCommand::CreateLink { .. },
+            ) => {
+                self.of_author(Right::Host)?;
+                self.of_author(Right::Stream)
             }
             Command::Share(ShareCommand::Share { audience, access, .. }) => {
                 self.of_author(Right::Host)?;

@@ -13,6 +13,7 @@ enum_layout!(Right {
     5 since 4: Record,
     6 since 4: SharePublicly,
     7 since 4: Encrypt,
+    8 since 4: Stream,
 });
 enum_layout!(LockableSetting {
     0 since 4: WaitingRoomEnabled,

@@ -124,6 +124,7 @@ impl State {
         let Some(meeting) = self.meeting(id).filter(is_governed).cloned() else { return };
         self.conform_settings(&meeting);
         self.conform_roles(&meeting);
+        self.conform_stream(id);
         let forbidden = self.running_recordings_of(id).filter(|recording| {
             let starter = recording.started_by.and_then(|by| self.participant(id, by));
             let user = starter.map_or(Some(&meeting.creator), |one| one.user.as_ref());

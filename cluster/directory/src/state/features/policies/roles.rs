@@ -35,7 +35,7 @@ impl State {
     }
 
     /// An API key with a role of its own needs the right both by that role and as the user for whom it acts.
-    pub(super) fn author_has_right(&self, author: &Author, right: Right) -> bool {
+    pub(crate) fn author_has_right(&self, author: &Author, right: Right) -> bool {
         let of_key = author.key.and_then(|key| self.key(key)?.user_type.as_deref());
         let key_allows = of_key.zip(self.policy(&author.tenant)).is_none_or(|(role, by)| by.allows(Some(role), right));
         key_allows && self.has_right(&author.tenant, author.user.as_ref(), right)

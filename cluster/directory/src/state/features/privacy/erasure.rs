@@ -490,6 +490,7 @@ impl State {
             | EventKind::Voted { .. }
             | EventKind::ListChanged { .. }
             | EventKind::RecordingsChanged { .. }
+            | EventKind::StreamChanged { .. }
             | EventKind::LiveCaptionsChanged { .. }
             | EventKind::CaptionsChanged { .. }
             | EventKind::NewObjectDeleted { .. } => false,

@@ -36,7 +36,8 @@ impl State {
             | EventContent::File(_)
             | EventContent::Poll(_)
             | EventContent::Question(_)
-            | EventContent::Recording(_) => None,
+            | EventContent::Recording(_)
+            | EventContent::Stream { .. } => None,
         };
         let tenant = identity.tenant();
         let all = self.webhooks(tenant).flat_map(|webhook: &Webhook| self.deliveries_before(webhook.id, None));
@@ -62,7 +63,10 @@ impl State {
         }
         let is_erased = |id| self.participant(meeting, id).is_none_or(|one| one.is_erased);
         match &delivery.content {
-            EventContent::Webhook | EventContent::Meeting(_) | EventContent::Recording(_) => false,
+            EventContent::Webhook
+            | EventContent::Meeting(_)
+            | EventContent::Recording(_)
+            | EventContent::Stream { .. } => false,
             EventContent::Participant(one) => one.name == ANONYMOUS && is_erased(one.id),
             EventContent::Message(at) => self.message_at(meeting, *at).is_none_or(|one| is_erased(one.participant)),
             EventContent::File(id) => self.file(meeting, *id).is_none_or(|one| is_erased(one.participant)),

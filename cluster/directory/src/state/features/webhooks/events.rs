@@ -56,6 +56,9 @@ webhook_events! {
     20 since 3: RecordingDeleted = "recording.deleted",
     21 since 4: TrackPublished = "track.published",
     22 since 4: TrackUnpublished = "track.unpublished",
+    23 since 4: StreamStarted = "stream.started",
+    24 since 4: StreamStopped = "stream.stopped",
+    25 since 4: StreamTargetFailed = "stream.target_failed",
 }
 
 impl WebhookEvent {

@@ -180,6 +180,10 @@ pub enum EventContent {
     Poll(PollId),
     Question(QuestionId),
     Recording(RecordingId),
+    Stream {
+        stream: crate::state::StreamId,
+        failure: Option<Arc<crate::state::TargetFailure>>,
+    },
 }
 
 struct_layout!(Webhook {
@@ -228,4 +232,5 @@ enum_layout!(EventContent {
     5 since 2: Poll(poll),
     6 since 2: Question(question),
     7 since 3: Recording(recording),
+    8 since 4: Stream { stream, failure },
 });

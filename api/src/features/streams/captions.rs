@@ -1,0 +1,87 @@
+//! Collects the recent captions of a stream on its encoder's node, for `captions.json`.
+
+use std::collections::VecDeque;
+
+use plenary_directory::model::{MeetingId, Participant, ParticipantId, SourceType, Timestamp};
+use plenary_directory::state::State;
+use plenary_protocol::Push;
+use serde::Serialize;
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::room_bus::{Listener, NoticeContent, RoomBus};
+
+/// How long a line is listed. Viewers are at most a playlist behind.
+const KEPT_MS: i64 = 20_000;
+
+/// The maximum number of lines, since every viewer fetches all of them each second.
+const LINES_MAX: usize = 100;
+
+/// The stored and interim captions of a meeting's main room.
+#[derive(Debug)]
+pub struct CaptionFeed {
+    meeting: MeetingId,
+    listener: Listener,
+    /// The log index up to which stored captions have been read.
+    revision: u64,
+    lines: VecDeque<Line>,
+    is_changed: bool,
+}
+
+#[derive(Debug, Serialize)]
+struct Line {
+    /// When the line arrived, in Unix milliseconds.
+    at: i64,
+    name: String,
+    text: String,
+    #[serde(skip)]
+    speaker: Option<ParticipantId>,
+}
+
+impl CaptionFeed {
+    /// Begins with the captions that follow `state`.
+    #[must_use]
+    pub fn new(bus: &RoomBus, state: &State, meeting: MeetingId) -> Self {
+        let listener = bus.listen(meeting, ParticipantId::from_uuid(Uuid::now_v7()), None);
+        Self { meeting, listener, revision: state.revision(), lines: VecDeque::new(), is_changed: true }
+    }
+
+    /// Returns `captions.json` at the first call, and whenever it has changed.
+    pub fn poll(&mut self, state: &State, now: Timestamp) -> Option<Vec<u8>> {
+        let (meeting, at) = (self.meeting, now.millis());
+        while let Ok(notice) = self.listener.notices.try_recv() {
+            let NoticeContent::Data { push } = &notice.content else { continue };
+            let Ok(Push::Captions { captions }) = serde_json::from_str(push) else { continue };
+            for one in captions {
+                let speaker = one.participant.and_then(|id| id.parse().ok());
+                self.add(state, Line { at, name: one.name, text: one.text, speaker });
+            }
+        }
+        for (_, one) in state.captions_after(meeting, self.revision).filter(|(_, one)| one.room.is_none()) {
+            self.add(state, Line { at, name: one.name.clone(), text: one.text.clone(), speaker: one.participant });
+        }
+        self.revision = state.revision();
+        let before = self.lines.len();
+        self.lines.retain(|one| at - one.at < KEPT_MS && one.speaker.is_none_or(|id| state.may_stream(meeting, id)));
+        let is_changed = std::mem::take(&mut self.is_changed) || self.lines.len() != before;
+        is_changed.then(|| json!({"lines": self.lines}).to_string().into_bytes())
+    }
+
+    fn add(&mut self, state: &State, line: Line) {
+        let agrees = |id| state.may_stream(self.meeting, id);
+        // A line without a speaker may be the words of anyone who can be heard.
+        let all_agree = || state.connected(self.meeting).filter(|one| is_audible(one)).all(|one| agrees(one.id));
+        if line.speaker.map_or_else(all_agree, agrees) {
+            if self.lines.len() == LINES_MAX {
+                self.lines.pop_front();
+            }
+            self.lines.push_back(line);
+            self.is_changed = true;
+        }
+    }
+}
+
+fn is_audible(one: &Participant) -> bool {
+    let mut tracks = one.session.iter().flat_map(|session| &session.tracks);
+    one.room.is_none() && tracks.any(|track| track.source.source_type() == SourceType::Microphone && !track.muted)
+}

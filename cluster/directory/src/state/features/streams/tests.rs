@@ -1,0 +1,107 @@
+//! Tests of streams, their consents and their links.
+
+use super::*;
+use crate::model::Preset;
+use crate::state::tests::{
+    Applied, Command, Log, NewMeeting, Uuid, address, campus, meeting, new_meeting, person, refused,
+};
+use crate::state::{PolicyCommand, StreamCommand, WatchSecret};
+
+fn id() -> StreamId {
+    StreamId::from_uuid(Uuid::from_u128(1))
+}
+
+fn destination() -> Destination {
+    Destination { server: "rtmp://a.example:1935".to_owned(), sealed: [1].into() }
+}
+
+fn start(n: u128) -> Command {
+    let (link, targets) = (Some(WatchSecret { digest: n, sealed: [2].into() }), vec![destination()]);
+    let (node, participant) = (NodeId::new(1), Some(person(1)));
+    let new = NewStream { id: id(), meeting: meeting(n), node, participant, targets, link, quota: 1 };
+    Command::Stream(StreamCommand::Start(Arc::new(new)))
+}
+
+fn streaming() -> Log {
+    let mut log = Log::with_users();
+    assert_eq!(log.run(start(1)), refused(Rejection::NotSupportedYet));
+    log.run(Command::SetClusterVersion { version: 4 });
+    assert_eq!(log.run(start(1)), Applied::Done);
+    log
+}
+
+#[test]
+fn a_stream_needs_a_live_unencrypted_meeting_and_quota() {
+    let mut log = streaming();
+    assert_eq!(log.run(start(1)), refused(StreamRejection::Running.into()));
+    for (n, e2ee, rejection) in
+        [(2, true, StreamRejection::Encrypted), (3, false, StreamRejection::TooMany { limit: 1 })]
+    {
+        log.run(Command::CreateMeeting(Arc::new(NewMeeting { e2ee, ..new_meeting(n) })));
+        assert_eq!(log.run(start(n)), refused(Rejection::MeetingNotLive));
+        log.run(Command::StartMeeting { meeting: meeting(n) });
+        assert_eq!(log.run(start(n)), refused(rejection.into()));
+    }
+    log.run(Command::EndMeeting { meeting: meeting(1) });
+    assert_eq!(log.run(start(3)), Applied::Done);
+}
+
+#[test]
+fn people_consent_for_one_stream_and_programs_for_the_occurrence() {
+    let (mut log, meeting) = (streaming(), meeting(1));
+    let agree = |n, given_by| {
+        Command::Stream(StreamCommand::Consent { meeting, participant: person(n), agrees: true, given_by })
+    };
+    let streamed = |log: &Log| [1, 2, 3].map(|n| log.state.may_stream(meeting, person(n)));
+    log.run(agree(3, ConsentSource::Program));
+    assert_eq!(streamed(&log), [true, false, true]);
+    log.run(Command::Stream(StreamCommand::Stop { meeting, stream: id() }));
+    assert_eq!(log.run(agree(2, ConsentSource::Person)), refused(StreamRejection::NotRunning.into()));
+    assert_eq!(streamed(&log), [false, false, true]);
+    log.run(Command::EndMeeting { meeting });
+    assert_eq!(streamed(&log), [false; 3]);
+}
+
+#[test]
+fn a_takeover_interrupts_the_stream_and_rejects_the_old_encoder() {
+    let (mut log, meeting, stream) = (streaming(), meeting(1), id());
+    let report = |epoch| Command::Stream(StreamCommand::Report { meeting, stream, epoch, status: EncoderStatus::Live });
+    let is_interrupted = |log: &Log| log.state.is_interrupted(log.state.stream(meeting).unwrap());
+    let (first, node) = (log.index, NodeId::new(1));
+    assert!(!is_interrupted(&log) && log.state.listeners(meeting).count() == 1);
+    log.run(Command::Stream(StreamCommand::Assign { meeting, stream, expected: first, node }));
+    assert_eq!(log.run(report(first)), refused(Rejection::AssignmentNotCurrent));
+    assert!(is_interrupted(&log));
+    log.run(report(first + 1));
+    assert!(!is_interrupted(&log));
+    log.run(Command::NodeDown { node, epoch: log.epoch(1) });
+    assert!(is_interrupted(&log) && log.last_events().contains(&EventKind::StreamChanged { meeting }));
+}
+
+#[test]
+fn targets_are_limited_and_their_ids_are_not_reused() {
+    let (mut log, meeting, stream) = (streaming(), meeting(1), id());
+    log.run(Command::Stream(StreamCommand::RemoveTarget { meeting, stream, target: 1 }));
+    let add = Command::Stream(StreamCommand::AddTarget { meeting, stream, destination: Arc::new(destination()) });
+    let results = [(); 4].map(|()| log.run(add.clone()));
+    assert_eq!(results[3], refused(StreamRejection::TooManyTargets.into()));
+    assert!(log.state.stream(meeting).unwrap().targets.iter().map(|one| one.id).eq(2..=4));
+}
+
+#[test]
+fn a_stricter_policy_stops_the_stream() {
+    let mut log = streaming();
+    let policy = Preset::Confidential.policy().into();
+    assert_eq!(
+        log.run(Command::Policy(PolicyCommand::Set { tenant: campus(), policy, expected: None })),
+        Applied::Done
+    );
+    assert_eq!(log.state.streams().count(), 0);
+}
+
+#[test]
+fn a_restored_backup_has_the_link_but_no_stream() {
+    let mut state = streaming().state;
+    state.restore(address(9), 4, state.now()).unwrap();
+    assert_eq!((state.streams().count(), state.watched_meeting(1)), (0, Some(meeting(1))));
+}
