@@ -20,7 +20,7 @@ const URL: &str = "rtmps://live.example/app/s3cret";
 /// Starts a stream, and returns the path of its watch page.
 async fn start(scene: &Scene) -> String {
     let started = scene.get("host", "POST", "stream/start", json!({"targets": [{"url": URL}]})).await;
-    format!("/live/{}", text(&started["link"]["watch_url"]).rsplit('/').next().unwrap())
+    format!("/live/{}", text(&started["link"]["watch_url"]).rsplit('/').next().expect("a secret"))
 }
 
 async fn fetch(scene: &Scene, page: &str, file: &str) -> Answer {
