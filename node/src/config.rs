@@ -33,7 +33,7 @@ pub(crate) use scalar::time;
 pub use sections::auth::{Auth, Claims, Issuer};
 pub use sections::bootstrap::Bootstrap;
 pub use sections::bucket::{Bucket, Role, RoleSource};
-pub use sections::features::{Mail, OAuth, Recording, Retention, Speech, Webhooks};
+pub use sections::features::{Mail, OAuth, Recording, Retention, Speech, Streaming, Webhooks};
 pub use sections::ldap::{GroupRole, Ldap, LdapAttributes};
 pub use sections::media::{Media, Turn};
 pub use sections::memory::Memory;
@@ -90,6 +90,8 @@ pub struct Config {
     pub quotas: Quotas,
     /// Recordings of meetings.
     pub recording: Recording,
+    /// Live streams.
+    pub streaming: Streaming,
     /// Live captions.
     pub speech: Speech,
     /// Invitations and reminders.
@@ -123,6 +125,7 @@ impl Default for Config {
             storage: Storage::default(),
             quotas: Quotas::default(),
             recording: Recording::default(),
+            streaming: Streaming::default(),
             speech: Speech::default(),
             mail: Mail::default(),
             webhooks: Webhooks::default(),

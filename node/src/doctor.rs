@@ -209,7 +209,7 @@ async fn check_services(config: &Config, cluster: Uuid, now: Timestamp) -> Vec<F
         mail::check(&config.mail),
         ldap::check(&config.auth.ldap),
         providers::check(config, now),
-        within_timeout(ffmpeg::CHECK, ffmpeg::check(&config.recording)),
+        within_timeout(ffmpeg::CHECK, ffmpeg::check(config)),
         within_timeout(machine::DISK, machine::check_disk(config)),
     );
     let mut findings = [turn, bucket, mail, ldap, providers, ffmpeg, disk, machine::check_buffers()].concat();

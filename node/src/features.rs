@@ -13,6 +13,7 @@ pub(crate) mod quality;
 pub(crate) mod quotas;
 pub(crate) mod recordings;
 pub(crate) mod signing_secrets;
+pub(crate) mod streams;
 pub(crate) mod webhooks;
 pub(crate) mod whiteboards;
 

@@ -4,6 +4,8 @@
 mod mp4;
 mod webm;
 
+pub use webm::live;
+
 use crate::codec::Codec;
 use crate::index::{Format, Fragment};
 

@@ -37,6 +37,7 @@ mod whiteboard;
 
 pub use chapters::Chapter;
 pub use codec::Codec;
+pub use container::live;
 pub use file::{Piece, TrackFile};
 pub use frame::{Frame, Setup};
 pub use index::{IndexError, PartIndex, Span, TrackInfo};

@@ -22,7 +22,7 @@ pub fn write(unit: &[u8], out: &mut Vec<u8>) {
 }
 
 /// The units of a frame.
-fn read(mut frame: &[u8]) -> impl Iterator<Item = &[u8]> {
+pub(crate) fn read(mut frame: &[u8]) -> impl Iterator<Item = &[u8]> {
     std::iter::from_fn(move || {
         let (length, after) = frame.split_first_chunk()?;
         let (unit, rest) = after.split_at_checked(usize::try_from(u32::from_be_bytes(*length)).ok()?)?;

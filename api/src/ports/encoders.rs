@@ -2,13 +2,13 @@
 
 use axum::body::Bytes;
 use futures_util::future::BoxFuture;
-use plenary_directory::model::{Assignment, MeetingId, NodeId};
+use plenary_directory::model::{Assignment, NodeId};
 use plenary_directory::state::StreamId;
 
 /// The encoders of the cluster.
 pub trait Encoders: Send + Sync + 'static {
     /// Chooses the node for a new stream. The error tells hosts why no node can encode it.
-    fn choose(&self, meeting: MeetingId) -> BoxFuture<'_, Result<NodeId, String>>;
+    fn choose(&self) -> BoxFuture<'_, Result<NodeId, String>>;
 
     /// Reads a playlist, a segment or `captions.json`. `file` comes from a URL, and has not been validated.
     fn read(&self, stream: StreamId, encoder: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>>;

@@ -3,14 +3,14 @@
 use axum::body::Bytes;
 use futures_util::future::{BoxFuture, ready};
 use plenary_api::ports::encoders::Encoders;
-use plenary_directory::model::{Assignment, MeetingId, NodeId};
+use plenary_directory::model::{Assignment, NodeId};
 use plenary_directory::state::StreamId;
 
 /// The node, or why there is none.
 pub(crate) struct FakeEncoders(pub(crate) Result<NodeId, String>);
 
 impl Encoders for FakeEncoders {
-    fn choose(&self, _: MeetingId) -> BoxFuture<'_, Result<NodeId, String>> {
+    fn choose(&self) -> BoxFuture<'_, Result<NodeId, String>> {
         Box::pin(ready(self.0.clone()))
     }
 

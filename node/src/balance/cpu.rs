@@ -5,9 +5,10 @@
 //! own CPU time matters.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rustix::thread::{CpuSet, sched_getaffinity};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 
@@ -27,7 +28,7 @@ impl CpuUsage {
         let time = clock_gettime(ClockId::ProcessCPUTime);
         let used = Duration::try_from(time).unwrap_or_default();
         let Some((before, since)) = self.last.replace((used, now)) else { return 0 };
-        let Some(cores) = limit(&fs::read_to_string("/proc/self/cgroup").unwrap_or_default()) else { return 0 };
+        let Some((cores, _)) = limit() else { return 0 };
         let available = now.saturating_duration_since(since).mul_f64(cores);
         let percent = used.saturating_sub(before).as_nanos() * 100 / available.as_nanos().max(1);
         u8::try_from(percent).map_or(100, |percent| percent.min(100))
@@ -36,11 +37,49 @@ impl CpuUsage {
 
 /// Whether a CPU limit applies. If so, any busy process in the cgroup can delay media.
 pub(crate) fn is_limited() -> bool {
-    limit(&fs::read_to_string("/proc/self/cgroup").unwrap_or_default()).is_some()
+    limit().is_some()
 }
 
-/// The lowest CPU limit that applies to the process, in cores. `groups` is the content of `/proc/self/cgroup`.
-fn limit(groups: &str) -> Option<f64> {
+/// Measures the CPU time that another process of this node could use, in cores.
+pub(crate) async fn spare_cores(period: Duration) -> Option<f64> {
+    let allowed = sched_getaffinity(None).ok()?;
+    let idle = || Some(idle_time(&fs::read_to_string("/proc/stat").ok()?, &allowed));
+    let (idle, below_limit) = tokio::join!(rate(period, idle), cores_below_limit(period));
+    idle.into_iter().chain(below_limit).min_by(f64::total_cmp)
+}
+
+/// Measures how far all processes of the cgroup together stay below its limit; `None` without a limit.
+pub(crate) async fn cores_below_limit(period: Duration) -> Option<f64> {
+    let (cores, folder) = limit()?;
+    let read = |file: &str| fs::read_to_string(folder.join(file)).ok();
+    let version_1 = || read("cpuacct.usage")?.trim().parse().ok().map(Duration::from_nanos);
+    let version_2 = || {
+        let micros = read("cpu.stat")?.lines().find_map(|line| line.strip_prefix("usage_usec ")?.parse().ok());
+        micros.map(Duration::from_micros)
+    };
+    Some(cores - rate(period, || version_2().or_else(version_1)).await.unwrap_or(0.0))
+}
+
+/// How fast a total of CPU time grows, in cores.
+async fn rate(period: Duration, total: impl Fn() -> Option<Duration>) -> Option<f64> {
+    let (before, since) = (total()?, Instant::now());
+    tokio::time::sleep(period).await;
+    Some(total()?.saturating_sub(before).div_duration_f64(since.elapsed()))
+}
+
+/// The time that these cores have been idle or waiting for I/O. `/proc/stat` counts hundredths of a second.
+fn idle_time(stat: &str, allowed: &CpuSet) -> Duration {
+    let of_core = |line: &str| {
+        let (core, times) = line.strip_prefix("cpu")?.split_once(' ')?;
+        let idle = times.split(' ').skip(3).take(2).filter_map(|ticks| ticks.parse::<u64>().ok());
+        allowed.is_set(core.parse().ok()?).then(|| idle.sum::<u64>())
+    };
+    Duration::from_millis(10 * stat.lines().filter_map(of_core).sum::<u64>())
+}
+
+/// The lowest CPU limit that applies to the process, in cores, and the folder of its cgroup.
+fn limit() -> Option<(f64, PathBuf)> {
+    let groups = fs::read_to_string("/proc/self/cgroup").ok()?;
     // Inside a container, the path may be the host's and not exist here. The limit at the mount point applies then.
     let paths = groups.lines().filter_map(group_path).flat_map(|path| Path::new(path).ancestors());
     let folders =
@@ -49,9 +88,9 @@ fn limit(groups: &str) -> Option<f64> {
     let limits = folders.filter_map(|folder| {
         let version_1 =
             || Some(format!("{} {}", read(&folder, "cpu.cfs_quota_us")?, read(&folder, "cpu.cfs_period_us")?));
-        cores(&read(&folder, "cpu.max").or_else(version_1)?)
+        Some((cores(&read(&folder, "cpu.max").or_else(version_1)?)?, folder))
     });
-    limits.min_by(f64::total_cmp)
+    limits.min_by(|one, other| one.0.total_cmp(&other.0))
 }
 
 /// The path in a line such as `4:cpu,cpuacct:/docker/1`, if that cgroup can limit CPU time.
@@ -71,6 +110,14 @@ fn cores(limit: &str) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_allowed_cores_count_as_idle() {
+        let mut allowed = CpuSet::new();
+        allowed.set(1);
+        let stat = "cpu  9 9 9 900 9 9\ncpu0 1 2 3 400 5 6\ncpu1 1 2 3 250 50 6\nintr 1 2 3 4 5\n";
+        assert_eq!(idle_time(stat, &allowed), Duration::from_secs(3));
+    }
 
     #[test]
     fn limits_of_both_versions_are_read() {

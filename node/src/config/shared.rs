@@ -72,6 +72,8 @@ impl Config {
             recording.compose,
             recording.keep_days,
             recording.wait_seconds,
+            streaming.cdn_url => config.streaming.cdn_base().unwrap_or_default(),
+            streaming.tenant_streams,
             speech.model,
             speech.threads,
             mail.smtp => config.mail.smtp.0,

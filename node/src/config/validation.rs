@@ -36,6 +36,7 @@ impl Config {
             ("http.idle_timeout", self.http.idle_timeout),
             ("storage.copy_mb_per_second", self.storage.copy_mb_per_second),
             ("recording.camera_height", u32::from(self.recording.camera_height)),
+            ("streaming.memory_mb", self.streaming.memory_mb),
             ("webhooks.retry_ms", self.webhooks.retry_ms),
             ("webhooks.retry_days", self.webhooks.retry_days),
         ] {
@@ -88,6 +89,7 @@ impl Config {
     fn check_http(&self) -> Result<(), ConfigError> {
         check_url("http.url", &self.http.url, "meet.example.org")?;
         check_url("http.node_url", &self.http.node_url, "node3.meet.example.org")?;
+        check_url("streaming.cdn_url", &self.streaming.cdn_url, "live.example.org")?;
         if self.http.url.is_empty() && !self.tls.is_on() && !self.mail.smtp.0.is_empty() {
             return Err(invalid(
                 "http.url",

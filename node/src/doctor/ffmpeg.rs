@@ -1,4 +1,4 @@
-//! Checks that ffmpeg can create the composite of a recording: it draws a name, and encodes H.264 and AAC.
+//! Checks that ffmpeg can create composites and live streams: it draws a name, and encodes H.264 and AAC.
 
 use std::io;
 use std::process::{Output, Stdio};
@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use tokio::process::Command;
 
 use super::finding::Finding;
-use crate::config::Recording;
+use crate::config::Config;
 
 pub(super) const CHECK: &str = "ffmpeg";
 
@@ -20,20 +20,27 @@ const INPUTS: &str =
 const OUTPUTS: &str = "-map [drawn] -frames:v 1 -pix_fmt gray -f rawvideo pipe:1 \
                        -map [encoded] -map 1 -t 0.1 -c:v libx264 -threads 1 -c:a aac -f null -";
 
-pub(super) async fn check(config: &Recording) -> Vec<Finding> {
-    if !config.compose {
+pub(super) async fn check(config: &Config) -> Vec<Finding> {
+    let streams = config.streaming.node_streams > 0;
+    if !config.recording.compose && !streams {
         return Vec::new();
     }
     // The subtitle is in the argument, so that the check needs no disk space.
     let filter = format!("[0]subtitles='data\\:text/plain;base64,{}',split[drawn][encoded]", STANDARD.encode(SUBTITLE));
     let mut command = Command::new("ffmpeg");
-    command.args(INPUTS.split(' ')).args(["-filter_complex", &filter]).args(OUTPUTS.split(' '));
+    command.args(INPUTS.split(' ')).args(["-filter_complex", &filter]);
+    if streams {
+        // Streams need this option, which came with ffmpeg 5.1.
+        command.args(["-fps_mode", "passthrough"]);
+    }
+    command.args(OUTPUTS.split(' '));
     vec![judge(command.stdin(Stdio::null()).kill_on_drop(true).output().await)]
 }
 
 fn judge(output: io::Result<Output>) -> Finding {
-    let affected = "recordings that this node finishes get no combined video";
-    let fix = "install ffmpeg with libx264 and libass (`apt install ffmpeg`), or set `recording.compose = false`";
+    let affected = "recordings that this node finishes get no combined video, and it encodes no live streams";
+    let fix = "install ffmpeg 5.1 or later with libx264 and libass (`apt install ffmpeg`), or set \
+               `recording.compose = false` and `streaming.node_streams = 0`";
     match output {
         Err(error) => Finding::warning(CHECK, format!("ffmpeg can't be started: {error}"), affected, fix),
         Ok(output) if !output.status.success() => {
@@ -44,7 +51,7 @@ fn judge(output: io::Result<Output>) -> Finding {
         Ok(output) if output.stdout.iter().all(|brightness| *brightness < 128) => Finding::warning(
             CHECK,
             "ffmpeg finds no font",
-            "the combined videos of recordings show no names",
+            "live streams and the combined videos of recordings show no names",
             "install a font (`apt install fonts-dejavu-core`)",
         ),
         Ok(_) => Finding::ok(CHECK, "it encodes H.264 and AAC, and draws text"),

@@ -38,7 +38,11 @@ impl Text {
 
 /// Formats texts as an Advanced SubStation Alpha file.
 pub(crate) fn subtitles(canvas: Canvas, texts: &[Text]) -> String {
-    let Canvas { width, height } = canvas;
+    subtitles_within(canvas, canvas, texts)
+}
+
+/// Formats the texts for a picture that will become a part of `canvas`.
+pub(crate) fn subtitles_within(Canvas { width, height }: Canvas, canvas: Canvas, texts: &[Text]) -> String {
     let mut file = format!(
         "[Script Info]\nScriptType: v4.00+\nPlayResX: {width}\nPlayResY: {height}\nWrapStyle: 2\nScaledBorderAndShadow: yes\n\n\
          [V4+ Styles]\nFormat: Name, Fontname, Fontsize, PrimaryColour, OutlineColour, BackColour, BorderStyle, Outline, Shadow, \
@@ -50,7 +54,7 @@ pub(crate) fn subtitles(canvas: Canvas, texts: &[Text]) -> String {
     );
     for text in texts {
         let ((Area { x, y, width, height }, content), end) = match text {
-            Text::Name(area, name) | Text::Label(area, name) => ((*area, name), "9:00:00.00"),
+            Text::Name(area, name) | Text::Label(area, name) => ((*area, name), "999:00:00.00"),
             Text::Notice(area, notice) => ((*area, notice), "0:00:05.00"),
         };
         let largest = canvas.scaled(if matches!(text, Text::Name(..)) { 56 } else { 24 }).min(height / 5);

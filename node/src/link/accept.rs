@@ -91,18 +91,20 @@ impl Acceptor {
             (Some(Alpn::Join), Some(Ok(peer))) if peer.role == NodeRole::Joiner && peer.cluster == self.cluster => {
                 return Some(Accepted::JoiningNode(connection));
             }
-            (Some(Alpn::Control | Alpn::Media | Alpn::Streams | Alpn::Objects | Alpn::Turn), Some(Ok(peer))) => {
-                match self.authorize(peer) {
-                    Ok(()) => return Some(Accepted::Member(connection, peer)),
-                    Err(refused) => refused,
-                }
-            }
-            (Some(Alpn::Control | Alpn::Media | Alpn::Streams | Alpn::Objects | Alpn::Turn), None) => {
+            (
+                Some(Alpn::Control | Alpn::Media | Alpn::Streams | Alpn::Objects | Alpn::Turn | Alpn::Live),
+                Some(Ok(peer)),
+            ) => match self.authorize(peer) {
+                Ok(()) => return Some(Accepted::Member(connection, peer)),
+                Err(refused) => refused,
+            },
+            (Some(Alpn::Control | Alpn::Media | Alpn::Streams | Alpn::Objects | Alpn::Turn | Alpn::Live), None) => {
                 (REFUSED, Refusal::NoCertificate, "the peer sent no certificate".to_owned())
             }
-            (Some(Alpn::Control | Alpn::Media | Alpn::Streams | Alpn::Objects | Alpn::Turn), Some(Err(_))) => {
-                (REFUSED, Refusal::BadCertificate, "the certificate names no node".to_owned())
-            }
+            (
+                Some(Alpn::Control | Alpn::Media | Alpn::Streams | Alpn::Objects | Alpn::Turn | Alpn::Live),
+                Some(Err(_)),
+            ) => (REFUSED, Refusal::BadCertificate, "the certificate names no node".to_owned()),
             (Some(Alpn::Join), Some(_)) => {
                 (REFUSED, Refusal::Protocol, "a node with a certificate can't join again".to_owned())
             }

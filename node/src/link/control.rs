@@ -99,6 +99,7 @@ pub struct ControlLink {
     client_streams: StreamConnections,
     object_streams: StreamConnections,
     turn_streams: StreamConnections,
+    live_streams: StreamConnections,
     accepted: Arc<IncomingConnections>,
     /// Removed nodes. This node no longer sends requests to them.
     removed_nodes: Mutex<BTreeSet<NodeId>>,
@@ -158,6 +159,7 @@ impl ControlLink {
         let client_streams = StreamConnections::new(&identity, &dialler, StreamKind::Client)?;
         let object_streams = StreamConnections::new(&identity, &dialler, StreamKind::Object)?;
         let turn_streams = StreamConnections::new(&identity, &dialler, StreamKind::Turn)?;
+        let live_streams = StreamConnections::new(&identity, &dialler, StreamKind::Live)?;
         let (targets, removed_nodes) = (Mutex::default(), Mutex::default());
         let started = Instant::now();
         Ok(Self {
@@ -168,6 +170,7 @@ impl ControlLink {
             client_streams,
             object_streams,
             turn_streams,
+            live_streams,
             accepted,
             removed_nodes,
             started,
@@ -217,9 +220,13 @@ impl ControlLink {
     /// The connections with other nodes, in both directions. Some may be closed already.
     pub(super) fn connections(&self) -> Vec<Connection> {
         let mut all: Vec<Connection> = self.accepted.0.lock().iter().map(|(_, one)| one.clone()).collect();
-        for targets in
-            [&self.targets, &self.client_streams.targets, &self.object_streams.targets, &self.turn_streams.targets]
-        {
+        for targets in [
+            &self.targets,
+            &self.client_streams.targets,
+            &self.object_streams.targets,
+            &self.turn_streams.targets,
+            &self.live_streams.targets,
+        ] {
             all.extend(targets.lock().values().filter_map(|target| Some(target.current()?.1)));
         }
         all
@@ -235,6 +242,7 @@ impl ControlLink {
         self.client_streams.disconnect(node);
         self.object_streams.disconnect(node);
         self.turn_streams.disconnect(node);
+        self.live_streams.disconnect(node);
         self.accepted.close(node);
     }
 
@@ -263,6 +271,7 @@ impl ControlLink {
         self.client_streams.reload(&self.identity)?;
         self.object_streams.reload(&self.identity)?;
         self.turn_streams.reload(&self.identity)?;
+        self.live_streams.reload(&self.identity)?;
         let targets: Vec<Arc<Target>> = self.targets.lock().values().cloned().collect();
         let dialler = Arc::clone(&self.dialler);
         self.dialler.scope.spawn_loop(async move {

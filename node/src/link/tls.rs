@@ -29,10 +29,13 @@ pub(crate) enum Alpn {
     Objects,
     /// Datagrams of TURN clients for the workers of another node.
     Turn,
+    /// Requests to the encoders of live streams.
+    Live,
 }
 
 impl Alpn {
-    const ALL: [Self; 6] = [Self::Control, Self::Media, Self::Join, Self::Streams, Self::Objects, Self::Turn];
+    const ALL: [Self; 7] =
+        [Self::Control, Self::Media, Self::Join, Self::Streams, Self::Objects, Self::Turn, Self::Live];
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
@@ -42,6 +45,7 @@ impl Alpn {
             Self::Streams => "plenary-streams/1",
             Self::Objects => "plenary-objects/1",
             Self::Turn => "plenary-turn/1",
+            Self::Live => "plenary-live/1",
         }
     }
 
@@ -63,7 +67,7 @@ pub(crate) fn control_server(identity: &Identity) -> Result<QuicServerConfig, Pk
     server(
         identity,
         verifier(identity)?.allow_unauthenticated(),
-        &[Alpn::Control, Alpn::Join, Alpn::Streams, Alpn::Objects, Alpn::Turn],
+        &[Alpn::Control, Alpn::Join, Alpn::Streams, Alpn::Objects, Alpn::Turn, Alpn::Live],
     )
 }
 

@@ -68,6 +68,7 @@ impl Parts {
                 measurements: self.peer_requests.quality.clone(),
             }),
             storage: Arc::new(storage),
+            encoders: self.start_streamer(tasks),
         };
         let server = Server::new(settings(&self.config, defaults)?, services, self.peer_requests.whiteboards.clone());
         self.peer_requests.forwarded.get_or_init(|| server.forwarded_requests());
@@ -101,6 +102,8 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         mail_quota: MailQuota { per_user: mail.daily_per_user, per_tenant: mail.daily_per_tenant },
         sender: mail::sender(mail).map_or(defaults.sender, |sender| sender.email.to_string()),
         receivers: config.webhooks.receiver_rules(),
+        cdn_url: config.streaming.cdn_base(),
+        tenant_streams: if config.streaming.tenant_streams == 0 { u32::MAX } else { config.streaming.tenant_streams },
         speech_recognition: !config.speech.model.is_empty(),
         ..defaults
     })

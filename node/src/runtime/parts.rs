@@ -130,6 +130,7 @@ impl Parts {
             media: OnceLock::new(),
             workers: OnceLock::new(),
             forwarded: OnceLock::new(),
+            streamer: OnceLock::new(),
             storage: Arc::default(),
             key_replacement: OnceLock::new(),
         });

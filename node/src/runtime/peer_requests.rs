@@ -22,6 +22,7 @@ use crate::features::audit::keyring::KeyringFile;
 use crate::features::model_status::{self, SharedModelStatus};
 use crate::features::quality::live;
 use crate::features::quality::survey::Measurements;
+use crate::features::streams::Streamer;
 use crate::features::whiteboards;
 use crate::link::bootstrap::Responder;
 use crate::link::{EnrollError, EnrollReply, EnrollRequest, Handler, StreamKind, reach, request_tag, room_bus};
@@ -55,6 +56,8 @@ pub(super) struct PeerRequests {
     /// Empty until clients can connect.
     pub(super) forwarded: OnceLock<ForwardedRequests>,
     /// Empty until this node has registered.
+    pub(super) streamer: OnceLock<Arc<Streamer>>,
+    /// Empty until this node has registered.
     pub(super) storage: Arc<OnceLock<ObjectStorage>>,
     /// Empty until the admin socket is open.
     pub(super) key_replacement: OnceLock<Arc<KeyReplacement>>,
@@ -81,6 +84,11 @@ impl Handler for PeerRequests {
                 StreamKind::Turn => {
                     if let Some(workers) = self.workers.get() {
                         workers.serve(stream).await;
+                    }
+                }
+                StreamKind::Live => {
+                    if let Some(streamer) = self.streamer.get() {
+                        streamer.serve(stream).await;
                     }
                 }
                 StreamKind::Object => {

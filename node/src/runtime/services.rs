@@ -31,6 +31,7 @@ use crate::features::quality::monitor::QualityMonitor;
 use crate::features::quotas;
 use crate::features::recordings::{self, Recorder};
 use crate::features::signing_secrets;
+use crate::features::streams::{self, Streamer};
 use crate::features::webhooks::WebhookSender;
 use crate::features::whiteboards;
 use crate::link::StreamKind;
@@ -246,6 +247,24 @@ impl Parts {
         let settings = recordings::Settings::from_config(&self.config);
         let recorder = Recorder::new(self.id(), self.directory(), self.raft.agreed_clock(), taps, storage, settings);
         tasks.spawn("recordings", |cancelled| recorder.run(cancelled));
+    }
+
+    /// Encodes the live streams that the directory assigns to this node.
+    pub(super) fn start_streamer(&self, tasks: &mut Tasks) -> Arc<Streamer> {
+        let streamer = Arc::new(Streamer {
+            node: self.id(),
+            directory: self.directory(),
+            clock: self.raft.agreed_clock(),
+            peers: self.peer_streams(StreamKind::Live),
+            taps: Taps::new(self.workers.mailboxes()),
+            room_bus: self.peer_requests.room_bus.clone(),
+            secrets: self.signing_secrets(),
+            settings: streams::Settings::from_config(&self.config),
+            cache: streams::FileCache::default(),
+        });
+        self.peer_requests.streamer.get_or_init(|| Arc::clone(&streamer));
+        tasks.spawn("live streams", |cancelled| Arc::clone(&streamer).run(cancelled));
+        streamer
     }
 
     /// Starts speech recognition, if a model is configured.

@@ -1,6 +1,6 @@
-//! Taps give recorders and speech recognisers on this node the media of a room, without joining it as a participant.
+//! Taps give recorders, encoders and speech recognisers on this node the media of a room, without joining it.
 //!
-//! A node that the directory lists as a room's recorder or recogniser gets its tracks over the relay, like a node with
+//! A node that the directory lists as a room's listener gets its tracks over the relay, like a node with
 //! participants. So taps work on any node.
 //!
 //! ```text

@@ -8,6 +8,8 @@
 //! header must contain their positions. All numbers in `SeekHead` and `Cues` therefore have eight bytes, so that the
 //! header's length does not depend on their values.
 
+pub mod live;
+
 use super::Sample;
 use super::duration_ms;
 use crate::av1;
@@ -40,12 +42,15 @@ mod id {
     pub(crate) const CODEC_PRIVATE: u32 = 0x63a2;
     pub(crate) const CODEC_DELAY: u32 = 0x56aa;
     pub(crate) const SEEK_PRE_ROLL: u32 = 0x56bb;
+    pub(crate) const DEFAULT_DURATION: u32 = 0x23_e383;
     pub(crate) const AUDIO: u32 = 0xe1;
     pub(crate) const SAMPLING_FREQUENCY: u32 = 0xb5;
     pub(crate) const CHANNELS: u32 = 0x9f;
+    pub(crate) const BIT_DEPTH: u32 = 0x6264;
     pub(crate) const VIDEO: u32 = 0xe0;
     pub(crate) const PIXEL_WIDTH: u32 = 0xb0;
     pub(crate) const PIXEL_HEIGHT: u32 = 0xba;
+    pub(crate) const UNCOMPRESSED_FOUR_CC: u32 = 0x2e_b524;
     pub(crate) const CUES: u32 = 0x1c53_bb6b;
     pub(crate) const CUE_POINT: u32 = 0xbb;
     pub(crate) const CUE_TIME: u32 = 0xb3;

@@ -30,7 +30,7 @@ pub(crate) async fn start(
         running.encoder.node
     } else {
         state.streamable(meeting, quota)?;
-        app.services.encoders.choose(meeting).await.map_err(|cause| Problem::new(Code::NoEncoder, cause))?
+        app.services.encoders.choose().await.map_err(|cause| Problem::new(Code::NoEncoder, cause))?
     };
     if outputs.targets.is_empty() && !outputs.creates_link && state.watch_link(meeting).is_none() {
         let message = "nobody could watch this stream: send `targets`, or set `watch_link` to true";

@@ -52,6 +52,34 @@ impl Default for Recording {
     }
 }
 
+/// Live streams.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Streaming {
+    /// The base URL of watch links. Empty: the cluster's own address.
+    pub cdn_url: String,
+    /// The number of streams that a tenant may run simultaneously; 0: unlimited.
+    pub tenant_streams: u32,
+    /// The number of streams that this node may encode.
+    pub node_streams: u32,
+    /// The idle CPU time that this node needs to take a stream, in percent of a core; 0: not checked.
+    pub spare_cpu_percent: u32,
+    /// The memory limit of each ffmpeg process.
+    pub memory_mb: u32,
+}
+
+impl Default for Streaming {
+    fn default() -> Self {
+        Self { cdn_url: String::new(), tenant_streams: 20, node_streams: 4, spare_cpu_percent: 80, memory_mb: 400 }
+    }
+}
+
+impl Streaming {
+    pub(crate) fn cdn_base(&self) -> Option<String> {
+        Some(self.cdn_url.trim_end_matches('/').to_owned()).filter(|url| !url.is_empty())
+    }
+}
+
 /// Speech recognition for live captions. Use the same settings on every node, since any node may run it.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]

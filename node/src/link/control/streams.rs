@@ -35,6 +35,8 @@ pub enum StreamKind {
     Object,
     /// The datagrams between a TURN client and a media worker of another node.
     Turn,
+    /// A request to the encoder of live streams, mostly for a segment.
+    Live,
 }
 
 impl StreamKind {
@@ -43,6 +45,7 @@ impl StreamKind {
             Self::Client => Alpn::Streams,
             Self::Object => Alpn::Objects,
             Self::Turn => Alpn::Turn,
+            Self::Live => Alpn::Live,
         }
     }
 
@@ -50,7 +53,7 @@ impl StreamKind {
         match self {
             Self::Client => socket::client_transport(),
             // Video needs the larger window of objects.
-            Self::Object | Self::Turn => socket::object_transport(),
+            Self::Object | Self::Turn | Self::Live => socket::object_transport(),
         }
     }
 
@@ -60,6 +63,7 @@ impl StreamKind {
             Some(Alpn::Streams) => Some(Self::Client),
             Some(Alpn::Objects) => Some(Self::Object),
             Some(Alpn::Turn) => Some(Self::Turn),
+            Some(Alpn::Live) => Some(Self::Live),
             Some(Alpn::Control | Alpn::Media | Alpn::Join) | None => None,
         }
     }
@@ -122,6 +126,7 @@ impl ControlLink {
             StreamKind::Client => &self.client_streams,
             StreamKind::Object => &self.object_streams,
             StreamKind::Turn => &self.turn_streams,
+            StreamKind::Live => &self.live_streams,
         };
         let target = {
             let mut targets = connections.targets.lock();

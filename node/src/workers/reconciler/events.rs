@@ -3,7 +3,7 @@
 use plenary_directory::model::{MeetingId, NodeId};
 use plenary_directory::state::{EventKind, State};
 
-/// Whether a node records a meeting or recognises its speech.
+/// Whether a node records or streams a meeting, or recognises its speech.
 pub(super) fn listens(state: &State, meeting: MeetingId, node: NodeId) -> bool {
     state.listeners(meeting).any(|(_, listener)| listener == node)
 }
@@ -12,7 +12,8 @@ pub(super) fn listens(state: &State, meeting: MeetingId, node: NodeId) -> bool {
 pub(super) fn makes_listener(state: &State, event: &EventKind, node: NodeId) -> bool {
     matches!(
         event,
-        EventKind::RecordingsChanged { meeting } | EventKind::LiveCaptionsChanged { meeting } if listens(state, *meeting, node)
+        EventKind::RecordingsChanged { meeting } | EventKind::LiveCaptionsChanged { meeting } | EventKind::StreamChanged { meeting }
+            if listens(state, *meeting, node)
     )
 }
 
@@ -24,6 +25,7 @@ pub(super) const fn affects_view(event: &EventKind) -> bool {
         | EventKind::ParticipantRemoved { .. }
         | EventKind::AudienceChanged { .. }
         | EventKind::RecordingsChanged { .. }
+        | EventKind::StreamChanged { .. }
         | EventKind::LiveCaptionsChanged { .. } => true,
         EventKind::NodeChanged { .. }
         | EventKind::ParticipantsInvited { .. }
