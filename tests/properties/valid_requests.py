@@ -212,6 +212,24 @@ def offer(direction):
     )
 
 
+# The node refuses to connect to it, since its address is not public.
+TARGET = {"url": "rtmp://localhost/live", "key": "key"}
+streamed = []
+
+
+def streamable():
+    """A live meeting. Each stream takes an encoder, so the earlier one is stopped."""
+    if streamed:
+        create(streamed.pop(), "stream/stop")
+    streamed.append(present())
+    return streamed[0]
+
+
+def stream():
+    path = streamable()
+    return {**path, "target_id": create(path, "stream/start", {"targets": [TARGET]})["stream"]["targets"][0]["id"]}
+
+
 DIRECTIONS = {"whip": "sendonly", "whep": "recvonly"}
 
 
@@ -325,6 +343,10 @@ GOOD = {
     f"GET {MEETING}/recordings/{{recording_id}}/transcript": of(recorded),
     f"GET {MEETING}/recordings/{{recording_id}}/files/{{file_name}}": lambda: ({**recorded(), "file_name": "chat.txt"}, None),
     f"DELETE {PARTICIPANT}/recordings": of(recorded),
+    f"POST {MEETING}/stream/start": of(streamable, {}),
+    f"POST {MEETING}/stream/consent": of(stream, {"consent": True}),
+    f"POST {MEETING}/stream/targets": of(stream, TARGET),
+    f"DELETE {MEETING}/stream/targets/{{target_id}}": of(stream),
     "POST /api/outbox/retry": of(dict, {}),
 }
 # These always get an object of their own, because other requests still need the existing ones.

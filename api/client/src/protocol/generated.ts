@@ -551,6 +551,7 @@ export type Push =
   | (Drawing & { type: 'drawing' })
   | (RecordingList & { type: 'recordings' })
   | (ConsentList & { type: 'consents' })
+  | (StreamNotice & { type: 'stream' })
   | { captions: CaptionInfo[]; type: 'captions' }
   | { type: 'captions_changed' }
   | { reactions: ReactionCount[]; type: 'reactions' }
@@ -743,6 +744,58 @@ export interface StandbyNode {
   /** The URL of this specific node; append `/ws` for its WebSocket. Absent if the node is reachable only through the cluster's URL. A page that was loaded over HTTPS can't use an `http:` URL. */
   url?: string;
 }
+
+/** A running stream. */
+export interface StreamInfo {
+  /** The id of the stream. */
+  id: string;
+  /** The id of the node that encodes it. Only hosts and co-hosts see this. */
+  node?: number;
+  /** Why the encoder has failed. Only hosts and co-hosts see this. */
+  problem?: string;
+  /** When it started, as an RFC 3339 time in UTC. */
+  started_at: string;
+  /** The state of its encoder. */
+  status: StreamState;
+  /** The RTMP targets. Empty except for hosts and co-hosts. */
+  targets: StreamTargetInfo[];
+}
+
+/** A meeting's stream, and the participant's consent to it. */
+export interface StreamNotice {
+  /** Whether the participant has agreed to be streamed; `null` until they answer. */
+  consent?: boolean;
+  /** Whether the client should ask the participant for consent. */
+  consent_needed: boolean;
+  /** The ids of up to 1,000 participants who have agreed. Empty except for hosts and co-hosts. */
+  consenting: string[];
+  /** The running stream, if there is one. */
+  stream?: StreamInfo;
+}
+
+/** The state of a stream. */
+export type StreamState =
+  | 'starting'
+  | 'live'
+  | 'interrupted';
+
+/** An RTMP server that receives a stream. */
+export interface StreamTargetInfo {
+  /** The id of the target within its stream. */
+  id: number;
+  /** Why the target has failed. */
+  problem?: string;
+  /** The scheme, host and port. The rest of the URL may be secret, and is never shown. */
+  server: string;
+  /** The state of the connection. */
+  status: StreamTargetState;
+}
+
+/** The state of the connection to a target. */
+export type StreamTargetState =
+  | 'connecting'
+  | 'live'
+  | 'failed';
 
 /** A published track. */
 export interface TrackInfo {

@@ -1,5 +1,5 @@
 // Generated from /openapi.json by api/tests/client_types.rs. Do not edit.
-import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SourceName, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
+import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SourceName, StreamInfo, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
 
 /** The `data` of each route's response. `{}` stands for a path parameter. */
 export interface Routes {
@@ -168,6 +168,14 @@ export interface Routes {
   "DELETE api/meeting/{}/spotlights": SpotlightList;
   "GET api/meeting/{}/spotlights": SpotlightList;
   "POST api/meeting/{}/start": StartedMeeting;
+  "GET api/meeting/{}/stream": Streaming;
+  "POST api/meeting/{}/stream/consent": StreamConsent;
+  "DELETE api/meeting/{}/stream/link": Streaming;
+  "PUT api/meeting/{}/stream/link": Streaming;
+  "POST api/meeting/{}/stream/start": Streaming;
+  "POST api/meeting/{}/stream/stop": Streaming;
+  "POST api/meeting/{}/stream/targets": Streaming;
+  "DELETE api/meeting/{}/stream/targets/{}": Streaming;
   "GET api/meeting/{}/waiting-room": WaitingRoom;
   "POST api/meeting/{}/waiting-room/admit": AffectedParticipants;
   "POST api/meeting/{}/waiting-room/admit-all": AffectedParticipants;
@@ -675,7 +683,7 @@ export interface EventReaction {
   reaction: string;
 }
 
-export type EventType = 'meeting_changed' | 'meeting_deleted' | 'participant_changed' | 'participant_left' | 'participant_removed' | 'participants_invited' | 'audience_changed' | 'message_sent' | 'message_changed' | 'message_reactions' | 'waiting_room_changed' | 'mute_asked' | 'reactions' | 'poll_changed' | 'question_changed' | 'whiteboards_changed' | 'breakout_rooms_changed' | 'consents_changed' | 'recordings_changed' | 'live_captions_changed' | 'captions_added' | 'captions_changed';
+export type EventType = 'meeting_changed' | 'meeting_deleted' | 'participant_changed' | 'participant_left' | 'participant_removed' | 'participants_invited' | 'audience_changed' | 'message_sent' | 'message_changed' | 'message_reactions' | 'waiting_room_changed' | 'mute_asked' | 'reactions' | 'poll_changed' | 'question_changed' | 'whiteboards_changed' | 'breakout_rooms_changed' | 'consents_changed' | 'recordings_changed' | 'stream_changed' | 'live_captions_changed' | 'captions_added' | 'captions_changed';
 
 export interface ExpiredMeeting {
   id: string;
@@ -1793,7 +1801,7 @@ export interface PollExport {
   polls: PollDetails[];
 }
 
-/** A ready-made policy.  - `open`: No limits, as without a policy. - `school`: Only staff hold meetings. - `confidential`: No recordings, and a waiting room in every meeting. */
+/** A ready-made policy.  - `open`: As without a policy: no limits, except that guests can't stream. - `school`: Only staff hold meetings. - `confidential`: No recordings, and a waiting room in every meeting. */
 export type Preset = 'open' | 'school' | 'confidential';
 
 export interface Presets {
@@ -2302,8 +2310,8 @@ export interface Revocations {
   withdrawn_shares?: WithdrawnShare[];
 }
 
-/** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. */
-export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt';
+/** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. - `stream`: Stream meetings live. */
+export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt' | 'stream';
 
 export type RoleName = 'host' | 'co_host' | 'presenter' | 'attendee';
 
@@ -2575,6 +2583,18 @@ export interface StoredRecording {
   url: string;
 }
 
+/** The caller's answer to the request for consent to be streamed. */
+export interface StreamConsent {
+  consent: boolean;
+}
+
+/** A meeting's running stream and its watch link. Each can exist without the other. */
+export interface Streaming {
+  /** Only hosts and co-hosts see this. */
+  link: WatchLink | null;
+  stream: StreamInfo | null;
+}
+
 export interface SystemHealth {
   health_status: HealthStatus;
   services: ServiceHealth;
@@ -2834,6 +2854,14 @@ export interface WaitingRoomNotice {
   message: WaitingRoomMessage | null;
 }
 
+/** Where anyone can watch the streams of a meeting. It gives no access to the meeting. */
+export interface WatchLink {
+  /** The HLS playlist, for other players. */
+  playlist_url: string;
+  /** The watch page, which any site can embed. */
+  watch_url: string;
+}
+
 /** A webhook, without its secret. */
 export interface Webhook {
   created_at: string;
@@ -2898,7 +2926,7 @@ export interface WebhookDeliveryDetails {
 
 export type WebhookDisabledBy = 'administrator' | 'receiver' | 'account_removal';
 
-export type WebhookEventType = 'meeting.created' | 'meeting.updated' | 'meeting.started' | 'meeting.paused' | 'meeting.resumed' | 'meeting.ended' | 'meeting.deleted' | 'participant.waiting' | 'participant.joined' | 'participant.left' | 'participant.removed' | 'message.sent' | 'file.shared' | 'poll.closed' | 'question.asked' | 'question.answered' | 'webhook.test' | 'recording.started' | 'recording.ready' | 'recording.failed' | 'recording.deleted' | 'track.published' | 'track.unpublished';
+export type WebhookEventType = 'meeting.created' | 'meeting.updated' | 'meeting.started' | 'meeting.paused' | 'meeting.resumed' | 'meeting.ended' | 'meeting.deleted' | 'participant.waiting' | 'participant.joined' | 'participant.left' | 'participant.removed' | 'message.sent' | 'file.shared' | 'poll.closed' | 'question.asked' | 'question.answered' | 'webhook.test' | 'recording.started' | 'recording.ready' | 'recording.failed' | 'recording.deleted' | 'track.published' | 'track.unpublished' | 'stream.started' | 'stream.stopped' | 'stream.target_failed';
 
 /** A webhook with its new secret, which no later response contains. */
 export interface WebhookWithSecret {
