@@ -3,6 +3,7 @@
 pub(crate) mod layout;
 mod scratch;
 pub(crate) mod texts;
+pub(crate) mod trial;
 
 use std::fs::File;
 use std::io;

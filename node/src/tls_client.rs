@@ -23,10 +23,15 @@ pub(crate) fn own_port(config: &Config) -> SocketAddr {
 
 /// Connects to `address`, and verifies that its certificate is valid for `host`.
 pub(crate) async fn connect(address: impl ToSocketAddrs, host: &str) -> io::Result<TlsStream<TcpStream>> {
+    secure(TcpStream::connect(address).await?, host).await
+}
+
+/// Like [`connect`], on an open connection.
+pub(crate) async fn secure(stream: TcpStream, host: &str) -> io::Result<TlsStream<TcpStream>> {
     let mut authorities = RootCertStore::empty();
     let installed = tokio::task::spawn_blocking(rustls_native_certs::load_native_certs).await?;
     authorities.add_parsable_certificates(installed.certs);
     let config = ClientConfig::builder().with_root_certificates(authorities).with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-    TlsConnector::from(Arc::new(config)).connect(name, TcpStream::connect(address).await?).await
+    TlsConnector::from(Arc::new(config)).connect(name, stream).await
 }

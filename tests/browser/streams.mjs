@@ -190,6 +190,9 @@ test('a stream has everyone who agrees and nobody else, whatever happens to its 
     return page;
   };
 
+  const logo = btoa('<svg xmlns="http://www.w3.org/2000/svg" width="32" height="32"><circle cx="16" cy="16" r="16" fill="teal"/></svg>');
+  await ask('PATCH', nodes[0].origin, '/api/branding', { token, body: { name: 'North School', logo } });
+
   // The link exists before the stream.
   const ada = await enter('Ada', nodes[0], signedIn(token));
   const bob = await enter('Bob', nodes[1], onlyCodec('VP9'));
@@ -199,6 +202,7 @@ test('a stream has everyone who agrees and nobody else, whatever happens to its 
   assert.ok(link.startsWith(`${CACHE}/live/`), link);
   let viewer = await watch(browser, link);
   await hasState(viewer, 'waiting');
+  await eventually('the logo is shown', viewer, () => document.querySelector('header img')?.naturalWidth > 0);
   await check(viewer, 'watch-waiting');
   assert.ok(!cache.requests().some(({ path }) => path.includes('/assets/hls')), 'the player is loaded only for a live stream');
   await enterTarget(ada, RTMP, KEYS.plain);
@@ -268,6 +272,11 @@ test('a stream has everyone who agrees and nobody else, whatever happens to its 
   await shows(viewer, 'Ada', 'Ada');
   await close(bob);
   done('Bob has withdrawn his consent');
+
+  await request('POST', 'pause');
+  await shows(viewer, '', '');
+  await request('POST', 'resume');
+  await shows(viewer, 'Ada', 'Ada');
 
   const commands = processes().children.map(({ command }) => command).join('\n');
   assert.match(commands, /ffmpeg/u);

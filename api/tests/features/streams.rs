@@ -167,3 +167,61 @@ async fn captions_need_the_consent_of_their_speaker_and_expire() {
     let lines = ["Go", "Good"].map(|text| json!({"at": 0, "name": "host", "text": text}));
     assert_eq!([poll(0), poll(100), poll(20_000)], [Some(json!(lines)), None, Some(json!([]))]);
 }
+
+#[tokio::test]
+async fn captions_leave_out_words_that_may_have_been_spoken_without_consent() {
+    let scene = Scene::new().await;
+    let ([mut host, mut bob], world) = ([scene.join("host").await, scene.join("bob").await], &scene.open.world);
+    start(&scene).await;
+    bob.send(json!({"type": "publish", "tracks": [{"source": "microphone"}]})).await;
+    host.until("Bob's microphone", |frame| frame.to_string().contains(r#""source":"microphone""#)).await;
+    let (state, meeting) = (world.directory.read_local(), scene.meeting.parse().unwrap());
+    let bobs = state.connected(meeting).find(|one| one.name == "bob").unwrap().id;
+    let mut feed = CaptionFeed::new(&world.services.room_bus, &state, meeting);
+    let mut poll = |at| feed.poll(&world.directory.read_local(), Timestamp::from_millis(at)).is_some();
+    poll(0);
+    scene.get("bob", "POST", "stream/consent", json!({"consent": true})).await;
+    poll(0);
+    let earlier = Timestamp::from_millis(state.now().millis() - 1);
+    for (line, at, is_streamed) in [
+        (json!({"text": "Private", "participant_id": bobs, "start": earlier}), 1, false),
+        (json!({"text": "Private"}), 29_000, false),
+        (json!({"text": "Public"}), 30_000, true),
+        (json!({"text": "Public", "participant_id": bobs}), 30_000, true),
+    ] {
+        scene.get("host", "POST", "captions", json!({"captions": [line]})).await;
+        assert_eq!(poll(at), is_streamed, "{line}");
+    }
+}
+
+#[tokio::test]
+async fn a_target_ends_when_its_maker_is_removed_or_disabled() {
+    for is_disabled in [false, true] {
+        let scene = Scene::new().await;
+        let (_people, world) = ([scene.join("host").await, scene.join("bob").await], &scene.open.world);
+        start(&scene).await;
+        let state = world.directory.read_local();
+        let bob = state.connected(scene.meeting.parse().unwrap()).find(|one| one.name == "bob").unwrap().id;
+        scene.get("host", "PATCH", &format!("participants/{bob}/role"), json!({"new_role": "co_host"})).await;
+        scene.get("bob", "POST", "stream/targets", json!({"url": URL})).await;
+        if is_disabled {
+            as_admin(world, "POST", "users/bob/disable", Value::Null).await;
+        } else {
+            scene.get("host", "DELETE", "participants", json!({"participant_ids": [bob]})).await;
+        }
+        let targets = &scene.get("host", "GET", "stream", Value::Null).await["stream"]["targets"];
+        assert_eq!(json!([targets[0]["id"], targets[1]]), json!([1, null]));
+    }
+}
+
+#[tokio::test]
+async fn a_whip_client_consents_to_streaming_separately() {
+    let scene = Scene::new().await;
+    let (_host, world) = (scene.join("host").await, &scene.open.world);
+    for (option, count) in [("recording_consent", 0), ("streaming_consent", 1)] {
+        let (path, offer) = (format!("/whip/{}?{option}=true", scene.meeting), crate::support::offer("/whip/"));
+        let published = world.ask_as("POST", &path, Some(&world.token("ada")), "application/sdp", offer).await;
+        assert_eq!(published.status, StatusCode::CREATED);
+        assert_eq!(world.directory.read_local().consenting_to_stream(scene.meeting.parse().unwrap()).count(), count);
+    }
+}

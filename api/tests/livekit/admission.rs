@@ -205,10 +205,10 @@ async fn the_rules_of_a_meeting_apply() {
 }
 
 #[tokio::test]
-async fn consent_to_recording_lasts_only_while_the_token_states_it() {
+async fn consent_lasts_only_while_the_token_states_it() {
     let server = LiveServer::new().await;
     let application = Application::of(&server, "campus").await;
-    let stated = json!({"plenary.recording_consent": "true"});
+    let stated = json!({"plenary.recording_consent": "true", "plenary.streaming_consent": "true"});
     for (attributes, expected) in
         [(json!({}), None), (stated, Some(ConsentAnswer::Agreed)), (json!({}), Some(ConsentAnswer::Declined))]
     {
@@ -217,6 +217,7 @@ async fn consent_to_recording_lasts_only_while_the_token_states_it() {
         let state = server.world.directory.read_local();
         let meeting = state.livekit_rooms().next().unwrap().0;
         assert_eq!(state.consents(meeting).next().map(|(_, consent)| consent.answer), expected);
+        assert_eq!(state.consenting_to_stream(meeting).next().is_some(), expected == Some(ConsentAnswer::Agreed));
     }
 }
 

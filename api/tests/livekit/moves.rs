@@ -107,14 +107,15 @@ async fn a_participant_stays_if_the_destination_would_not_admit_them() {
 }
 
 #[tokio::test]
-async fn consent_to_recording_does_not_move_to_the_destination() {
+async fn consent_does_not_move_to_the_destination() {
     let server = LiveServer::new().await;
     let application = Application::of(&server, "campus").await;
-    let attributes = json!({"plenary.recording_consent": "true"});
+    let attributes = json!({"plenary.recording_consent": "true", "plenary.streaming_consent": "true"});
     let claims = json!({"sub": "ada", "attributes": attributes, "video": {"room": "lab", "roomJoin": true}});
     let mut ada = connect(&server, "/rtc", &application.sign(&claims)).await.unwrap();
     ada.joined().await;
     let (_, (_ada, joined, _)) = tokio::join!(move_ada(&application, "hall"), follow(&server, ada));
     let hall = joined.room.unwrap().sid.replace("RM_", "").parse().unwrap();
     assert_eq!(server.world.directory.read_local().consents(hall).count(), 0);
+    assert_eq!(server.world.directory.read_local().consenting_to_stream(hall).count(), 0);
 }

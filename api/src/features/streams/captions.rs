@@ -1,8 +1,8 @@
 //! Collects the recent captions of a stream on its encoder's node, for `captions.json`.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
-use plenary_directory::model::{MeetingId, Participant, ParticipantId, SourceType, Timestamp};
+use plenary_directory::model::{MediaKind, MeetingId, Participant, ParticipantId, Timestamp};
 use plenary_directory::state::State;
 use plenary_protocol::Push;
 use serde::Serialize;
@@ -17,6 +17,9 @@ const KEPT_MS: i64 = 20_000;
 /// The maximum number of lines, since every viewer fetches all of them each second.
 const LINES_MAX: usize = 100;
 
+/// How far a captioner may be behind the speech.
+const TYPING_MS: i64 = 30_000;
+
 /// The stored and interim captions of a meeting's main room.
 #[derive(Debug)]
 pub struct CaptionFeed {
@@ -24,6 +27,10 @@ pub struct CaptionFeed {
     listener: Listener,
     /// The log index up to which stored captions have been read.
     revision: u64,
+    /// Since when each person consents. Recognition lags, so a new line can have words from before that.
+    consents: BTreeMap<ParticipantId, Timestamp>,
+    /// Until then, a line without a speaker may have the words of someone who does not consent.
+    speaker_needed_until: i64,
     lines: VecDeque<Line>,
     is_changed: bool,
 }
@@ -43,22 +50,37 @@ impl CaptionFeed {
     #[must_use]
     pub fn new(bus: &RoomBus, state: &State, meeting: MeetingId) -> Self {
         let listener = bus.listen(meeting, ParticipantId::from_uuid(Uuid::now_v7()), None);
-        Self { meeting, listener, revision: state.revision(), lines: VecDeque::new(), is_changed: true }
+        let consents = state.consenting_to_stream(meeting).map(|id| (id, state.now())).collect();
+        Self {
+            meeting,
+            listener,
+            revision: state.revision(),
+            consents,
+            speaker_needed_until: 0,
+            lines: VecDeque::new(),
+            is_changed: true,
+        }
     }
 
     /// Returns `captions.json` at the first call, and whenever it has changed.
     pub fn poll(&mut self, state: &State, now: Timestamp) -> Option<Vec<u8>> {
         let (meeting, at) = (self.meeting, now.millis());
+        let since = |id| (id, self.consents.get(&id).copied().unwrap_or_else(|| state.now()));
+        self.consents = state.consenting_to_stream(meeting).map(since).collect();
+        if state.connected(meeting).any(|one| is_audible(one) && !self.consents.contains_key(&one.id)) {
+            self.speaker_needed_until = at + TYPING_MS;
+        }
         while let Ok(notice) = self.listener.notices.try_recv() {
             let NoticeContent::Data { push } = &notice.content else { continue };
             let Ok(Push::Captions { captions }) = serde_json::from_str(push) else { continue };
             for one in captions {
                 let speaker = one.participant.and_then(|id| id.parse().ok());
-                self.add(state, Line { at, name: one.name, text: one.text, speaker });
+                let Ok(start) = serde_json::from_value(one.start.into()) else { continue };
+                self.add(start, Line { at, name: one.name, text: one.text, speaker });
             }
         }
         for (_, one) in state.captions_after(meeting, self.revision).filter(|(_, one)| one.room.is_none()) {
-            self.add(state, Line { at, name: one.name.clone(), text: one.text.clone(), speaker: one.participant });
+            self.add(one.start, Line { at, name: one.name.clone(), text: one.text.clone(), speaker: one.participant });
         }
         self.revision = state.revision();
         let before = self.lines.len();
@@ -67,11 +89,9 @@ impl CaptionFeed {
         is_changed.then(|| json!({"lines": self.lines}).to_string().into_bytes())
     }
 
-    fn add(&mut self, state: &State, line: Line) {
-        let agrees = |id| state.may_stream(self.meeting, id);
-        // A line without a speaker may be the words of anyone who can be heard.
-        let all_agree = || state.connected(self.meeting).filter(|one| is_audible(one)).all(|one| agrees(one.id));
-        if line.speaker.map_or_else(all_agree, agrees) {
+    fn add(&mut self, start: Timestamp, line: Line) {
+        let had_agreed = |id| self.consents.get(&id).is_some_and(|since| *since <= start);
+        if line.speaker.map_or(line.at >= self.speaker_needed_until, had_agreed) {
             if self.lines.len() == LINES_MAX {
                 self.lines.pop_front();
             }
@@ -83,5 +103,5 @@ impl CaptionFeed {
 
 fn is_audible(one: &Participant) -> bool {
     let mut tracks = one.session.iter().flat_map(|session| &session.tracks);
-    one.room.is_none() && tracks.any(|track| track.source.source_type() == SourceType::Microphone && !track.muted)
+    one.room.is_none() && tracks.any(|track| track.source.kind() == MediaKind::Audio && !track.muted)
 }

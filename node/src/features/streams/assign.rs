@@ -1,17 +1,18 @@
 //! Finds a node that can encode a stream. Only a node itself knows what it has to spare, so the candidates are asked.
 
 use std::collections::BTreeMap;
-use std::process::Stdio;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use plenary_directory::changes::Topic;
 use plenary_directory::model::{Node, NodeId, NodeStatus};
 use plenary_directory::state::{Command, EncoderStatus, MemoryPressure, State, Stream, StreamCommand};
+use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use super::{Streamer, TICK, Task, shortened};
 use crate::balance::cpu::spare_cores;
+use crate::ffmpeg::trial;
 use crate::storage::check_room;
 use crate::{memory, ticks};
 
@@ -26,6 +27,9 @@ const RETRY: Duration = Duration::from_secs(3);
 
 /// More than the segments of a stream take.
 const DISK_BYTES: u64 = 50_000_000;
+
+/// Only a success is remembered, so that installing ffmpeg needs no restart.
+static FFMPEG_WORKS: OnceCell<()> = OnceCell::const_new();
 
 /// A node's spare cores, or why it can't encode, as words that follow its name.
 pub(super) type Offer = Result<f64, String>;
@@ -96,14 +100,18 @@ impl Streamer {
     /// Whether this node can take another stream.
     pub(super) async fn offer(&self) -> Offer {
         let settings = &self.settings;
-        let mut ffmpeg = tokio::process::Command::new("ffmpeg");
-        ffmpeg.arg("-version").stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true);
         if settings.max_streams == 0 {
             return Err("encodes no streams (`streaming.node_streams`)".to_owned());
         }
-        if ffmpeg.spawn().is_err() {
-            return Err("has no ffmpeg".to_owned());
-        }
+        let try_ffmpeg = || async {
+            trial::run(true)
+                .await
+                .ok()
+                .filter(|run| run.status.success())
+                .map(drop)
+                .ok_or("has no suitable ffmpeg (see `plenary doctor`)")
+        };
+        FFMPEG_WORKS.get_or_try_init(try_ffmpeg).await?;
         let measured = spare_cores(MEASUREMENT).await;
         let state = self.directory.read_local();
         // The measurement doesn't include the streams that are only starting.

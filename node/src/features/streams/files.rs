@@ -37,7 +37,7 @@ impl FileCache {
 
 /// Names the folder of an assignment, and begins the names of its segments, so that no URL is ever reused.
 pub(super) fn prefix(stream: StreamId, epoch: u64) -> String {
-    format!("{stream}-{epoch}")
+    format!("{}-{epoch}", stream.uuid().simple())
 }
 
 impl Streamer {

@@ -13,8 +13,11 @@ use tokio_util::codec::{Framed, LengthDelimitedCodec};
 use super::Streamer;
 use super::assign::Offer;
 
-/// Players buffer about this long, so a later segment is of no use.
-const TIMEOUT: Duration = Duration::from_secs(3);
+/// A later segment is of no use to players, and a cache would blame this node for the silence of the other.
+const FILE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A node's first offer includes a trial of its ffmpeg.
+const TIMEOUT: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -41,7 +44,7 @@ impl Streamer {
             frames.send(Bytes::from(serde_json::to_vec(&request).ok()?)).await.ok()?;
             Some(frames.next().await?.ok()?.freeze())
         };
-        timeout(TIMEOUT, exchange).await.ok()?
+        timeout(if matches!(request, Request::Offer) { TIMEOUT } else { FILE_TIMEOUT }, exchange).await.ok()?
     }
 
     /// Serves another node's request.

@@ -1,6 +1,6 @@
 //! Decides who and what a stream shows.
 
-use plenary_directory::model::{MeetingId, Participant, ParticipantId, Source};
+use plenary_directory::model::{MeetingId, MeetingStatus, Participant, ParticipantId, Source};
 use plenary_directory::state::State;
 
 use super::CANVAS;
@@ -44,8 +44,14 @@ pub(super) struct Scene {
 
 /// The people in the main room who have consented. Nothing of anyone else is requested from the media workers.
 pub(super) fn people(state: &State, meeting: MeetingId) -> Vec<Person> {
+    // A pause or a restriction only stops the packets, so the last picture would stay.
+    if state.meeting(meeting).is_none_or(|one| one.status == MeetingStatus::Paused) {
+        return Vec::new();
+    }
     let person = |one: &Participant| {
-        let tracks = one.session.iter().flat_map(|session| &session.tracks);
+        let session =
+            one.session.iter().filter(|session| session.livekit.as_ref().is_none_or(|client| !client.is_restricted()));
+        let tracks = session.flat_map(|session| &session.tracks);
         let sources = tracks.filter(|track| !track.muted).map(|track| track.source).collect();
         Person { id: one.id, name: one.name.clone(), sources, is_spotlighted: one.spotlighted_at.is_some() }
     };

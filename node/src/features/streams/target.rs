@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;
+use futures_util::future::select_ok;
 use plenary_api::features::streams::RtmpAddress;
 use plenary_api::ports::peers::ByteStream;
 use plenary_api::settings::ReceiverRules;
@@ -28,6 +29,9 @@ use crate::tls_client;
 
 /// How long a connection may take to open, or to accept more data.
 const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// RFC 8305 §5: the head start of each of a name's addresses over the next.
+const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 
 /// The delay before another attempt doubles between these bounds.
 const FIRST_RETRY: Duration = Duration::from_secs(1);
@@ -115,10 +119,17 @@ async fn connect(address: &RtmpAddress, rules: &ReceiverRules) -> anyhow::Result
     if allowed.is_empty() {
         bail!("the server is in a network that is not public, and `webhooks.private_networks` does not allow it");
     }
+    let attempts = allowed.into_iter().zip(0_u32..).map(|(one, number)| {
+        Box::pin(async move {
+            sleep(number * ATTEMPT_DELAY).await;
+            TcpStream::connect(one).await
+        })
+    });
+    let (stream, _) = select_ok(attempts).await.map_err(explained)?;
     Ok(if address.is_secure {
-        Box::new(tls_client::connect(&allowed[..], &address.host).await.map_err(explained)?)
+        Box::new(tls_client::secure(stream, &address.host).await.map_err(explained)?)
     } else {
-        Box::new(TcpStream::connect(&allowed[..]).await.map_err(explained)?)
+        Box::new(stream)
     })
 }
 

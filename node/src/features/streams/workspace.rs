@@ -45,7 +45,8 @@ impl Workspace {
     /// The arguments are separated by spaces, and never contain a user's text.
     pub(super) fn start(&self, arguments: &str) -> io::Result<Process> {
         let mut ffmpeg = Ffmpeg::start("ffmpeg", &self.folder, "log", Stdio::piped(), arguments.split(' '))?;
-        ffmpeg.allow_memory(self.memory_bytes);
+        // A stream has several processes, and together they must leave some memory to the calls.
+        ffmpeg.allow_memory(crate::memory::free_bytes().map_or(u64::MAX, |free| free / 2).min(self.memory_bytes));
         ffmpeg.limit(Resource::Fsize, FILE_BYTES);
         let (input, output) = ffmpeg.process.stdin.take().zip(ffmpeg.process.stdout.take()).expect("both are piped");
         Ok(Process { ffmpeg, input, output })

@@ -91,7 +91,7 @@ impl State {
             targets: Vec::new(),
             last_target: 0,
         };
-        new.targets.iter().try_for_each(|destination| stream.add_target(destination))?;
+        new.targets.iter().try_for_each(|destination| stream.add_target(destination, author))?;
         if let Some(link) = &new.link {
             self.create_watch_link(meeting, link)?;
         }
@@ -160,9 +160,17 @@ impl State {
         }
     }
 
-    /// Stops the streams that an API key or a LiveKit key has started.
+    /// Stops the streams that an API key or a LiveKit key has started, and removes its targets.
     pub(crate) fn stop_streams_of_key(&mut self, key: KeyId) {
         self.stop_streams(|one| one.starter_key == Some(key) || one.starter == Some(UserId::of_application(key)));
+        self.remove_stream_targets(|_, target| target.maker_key == Some(key));
+    }
+
+    pub(crate) fn remove_stream_targets(&mut self, is_selected: impl Fn(&Stream, &StreamTarget) -> bool) {
+        for stream in self.streams.clone().values() {
+            let targets = stream.targets.iter().filter(|target| !is_selected(stream, target)).cloned().collect();
+            self.put_stream(Stream { targets, ..Stream::clone(stream) });
+        }
     }
 
     /// Stops a meeting's stream if the policy would not let its starter start it now.
@@ -208,13 +216,21 @@ impl State {
 }
 
 impl Stream {
-    fn add_target(&mut self, destination: &Destination) -> Result<(), StreamRejection> {
+    fn add_target(&mut self, destination: &Destination, author: Option<&Author>) -> Result<(), StreamRejection> {
         if self.targets.len() >= STREAM_TARGETS_MAX {
             return Err(StreamRejection::TooManyTargets);
         }
         self.last_target += 1;
         let (id, destination) = (self.last_target, destination.clone());
-        self.targets.push(StreamTarget { id, destination, status: TargetStatus::Connecting, has_failed: false });
+        let (maker, maker_key) = author.map_or((None, None), |author| (author.user.clone(), author.key));
+        self.targets.push(StreamTarget {
+            id,
+            destination,
+            maker,
+            maker_key,
+            status: TargetStatus::Connecting,
+            has_failed: false,
+        });
         Ok(())
     }
 }

@@ -6,6 +6,7 @@
   import { accentsOf } from '../../../ui/brand/colours';
   import Icon from '../../../ui/Icon.svelte';
   import { texts } from '../texts';
+  import { urlOf } from './files';
   import { Player } from './player.svelte';
 
   let { language }: { language: string } = $props();
@@ -39,7 +40,7 @@
 
 <div class="page" style:--accent={accents?.accent} style:--accent-strong={accents?.strong}>
   <header class={isEmbedded ? 'visually-hidden' : 'bar'}>
-    {#if branding?.logo_url}<img src={branding.logo_url} alt="" />{/if}
+    {#if branding?.logo_url}<img src={urlOf(branding.logo_url)} alt="" />{/if}
     <strong dir="auto">{branding?.name ?? product}</strong>
     <h1 dir="auto">{title}</h1>
     {#if shown === 'live'}<span class="badge">{words.live}</span>{/if}

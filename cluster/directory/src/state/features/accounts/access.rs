@@ -170,6 +170,7 @@ impl State {
         for maker in identity.users() {
             self.revoke_issued(tenant, &maker, keep, by);
             self.stop_streams(|one| one.tenant == *tenant && one.starter.as_ref() == Some(&maker));
+            self.remove_stream_targets(|of, target| of.tenant == *tenant && target.maker.as_ref() == Some(&maker));
         }
         match cause {
             Cause::Disabled => self.suspend_credentials(tenant, user),

@@ -146,7 +146,7 @@ impl FeatureCommand for StreamCommand {
             Self::Stop { meeting, stream } => state.stop_streams(|one| one.meeting == *meeting && one.id == *stream),
             Self::AddTarget { meeting, stream, destination } => {
                 let mut stream = state.running_stream(*meeting, *stream)?;
-                stream.add_target(destination)?;
+                stream.add_target(destination, author)?;
                 state.put_stream(stream);
             }
             Self::RemoveTarget { meeting, stream, target } => {

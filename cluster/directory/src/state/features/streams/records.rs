@@ -42,6 +42,9 @@ pub struct StreamTarget {
     /// Never reused within a stream.
     pub id: u32,
     pub destination: Destination,
+    /// Who added it. The server may be theirs, so it ends with their access.
+    pub maker: Option<UserId>,
+    pub maker_key: Option<KeyId>,
     pub status: TargetStatus,
     /// Whether it has failed since it was last live.
     pub has_failed: bool,
@@ -102,7 +105,7 @@ struct_layout!(Stream {
     last_target,
 });
 enum_layout!(EncoderStatus { 0 since 4: Starting, 1 since 4: Live, 2 since 4: Failed(problem) });
-struct_layout!(StreamTarget { id, destination, status, has_failed });
+struct_layout!(StreamTarget { id, destination, maker, maker_key, status, has_failed });
 struct_layout!(Destination { server, sealed });
 enum_layout!(TargetStatus { 0 since 4: Connecting, 1 since 4: Live, 2 since 4: Failed(problem) });
 struct_layout!(TargetFailure { id, server, problem });
