@@ -49,7 +49,7 @@ export async function startCache(nodes) {
     .replace('listen 80', `listen 127.0.0.1:${CACHE_PORT}`)
     .replace('access_log off', 'access_log requests.log fields');
   const fields = { path: '$request_uri', status: '$status', caching: '$sent_http_cache_control', cookies: '$http_cookie$sent_http_set_cookie', node: '$upstream_addr' };
-  const stop = await startNginx(home, CACHE_PORT, `events { worker_connections 1000; } http { access_log off; log_format fields escape=json '${JSON.stringify(fields)}'; ${site} }`);
+  const stop = await startNginx(home, CACHE_PORT, `events { worker_connections 8192; } http { access_log off; log_format fields escape=json '${JSON.stringify(fields)}'; ${site} }`);
   return { stop, requests: () => readFileSync(join(home, 'requests.log'), 'utf8').split('\n').slice(0, -1).map((line) => JSON.parse(line)) };
 }
 

@@ -2,7 +2,6 @@
 // A camera flashes and beeps by the clock. The delay ends at a watch page, and lip sync is read from the segments.
 import { writeFile } from 'node:fs/promises';
 import { Agent, get } from 'node:http';
-import { setPriority } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -16,20 +15,28 @@ import { createMeeting, ffmpeg, plays, processes, startCache, STREAMING } from '
 const { values } = parseArgs({ options: { seconds: { type: 'string', default: '600' }, help: { type: 'boolean', short: 'h' } } });
 const seconds = Number(values.seconds);
 if (values.help || !(seconds >= 60)) {
-  console.log('options: --binary FILE, --seconds N (at least 60; default: 600). CAMERA=1280x720 replaces the camera of 640x360.');
+  console.log('options: --binary FILE, --seconds N (at least 60; default: 600). CAMERA=640x360 replaces the camera of 1280x720.');
   process.exit(values.help ? 0 : 2);
 }
 const ROUNDS = Math.max(4, Math.round(seconds / 60));
 const ROUND_MS = (seconds * 1000) / ROUNDS;
 /** The simulated viewers, by round. */
 const AUDIENCES = { 2: 10, 3: 1000 };
+/** The time over which they arrive, which also spreads their requests over each second. */
+const ARRIVAL_MS = 3000;
 /** Flashes cycle through colours, with a bit for each channel, so that a delay of several periods is recognised. */
 const FLASHES = { periodMs: 3000, colours: ['111', '110', '011', '010', '101', '100'] };
 
-/** In the page: a camera with moving bars, whose centre flashes while the microphone beeps. */
+/** In the page: a camera that pans across a fine texture, whose centre flashes while the microphone beeps. */
 function flashingDevices({ periodMs, colours, width, height }) {
   const canvas = Object.assign(document.createElement('canvas'), { width, height });
   const sheet = canvas.getContext('2d');
+  const texture = new OffscreenCanvas(2 * width, height).getContext('2d');
+  for (let spot = 0; spot < 40_000; spot++) {
+    texture.fillStyle = `hsl(${Math.random() * 360} 40% ${20 + Math.random() * 60}%)`;
+    texture.fillRect(Math.random() * 2 * width, Math.random() * height, 12, 12);
+  }
+  const scenery = texture.canvas.transferToImageBitmap();
   const context = new AudioContext();
   const [tone, volume, output] = [new OscillatorNode(context), new GainNode(context, { gain: 0 }), context.createMediaStreamDestination()];
   tone.connect(volume).connect(output);
@@ -37,10 +44,7 @@ function flashingDevices({ periodMs, colours, width, height }) {
   setInterval(() => {
     const now = Date.now();
     const isOn = now % periodMs < 600;
-    for (let bar = -1; bar < 16; bar++) {
-      sheet.fillStyle = `hsl(${(bar - Math.floor(now / 500)) % 9 * 40} 50% 50%)`;
-      sheet.fillRect(((bar + (now % 500) / 500) * width) / 16, 0, width / 16, height);
-    }
+    sheet.drawImage(scenery, -Math.round(Math.abs(((now / 10) % (2 * width)) - width)), 0);
     sheet.fillStyle = isOn ? `#${colours[Math.floor(now / periodMs) % colours.length].replaceAll('1', 'f')}` : '#000';
     sheet.fillRect(width / 3, height / 3, width / 3, height / 3);
     volume.gain.value = isOn ? 0.5 : 0;
@@ -75,25 +79,30 @@ async function soundOffsets(link, file) {
 
 /** Makes the requests of this many watch pages. Returns their rate, and that of the requests that have reached the node. */
 async function simulate(viewers, link, cache) {
-  const agent = new Agent({ keepAlive: true, maxSockets: 800, maxFreeSockets: 800 });
-  const load = (file, headers) => new Promise((resolve, reject) => get(`${link}/${file}`, { agent, headers }, resolve).on('error', reject)).then(text).catch(() => '');
-  const [skipped, from] = [cache.requests().length, performance.now()];
+  const agent = new Agent({ keepAlive: true, maxFreeSockets: viewers });
+  const load = (file, method) => new Promise((resolve, reject) => get(`${link}/${file}`, { agent, method }, resolve).on('error', reject)).then(text).catch(() => '');
+  let isWatching = true;
   const view = async (_, viewer) => {
-    await sleep((viewer * 1000) / viewers);
-    for (let known; performance.now() - from < ROUND_MS / 2; ) {
+    await sleep((viewer * ARRIVAL_MS) / viewers);
+    for (let known; isWatching; ) {
       const second = sleep(1000);
       await load('status.json');
       const names = segmentsIn(await load(viewer % 2 === 0 ? '720p.m3u8' : '360p.m3u8'));
       known ??= names;
       // The cache fetches the whole segment anyway. Copying it to everyone would measure only this machine.
-      await Promise.all([second, ...names.filter((name) => !known.includes(name)).map((name) => load(name, { range: 'bytes=0-187' }))]);
+      await Promise.all([second, ...names.filter((name) => !known.includes(name)).map((name) => load(name, 'HEAD'))]);
       known = names;
     }
   };
-  await Promise.all(Array.from({ length: viewers }, view));
-  agent.destroy();
+  const views = Array.from({ length: viewers }, view);
+  await sleep(ARRIVAL_MS);
+  const [skipped, from] = [cache.requests().length, performance.now()];
+  await sleep(ROUND_MS / 2);
   const elapsed = (performance.now() - from) / 1000;
   const requests = cache.requests().slice(skipped);
+  isWatching = false;
+  await Promise.all(views);
+  agent.destroy();
   return { atCache: requests.length / elapsed, atNode: requests.filter(({ node }) => node !== '').length / elapsed, refused: requests.filter(({ status }) => status >= 400).length };
 }
 
@@ -107,7 +116,7 @@ Object.assign(process.env, STREAMING);
 const [cluster, browser, home] = await Promise.all([startCluster(1), launch(), folder('segments')]);
 const [cache, { id, token }] = await Promise.all([startCache(cluster.nodes), createMeeting(cluster)]);
 const [{ origin }] = cluster.nodes;
-const camera = sizeSetting('CAMERA') ?? { width: 640, height: 360 };
+const camera = sizeSetting('CAMERA') ?? { width: 1280, height: 720 };
 const prepare = (page) => Promise.all([signedIn(token)(page), page.addInitScript(flashingDevices, { ...FLASHES, ...camera })]);
 const host = await join(await visit(browser, `${origin}/m/${id}`, { prepare, scale: 0.25 }), 'Ada');
 // Drawing the call would take CPU time from the encoder.
@@ -117,8 +126,6 @@ const page = await newPage(browser, { viewport: { width: 320, height: 240 } });
 await page.goto(link);
 await plays(page);
 await page.evaluate(timeFlashes, FLASHES);
-// Real viewers don't compete with the encoder either.
-setPriority(19);
 
 const rounds = [];
 let before = usage();
@@ -131,7 +138,10 @@ for (let round = 1; round <= ROUNDS; round++) {
   const offsets = await soundOffsets(link, `${home}/last.ts`).catch((error) => console.error(error.message));
   const [nodeCores, ffmpegCores] = now.seconds.map((used, index) => ((used - before.seconds[index]) * 1000) / (now.at - before.at));
   const [nodeMb, ffmpegMb] = now.megabytes;
-  rounds.push({ second: (now.at - began) / 1000, flashes: delays.length, delayMs: median(delays) ?? NaN, maxDelayMs: Math.max(...delays), soundLateMs: median(offsets ?? []) ?? NaN, nodeCores, ffmpegCores, nodeMb, ffmpegMb, viewers, ...requests });
+  const segment = segmentsIn(await (await fetch(`${link}/720p.m3u8`)).text()).at(-1);
+  const kbps = (await (await fetch(`${link}/${segment}`)).arrayBuffer()).byteLength / 125;
+  const skippedFrames = Number(/^plenary_stream_skipped_frames_total (\d+)/mu.exec(await (await fetch(`${origin}/metrics`)).text())[1]);
+  rounds.push({ second: (now.at - began) / 1000, flashes: delays.length, delayMs: median(delays) ?? NaN, maxDelayMs: Math.max(...delays), soundLateMs: median(offsets ?? []) ?? NaN, nodeCores, ffmpegCores, nodeMb, ffmpegMb, kbps, skippedFrames, viewers, ...requests });
   console.log(JSON.stringify(rounds.at(-1), (_, value) => (typeof value === 'number' ? Number(value.toFixed(2)) : value)));
   before = now;
 }

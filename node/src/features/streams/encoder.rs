@@ -18,9 +18,10 @@ use crate::ffmpeg::{Ffmpeg, FfmpegError};
 const SIZES: [(u32, u32); 2] = [(CANVAS.height, 2_500), (CANVAS.height / 2, 700)];
 const AUDIO_KBPS: u32 = 128;
 
-/// WebRTC uses the colours of BT.601, and players would assume BT.709. The sound is timed by its samples, because
+/// WebRTC uses the colour matrix of BT.601, and players would assume BT.709. The sound is timed by its samples, because
 /// Matroska rounds to milliseconds.
-const FILTERS: &str = "[0:v]setparams=colorspace=smpte170m:range=tv,split[large][copy];\
+const FILTERS: &str = "[0:v]setparams=colorspace=smpte170m:color_primaries=bt709:color_trc=bt709:range=tv,\
+                       split[large][copy];\
                        [copy]scale=iw/2:ih/2:flags=area[small];[0:a]asetpts=N/SR/TB,alimiter=level=0[sound]";
 
 /// The fastest preset, with the three tools that gain the most quality for their CPU time.
