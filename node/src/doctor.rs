@@ -31,6 +31,7 @@ mod peers;
 mod probes;
 mod providers;
 mod speech;
+mod streams;
 mod time_zones;
 mod turn;
 
@@ -126,6 +127,7 @@ impl Doctor {
         }
         findings.extend(time_zones::judge(&rules, self.directory.time()));
         let state = self.directory.read_local();
+        findings.extend(streams::check(state.streams()));
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };
         findings.retain(|finding| !cluster::is_superseded(finding, &status.warnings));
         let findings = [cluster::judge(&status), files, links::judge(&links, &status.unreachable), findings].concat();

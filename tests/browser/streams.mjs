@@ -212,13 +212,15 @@ test('a stream has everyone who agrees and nobody else, whatever happens to its 
 
   const failed = byId(ada, 'stream-target', '[data-state=failed]');
   await failed.getByText(/certificate/iu).waitFor();
+  const warning = ada.getByText('The connection failed.', { exact: true });
+  await warning.waitFor();
   await enterTarget(ada, await startRtmps(t, 'IP:127.0.0.1'), KEYS.secure);
   await click(ada, 'connect-target');
   await ada.locator('[data-testid=stream-target][data-state=live]').nth(1).waitFor();
   await check(ada, 'stream-live');
   responses.push(JSON.stringify(await request('GET', 'stream')));
   await failed.getByRole('button').click();
-  await failed.waitFor({ state: 'detached' });
+  await Promise.all([failed, warning].map((one) => one.waitFor({ state: 'detached' })));
   done('the targets are connected');
 
   assert.equal(await ada.getByTestId('stream-question').count(), 0, 'the host has agreed by starting');

@@ -10,7 +10,7 @@ use plenary_api::auth::{ADMIN, Tokens, User};
 use plenary_api::settings::Limits;
 
 use super::{runtime, say};
-use crate::config::{Auth, Config, Control, DEFAULT_HTTP_PORT, Http, Link, Log, Media, Webhooks};
+use crate::config::{Auth, Config, Control, DEFAULT_HTTP_PORT, Http, Link, Log, Media, Streaming, Webhooks};
 use crate::membership::identity;
 use crate::runtime::{Node, Origin};
 use crate::telemetry;
@@ -95,6 +95,8 @@ impl Dev {
                 livekit_development_key: self.livekit,
                 ..Auth::default()
             },
+            // The browsers run on this machine too, and may leave no CPU time idle.
+            streaming: Streaming { spare_cpu_percent: 0, ..Streaming::default() },
             log: Log { filter: self.log.clone(), ..Log::default() },
             ..Config::default()
         }

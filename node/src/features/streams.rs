@@ -31,7 +31,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt, StreamExt};
+use futures_util::{FutureExt, StreamExt, TryFutureExt};
 use plenary_api::auth::SigningSecrets;
 use plenary_api::ports::encoders::Encoders;
 use plenary_api::ports::peers::Peers;
@@ -146,7 +146,9 @@ impl Streamer {
 
 impl Encoders for Streamer {
     fn choose(&self) -> BoxFuture<'_, Result<NodeId, String>> {
-        self.find_node(None).boxed()
+        self.find_node(None)
+            .inspect_err(|problem| tracing::info!(problem, "no node can encode a new live stream"))
+            .boxed()
     }
 
     fn read(&self, stream: StreamId, encoder: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>> {

@@ -10,7 +10,7 @@ import { join, launch, newPage, signedIn, visit } from '../lib/browser.mjs';
 import { median, sizeSetting, sum } from '../lib/numbers.mjs';
 import { folder, startCluster } from '../lib/process.mjs';
 import { post } from '../lib/rest.mjs';
-import { createMeeting, ffmpeg, plays, processes, startCache, STREAMING } from '../lib/streams.mjs';
+import { CACHE, createMeeting, ffmpeg, plays, processes, startCache } from '../lib/streams.mjs';
 
 const { values } = parseArgs({ options: { seconds: { type: 'string', default: '600' }, help: { type: 'boolean', short: 'h' } } });
 const seconds = Number(values.seconds);
@@ -112,7 +112,7 @@ function usage() {
   return { at: performance.now(), seconds: total('seconds'), megabytes: total('megabytes') };
 }
 
-Object.assign(process.env, STREAMING);
+process.env.PLENARY__STREAMING__CDN_URL = CACHE;
 const [cluster, browser, home] = await Promise.all([startCluster(1), launch(), folder('segments')]);
 const [cache, { id, token }] = await Promise.all([startCache(cluster.nodes), createMeeting(cluster)]);
 const [{ origin }] = cluster.nodes;

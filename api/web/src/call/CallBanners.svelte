@@ -13,7 +13,7 @@
   let { call }: { call: Call } = $props();
 
   const { breakouts, captions, devices, moderation, notices, permissions, recordings, roster } = $derived(call);
-  const StreamQuestion = $derived(streamParts.module?.StreamQuestion);
+  const StreamPrompts = $derived(streamParts.module?.StreamPrompts);
 
   $effect(() => {
     if (call.liveStream.current) void streamParts.load();
@@ -29,7 +29,7 @@
 {/if}
 <ConsentQuestion {recordings} {notices} hasLiveCaptions={captions.isLive} />
 <div role="status">
-  {#if StreamQuestion}<StreamQuestion liveStream={call.liveStream} {notices} />{/if}
+  {#if StreamPrompts}<StreamPrompts liveStream={call.liveStream} {notices} />{/if}
 </div>
 <HostPrompts
   {moderation}

@@ -65,7 +65,7 @@ impl Target {
             let began = Instant::now();
             let Err(error) = self.send(|| report(TargetStatus::Live)).await;
             let problem = shortened(&format!("{error:#}"));
-            tracing::info!(server = self.address.host, problem, "an RTMP target has failed");
+            tracing::info!(server = ?self.address, problem, "an RTMP target has failed");
             metrics::counter!("plenary_stream_target_failures_total").increment(1);
             report(TargetStatus::Failed(problem));
             if began.elapsed() > LAST_RETRY {

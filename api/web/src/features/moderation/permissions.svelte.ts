@@ -26,7 +26,7 @@ export class Permissions {
   );
   /** Likewise for streaming, which guests may do only if a policy says so. */
   readonly mayStream = $derived.by(
-    () => this.settings.policy?.rights.includes('stream') ?? this.roster.self?.guest !== true,
+    () => this.settings.policy?.rights.includes('stream') ?? this.roster.self?.unverified !== true,
   );
   /** When this occurrence began, as a `Date.now()` timestamp. It is loaded only for an acting host. */
   #startedAt = $state(Infinity);

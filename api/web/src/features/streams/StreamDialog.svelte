@@ -71,6 +71,16 @@
     {/if}
     {#if isHost}
       {#if current}
+        <div>
+          <ConfirmButton
+            label={words.stop}
+            question={words.stopQuestion}
+            confirm={words.stop}
+            testid="stop-stream"
+            confirmtestid="confirm-stop-stream"
+            onconfirm={() => void stop()}
+          />
+        </div>
         <section class="tight-stack">
           <h3>{words.included}</h3>
           <p data-testid="stream-people">{new Intl.ListFormat(language).format(included) || words.nobody}</p>
@@ -78,25 +88,14 @@
       {/if}
       <LinkControls {liveStream} bind:link />
       <Targets {liveStream} bind:drafts />
-      <section class="small-stack">
-        {#if current}
-          <div>
-            <ConfirmButton
-              label={words.stop}
-              question={words.stopQuestion}
-              confirm={words.stop}
-              testid="stop-stream"
-              confirmtestid="confirm-stop-stream"
-              onconfirm={() => void stop()}
-            />
-          </div>
-        {:else}
+      {#if !current}
+        <section class="small-stack">
           <p class="panel-hint">{words.startHint}</p>
           <button type="button" class="button" data-testid="start-stream" onclick={() => void requests.create(start)}>
             {words.start}
           </button>
-        {/if}
-      </section>
+        </section>
+      {/if}
     {/if}
     {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   </div>
@@ -104,6 +103,7 @@
 
 <style>
   .content {
+    max-width: 34rem;
     overflow-wrap: anywhere;
   }
 

@@ -1,4 +1,4 @@
 // The parts that a call loads on demand.
 export { default } from './StreamDialog.svelte';
-export { default as StreamQuestion } from './StreamQuestion.svelte';
+export { default as StreamPrompts } from './StreamPrompts.svelte';
 export { loadTexts } from './texts';

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::rejection::StreamRejection;
 use crate::format::struct_layout;
 use crate::model::{MeetingId, Timestamp};
 use crate::state::{Rejection, Secret, State};
@@ -38,7 +39,9 @@ impl State {
     }
 
     pub(super) fn create_watch_link(&mut self, meeting: MeetingId, secret: &WatchSecret) -> Result<(), Rejection> {
-        self.meeting(meeting).ok_or(Rejection::MeetingNotFound)?;
+        if self.meeting(meeting).ok_or(Rejection::MeetingNotFound)?.e2ee {
+            return Err(StreamRejection::Encrypted.into());
+        }
         if self.watch_link(meeting).is_some() {
             return Ok(());
         }

@@ -42,6 +42,8 @@ fn a_stream_needs_a_live_unencrypted_meeting_and_quota() {
         log.run(Command::StartMeeting { meeting: meeting(n) });
         assert_eq!(log.run(start(n)), refused(rejection.into()));
     }
+    let link = StreamCommand::CreateLink { meeting: meeting(2), secret: WatchSecret { digest: 2, sealed: [2].into() } };
+    assert_eq!(log.run(Command::Stream(link)), refused(StreamRejection::Encrypted.into()));
     log.run(Command::EndMeeting { meeting: meeting(1) });
     assert_eq!(log.run(start(3)), Applied::Done);
 }
