@@ -15,6 +15,9 @@ use tokio::time::Instant;
 /// The cgroup mount points: one for version 2, and one for the CPU controller of version 1.
 const GROUPS: [&str; 2] = ["/sys/fs/cgroup", "/sys/fs/cgroup/cpu"];
 
+/// Version 1 counts CPU time in another controller, whose groups have the same paths.
+const ACCOUNTING: &str = "/sys/fs/cgroup/cpuacct";
+
 /// Measures CPU usage.
 #[derive(Debug, Default)]
 pub(crate) struct CpuUsage {
@@ -51,10 +54,13 @@ pub(crate) async fn spare_cores(period: Duration) -> Option<f64> {
 /// Measures how far all processes of the cgroup together stay below its limit; `None` without a limit.
 pub(crate) async fn cores_below_limit(period: Duration) -> Option<f64> {
     let (cores, folder) = limit()?;
-    let read = |file: &str| fs::read_to_string(folder.join(file)).ok();
-    let version_1 = || read("cpuacct.usage")?.trim().parse().ok().map(Duration::from_nanos);
+    let read = |folder: &Path, file: &str| fs::read_to_string(folder.join(file)).ok();
+    let version_1 = || {
+        let folder = Path::new(ACCOUNTING).join(folder.strip_prefix(GROUPS[1]).ok()?);
+        read(&folder, "cpuacct.usage")?.trim().parse().ok().map(Duration::from_nanos)
+    };
     let version_2 = || {
-        let micros = read("cpu.stat")?.lines().find_map(|line| line.strip_prefix("usage_usec ")?.parse().ok());
+        let micros = read(&folder, "cpu.stat")?.lines().find_map(|line| line.strip_prefix("usage_usec ")?.parse().ok());
         micros.map(Duration::from_micros)
     };
     Some(cores - rate(period, || version_2().or_else(version_1)).await.unwrap_or(0.0))

@@ -84,6 +84,8 @@ impl Cluster {
             (node, Arc::new(streamer))
         });
         this.nodes.get_or_init(|| nodes.collect());
+        // On a busy machine, the trial of ffmpeg could outlast the first request to the other node.
+        let _ = this.node(NODES[0]).offer().await;
         (this, folders)
     }
 
