@@ -1,5 +1,7 @@
 <script lang="ts">
   // The notices that need attention until they are resolved.
+  import { onMount } from 'svelte';
+
   import HelpRequest from '../features/breakouts/HelpRequest.svelte';
   import MismatchBanner from '../features/encryption/MismatchBanner.svelte';
   import HostPrompts from '../features/moderation/HostPrompts.svelte';
@@ -15,6 +17,8 @@
   const { breakouts, captions, devices, moderation, notices, permissions, recordings, roster } = $derived(call);
   const StreamPrompts = $derived(streamParts.module?.StreamPrompts);
 
+  // Load it now, because the page can outlive its node. The effect tries again after a failure.
+  onMount(() => void streamParts.load());
   $effect(() => {
     if (call.liveStream.current) void streamParts.load();
   });

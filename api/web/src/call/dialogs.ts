@@ -29,14 +29,14 @@ async function loadStreamParts(): Promise<typeof import('../features/streams/par
   return parts;
 }
 
-/** The question of consent to a live stream comes with the code of its dialog. */
+/** The question of consent to a live stream comes with the code of its dialog. This also translates both. */
 export const streamParts = new OnDemand(loadStreamParts);
 
 // prettier-ignore
 export const DIALOGS = {
   invitation: dialog(() => import('./invitation/InvitationDialog.svelte'), (call) => ({ call })),
   recording: dialog(() => import('../features/recordings/RecordingDialog.svelte'), ({ recordings, roster, permissions }) => ({ recordings, roster, permissions })),
-  stream: dialog(loadStreamParts, ({ liveStream, roster, breakouts }) => ({ liveStream, roster, everyone: breakouts.everyone })),
+  stream: dialog(() => import('../features/streams/parts'), ({ liveStream, roster, breakouts }) => ({ liveStream, roster, everyone: breakouts.everyone })),
   whiteboards: dialog(() => import('../features/whiteboards/WhiteboardsDialog.svelte'), ({ whiteboards, breakouts, roster, permissions, notices }) => ({ whiteboards, breakouts, roster, permissions, notices })),
   settings: dialog(() => import('./devices/SettingsDialog.svelte'), ({ devices, settingsTab }) => ({ devices, tab: settingsTab })),
   statistics: dialog(() => import('../features/quality/StatisticsDialog.svelte'), ({ meeting, roster, phase, mediaError, unavailable }) => ({ meeting, roster, isConnected: phase === 'live' && mediaError === undefined, hasPausedVideo: unavailable.paused.length > 0 })),
