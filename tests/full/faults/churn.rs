@@ -113,6 +113,8 @@ async fn fill_caches(cluster: &Cluster) -> Result<()> {
 }
 
 async fn baseline(node: &Node) -> Result<Usage> {
+    // A node first counts its tasks five seconds after its start, and a fast machine gets here sooner.
+    until("the node has counted its tasks", async || Ok(node.metric("plenary_tasks").await.ok())).await?;
     let (began, mut ticks, mut lowest) = (now(), tokio::time::interval(POLL_INTERVAL), [u64::MAX; 4]);
     while began.elapsed() < BASELINE_PERIOD {
         ticks.tick().await;
