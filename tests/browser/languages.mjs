@@ -33,6 +33,8 @@ test('a guest chooses a language, of which a meeting loads only its part', async
 
   await page.getByTestId('create').click();
   await page.locator('html[lang=ar] [data-testid=join]').waitFor();
+  // The preview goes on to prefetch the call.
+  await page.waitForLoadState('networkidle');
   assert.deepEqual(loaded.splice(0), ['ar']);
 
   await page.goto(`${origin}/login`);

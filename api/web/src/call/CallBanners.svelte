@@ -1,7 +1,5 @@
 <script lang="ts">
   // The notices that need attention until they are resolved.
-  import { onMount } from 'svelte';
-
   import HelpRequest from '../features/breakouts/HelpRequest.svelte';
   import MismatchBanner from '../features/encryption/MismatchBanner.svelte';
   import HostPrompts from '../features/moderation/HostPrompts.svelte';
@@ -17,10 +15,9 @@
   const { breakouts, captions, devices, moderation, notices, permissions, recordings, roster } = $derived(call);
   const StreamPrompts = $derived(streamParts.module?.StreamPrompts);
 
-  // Load it now, because the page can outlive its node. The effect tries again after a failure.
-  onMount(() => void streamParts.load());
+  // Load it at the join, because the page can outlive its node. A stream tries again after a failure.
   $effect(() => {
-    if (call.liveStream.current) void streamParts.load();
+    if (call.liveStream.current !== undefined || call.isJoined) void streamParts.load();
   });
 </script>
 
