@@ -34,13 +34,17 @@ async fn an_egress_is_started_listed_and_stopped_within_its_tenant() {
 async fn unsupported_options_are_refused_by_name() {
     let server = LiveServer::new().await;
     let application = Application::of(&server, "campus").await;
-    for (name, value) in [
-        ("layout", json!("grid")),
-        ("audio_only", json!(true)),
-        ("preset", json!("H264_1080P_30")),
-        ("file_outputs", json!([{"s3": {}}])),
+    for (name, request) in [
+        ("layout", json!({"layout": "grid"})),
+        ("audio_only", json!({"audio_only": true})),
+        ("preset", json!({"preset": "H264_1080P_30"})),
+        ("file_outputs", json!({"file_outputs": [{"s3": {}}]})),
+        ("filepath", json!({"file": {"filepath": "lab.mp4"}})),
+        ("filename_prefix", json!({"segment_outputs": [{"filename_prefix": "lab"}]})),
+        ("playlist_name", json!({"segment_outputs": [{"playlist_name": "lab.m3u8"}]})),
+        ("live_playlist_name", json!({"segment_outputs": [{"live_playlist_name": "live.m3u8"}]})),
     ] {
-        let refused = application.call(START, &json!({"roomRecord": true}), &json!({name: value})).await;
+        let refused = application.call(START, &json!({"roomRecord": true}), &request).await;
         assert!(refused.text.contains(&format!("support this `{name}`")), "{}", refused.text);
     }
 }

@@ -48,6 +48,7 @@ fn adopt_single_output(request: &mut RoomCompositeEgressRequest) {
 fn unsupported(request: &RoomCompositeEgressRequest) -> Option<(&'static str, &'static str)> {
     const OMIT: &str = "leave it out";
     const UPLOAD: &str = "leave out `s3`, `gcp`, `azure` and `aliOSS`, and use the location in the result";
+    const NAME: &str = "Plenary names the files itself, so leave it out and use the location in the result";
     let (files, segments) = (&request.file_outputs, &request.segment_outputs);
     let has_layout = matches!(request.layout.trim_end_matches("-dark"), "" | "speaker" | "single-speaker");
     let preset = i32::from(EncodingOptionsPreset::H264720p30);
@@ -67,9 +68,13 @@ fn unsupported(request: &RoomCompositeEgressRequest) -> Option<(&'static str, &'
         (files.len() > 1, "file_outputs", "send only one"),
         (files.iter().any(|one| one.output.is_some()), "file_outputs", UPLOAD),
         (files.iter().any(|one| !file_types.contains(&one.file_type)), "file_type", OMIT),
+        (files.iter().any(|one| !one.filepath.is_empty()), "filepath", NAME),
         (segments.len() > 1, "segment_outputs", "send only one"),
         (segments.iter().any(|one| one.output.is_some()), "segment_outputs", UPLOAD),
         (segments.iter().any(|one| one.segment_duration > 1), "segment_duration", "segments last one second"),
+        (segments.iter().any(|one| !one.filename_prefix.is_empty()), "filename_prefix", NAME),
+        (segments.iter().any(|one| !one.playlist_name.is_empty()), "playlist_name", NAME),
+        (segments.iter().any(|one| !one.live_playlist_name.is_empty()), "live_playlist_name", NAME),
         (segments.iter().any(|one| one.filename_suffix != 0), "filename_suffix", OMIT),
     ];
     options.into_iter().find_map(|(is_refused, name, advice)| is_refused.then_some((name, advice)))
