@@ -157,6 +157,16 @@ async fn a_node_gives_up_its_streams_under_lasting_memory_pressure() {
 }
 
 #[tokio::test]
+async fn a_node_gives_up_its_streams_without_a_quorum() {
+    let (cluster, _folders) = Cluster::new([willing(), willing()]).await;
+    cluster.directory.set_available(false);
+    assert_eq!(
+        timeout(DEADLINE, cluster.node(NODES[0]).lasting_problem()).await,
+        Ok("its node has lost contact with the cluster")
+    );
+}
+
+#[tokio::test]
 async fn any_node_serves_a_segment_once_it_exists() {
     let (cluster, _folders) = Cluster::new([willing(), willing()]).await;
     let Stream { id, encoder, .. } = cluster.stream();

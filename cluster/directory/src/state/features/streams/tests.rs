@@ -1,7 +1,10 @@
 //! Tests of streams, their consents and their links.
 
+use proptest::prelude::*;
+
 use super::*;
 use crate::model::Preset;
+use crate::state::tests::random::{proposal, step, step_of};
 use crate::state::tests::{
     Applied, Command, Log, NewMeeting, Uuid, address, campus, meeting, new_meeting, person, refused,
 };
@@ -106,4 +109,38 @@ fn a_restored_backup_has_the_link_but_no_stream() {
     let mut state = streaming().state;
     state.restore(address(9), 4, state.now()).unwrap();
     assert_eq!((state.streams().count(), state.watched_meeting(1)), (0, Some(meeting(1))));
+}
+
+fn any_command() -> impl Strategy<Value = Command> {
+    (0..3_u128, 0..5_u128, 0..9_u8, any::<bool>()).prop_map(|(m, p, what, agrees)| {
+        let (meeting, stream, participant) = (meeting(m), id(), person(p));
+        Command::Stream(match what {
+            0 | 1 => return start(m),
+            2 => StreamCommand::Stop { meeting, stream },
+            3 => StreamCommand::AddTarget { meeting, stream, destination: Arc::new(destination()) },
+            4 => StreamCommand::RemoveTarget { meeting, stream, target: 1 },
+            5 => StreamCommand::Consent { meeting, participant, agrees, given_by: ConsentSource::Person },
+            6 => StreamCommand::Consent { meeting, participant, agrees, given_by: ConsentSource::Program },
+            7 => StreamCommand::CreateLink { meeting, secret: WatchSecret { digest: p, sealed: [2].into() } },
+            _ => StreamCommand::RevokeLink { meeting },
+        })
+    })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 100, ..ProptestConfig::default() })]
+
+    #[test]
+    fn no_command_leaves_a_stream_a_consent_or_a_link_behind(
+        steps in prop::collection::vec(prop_oneof![3 => step(), 1 => step_of(any_command())], 1..120),
+    ) {
+        let Log { mut state, index, .. } = streaming();
+        for (index, step) in (index + 1..).zip(&steps) {
+            let mut proposal = proposal(step, &state);
+            // Otherwise most steps would count as repetitions.
+            proposal.id.epoch = 0;
+            state.apply(index, &proposal);
+            prop_assert_eq!(state.check(), Ok(()), "{:?}", proposal);
+        }
+    }
 }
