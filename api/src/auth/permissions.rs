@@ -78,8 +78,10 @@ actions! {
     ViewRecordings = "see recordings", RoomToken, Current;
     /// Start and stop recordings, and see who has agreed to be recorded.
     Record = "record this meeting", CoHost, Current;
-    /// Start and stop live streams, and manage their targets and the watch link.
-    Stream = "stream this meeting", CoHost, Current;
+    /// Start live streams, add targets, and see and change the watch link, which also serves later occurrences.
+    Stream = "stream this meeting", CoHost, Assigned;
+    /// See the state of a live stream, stop it, and remove its targets.
+    StopStream = "stop the stream of this meeting", CoHost, Current;
     /// Read, change and delete stored data regardless of attendance: recordings, captions, named votes, breakout room
     /// chats, and all data of earlier occurrences.
     ManageStoredData = "manage the stored data of this meeting", CoHost, Assigned;
@@ -169,7 +171,8 @@ mod tests {
             (Action::ManageBreakoutRooms, [YES, YES, NO, NO, NO], YES),
             (Action::ViewRecordings, [YES; 5], YES),
             (Action::Record, [YES, YES, NO, NO, NO], YES),
-            (Action::Stream, [YES, YES, NO, NO, NO], YES),
+            (Action::Stream, [YES, YES, NO, NO, NO], NO),
+            (Action::StopStream, [YES, YES, NO, NO, NO], YES),
             (Action::ManageStoredData, [YES, YES, NO, NO, NO], NO),
         ];
         assert_eq!(table.map(|(action, ..)| action), Action::ALL);

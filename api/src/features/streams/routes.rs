@@ -30,19 +30,19 @@ type Answer = Result<ApiResponse<Streaming>, Problem>;
 pub(crate) fn endpoints() -> [Endpoint; 8] {
     const LINK: &str = "/api/meeting/{meeting_id}/stream/link";
     const TARGET: &str = "/api/meeting/{meeting_id}/stream/targets/{target_id}";
-    let (member, host) = (Access::Member(Action::TakePart), Access::Member(Action::Stream));
+    let [member, moderator, host] = [Action::TakePart, Action::StopStream, Action::Stream].map(Access::Member);
     [
         Endpoint::get("/api/meeting/{meeting_id}/stream", "Get the live stream", member, read)
-            .description("Only hosts and co-hosts see the watch link, the targets and any problems."),
+            .description("Only hosts and co-hosts see the targets and any problems, and only regular ones the link."),
         Endpoint::post("/api/meeting/{meeting_id}/stream/start", "Start a live stream", host, start)
             .body(|fields| read_outputs(fields, &ReceiverRules::default()))
             .description("Streams those in the main room who agree. A caller who is in the call agrees by starting."),
-        Endpoint::post("/api/meeting/{meeting_id}/stream/stop", "Stop the live stream", host, stop)
+        Endpoint::post("/api/meeting/{meeting_id}/stream/stop", "Stop the live stream", moderator, stop)
             .description("Has no effect if no stream is running. The watch link stays valid."),
         Endpoint::post("/api/meeting/{meeting_id}/stream/targets", "Add an RTMP target", host, add_target)
             .body(|fields| read_target(fields, &ReceiverRules::default()))
             .description("A running stream can have three targets. They are deleted when it stops."),
-        Endpoint::delete(TARGET, "Remove an RTMP target", host, remove_target)
+        Endpoint::delete(TARGET, "Remove an RTMP target", moderator, remove_target)
             .description("The stream continues.")
             .path_parameter("target_id", "The `id` of a target of the running stream."),
         Endpoint::put(LINK, "Create the watch link", host, create_link)
@@ -102,6 +102,7 @@ async fn create_link(request: ParticipantRequest, site: Site) -> Answer {
 }
 
 async fn revoke_link(request: ParticipantRequest, site: Site) -> Answer {
+    request.check(Action::Stream).await?;
     let command = StreamCommand::RevokeLink { meeting: request.id };
     Ok(change(&request, &site, command).await?.with_message("Watch link revoked"))
 }
@@ -128,7 +129,7 @@ async fn check_may_publish(request: &ParticipantRequest) -> Result<Arc<State>, P
 
 /// A state that includes a stream which has just been started through another node.
 async fn latest_state(request: &ParticipantRequest) -> Result<Arc<State>, Problem> {
-    request.check(Action::Stream).await?;
+    request.check(Action::StopStream).await?;
     Ok(request.app.directory().read_linearizable().await?)
 }
 
@@ -136,15 +137,16 @@ async fn running_stream(request: &ParticipantRequest) -> Result<StreamId, Proble
     Ok(latest_state(request).await?.stream(request.id).ok_or(StreamRejection::NotRunning)?.id)
 }
 
+/// Checks only that the caller moderates the meeting.
 async fn change(request: &ParticipantRequest, site: &Site, command: StreamCommand) -> Answer {
-    let (state, _) = request.write(Action::Stream, Command::Stream(command)).await?;
+    let (state, _) = request.write(Action::StopStream, Command::Stream(command)).await?;
     Ok(respond(request, site, &state))
 }
 
 fn respond(request: &ParticipantRequest, site: &Site, state: &State) -> ApiResponse<Streaming> {
-    let is_host = request.may(state, Action::Stream);
+    let is_host = request.may(state, Action::StopStream);
     let stream = state.stream(request.id).map(|stream| stream_info(state, stream, is_host));
-    let link = if is_host { WatchLink::of(&request.app, site, state, request.id) } else { None };
+    let link = request.may(state, Action::Stream).then(|| WatchLink::of(&request.app, site, state, request.id)).flatten();
     ApiResponse::new(state.revision(), Streaming { stream, link })
 }
 

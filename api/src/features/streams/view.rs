@@ -15,7 +15,7 @@ const CONSENTING_MAX: usize = 1_000;
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct Streaming {
     pub(super) stream: Option<StreamInfo>,
-    /// Only hosts and co-hosts see this.
+    /// Only regular hosts and co-hosts see this.
     pub(super) link: Option<WatchLink>,
 }
 

@@ -36,7 +36,7 @@ export const streamParts = new OnDemand(loadStreamParts);
 export const DIALOGS = {
   invitation: dialog(() => import('./invitation/InvitationDialog.svelte'), (call) => ({ call })),
   recording: dialog(() => import('../features/recordings/RecordingDialog.svelte'), ({ recordings, roster, permissions }) => ({ recordings, roster, permissions })),
-  stream: dialog(() => import('../features/streams/parts'), ({ liveStream, roster, breakouts }) => ({ liveStream, roster, everyone: breakouts.everyone })),
+  stream: dialog(() => import('../features/streams/parts'), ({ liveStream, roster, permissions, breakouts }) => ({ liveStream, roster, permissions, everyone: breakouts.everyone })),
   whiteboards: dialog(() => import('../features/whiteboards/WhiteboardsDialog.svelte'), ({ whiteboards, breakouts, roster, permissions, notices }) => ({ whiteboards, breakouts, roster, permissions, notices })),
   settings: dialog(() => import('./devices/SettingsDialog.svelte'), ({ devices, settingsTab }) => ({ devices, tab: settingsTab })),
   statistics: dialog(() => import('../features/quality/StatisticsDialog.svelte'), ({ meeting, roster, phase, mediaError, unavailable }) => ({ meeting, roster, isConnected: phase === 'live' && mediaError === undefined, hasPausedVideo: unavailable.paused.length > 0 })),

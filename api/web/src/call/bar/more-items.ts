@@ -27,7 +27,7 @@ export function moreEntries(call: Call): MoreEntries {
   const canRecord = permissions.mayRecord && !call.encryption.isOn;
   // Hosts get the recording entry if they can record; other participants get it once a recording exists.
   const hasRecording = (canModerate(roster.self) && canRecord) || recordings.wasRecorded;
-  const canStream = canModerate(roster.self) && permissions.mayStream && !call.encryption.isOn;
+  const canStream = permissions.mayStream && !call.encryption.isOn;
   const hasWhiteboards = permissions.denial('draw') === undefined || whiteboards.list.length > 0;
   const hasKeys = !matchMedia('(hover: none)').matches;
   const panels = availablePanels(call).filter(({ isInMenu }) => isInMenu);

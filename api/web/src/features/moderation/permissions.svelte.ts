@@ -24,9 +24,10 @@ export class Permissions {
   readonly mayRecord = $derived(
     !this.settings.disabled.includes('recording') && hasRight(this.settings.policy, 'record'),
   );
-  /** Likewise for streaming, which guests may do only if a policy says so. */
+  /** Whether the user may go live. Acting hosts may not, and guests only if a policy says so. */
   readonly mayStream = $derived.by(
-    () => this.settings.policy?.rights.includes('stream') ?? this.roster.self?.unverified !== true,
+    () =>
+      this.isRegularHost && (this.settings.policy?.rights.includes('stream') ?? this.roster.self?.unverified !== true),
   );
   /** When this occurrence began, as a `Date.now()` timestamp. It is loaded only for an acting host. */
   #startedAt = $state(Infinity);

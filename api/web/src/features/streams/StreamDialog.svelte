@@ -8,6 +8,7 @@
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Switch from '../../ui/Switch.svelte';
+  import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { destinationOf } from './destination';
   import { streamsText } from './en';
@@ -19,12 +20,13 @@
   interface Props {
     liveStream: StreamState;
     roster: Roster;
+    permissions: Permissions;
     /** The participants of all rooms. */
     everyone: ReadonlyMap<string, Member>;
     onclose: () => void;
   }
 
-  let { liveStream, roster, everyone, onclose }: Props = $props();
+  let { liveStream, roster, permissions, everyone, onclose }: Props = $props();
 
   const words = texts.dialog;
   const requests = new Requests();
@@ -86,9 +88,9 @@
           <p data-testid="stream-people">{new Intl.ListFormat(language).format(included) || words.nobody}</p>
         </section>
       {/if}
-      <LinkControls {liveStream} bind:link />
-      <Targets {liveStream} bind:drafts />
-      {#if !current}
+      {#if permissions.isRegularHost}<LinkControls {liveStream} bind:link />{/if}
+      <Targets {liveStream} mayAdd={permissions.mayStream} bind:drafts />
+      {#if !current && permissions.mayStream}
         <section class="small-stack">
           <p class="panel-hint">{words.startHint}</p>
           <button type="button" class="button" data-testid="start-stream" onclick={() => void requests.create(start)}>

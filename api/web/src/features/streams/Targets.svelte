@@ -10,7 +10,13 @@
 
   type Draft = Required<StreamDestination>;
 
-  let { liveStream, drafts = $bindable() }: { liveStream: StreamState; drafts: Draft[] } = $props();
+  interface Props {
+    liveStream: StreamState;
+    mayAdd: boolean;
+    drafts: Draft[];
+  }
+
+  let { liveStream, mayAdd, drafts = $bindable() }: Props = $props();
 
   /** The server's limit. */
   const MAX_TARGETS = 3;
@@ -82,7 +88,7 @@
     </form>
   {/each}
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-  {#if targets.length + drafts.length < MAX_TARGETS}
+  {#if mayAdd && targets.length + drafts.length < MAX_TARGETS}
     <div>
       <button
         type="button"
