@@ -81,7 +81,9 @@ impl Studio {
     }
 
     pub(super) fn poll_keyframe_request(&mut self, time_ms: u64) -> bool {
-        let is_due = time_ms >= self.keyframes_at_ms && self.tiles.iter().any(|tile| tile.needs_keyframe(time_ms));
+        // One request serves all tiles, so each of them is polled.
+        let is_due = time_ms >= self.keyframes_at_ms
+            && self.tiles.iter_mut().fold(false, |is_due, tile| is_due | tile.poll_keyframe_request(time_ms));
         if is_due {
             self.keyframes_at_ms = time_ms + KEYFRAME_INTERVAL_MS;
         }

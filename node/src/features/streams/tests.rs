@@ -18,6 +18,7 @@ use super::decoder::Decoder;
 use super::encoder::{Encoder, Flv, is_playable};
 use super::scene::{Person, View};
 use super::studio::Studio;
+use super::tile::Tile;
 use super::workspace::Workspace;
 use crate::workers::tap::TapPacket;
 
@@ -50,25 +51,30 @@ fn encoded(folder: &Path, source: &str, codec: &str) -> Vec<Vec<u8>> {
     sizes.map(|size| data.drain(..size.trim().parse::<usize>().unwrap()).collect()).collect()
 }
 
-/// Passes a whole track to the studio.
-fn send(studio: &mut Studio, start: Instant, from: &Person, source: Source, frames: &[Vec<u8>]) {
+/// A packet for each frame of a track.
+fn packets(start: Instant, source: Source, frames: &[Vec<u8>]) -> Vec<Packet> {
     let is_audio = source == Source::Microphone;
     let (codec, rate) = if is_audio { (packet::Codec::Opus, 50) } else { (packet::Codec::Vp8, 30) };
-    for (sequence, frame) in (0..).zip(frames) {
-        let packet = Packet {
-            sequence,
-            rtp_time: sequence * u64::from(codec.clock_rate()) / rate,
-            capture: start.into_std() + Duration::from_micros(sequence * 1_000_000 / rate),
-            origin_capture: 0,
-            marker: true,
-            codec,
-            keyframe: is_audio || sequence == 0,
-            temporal: Temporal::default(),
-            down_switch: false,
-            audio_level: None,
-            voice: None,
-            payload: if is_audio { frame.clone() } else { [&[0x10], &frame[..]].concat() }.into(),
-        };
+    let packet = |(sequence, frame): (u64, &Vec<u8>)| Packet {
+        sequence,
+        rtp_time: sequence * u64::from(codec.clock_rate()) / rate,
+        capture: start.into_std() + Duration::from_micros(sequence * 1_000_000 / rate),
+        origin_capture: 0,
+        marker: true,
+        codec,
+        keyframe: is_audio || sequence == 0,
+        temporal: Temporal::default(),
+        down_switch: false,
+        audio_level: None,
+        voice: None,
+        payload: if is_audio { frame.clone() } else { [&[0x10], &frame[..]].concat() }.into(),
+    };
+    (0..).zip(frames).map(packet).collect()
+}
+
+/// Passes a whole track to the studio.
+fn send(studio: &mut Studio, start: Instant, from: &Person, source: Source, frames: &[Vec<u8>]) {
+    for packet in packets(start, source, frames) {
         let track = TrackId { session: SessionId::from_uuid(from.id.uuid()), source };
         studio.handle_packet(TapPacket { participant: from.id, source, track, layer: 0, packet }, 0).unwrap();
     }
@@ -133,6 +139,25 @@ async fn a_withdrawal_removes_a_person_from_the_next_picture() {
     assert!(picture.iter().all(|value| *value < 200));
     let (_, picture) = step(&people[1..], 3_000).await;
     assert!((600..680).any(|x| is_white(&picture, x, 360)), "a camera that sends nothing gives way to the name");
+}
+
+#[tokio::test]
+async fn keyframes_are_requested_after_a_loss_but_not_for_a_silent_camera_or_a_slow_frame() {
+    let ((workspace, folder), start) = (workspace(), Instant::now());
+    let Person { id, name, .. } = person(1, "Ada", &[]);
+    let view = View { participant: id, source: Some(Source::Camera), name, area: CANVAS.whole() };
+    let mut tile = Tile::new(view, workspace, start.into_std(), 0);
+    assert_eq!([0, 1_000].map(|time_ms| tile.poll_keyframe_request(time_ms)), [true, false]);
+    let sent = packets(start, Source::Camera, &encoded(folder.path(), "color=white:s=160x90:r=30:d=0.2", VP8));
+    let mut causes_request = |packet: Packet, second: u64| {
+        tile.handle_packet(&packet, second * 1_000).unwrap();
+        tile.poll_keyframe_request(second * 1_000 + 900)
+    };
+    assert!(!causes_request(Packet { marker: false, ..sent[0].clone() }, 1));
+    let rest = Packet { sequence: 1, keyframe: false, payload: [0, 0].into(), ..sent[0].clone() };
+    assert!(!causes_request(rest, 2));
+    assert!(!causes_request(sent[3].clone(), 3));
+    assert!(causes_request(sent[4].clone(), 4), "packet 2 was lost");
 }
 
 #[tokio::test]

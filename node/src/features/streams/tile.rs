@@ -31,6 +31,8 @@ pub(super) struct Tile {
     name_at_ms: u64,
     /// When a keyframe will be needed, unless a frame is accepted before.
     keyframe_at_ms: Option<u64>,
+    /// The RTP timestamp of the first frame since the last accepted one, or of a keyframe that is on its way.
+    awaited: Option<u64>,
 }
 
 impl Tile {
@@ -43,16 +45,22 @@ impl Tile {
             video_at_ms: time_ms,
             name_at_ms: time_ms + view.source.map_or(0, |_| VIDEO_TIMEOUT_MS),
             keyframe_at_ms: view.source.map(|_| time_ms),
+            awaited: None,
             view,
         }
     }
 
-    pub(super) fn needs_keyframe(&self, time_ms: u64) -> bool {
-        self.keyframe_at_ms.is_some_and(|at_ms| at_ms <= time_ms)
+    /// Returns each need only once, so that a camera that sends nothing does not cause endless requests.
+    pub(super) fn poll_keyframe_request(&mut self, time_ms: u64) -> bool {
+        self.keyframe_at_ms.take_if(|at_ms| *at_ms <= time_ms).is_some()
     }
 
     pub(super) fn handle_packet(&mut self, packet: &Packet, time_ms: u64) -> io::Result<()> {
-        if !packet.payload.is_empty() {
+        // A large frame takes long on a slow uplink, and another keyframe would make that worse. So only the packets of
+        // a later frame indicate a loss.
+        if packet.keyframe {
+            (self.awaited, self.keyframe_at_ms) = (Some(packet.rtp_time), None);
+        } else if !packet.payload.is_empty() && *self.awaited.get_or_insert(packet.rtp_time) != packet.rtp_time {
             self.keyframe_at_ms.get_or_insert(time_ms + REPAIR_TIMEOUT_MS);
         }
         for frame in self.depacketizer.push(packet) {
@@ -63,7 +71,7 @@ impl Tile {
             }
             if let Some(decoder) = self.decoder.as_mut().filter(|decoder| fits(decoder)) {
                 decoder.push(&frame);
-                self.keyframe_at_ms = None;
+                (self.awaited, self.keyframe_at_ms) = (None, None);
             }
         }
         Ok(())
