@@ -195,6 +195,24 @@ async fn captions_leave_out_words_that_may_have_been_spoken_without_consent() {
 }
 
 #[tokio::test]
+async fn captions_leave_out_a_pause_and_words_from_before_the_start() {
+    let scene = Scene::new().await;
+    let (_people, world) = ([scene.join("host").await, scene.join("bob").await], &scene.open.world);
+    start(&scene).await;
+    let mut feed =
+        CaptionFeed::new(&world.services.room_bus, &world.directory.read_local(), scene.meeting.parse().unwrap());
+    let mut is_streamed = async |at| {
+        scene.get("host", "POST", "captions", json!({"captions": [{"text": "Hello"}]})).await;
+        let file = feed.poll(&world.directory.read_local(), Timestamp::from_millis(at));
+        String::from_utf8(file.unwrap_or_default()).unwrap().contains("Hello")
+    };
+    assert!(!is_streamed(0).await, "Bob may have muted himself a moment ago");
+    assert!(is_streamed(30_000).await);
+    scene.get("host", "POST", "pause", Value::Null).await;
+    assert!(!is_streamed(31_000).await);
+}
+
+#[tokio::test]
 async fn a_target_ends_when_its_maker_is_removed_or_disabled() {
     for is_disabled in [false, true] {
         let scene = Scene::new().await;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use plenary_directory::model::{MediaKind, MeetingId, Participant, ParticipantId, Timestamp};
+use plenary_directory::model::{MediaKind, MeetingId, MeetingStatus, Participant, ParticipantId, Timestamp};
 use plenary_directory::state::State;
 use plenary_protocol::Push;
 use serde::Serialize;
@@ -29,8 +29,9 @@ pub struct CaptionFeed {
     revision: u64,
     /// Since when each person consents. Recognition lags, so a new line can have words from before that.
     consents: BTreeMap<ParticipantId, Timestamp>,
-    /// Until then, a line without a speaker may have the words of someone who does not consent.
-    speaker_needed_until: i64,
+    /// Until then, a line without a speaker may have the words of someone who does not consent. `None` before the first
+    /// poll.
+    speaker_needed_until: Option<i64>,
     lines: VecDeque<Line>,
     is_changed: bool,
 }
@@ -56,7 +57,7 @@ impl CaptionFeed {
             listener,
             revision: state.revision(),
             consents,
-            speaker_needed_until: 0,
+            speaker_needed_until: None,
             lines: VecDeque::new(),
             is_changed: true,
         }
@@ -67,9 +68,12 @@ impl CaptionFeed {
         let (meeting, at) = (self.meeting, now.millis());
         let since = |id| (id, self.consents.get(&id).copied().unwrap_or_else(|| state.now()));
         self.consents = state.consenting_to_stream(meeting).map(since).collect();
-        if state.connected(meeting).any(|one| is_audible(one) && !self.consents.contains_key(&one.id)) {
-            self.speaker_needed_until = at + TYPING_MS;
+        // Anyone may have spoken just before the start or a takeover.
+        let may_have_spoken = |one: &Participant| self.speaker_needed_until.is_none() || is_audible(one);
+        if state.connected(meeting).any(|one| may_have_spoken(one) && !self.consents.contains_key(&one.id)) {
+            self.speaker_needed_until = Some(at + TYPING_MS);
         }
+        self.speaker_needed_until.get_or_insert(at);
         while let Ok(notice) = self.listener.notices.try_recv() {
             let NoticeContent::Data { push } = &notice.content else { continue };
             let Ok(Push::Captions { captions }) = serde_json::from_str(push) else { continue };
@@ -84,6 +88,9 @@ impl CaptionFeed {
         }
         self.revision = state.revision();
         let before = self.lines.len();
+        if state.meeting(meeting).is_none_or(|one| one.status == MeetingStatus::Paused) {
+            self.lines.clear();
+        }
         self.lines.retain(|one| at - one.at < KEPT_MS && one.speaker.is_none_or(|id| state.may_stream(meeting, id)));
         let is_changed = std::mem::take(&mut self.is_changed) || self.lines.len() != before;
         is_changed.then(|| json!({"lines": self.lines}).to_string().into_bytes())
@@ -91,7 +98,7 @@ impl CaptionFeed {
 
     fn add(&mut self, start: Timestamp, line: Line) {
         let had_agreed = |id| self.consents.get(&id).is_some_and(|since| *since <= start);
-        if line.speaker.map_or(line.at >= self.speaker_needed_until, had_agreed) {
+        if line.speaker.map_or(Some(line.at) >= self.speaker_needed_until, had_agreed) {
             if self.lines.len() == LINES_MAX {
                 self.lines.pop_front();
             }
