@@ -11,5 +11,7 @@ pub trait Encoders: Send + Sync + 'static {
     fn choose(&self) -> BoxFuture<'_, Result<NodeId, String>>;
 
     /// Reads a playlist, a segment or `captions.json`. `file` comes from a URL, and has not been validated.
-    fn read(&self, stream: StreamId, encoder: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>>;
+    ///
+    /// The encoder's node checks the digest of the watch link again, since this node may have missed its revocation.
+    fn read(&self, link: u128, stream: StreamId, encoder: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>>;
 }

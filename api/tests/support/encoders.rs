@@ -14,7 +14,7 @@ impl Encoders for FakeEncoders {
         Box::pin(ready(self.0.clone()))
     }
 
-    fn read(&self, _: StreamId, _: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>> {
+    fn read(&self, _: u128, _: StreamId, _: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>> {
         Box::pin(ready(Some(file.into())))
     }
 }

@@ -151,8 +151,8 @@ impl Encoders for Streamer {
             .boxed()
     }
 
-    fn read(&self, stream: StreamId, encoder: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>> {
-        self.read_file(encoder.node, format!("{}/{file}", files::prefix(stream, encoder.epoch))).boxed()
+    fn read(&self, link: u128, stream: StreamId, encoder: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>> {
+        self.read_file(encoder.node, link, format!("{}/{file}", files::prefix(stream, encoder.epoch))).boxed()
     }
 }
 

@@ -75,8 +75,8 @@ async fn file(app: App, Path((secret, name)): Path<(String, String)>) -> Respons
 }
 
 async fn find(app: &App, secret: &str, name: String) -> Option<Response> {
-    let state = app.directory().read_local();
-    let meeting = state.listed_meeting(state.watched_meeting(digest_of(secret))?)?;
+    let (state, link) = (app.directory().read_local(), digest_of(secret));
+    let meeting = state.listed_meeting(state.watched_meeting(link)?)?;
     let (media_type, caching) = match name.rsplit_once('.')? {
         ("status", "json") => {
             let status = status(&state, &meeting, app.services.clock.now());
@@ -89,7 +89,7 @@ async fn find(app: &App, secret: &str, name: String) -> Option<Response> {
         _ => return None,
     };
     let stream = state.stream(meeting.id)?;
-    let content = app.services.encoders.read(stream.id, stream.encoder, name).await?;
+    let content = app.services.encoders.read(link, stream.id, stream.encoder, name).await?;
     Some(([(CONTENT_TYPE, media_type), (CACHE_CONTROL, caching)], content).into_response())
 }
 

@@ -41,18 +41,19 @@ pub(super) fn prefix(stream: StreamId, epoch: u64) -> String {
 }
 
 impl Streamer {
-    pub(super) async fn read_file(&self, node: NodeId, path: String) -> Option<Bytes> {
+    pub(super) async fn read_file(&self, node: NodeId, link: u128, path: String) -> Option<Bytes> {
         let expiry = Instant::now() + if path.ends_with(".ts") { SEGMENT_LIFETIME } else { PLAYLIST_LIFETIME };
         self.cache.expire();
         let file = Arc::clone(&self.cache.0.lock().entry(path.clone()).or_insert_with(|| (expiry, Arc::default())).1);
-        let content = file.get_or_init(|| self.ask(node, Request::File { path: path.clone() })).await.clone();
+        let content = file.get_or_init(|| self.ask(node, Request::File { link, path: path.clone() })).await.clone();
         if content.is_none() {
             self.cache.0.lock().remove(&path);
         }
         content
     }
 
-    pub(super) async fn read_here(&self, path: &str) -> Option<Vec<u8>> {
+    pub(super) async fn read_here(&self, link: u128, path: &str) -> Option<Vec<u8>> {
+        self.directory.read_local().watched_meeting(link)?;
         if is_public(path) { tokio::fs::read(self.settings.folder.join(path)).await.ok() } else { None }
     }
 }

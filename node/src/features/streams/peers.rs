@@ -25,6 +25,8 @@ pub(super) enum Request {
     Offer,
     /// For a missing file, the stream ends without a response.
     File {
+        /// The digest of the viewer's watch link.
+        link: u128,
         path: String,
     },
 }
@@ -61,7 +63,7 @@ impl Streamer {
     async fn answer(&self, request: Request) -> Option<Bytes> {
         let response = match request {
             Request::Offer => serde_json::to_vec(&self.offer().await).ok(),
-            Request::File { path } => self.read_here(&path).await,
+            Request::File { link, path } => self.read_here(link, &path).await,
         };
         response.map(Bytes::from)
     }

@@ -18,6 +18,7 @@ use plenary_directory::local::Local;
 use plenary_directory::model::{MeetingId, NodeAddresses, NodeId, RoomId, Timestamp};
 use plenary_directory::state::{
     Command, EncoderStatus, MemoryPressure, NewMeeting, NewStream, QuotaCommand, Stream, StreamCommand, StreamId,
+    WatchSecret,
 };
 use tempfile::TempDir;
 use tokio::time::timeout;
@@ -167,13 +168,16 @@ async fn a_node_gives_up_its_streams_without_a_quorum() {
 }
 
 #[tokio::test]
-async fn any_node_serves_a_segment_once_it_exists() {
+async fn any_node_serves_a_segment_once_it_exists_if_the_encoder_knows_the_link() {
     let (cluster, _folders) = Cluster::new([willing(), willing()]).await;
     let Stream { id, encoder, .. } = cluster.stream();
-    let read = || cluster.node(NODES[1]).read(id, encoder, "7.ts".to_owned());
-    assert_eq!(read().await, None);
+    let secret = WatchSecret { digest: u128::MAX, sealed: [0].into() };
+    cluster.run(Command::Stream(StreamCommand::CreateLink { meeting: MEETING, secret })).await;
+    let read = |link| cluster.node(NODES[1]).read(link, id, encoder, "7.ts".to_owned());
+    assert_eq!(read(u128::MAX).await, None);
     let folder = cluster.node(NODES[0]).settings.folder.join(files::prefix(id, encoder.epoch));
     std::fs::create_dir_all(&folder).unwrap();
     std::fs::write(folder.join("7.ts"), [7; 5_000]).unwrap();
-    assert_eq!(read().await.unwrap(), [7; 5_000][..]);
+    assert_eq!(read(1).await, None);
+    assert_eq!(read(u128::MAX).await.unwrap(), [7; 5_000][..]);
 }
