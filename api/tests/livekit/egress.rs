@@ -1,5 +1,6 @@
 //! Room composites as streams and recordings.
 
+use plenary_directory::directory::Directory as _;
 use serde_json::json;
 
 use super::Application;
@@ -26,8 +27,11 @@ async fn an_egress_is_started_listed_and_stopped_within_its_tenant() {
     assert_eq!(own.call("Egress/StopEgress", &grant, &id).await.json()["status"], "EGRESS_ENDING");
 
     assert!(own.call(START, &grant, &request).await.status.is_success());
+    let meeting = server.world.directory.read_local().streams().next().unwrap().meeting;
+    assert!(server.world.directory.read_local().watch_link(meeting).is_some());
     server.world.ask("DELETE", &format!("/api/livekit/keys/{}", own.id), Some(&own.admin), None).await;
     server.until(|state| state.streams().next().is_none()).await;
+    assert!(server.world.directory.read_local().watch_link(meeting).is_none());
 }
 
 #[tokio::test]

@@ -32,6 +32,18 @@ async fn contribute(world: &World, scene: &Scene) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn a_stand_in_sees_the_targets_of_a_stream_but_not_the_watch_link() {
+    let world = World::new();
+    let mut scene = Scene::new(&world).await;
+    next_occurrence(&world, &mut scene, ["stand_in", "host"]).await;
+    let targets = json!({"targets": [{"url": "rtmp://live.example/app/key"}]});
+    assert!(scene.ask(&world, "host", "POST", "stream/start", targets).await["link"].is_object());
+    scene.leave(&world, ["host"]).await;
+    let seen = scene.ask(&world, "stand_in", "GET", "stream", Value::Null).await;
+    assert_eq!(json!([seen["stream"]["targets"][0]["id"], seen["link"]]), json!([1, null]));
+}
+
+#[tokio::test]
 async fn stand_ins_moderate_the_live_occurrence_only() {
     for is_promoted in [false, true] {
         let world = World::new();

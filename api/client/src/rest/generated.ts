@@ -2590,7 +2590,7 @@ export interface StreamConsent {
 
 /** A meeting's running stream and its watch link. Each can exist without the other. */
 export interface Streaming {
-  /** Only hosts and co-hosts see this. */
+  /** Only regular hosts and co-hosts see this. */
   link: WatchLink | null;
   stream: StreamInfo | null;
 }

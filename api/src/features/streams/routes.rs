@@ -81,10 +81,10 @@ async fn stop(request: ParticipantRequest, site: Site) -> Answer {
 
 async fn add_target(request: ParticipantRequest, site: Site, body: JsonObject) -> Answer {
     let address = body.read(|fields| read_target(fields, &request.app.settings.receivers))?;
-    check_may_publish(&request).await?;
+    let participant = request.participant(&*check_may_publish(&request).await?).map(|me| me.id);
     let stream = running_stream(&request).await?;
     let destination = Arc::new(request.app.signing_secrets.protect_target(stream, &address));
-    let command = StreamCommand::AddTarget { meeting: request.id, stream, destination };
+    let command = StreamCommand::AddTarget { meeting: request.id, stream, destination, participant };
     Ok(change(&request, &site, command).await?.with_message("Target added"))
 }
 
@@ -146,7 +146,8 @@ async fn change(request: &ParticipantRequest, site: &Site, command: StreamComman
 fn respond(request: &ParticipantRequest, site: &Site, state: &State) -> ApiResponse<Streaming> {
     let is_host = request.may(state, Action::StopStream);
     let stream = state.stream(request.id).map(|stream| stream_info(state, stream, is_host));
-    let link = request.may(state, Action::Stream).then(|| WatchLink::of(&request.app, site, state, request.id)).flatten();
+    let link =
+        request.may(state, Action::Stream).then(|| WatchLink::of(&request.app, site, state, request.id)).flatten();
     ApiResponse::new(state.revision(), Streaming { stream, link })
 }
 

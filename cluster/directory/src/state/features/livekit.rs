@@ -19,7 +19,7 @@ use uuid::Uuid;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     AgentJob, Author, Dispatch, KeyId, LiveKitClient, LiveKitKey, LiveKitRoom, MeetingId, ParticipantId,
-    PublishedTrack, SessionId, TenantId,
+    PublishedTrack, SessionId, TenantId, UserId,
 };
 use crate::state::{
     Applied, FeatureCommand, Growth, Hooks, LiveKitRejection, NewMeeting, Properties, Rejection, Secret, State,
@@ -207,8 +207,7 @@ impl FeatureCommand for LiveKitCommand {
             }
             Self::RevokeKey { tenant, key } => {
                 state.livekit_key(*key).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?;
-                state.livekit_keys.remove(key);
-                state.stop_streams_of_key(*key);
+                state.remove_livekit_key(tenant, *key);
                 state.remove_maker(Secret::LiveKitKey(*key));
             }
             Self::SealSecret { key, sealed } => {
@@ -249,5 +248,16 @@ impl State {
     /// The keys of all tenants, oldest first.
     pub fn livekit_keys(&self) -> impl Iterator<Item = &LiveKitKey> {
         self.livekit_keys.values()
+    }
+
+    /// Also ends the streams and the watch links of its egresses.
+    pub(crate) fn remove_livekit_key(&mut self, tenant: &TenantId, id: KeyId) {
+        self.livekit_keys.remove(&id);
+        self.stop_streams_of_key(id);
+        for secret in self.recorded_secrets(tenant, &UserId::of_application(id)).collect::<Vec<_>>() {
+            if let Secret::WatchLink(meeting) = secret {
+                self.revoke_watch_link(meeting);
+            }
+        }
     }
 }

@@ -364,8 +364,8 @@ impl State {
         if is_visible {
             participant.left_at = Some(self.now);
         }
-        if reason.is_some() && participant.user.is_some() {
-            self.remove_stream_targets(|of, target| of.meeting == meeting && target.maker == participant.user);
+        if reason.is_some() {
+            self.remove_stream_targets_of(&participant);
         }
         self.put_participant(participant);
         self.end_annotation(meeting, id);

@@ -15,7 +15,10 @@ mod tests;
 
 use std::sync::Arc;
 
-use crate::model::{Author, ConsentSource, KeyId, Meeting, MeetingId, NodeId, NodeStatus, Right, Timestamp, UserId};
+use crate::model::{
+    Author, ConsentSource, KeyId, Meeting, MeetingId, NodeId, NodeStatus, Participant, ParticipantId, Right, Timestamp,
+    UserId,
+};
 use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
@@ -91,7 +94,7 @@ impl State {
             targets: Vec::new(),
             last_target: 0,
         };
-        new.targets.iter().try_for_each(|destination| stream.add_target(destination, author))?;
+        new.targets.iter().try_for_each(|destination| stream.add_target(destination, author, new.participant))?;
         if let Some(link) = &new.link {
             self.create_watch_link(meeting, link)?;
         }
@@ -166,6 +169,14 @@ impl State {
         self.remove_stream_targets(|_, target| target.maker_key == Some(key));
     }
 
+    /// Removes the targets of someone who is removed from the meeting. They may have added some before they joined.
+    pub(crate) fn remove_stream_targets_of(&mut self, removed: &Participant) {
+        self.remove_stream_targets(|of, target| {
+            let is_their_user = removed.user.is_some() && target.maker == removed.user;
+            of.meeting == removed.meeting && (is_their_user || target.participant == Some(removed.id))
+        });
+    }
+
     pub(crate) fn remove_stream_targets(&mut self, is_selected: impl Fn(&Stream, &StreamTarget) -> bool) {
         for stream in self.streams.clone().values() {
             let targets = stream.targets.iter().filter(|target| !is_selected(stream, target)).cloned().collect();
@@ -217,7 +228,12 @@ impl State {
 }
 
 impl Stream {
-    fn add_target(&mut self, destination: &Destination, author: Option<&Author>) -> Result<(), StreamRejection> {
+    fn add_target(
+        &mut self,
+        destination: &Destination,
+        author: Option<&Author>,
+        participant: Option<ParticipantId>,
+    ) -> Result<(), StreamRejection> {
         if self.targets.len() >= STREAM_TARGETS_MAX {
             return Err(StreamRejection::TooManyTargets);
         }
@@ -229,6 +245,7 @@ impl Stream {
             destination,
             maker,
             maker_key,
+            participant,
             status: TargetStatus::Connecting,
             has_failed: false,
         });

@@ -93,10 +93,7 @@ impl State {
             match secret {
                 Secret::ApiKey(id) | Secret::LiveKitKey(id) if keep.contains(&id) => self.transfer_key(secret, id, by),
                 Secret::ApiKey(id) => self.remove_key(id),
-                Secret::LiveKitKey(id) => {
-                    self.livekit_keys.remove(&id);
-                    self.stop_streams_of_key(id);
-                }
+                Secret::LiveKitKey(id) => self.remove_livekit_key(tenant, id),
                 Secret::Invitation(id) => self.remove_invitation(id),
                 Secret::Webhook(_) => {}
                 Secret::WatchLink(meeting) => self.revoke_watch_link(meeting),

@@ -61,6 +61,7 @@ impl State {
                 let revoked = own.iter().filter(|_| self.cluster_version() >= 2).filter(is_invited).cloned().collect();
                 self.end_participation(Participant { revoked, ..participant }, Some(reason));
             } else {
+                self.remove_stream_targets_of(&participant);
                 // Delete the record entirely, since no one else has seen this participant.
                 self.remove_participant(meeting, *id);
             }

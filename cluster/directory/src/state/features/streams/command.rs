@@ -22,6 +22,8 @@ pub enum StreamCommand {
         meeting: MeetingId,
         stream: StreamId,
         destination: Arc<Destination>,
+        /// The participant who adds it.
+        participant: Option<ParticipantId>,
     },
     RemoveTarget {
         meeting: MeetingId,
@@ -68,7 +70,7 @@ pub enum StreamCommand {
 enum_layout!(StreamCommand {
     0 since 4: Start(new),
     1 since 4: Stop { meeting, stream },
-    2 since 4: AddTarget { meeting, stream, destination },
+    2 since 4: AddTarget { meeting, stream, destination, participant },
     3 since 4: RemoveTarget { meeting, stream, target },
     4 since 4: Assign { meeting, stream, expected, node },
     5 since 4: Report { meeting, stream, epoch, status },
@@ -144,9 +146,9 @@ impl FeatureCommand for StreamCommand {
         match self {
             Self::Start(new) => state.start_stream(new, author)?,
             Self::Stop { meeting, stream } => state.stop_streams(|one| one.meeting == *meeting && one.id == *stream),
-            Self::AddTarget { meeting, stream, destination } => {
+            Self::AddTarget { meeting, stream, destination, participant } => {
                 let mut stream = state.running_stream(*meeting, *stream)?;
-                stream.add_target(destination, author)?;
+                stream.add_target(destination, author, *participant)?;
                 state.put_stream(stream);
             }
             Self::RemoveTarget { meeting, stream, target } => {

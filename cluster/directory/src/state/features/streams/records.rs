@@ -45,6 +45,8 @@ pub struct StreamTarget {
     /// Who added it. The server may be theirs, so it ends with their access.
     pub maker: Option<UserId>,
     pub maker_key: Option<KeyId>,
+    /// Their participant record, which an anonymous guest has too.
+    pub participant: Option<ParticipantId>,
     pub status: TargetStatus,
     /// Whether it has failed since it was last live.
     pub has_failed: bool,
@@ -105,7 +107,7 @@ struct_layout!(Stream {
     last_target,
 });
 enum_layout!(EncoderStatus { 0 since 4: Starting, 1 since 4: Live, 2 since 4: Failed(problem) });
-struct_layout!(StreamTarget { id, destination, maker, maker_key, status, has_failed });
+struct_layout!(StreamTarget { id, destination, maker, maker_key, participant, status, has_failed });
 struct_layout!(Destination { server, sealed });
 enum_layout!(TargetStatus { 0 since 4: Connecting, 1 since 4: Live, 2 since 4: Failed(problem) });
 struct_layout!(TargetFailure { id, server, problem });

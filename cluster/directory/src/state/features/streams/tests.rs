@@ -3,12 +3,12 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::model::Preset;
+use crate::model::{Preset, Role};
 use crate::state::tests::random::{proposal, step, step_of};
 use crate::state::tests::{
-    Applied, Command, Log, NewMeeting, Uuid, address, campus, meeting, new_meeting, person, refused,
+    Applied, Command, Log, NewMeeting, Uuid, address, campus, invitations, join, meeting, new_meeting, person, refused,
 };
-use crate::state::{PolicyCommand, StreamCommand, WatchSecret};
+use crate::state::{MeetingPatch, PolicyCommand, StreamCommand, WatchSecret};
 
 fn id() -> StreamId {
     StreamId::from_uuid(Uuid::from_u128(1))
@@ -23,6 +23,15 @@ fn start(n: u128) -> Command {
     let (node, participant) = (NodeId::new(1), Some(person(1)));
     let new = NewStream { id: id(), meeting: meeting(n), node, participant, targets, link, quota: 1 };
     Command::Stream(StreamCommand::Start(Arc::new(new)))
+}
+
+fn add_target(meeting: MeetingId, participant: Option<ParticipantId>) -> Command {
+    Command::Stream(StreamCommand::AddTarget {
+        meeting,
+        stream: id(),
+        destination: Arc::new(destination()),
+        participant,
+    })
 }
 
 fn streaming() -> Log {
@@ -87,10 +96,23 @@ fn a_takeover_interrupts_the_stream_and_rejects_the_old_encoder() {
 fn targets_are_limited_and_their_ids_are_not_reused() {
     let (mut log, meeting, stream) = (streaming(), meeting(1), id());
     log.run(Command::Stream(StreamCommand::RemoveTarget { meeting, stream, target: 1 }));
-    let add = Command::Stream(StreamCommand::AddTarget { meeting, stream, destination: Arc::new(destination()) });
-    let results = [(); 4].map(|()| log.run(add.clone()));
+    let results = [(); 4].map(|()| log.run(add_target(meeting, None)));
     assert_eq!(results[3], refused(StreamRejection::TooManyTargets.into()));
     assert!(log.state.stream(meeting).unwrap().targets.iter().map(|one| one.id).eq(2..=4));
+}
+
+#[test]
+fn a_target_ends_with_the_removal_of_a_guest_or_of_someone_who_never_joined() {
+    for arrival in [join(1, 7, None, Role::CoHost), invitations::add(1, 7, Some("dan"), "dan", Role::CoHost)] {
+        let (mut log, meeting, participants) = (streaming(), meeting(1), vec![person(7)]);
+        let patch = Arc::new(MeetingPatch { max_participants: Some(9), ..MeetingPatch::default() });
+        log.run(Command::UpdateMeeting { meeting, patch, expected: None });
+        log.run(arrival);
+        assert_eq!(log.run(add_target(meeting, Some(person(7)))), Applied::Done);
+        let (invited, reason) = (Vec::new(), String::new());
+        log.run(Command::RemoveParticipants { meeting, participants, invited, reason, may_return: false });
+        assert!(log.state.stream(meeting).unwrap().targets.iter().map(|one| one.id).eq([1]));
+    }
 }
 
 #[test]
@@ -117,7 +139,7 @@ fn any_command() -> impl Strategy<Value = Command> {
         Command::Stream(match what {
             0 | 1 => return start(m),
             2 => StreamCommand::Stop { meeting, stream },
-            3 => StreamCommand::AddTarget { meeting, stream, destination: Arc::new(destination()) },
+            3 => return add_target(meeting, Some(participant)),
             4 => StreamCommand::RemoveTarget { meeting, stream, target: 1 },
             5 => StreamCommand::Consent { meeting, participant, agrees, given_by: ConsentSource::Person },
             6 => StreamCommand::Consent { meeting, participant, agrees, given_by: ConsentSource::Program },
