@@ -401,7 +401,7 @@ archives::content::archived_tables! {
     by_meeting: meetings, participants, chat, shared, chat_reactions, chat_reactors, polls, questions, files, whiteboards,
         breakouts, breakout_visits, recorded_parts, recording_erasures, consents, captions, live_captions, absences,
         missing_parts, proofs_of_consent, occurrences, attendees, returns, later_invitations,
-        quality, node_moves;
+        quality, node_moves, stream_consents;
     by_parent: votes of polls, question_votes of questions, whiteboard_elements of whiteboards;
     indexes: references, messages, message_ids, chat_changes, private_messages, room_messages, closing_breakouts, tallies,
         question_votes, storage, recorded_storage, unsent_files, whiteboard_sizes, drawn, shares, captions, may_unmute,

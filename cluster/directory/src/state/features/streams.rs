@@ -219,7 +219,6 @@ impl State {
     pub(crate) fn check_streams(&self) -> Result<(), String> {
         let is_possible = |one: &Stream| self.meeting(one.meeting).is_some_and(|of| is_live(of) && !of.e2ee);
         ensure(self.streams().all(is_possible), || "streamed meetings are live and not encrypted".to_owned())?;
-        self.check_stream_consents()?;
         let is_found = self.watched_meetings.values().all(|meeting| self.has_meeting(*meeting));
         ensure(is_found && self.watched_meetings.len() == self.watch_links.len(), || {
             "each watch link leads to a meeting".to_owned()

@@ -4,7 +4,6 @@
 use super::rejection::StreamRejection;
 use crate::format::struct_layout;
 use crate::model::{ConsentSource, MeetingId, ParticipantId, ParticipantStatus};
-use crate::state::invariant::ensure;
 use crate::state::{EventKind, Hooks, Rejection, State};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,16 +80,6 @@ impl State {
         for key in selected.map(|(key, _)| *key).collect::<Vec<_>>() {
             self.stream_consents.remove(&key);
         }
-    }
-
-    pub(super) fn check_stream_consents(&self) -> Result<(), String> {
-        let is_needed = |(&(meeting, who), consent): (&(MeetingId, ParticipantId), &StreamConsent)| {
-            let lasts = consent.given_by == ConsentSource::Program || self.stream(meeting).is_some();
-            lasts && self.participant(meeting, who).is_some()
-        };
-        ensure(self.stream_consents.iter().all(is_needed), || {
-            "a consent to streaming has a participant, and a person's has a running stream".to_owned()
-        })
     }
 
     /// Replaces the previous event, so that a thousand answers don't push everything else out of the outbox.

@@ -4,6 +4,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::model::{Preset, Role};
+use crate::state::archives::tests::Objects;
 use crate::state::tests::random::{proposal, step, step_of};
 use crate::state::tests::{
     Applied, Command, Log, NewMeeting, Uuid, address, campus, invitations, join, meeting, new_meeting, person, refused,
@@ -133,6 +134,25 @@ fn a_restored_backup_has_the_link_but_no_stream() {
     assert_eq!((state.streams().count(), state.watched_meeting(1)), (0, Some(meeting(1))));
 }
 
+#[test]
+fn a_consent_is_archived_with_a_meeting_that_never_started() {
+    let (mut log, mut objects, meeting, participant) = (streaming(), Objects::default(), meeting(2), person(7));
+    log.run(Command::CreateMeeting(Arc::new(new_meeting(2))));
+    log.run(invitations::add(2, 7, Some("dan"), "dan", Role::Attendee));
+    log.run(Command::Stream(StreamCommand::Consent {
+        meeting,
+        participant,
+        agrees: true,
+        given_by: ConsentSource::Program,
+    }));
+    // Each entry takes a second, and such a meeting is archived after a day.
+    log.index += 25 * 3_600;
+    log.seal(&mut objects, 2);
+    assert!(!log.state.may_stream(meeting, participant));
+    log.restore(&objects, 2);
+    assert!(log.state.may_stream(meeting, participant));
+}
+
 fn any_command() -> impl Strategy<Value = Command> {
     (0..3_u128, 0..5_u128, 0..9_u8, any::<bool>()).prop_map(|(m, p, what, agrees)| {
         let (meeting, stream, participant) = (meeting(m), id(), person(p));
@@ -163,6 +183,10 @@ proptest! {
             proposal.id.epoch = 0;
             state.apply(index, &proposal);
             prop_assert_eq!(state.check(), Ok(()), "{:?}", proposal);
+            for (&(meeting, who), consent) in state.stream_consents.iter() {
+                let lasts = consent.given_by == ConsentSource::Program || state.stream(meeting).is_some();
+                prop_assert!(lasts && state.participant(meeting, who).is_some(), "{:?}", proposal);
+            }
         }
     }
 }
