@@ -100,6 +100,15 @@ async fn a_cdn_can_cache_everything_until_the_link_is_revoked() {
 }
 
 #[tokio::test]
+async fn a_misspelt_refusal_of_the_link_creates_none() {
+    let scene = Scene::new().await;
+    let _host = scene.join("host").await;
+    let started =
+        scene.get("host", "POST", "stream/start", json!({"targets": [{"url": URL}], "watchLink": false})).await;
+    assert!(started["stream"].is_object() && started["link"].is_null(), "{started}");
+}
+
+#[tokio::test]
 async fn the_link_outlives_archiving_but_not_deletion() {
     let scene = Scene::new().await;
     let (_host, page, world) = (scene.join("host").await, start(&scene).await, &scene.open.world);

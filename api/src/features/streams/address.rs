@@ -84,7 +84,7 @@ fn app_and_key<'a>(path: &'a str, key: &'a str) -> Result<(&'a str, &'a str), &'
     let (app, key) = if key.is_empty() {
         // The query of a key may contain slashes, and the application may have a query too.
         let slash = path.split('?').next().and_then(|start| start.rfind('/')).or_else(|| path.rfind('/'));
-        let slash = slash.ok_or("the stream key is missing")?;
+        let slash = slash.ok_or("the stream key is missing: send it as `key`, or as the last segment of the URL")?;
         (&path[..slash], &path[slash + 1..])
     } else {
         (path.strip_suffix(key).and_then(|start| start.strip_suffix('/')).unwrap_or(path), key)

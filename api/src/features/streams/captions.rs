@@ -98,7 +98,8 @@ impl CaptionFeed {
 
     fn add(&mut self, start: Timestamp, line: Line) {
         let had_agreed = |id| self.consents.get(&id).is_some_and(|since| *since <= start);
-        if line.speaker.map_or(Some(line.at) >= self.speaker_needed_until, had_agreed) {
+        let all_had_agreed = self.speaker_needed_until.is_some_and(|until| until <= line.at);
+        if line.speaker.map_or(all_had_agreed, had_agreed) {
             if self.lines.len() == LINES_MAX {
                 self.lines.pop_front();
             }

@@ -165,6 +165,7 @@ fn check_targets_are_objects(body: &JsonObject) -> Result<(), Problem> {
 fn read_outputs(fields: &mut Fields<'_>, rules: &ReceiverRules) -> Outputs {
     fields.about("targets", "The RTMP servers that receive the stream.");
     fields.about("watch_link", "Create the watch link if there is none. Default: true. An existing link stays valid.");
+    fields.protect(&["watch_link"]);
     let targets = fields.list("targets", STREAM_TARGETS_MAX, |fields, path, value| {
         fields.nested(path, value, |target| read_target(target, rules))?
     });

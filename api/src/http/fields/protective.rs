@@ -34,7 +34,7 @@ enum Protects {
 }
 
 /// Each protective field, with the names that clearly mean the same, and the words that may be about it.
-const PROTECTIVE: [(&str, Protects, &str, &str); 8] = [
+const PROTECTIVE: [(&str, Protects, &str, &str); 9] = [
     (
         "meeting_password",
         Protects::WithText,
@@ -48,6 +48,7 @@ const PROTECTIVE: [(&str, Protects, &str, &str); 8] = [
     ("e2ee", Protects::When(true), "e2eeenabled", "e2ee e2e ee2e encrypt encrypted encryption"),
     ("expires_at", Protects::WithText, "", "expire expires expiry expiration"),
     ("dry_run", Protects::When(true), "", "dry"),
+    ("watch_link", Protects::When(false), "", "watch link"),
 ];
 
 impl Protects {

@@ -89,7 +89,9 @@
         </section>
       {/if}
       {#if permissions.isRegularHost}<LinkControls {liveStream} bind:link />{/if}
-      <Targets {liveStream} mayAdd={permissions.mayStream} bind:drafts />
+      {#if permissions.mayStream || current?.targets.length}
+        <Targets {liveStream} mayAdd={permissions.mayStream} bind:drafts />
+      {/if}
       {#if !current && permissions.mayStream}
         <section class="small-stack">
           <p class="panel-hint">{words.startHint}</p>
