@@ -115,6 +115,15 @@ async fn fill_caches(cluster: &Cluster) -> Result<()> {
 async fn baseline(node: &Node) -> Result<Usage> {
     // A node first counts its tasks five seconds after its start, and a fast machine gets here sooner.
     until("the node has counted its tasks", async || Ok(node.metric("plenary_tasks").await.ok())).await?;
+    // A node writes its rows to sled once it is idle. If that is the first time, sled's cache grows by 10 MB.
+    until("the node's memory has stopped growing", async || {
+        let (lowest, [memory, ..]) = (lowest_usage(node).await?, usage(node).await?);
+        Ok((100 * memory <= 101 * lowest[0]).then_some(lowest))
+    })
+    .await
+}
+
+async fn lowest_usage(node: &Node) -> Result<Usage> {
     let (began, mut ticks, mut lowest) = (now(), tokio::time::interval(POLL_INTERVAL), [u64::MAX; 4]);
     while began.elapsed() < BASELINE_PERIOD {
         ticks.tick().await;
