@@ -16,7 +16,7 @@
 pub const FORMAT: u8 = 4;
 
 /// The newest released [`FORMAT`]. The encoding of released versions never changes; unreleased versions may change.
-pub const RELEASED_FORMAT: u8 = 3;
+pub const RELEASED_FORMAT: u8 = 4;
 
 /// The layout version of a store that contains only format 1 data. Each newer format increments the stored version by
 /// one, so that older programs detect that the store is too new.
