@@ -85,7 +85,7 @@ test('after a reload, a guest passes password, waiting room and lock as the same
   await ada.context().close();
 });
 
-test("a host's link passes the password until they revoke it", async () => {
+test("a host's link bypasses the password until they revoke it", async () => {
   const { url, token } = await startMeeting({ meeting_password: 'sesame' });
   const host = await join(await openTab(`${url}#token=${token}`), 'Host');
   await host.context().grantPermissions(['clipboard-read', 'clipboard-write']);

@@ -1,4 +1,4 @@
-//! The secret of the invitation link that passes a meeting's password. It is in the URL fragment, which browsers don't
+//! The secret of the invitation link that bypasses a meeting's password. It is in the URL fragment, which browsers don't
 //! send, and is never stored: it is an HMAC of the meeting's id, its password hash and the number of revoked links. The
 //! hash is salted, so setting any password revokes the link.
 

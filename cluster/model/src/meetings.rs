@@ -258,7 +258,7 @@ pub struct Meeting {
     pub private_chat: PrivateChat,
     pub chat_history: ChatHistory,
     pub recording_access: RecordingAccess,
-    /// How often hosts have revoked the invitation link that passes the password. Nodes derive the link from it.
+    /// How often hosts have revoked the invitation link that bypasses the password. Nodes derive the link from it.
     pub revoked_links: u32,
 }
 

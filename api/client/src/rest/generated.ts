@@ -981,7 +981,7 @@ export interface Invitation {
 export interface InvitationLink {
   /** The secret in the link, for `invitation` in `POST …/join`; `null` if the meeting has no password. */
   invitation: string | null;
-  /** The link to the meeting. Its fragment passes the password, if there is one. */
+  /** The link to the meeting. Its fragment bypasses the password, if there is one. */
   url: string;
 }
 

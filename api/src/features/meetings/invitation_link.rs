@@ -15,7 +15,7 @@ use crate::http::revision::Consistency;
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct InvitationLink {
-    /// The link to the meeting. Its fragment passes the password, if there is one.
+    /// The link to the meeting. Its fragment bypasses the password, if there is one.
     url: String,
     /// The secret in the link, for `invitation` in `POST …/join`; `null` if the meeting has no password.
     invitation: Option<String>,

@@ -1,4 +1,4 @@
-//! The invitation link that passes a meeting's password.
+//! The invitation link that bypasses a meeting's password.
 
 use axum::http::HeaderValue;
 use plenary_directory::directory::Directory as _;

@@ -49,7 +49,7 @@ export function openApi(meeting: string): PageApi {
   // A personal link takes precedence over remembered people.
   const isPersonal = isPersonalInvitation(link.invitation) || link.token !== undefined;
   const person = isPersonal ? null : loadChoice(meeting);
-  // A personal invitation passes the password too, so a host's link must not replace it.
+  // A personal invitation bypasses the password too, so a host's link must not replace it.
   const isKept = !isPersonal && isPersonalInvitation(rememberSecret('invitation', meeting, undefined));
   const invitation = rememberSecret('invitation', meeting, isKept ? undefined : link.invitation);
   const route = routeOf(location.pathname);

@@ -92,12 +92,12 @@ export function routeOf(location: string, hash = '', root = ROOT): Route {
   return page === 'details' || page === 'recap' ? { page, meeting } : { page: 'unknown' };
 }
 
-/** The invitation in the fragment of an emailed link, or of a host's link that passes the password. */
+/** The invitation in the fragment of an emailed link, or of a host's link that bypasses the password. */
 export function invitationIn(hash: string): string | undefined {
   return tokenIn('invitation', hash);
 }
 
-/** Whether an invitation is a person's signed token. Otherwise it only passes the meeting's password. */
+/** Whether an invitation is a person's signed token. Otherwise it only bypasses the meeting's password. */
 export function isPersonalInvitation(invitation: string | undefined): invitation is string {
   return invitation?.includes('.') === true;
 }

@@ -25,7 +25,7 @@ pub(crate) struct JoinRequest {
     pub(crate) audience: bool,
     /// The IP address of the client.
     pub(crate) address: ClientAddress,
-    /// The token from the link of an invitation email, or the secret of the link that passes the password.
+    /// The token from the link of an invitation email, or the secret of the link that bypasses the password.
     pub(crate) invitation: Option<String>,
     /// Makes a guest's join idempotent. Without it, a repeated request would create another participant.
     pub(crate) request: Option<IdempotencyKey>,

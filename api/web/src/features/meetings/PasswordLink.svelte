@@ -17,7 +17,7 @@
     link: string;
     /** Undefined unless the user is a host or co-host. */
     links: Links | undefined;
-    /** Called with the link that passes the password, whenever it changes. */
+    /** Called with the link that bypasses the password, whenever it changes. */
     onlink?: (link: string) => void;
   }
 

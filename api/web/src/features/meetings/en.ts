@@ -1,4 +1,4 @@
-// English texts for the invitation link that passes the password. They are loaded only for meetings that have one.
+// English texts for the invitation link that bypasses the password. They are loaded only for meetings that have one.
 import { translated } from '../../text/translation';
 
 export const passwordLinkText = translated('passwordLink', {

@@ -35,7 +35,7 @@
   // svelte-ignore state_referenced_locally
   let secret = $state.raw(loadSecret(details.meeting.id));
   const link = $derived(linkWith(linkTo(location.origin, meeting.code ?? meeting.id), secret));
-  /** The link that passes the password, which hosts put into the invitation. */
+  /** The link that bypasses the password, which hosts put into the invitation. */
   let passingLink = $state<string | undefined>();
   const links = {
     invitationLink: () => details.scheduling.invitationLink(meeting.id),

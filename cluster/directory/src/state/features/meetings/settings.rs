@@ -128,7 +128,7 @@ pub struct MeetingPatch {
     pub recording: Option<RecordingConfig>,
     pub recording_access: Option<RecordingAccess>,
     pub recurrence: Option<Recurrence>,
-    /// Revokes the invitation link that passes the password.
+    /// Revokes the invitation link that bypasses the password.
     pub revokes_link: bool,
     /// The optional fields to clear.
     pub removed: BTreeSet<OptionalField>,
