@@ -366,15 +366,19 @@ mod tests {
         writer.submit(state_at(1)).expect("taken");
         until("the first are written", || *rows.batches.lock() == [1]);
         let started = now();
-        let mut index = 1;
+        let (mut index, mut stalls, mut previous) = (1, 0, started);
         while started.elapsed() < QUIET_PERIOD * 5 {
             index += 1;
             writer.submit(state_at(index)).expect("taken");
             thread::yield_now();
+            let at = now();
+            stalls += usize::from(at - previous >= QUIET_PERIOD / 2);
+            previous = at;
         }
-        // Allow a few writes, since each stall of the test machine can look like a quiet period. More writes would
-        // mean that the quiet period is ignored.
-        assert!(rows.batches.lock().len() <= 3, "{:?}", rows.batches.lock());
+        // Besides the first and the last write, allow those that a stall of the test machine explains: it can look
+        // like a quiet period before and after a submission.
+        let batches = rows.batches.lock().clone();
+        assert!(batches.len() <= 2 + 2 * stalls, "{batches:?} with {stalls} stalls");
         until("the last are written", || rows.batches.lock().last() == Some(&index));
     }
 

@@ -100,6 +100,13 @@ pub(crate) async fn eventually(what: &str, mut condition: impl FnMut() -> bool) 
     assert!(tokio::time::timeout(Duration::from_secs(10), poll).await.is_ok(), "never: {what}");
 }
 
+/// Enforces a limit on a duration only on an idle machine, where `scripts/test --times` sets `TIMES=held`.
+#[track_caller]
+pub(crate) fn assert_duration_if_idle(took: Duration, limit: Duration) {
+    let is_idle = std::env::var_os("TIMES").is_some_and(|times| times == "held");
+    assert!(!is_idle || took < limit, "took {took:?}, limit {limit:?}");
+}
+
 /// Captures this thread's log output from the moment it is created.
 #[derive(Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);

@@ -48,6 +48,7 @@ mod tests {
     use plenary_directory::local::Local;
 
     use super::*;
+    use crate::link::testing::eventually;
 
     #[tokio::test]
     async fn contact_is_recorded_only_while_there_is_a_quorum() {
@@ -55,15 +56,15 @@ mod tests {
         let local = Arc::new(Local::single(Clock::system(), 1));
         local.set_available(false);
         let begin = now();
-        let once = |directory: &Arc<Local>| {
-            let cancelled = CancellationToken::new();
-            let recording = record(Arc::clone(directory) as _, folder.path().to_owned(), cancelled);
-            tokio::time::timeout(Duration::from_millis(200), recording)
-        };
-        assert!(once(&local).await.is_err(), "it goes on");
+        let recording = || record(Arc::clone(&local) as _, folder.path().to_owned(), CancellationToken::new());
+        assert!(tokio::time::timeout(Duration::from_millis(200), recording()).await.is_err(), "it goes on");
         assert_eq!(last(folder.path()), None);
         local.set_available(true);
-        assert!(once(&local).await.is_err(), "it goes on");
+        tokio::select! {
+            biased;
+            () = recording() => panic!("it ended without being cancelled"),
+            () = eventually("the contact is recorded", || last(folder.path()).is_some()) => {}
+        }
         assert!(last(folder.path()).is_some_and(|at| at >= begin));
     }
 }

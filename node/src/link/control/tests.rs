@@ -1,5 +1,6 @@
 use std::net::UdpSocket;
 
+use futures_util::FutureExt;
 use plenary_directory::model::NodeNames;
 use plenary_directory::state::MembershipStatus;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -7,7 +8,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use super::*;
 use crate::link::address_book::Contact;
 use crate::link::refusal::Refusal;
-use crate::link::testing::{ANY_PORT, Cluster, Echo, Log, eventually, kill, separate_runtime};
+use crate::link::testing::{ANY_PORT, Cluster, Echo, Log, assert_duration_if_idle, eventually, kill, separate_runtime};
 
 const DEADLINE: Duration = Duration::from_secs(10);
 
@@ -60,6 +61,8 @@ async fn a_call_that_gets_no_answer_ends_at_its_deadline_and_the_next_is_served(
     let cluster = Cluster::new();
     let (one, _) = start(&cluster.node(1), ANY_PORT);
     let (_two, at_two) = start(&cluster.node(2), ANY_PORT);
+    // Connect first, so that the deadline can't expire during the handshake.
+    assert!(call(&one, 2, at_two, "hi").await.is_ok());
     let answer = one.call(NodeId::new(2), at_two, Bytes::from("hang"), Duration::from_millis(100)).await;
     assert_eq!(answer, Err(RpcError::Timeout { target: NodeId::new(2) }));
     assert!(call(&one, 2, at_two, "hi").await.is_ok());
@@ -133,19 +136,22 @@ async fn a_peer_that_never_answers_fails_fast_and_delays_nobody() {
     let at_hung = hung.local_addr().unwrap();
     assert!(call(&one, 2, at_two, "hi").await.is_ok());
     let begin = Instant::now();
-    let (dead, alive) = tokio::join!(call(&one, 3, at_hung, "hi"), async {
-        for _ in 0..50 {
-            call(&one, 2, at_two, "hi").await.unwrap();
-        }
-        begin.elapsed()
-    });
-    assert!(matches!(dead, Err(RpcError::Unreachable { .. })), "{dead:?}");
-    assert!(begin.elapsed() < Duration::from_millis(600), "{:?}", begin.elapsed());
-    assert!(alive < Duration::from_millis(600), "{alive:?}");
+    let reason = format!("no response from {at_hung} yet");
+    let still_connecting = RpcError::Unreachable { target: NodeId::new(3), reason };
+    assert_eq!(call(&one, 3, at_hung, "hi").await, Err(still_connecting.clone()));
+    assert_duration_if_idle(begin.elapsed(), Duration::from_millis(600));
     // The connection attempt continues in the background. The next call fails immediately.
+    assert_eq!(call(&one, 3, at_hung, "hi").now_or_never(), Some(Err(still_connecting)));
+
+    // This call stays pending during all calls to the live peer.
+    let mut waiting = one.call(NodeId::new(4), at_hung, Bytes::from("hi"), DEADLINE);
+    assert_eq!(waiting.as_mut().now_or_never(), None);
     let begin = Instant::now();
-    assert!(call(&one, 3, at_hung, "hi").await.is_err());
-    assert!(begin.elapsed() < Duration::from_millis(100), "{:?}", begin.elapsed());
+    for _ in 0..50 {
+        call(&one, 2, at_two, "hi").await.unwrap();
+    }
+    assert_duration_if_idle(begin.elapsed(), Duration::from_millis(600));
+    assert!(matches!(waiting.await, Err(RpcError::Unreachable { .. })));
 }
 
 #[tokio::test]
@@ -182,6 +188,7 @@ async fn a_peer_that_was_killed_and_restarted_is_reached_before_any_timeout() {
     let (killed, at) = start(&identity, ANY_PORT);
     drop(guard);
     assert!(call(&one, 2, at, "hi").await.is_ok());
+    let (_, old) = one.target(NodeId::new(2)).current().unwrap();
     kill(process).await;
     drop(killed);
     let mut again = None;
@@ -193,7 +200,8 @@ async fn a_peer_that_was_killed_and_restarted_is_reached_before_any_timeout() {
     let begin = Instant::now();
     again.as_ref().unwrap().serve(Arc::new(Echo::default()));
     reached(&one, at).await;
-    assert!(begin.elapsed() < Duration::from_secs(1), "{:?}", begin.elapsed());
+    assert_eq!(old.close_reason(), Some(quinn::ConnectionError::Reset));
+    assert_duration_if_idle(begin.elapsed(), Duration::from_secs(1));
 }
 
 async fn reached(from: &ControlLink, at: SocketAddr) {

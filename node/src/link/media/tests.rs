@@ -6,7 +6,7 @@ use tokio::task::JoinSet;
 use super::*;
 use crate::link::LinkThreads;
 use crate::link::refusal::Refusal;
-use crate::link::testing::{ANY_PORT, Cluster, Log, eventually, kill, separate_runtime};
+use crate::link::testing::{ANY_PORT, Cluster, Log, assert_duration_if_idle, eventually, kill, separate_runtime};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Seen {
@@ -299,14 +299,14 @@ async fn a_dead_peer_is_noticed_and_a_hung_one_delays_nobody() {
     let begin = tokio::time::Instant::now();
     one.link.send_reliable(NodeId::new(2), Bytes::from("hi")).unwrap();
     eventually("it arrives", || two.events.seen().len() == 2).await;
-    assert!(begin.elapsed() < Duration::from_millis(500));
+    assert_duration_if_idle(begin.elapsed(), Duration::from_millis(500));
     assert!(!one.is_up(3));
     // The endpoint moves to another socket without a close message, as if the cable were cut.
     let deaf = UdpSocket::bind(ANY_PORT).unwrap();
     two.link.shared.dialler.endpoint.rebind(deaf).unwrap();
     let begin = tokio::time::Instant::now();
     eventually("the dead link is down", || !one.events.downs().is_empty()).await;
-    assert!(begin.elapsed() < Duration::from_secs(3), "{:?}", begin.elapsed());
+    assert_duration_if_idle(begin.elapsed(), Duration::from_secs(3));
 }
 
 #[tokio::test]
