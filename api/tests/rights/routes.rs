@@ -32,6 +32,7 @@ fn pages(folder: &Path) -> Vec<String> {
     actual.retain(|path| path != "/ws" && !path.starts_with("/node/"));
     // LiveKit's paths take only its tokens, and `livekit/grants.rs` has their table.
     actual.retain(|path| !["/rtc", "/agent", "/twirp/"].iter().any(|start| path.starts_with(start)));
+    actual.sort();
     actual
 }
 

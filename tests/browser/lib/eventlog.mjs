@@ -35,7 +35,7 @@ export async function senderReports(folder) {
 /** The sender reports in the logs so far. */
 async function written(folder) {
   const found = new Map();
-  for (const file of await readdir(folder)) {
+  for (const file of (await readdir(folder)).sort()) {
     for (const [field, batch] of fields(await readFile(join(folder, file)))) {
       if (field !== INCOMING_RTCP) continue;
       for (const packet of packets(batch)) collect(packet, found);
