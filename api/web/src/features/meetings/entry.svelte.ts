@@ -1,5 +1,5 @@
 // The check that runs when a meeting page loads: whether the meeting exists or has ended, and who this tab's user is.
-import { Api, ApiError, StoredRecordings, type MeetingPreview } from '@plenary/client';
+import { Api, ApiError, currentUser, StoredRecordings, type MeetingPreview } from '@plenary/client';
 
 import { openApi, PageApi } from '../../rest/access';
 import { developmentToken } from '../../rest/development';
@@ -34,12 +34,13 @@ export class Entry {
     const { api, meeting } = this;
     this.step = 'checking';
     const candidates = api.person === undefined ? rememberedPeople(meeting) : [];
-    const [own, people] = await Promise.all([
+    const [own, people, tokenName] = await Promise.all([
       previewOf(this.#ownPreview()),
       Promise.all(candidates.map((person) => this.#confirm(person))),
+      this.#tokenName(),
     ]);
     this.people = people.filter((person) => person !== undefined);
-    if (own !== 'missing') this.#adopt(own);
+    if (own !== 'missing') this.#adopt(own, tokenName);
     this.step = this.people.length > 0 ? 'choosing' : own === 'missing' ? 'missing' : 'ready';
   }
 
@@ -88,6 +89,14 @@ export class Entry {
     return request();
   }
 
+  /** The name in the token of a `#token=` link. Only the server knows which claim an issuer uses for it. */
+  async #tokenName(): Promise<string | undefined> {
+    const userToken = rememberSecret('token', this.meeting, undefined);
+    if (userToken === undefined || userToken !== this.api.userToken || this.api.person) return undefined;
+    const user = await currentUser(new Api(ROOT, { userToken })).catch(() => undefined);
+    return user?.name ?? undefined;
+  }
+
   /** Returns a remembered person, or forgets them if their token has expired. */
   async #confirm(person: Person): Promise<Person | undefined> {
     const preview = await previewOf(new Api(ROOT).preview(this.meeting, person.token));
@@ -96,13 +105,13 @@ export class Entry {
     return undefined;
   }
 
-  #adopt(preview: MeetingPreview | undefined): void {
+  #adopt(preview: MeetingPreview | undefined, tokenName: string | undefined): void {
     const { api, meeting } = this;
     const { person } = api;
     const { name } = loadPrefs();
     // Don't suggest the browser's last used name if it may belong to a different remembered person.
     const isOthers = preview?.signedIn !== true && rememberedPeople(meeting).some((one) => one.name === name);
-    this.name = person ? (preview?.participant?.name ?? person.name) : isOthers ? '' : name;
+    this.name = person ? (preview?.participant?.name ?? person.name) : (tokenName ?? (isOthers ? '' : name));
     this.preview = preview;
     if (preview === undefined) return;
     if (person && api.userToken === undefined && !acceptsRejoinToken(preview)) {
