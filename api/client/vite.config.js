@@ -13,6 +13,7 @@ export default {
     // An application's content security policy may forbid data: URLs.
     assetsInlineLimit: 0,
     modulePreload: false,
+    reportCompressedSize: false,
     rollupOptions: {
       input: 'src/index.ts',
       preserveEntrySignatures: 'strict',
