@@ -11,6 +11,12 @@ const newerMethods = ['toSorted', 'toReversed', 'toSpliced', 'with'].map((proper
   message: 'Not in all supported browsers.',
 }));
 
+const shortWaits = ['waitFor', 'waitUntil'].map((property) => ({
+  object: 'vi',
+  property,
+  message: 'Its deadline is too short for a busy machine. Use api/client/src/testing/wait.ts.',
+}));
+
 /** Svelte turns a component's `--name` attribute into a `style` attribute, too. */
 const inlineStyles = {
   selector: 'SvelteAttribute[key.name=/^(style$|--)/]',
@@ -36,7 +42,10 @@ export default ts.config(
     },
   },
   { files: ['*.config.*'], languageOptions: { globals: globals.node }, rules: { 'no-console': 'off' } },
-  { files: ['**/*.test.ts'], rules: { 'max-lines-per-function': 'off' } },
+  {
+    files: ['**/*.test.ts'],
+    rules: { 'max-lines-per-function': 'off', 'no-restricted-properties': ['error', ...newerMethods, ...shortWaits] },
+  },
   { files: ['**/generated.ts', 'src/text/languages/*.ts'], rules: { 'max-lines': 'off' } },
   {
     files: ['**/*.svelte', '**/*.svelte.ts'],

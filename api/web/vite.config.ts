@@ -71,6 +71,7 @@ export default defineConfig({
     // No inlining, because `default-src 'self'` forbids data: URLs.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
+    reportCompressedSize: false,
     // The limit is in kB. Only lazily loaded chunks are this large, such as RapiDoc for /docs.
     chunkSizeWarningLimit: 1_200,
     rollupOptions: {
@@ -79,7 +80,8 @@ export default defineConfig({
     },
   },
   test: {
-    setupFiles: ['src/catalogue.ts'],
+    setupFiles: ['src/testing/isolation.ts', 'src/catalogue.ts'],
+    sequence: { setupFiles: 'list' },
     projects: [
       {
         extends: true,
@@ -92,6 +94,8 @@ export default defineConfig({
         test: {
           name: 'components',
           include: [COMPONENT_TESTS],
+          // After the unit tests, also when files are shuffled: a worker restarts whenever the project changes.
+          sequence: { groupOrder: 1 },
           environment: 'happy-dom',
           setupFiles: ['src/testing/setup.ts'],
           server: { deps: { inline: [/@testing-library\/svelte/u] } },
@@ -100,9 +104,10 @@ export default defineConfig({
     ],
     // Style sheets are empty in tests, but the test of the brand colours reads this one.
     css: { include: [/tokens\.css/u] },
-    // Isolation is off because it took two thirds of the test time. Tests must undo their global changes.
+    // A process for each file would triple the test time. `src/testing/isolation.ts` separates the files instead.
     isolate: false,
-    // A generous timeout, because some tests wait for events and machines can be busy.
-    testTimeout: 60_000,
+    // Generous timeouts, because some tests wait for events and machines can be busy.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
   },
 });

@@ -4,8 +4,7 @@ import { OPEN_SETTINGS } from './features/moderation/hosts';
 import { Meeting } from './meeting';
 import { FakePeerConnection } from './testing/fake-peer-connection';
 import { FakeSocket, fakeFetch, joins, requestsTo } from './testing/fake-socket';
-
-const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
+import { waitFor } from './testing/wait';
 
 class FakeTrack extends EventTarget {
   enabled = true;

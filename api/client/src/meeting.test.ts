@@ -1,11 +1,10 @@
-import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { reconnectTimeoutMs } from './connection/backoff';
 import { Meeting } from './meeting';
 import type { Close } from './protocol/messages';
 import { FakeSocket, fakeFetch, joins, requestsTo, type Frame } from './testing/fake-socket';
-
-const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
+import { waitFor } from './testing/wait';
 
 let meeting: Meeting;
 let events: string[];
@@ -97,8 +96,6 @@ it('does not reconnect after `session_replaced`', async () => {
 
 it('joins anew, but only once, when a join that it gave up may have replaced its session', async () => {
   await standsBy(2);
-  vi.useFakeTimers({ shouldAdvanceTime: true });
-  onTestFinished(() => void vi.useRealTimers());
   FakeSocket.slow = { 2: 'join' };
   FakeSocket.all[0]?.reset();
   await waitFor(() => expect(requests(2)).toContain('join'));

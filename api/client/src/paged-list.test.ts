@@ -1,13 +1,12 @@
-import { beforeEach, expect, it, vi } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 
 import { PagedList, type Page } from './paged-list';
+import { waitFor } from './testing/wait';
 
 interface Item {
   id: string;
   from: 'node' | 'page' | 'push';
 }
-
-const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
 
 /** The server's items, served in pages of two. */
 let stored: string[];

@@ -34,7 +34,9 @@ function importsFromElsewhere(path: string, source: string): string[] {
 }
 
 describe('the client library depends only on what it bundles, and never on the web client', () => {
-  it.each(Object.entries(SOURCES))('%s', (path, source) => expect(importsFromElsewhere(path, source)).toEqual([]));
+  it.each(Object.entries(SOURCES))('%s', (path, source) =>
+    expect(importsFromElsewhere(path, source)).toEqual(path.endsWith('/testing/wait.ts') ? ['vitest'] : []),
+  );
 
   it('finds what does', () => {
     const source =

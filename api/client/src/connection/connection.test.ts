@@ -3,8 +3,8 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Meeting } from '../meeting';
 import { FakePeerConnection } from '../testing/fake-peer-connection';
 import { FakeSocket, fakeFetch, requestsTo } from '../testing/fake-socket';
+import { waitFor } from '../testing/wait';
 
-const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
 const standsBy = (node: number): Promise<void> =>
   waitFor(() => expect(requestsTo(node).map(({ type }) => type)).toContain('stand_by'));
 

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Meeting } from '../meeting';
 import { FakePeerConnection } from '../testing/fake-peer-connection';
 import { FakeSocket, fakeFetch, joins } from '../testing/fake-socket';
+import { waitUntil } from '../testing/wait';
 
 /** A socket works only at the address that it was opened with. Offline, there is none. */
 let address: string | undefined;
@@ -185,7 +186,7 @@ it('gives TCP time to retransmit when only pings show that the path works', asyn
 it('waits for a busy node to answer the first offer', async () => {
   [FakeSocket.standbys, FakeSocket.slow] = [[], { 1: 'offer' }];
   const joined = join();
-  await vi.waitUntil(() => meeting.phase === 'live');
+  await waitUntil(() => meeting.phase === 'live');
   stallSession();
   await pass(5_000);
   FakeSocket.all[0]?.answer();

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Meeting } from '../meeting';
 import { FakePeerConnection } from '../testing/fake-peer-connection';
 import { FakeSocket, joins } from '../testing/fake-socket';
+import { waitFor } from '../testing/wait';
 import { ATTEMPT_TIMEOUT_MS, REDIRECT_TIMEOUT_MS } from './backoff';
 
 let meeting: Meeting;
@@ -42,7 +43,7 @@ it('an unprepared join waits for a slow password check', async () => {
   const joined = meeting.join({ name: 'Me', password: 'right' });
   await vi.advanceTimersByTimeAsync(2 * ATTEMPT_TIMEOUT_MS - 1);
   expect(FakeSocket.all).toEqual([]);
-  await vi.waitFor(() => expect(meeting.phase).toBe('live'), 30_000);
+  await waitFor(() => expect(meeting.phase).toBe('live'));
   await joined;
 });
 
@@ -53,7 +54,7 @@ it('reports blocked media if ICE fails before it has connected, but not afterwar
   await meeting.join({ name: 'Me' });
   FakePeerConnection.all[0]?.change('failed');
   expect(problems).toEqual([{ code: 'NETWORK_BLOCKED' }]);
-  await vi.waitFor(() => expect([problems.at(-1), meeting.phase]).toEqual([undefined, 'live']), 30_000);
+  await waitFor(() => expect([problems.at(-1), meeting.phase]).toEqual([undefined, 'live']));
   FakePeerConnection.all.at(-1)?.change('failed');
   expect(problems.filter((problem) => problem !== undefined)).toHaveLength(1);
 });
@@ -65,7 +66,7 @@ describe('a prepared join', () => {
     await meeting.prepare();
     FakeSocket.slow = { 1: 'join' };
     const joined = meeting.join({ name: 'Me' });
-    await vi.waitFor(() => expect(requests()).toEqual(['1 offer join']), 30_000);
+    await waitFor(() => expect(requests()).toEqual(['1 offer join']));
     expect(FakePeerConnection.all.map(({ sent }) => sent)).toEqual([[]]);
     FakeSocket.all[0]?.answer();
     await joined;
@@ -105,7 +106,7 @@ describe('a prepared join', () => {
     await meeting.prepare();
     FakeSocket.slow = { 1: 'join' };
     const joined = meeting.join({ name: 'Me' });
-    await vi.waitFor(() => expect(requests()).toEqual(['1 offer join']), 30_000);
+    await waitFor(() => expect(requests()).toEqual(['1 offer join']));
     FakeSocket.slow = {};
     FakeSocket.all[0]?.reset();
     await joined;
@@ -116,7 +117,7 @@ describe('a prepared join', () => {
     await meeting.prepare();
     FakeSocket.slow = { 1: 'join' };
     const joined = meeting.join({ name: 'Me' });
-    await vi.waitFor(() => expect(requests()).toEqual(['1 offer join']), 30_000);
+    await waitFor(() => expect(requests()).toEqual(['1 offer join']));
     Object.assign(FakeSocket, { slow: {}, refusal: 'NODE_FULL', details: {} });
     FakeSocket.all[0]?.answer();
     FakeSocket.refusal = undefined;
@@ -205,7 +206,7 @@ describe.each([true, false])('a join that is cancelled during its REST request (
     let respond: (response: Response) => void;
     responses.push(new Promise((resolve) => (respond = resolve)));
     const joined = meeting.join({ name: 'Old' });
-    await vi.waitFor(() => expect(responses).toEqual([]), 30_000);
+    await waitFor(() => expect(responses).toEqual([]));
     meeting.dispose();
     return async (response) => {
       respond(response);
@@ -225,7 +226,7 @@ describe.each([true, false])('a join that is cancelled during its REST request (
     responses.push(granted({ rejoin_token: 'new' }));
     FakeSocket.slow = { 1: 'join' };
     const joined = meeting.join({ name: 'New' });
-    await vi.waitFor(() => expect(joins()).toHaveLength(1), 30_000);
+    await waitFor(() => expect(joins()).toHaveLength(1));
     await respond(response());
     expect([meeting.phase, meeting.rejoinToken]).toEqual(['joining', 'new']);
     FakeSocket.all.at(-1)?.answer();

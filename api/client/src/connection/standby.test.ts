@@ -1,10 +1,9 @@
 import { expect, it, vi } from 'vitest';
 
 import type { SignalingClient } from '../protocol/signal';
+import { waitFor, waitUntil } from '../testing/wait';
 import type { PreparedPeer } from './prepared-peer';
 import { serversOf, Standby, type Route } from './standby';
-
-const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
 
 it('uses the addresses that the page can reach, and that of the site last', () => {
   const standbys = [{ node: 2, url: 'http://two' }, { node: 3, url: 'https://three/' }, { node: 4 }];
@@ -44,7 +43,7 @@ it('follows the standby of its meeting, but not through the node that serves the
     standby.update({ ticket: 'ticket', standbys: [{ node: 2 }, { node: 3 }], preferred }, 1);
   };
   prefer(2);
-  await vi.waitUntil(() => standby.answers(), 30_000);
+  await waitUntil(() => standby.answers());
   prefer(3);
   await waitFor(() => expect(standby.take(3)).toBeDefined());
   expect(opened).toEqual(['https://site/node/2/', 'https://site/node/3/', 'https://site/node/3/']);

@@ -2,13 +2,12 @@ import { Api, type Member } from '@plenary/client';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { fakeFetch, FakeSocket, requestsTo } from '../../../client/src/testing/fake-socket';
+import { waitFor } from '../../../client/src/testing/wait';
 import { EncryptionState } from '../features/encryption/encryption.svelte';
 import { toggleAway } from '../features/participants/away';
 import { loadPrefs } from '../storage/prefs';
 import { Call } from './call.svelte';
 import { DeviceSetup } from './devices/setup';
-
-const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
 
 let call: Call;
 let revision: number;

@@ -2,6 +2,7 @@
 import { suppressNoise, type ProcessedTrack } from '@plenary/client';
 import { afterEach, expect, it, vi } from 'vitest';
 
+import { waitFor } from '../../../client/src/testing/wait';
 import { Backgrounds } from '../features/backgrounds/backgrounds.svelte';
 import { text } from '../text';
 import { LocalMedia } from './media.svelte';
@@ -43,16 +44,16 @@ it('never offers the raw track while a processor starts or after it has failed',
   const stop = vi.fn();
   media.setProcessor('camera', () => Promise.resolve({ track: fakeTrack('blurred'), stop }));
   await media.setCamera(true);
-  await vi.waitFor(() => expect(offered).toEqual(['blurred']));
+  await waitFor(() => expect(offered).toEqual(['blurred']));
 
   const raw = media.rawTrack('camera');
   media.setProcessor('camera', () => Promise.reject(new Error()));
   expect([media.isPending('camera'), stop.mock.calls.length]).toEqual([true, 1]);
-  await vi.waitFor(() => expect(media.cameraError?.cause).toBe(text.deviceErrors.effectFailed));
+  await waitFor(() => expect(media.cameraError?.cause).toBe(text.deviceErrors.effectFailed));
   expect([offered, raw?.readyState, media.isOn('camera')]).toEqual([['blurred', undefined], 'ended', false]);
 
   media.setProcessor('camera', undefined);
-  await vi.waitFor(() => expect(media.camera?.label).toBe('raw'));
+  await waitFor(() => expect(media.camera?.label).toBe('raw'));
 });
 
 it('mutes the output of a processor that was still starting, and stops an outdated one', async () => {
@@ -65,7 +66,7 @@ it('mutes the output of a processor that was still starting, and stops an outdat
   await media.setMic(false);
   const stopped: number[] = [];
   starts.forEach((start, index) => start({ track: fakeTrack(`output ${index}`), stop: () => stopped.push(index) }));
-  await vi.waitFor(() => expect(media.microphone).toMatchObject({ label: 'output 1', enabled: false }));
+  await waitFor(() => expect(media.microphone).toMatchObject({ label: 'output 1', enabled: false }));
   expect(stopped).toEqual([0]);
 });
 
@@ -119,7 +120,7 @@ it("falls back to the browser's noise suppression if the browser refuses the mic
   const media = new LocalMedia();
   media.audio.choose({ noiseSuppression: 'neural' });
   await media.setMic(true);
-  await vi.waitFor(() => expect(media.microphone).toMatchObject({ readyState: 'live', enabled: true }));
+  await waitFor(() => expect(media.microphone).toMatchObject({ readyState: 'live', enabled: true }));
   expect(media.audio).toMatchObject({ failure: 'unavailable', settings: { noiseSuppression: 'browser' } });
 });
 
@@ -128,7 +129,7 @@ it('keeps the saved audio-only choice during a private preview of a background',
   let saved = JSON.stringify({ audioOnly: true });
   vi.stubGlobal('localStorage', { getItem: () => saved, setItem: (_: string, value: string) => (saved = value) });
   const { media } = Backgrounds.trial();
-  await vi.waitFor(() => expect(media.camera?.label).toBe('laptop'));
+  await waitFor(() => expect(media.camera?.label).toBe('laptop'));
   expect(new LocalMedia().audioOnly).toBe(true);
 });
 

@@ -1,5 +1,6 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 
+import { waitFor } from '../../../client/src/testing/wait';
 import { type Page, Paged } from './paged.svelte';
 
 function server() {
@@ -8,7 +9,7 @@ function server() {
   const list = new Paged<number>(
     (cursor) => new Promise((resolve, reject) => requests.push({ cursor, resolve, reject })),
   );
-  return { list, requests, settled: () => vi.waitFor(() => expect(list.isLoading).toBe(false)) };
+  return { list, requests, settled: () => waitFor(() => expect(list.isLoading).toBe(false)) };
 }
 
 it('appends pages, and asks again for a page that has failed', async () => {

@@ -2,10 +2,11 @@
 import { cleanup, configure, setup } from '@testing-library/svelte/pure';
 import { afterEach, beforeEach, vi } from 'vitest';
 
+import { DEADLINE_MS } from '../../../client/src/testing/wait';
 import { server } from './server';
 
 // Machines can be busy. Queries by role skip the check for hidden elements, which is slow and needs style sheets.
-configure({ asyncUtilTimeout: 10_000, defaultHidden: true });
+configure({ asyncUtilTimeout: DEADLINE_MS, defaultHidden: true });
 
 // Svelte finds the selected option with `:checked`, which happy-dom only supports for inputs.
 HTMLSelectElement.prototype.querySelector = function (this: HTMLSelectElement, selector: string): Element | null {
@@ -30,8 +31,8 @@ beforeEach(async () => {
   vi.spyOn(HTMLElement.prototype, 'clientWidth', 'get').mockReturnValue(SIZE.width);
   vi.stubGlobal('ResizeObserver', FixedSizeObserver);
   server.reset();
-  localStorage.clear();
-  sessionStorage.clear();
+  vi.stubGlobal('localStorage', new Storage());
+  vi.stubGlobal('sessionStorage', new Storage());
   history.replaceState(null, '', '/');
   vi.stubGlobal('visualViewport', null);
   vi.stubGlobal('fetch', server.fetch);
@@ -40,8 +41,6 @@ beforeEach(async () => {
 
 afterEach(() => {
   cleanup();
-  vi.useRealTimers();
-  vi.restoreAllMocks();
   vi.unstubAllGlobals();
   server.checkNothingElse();
 });

@@ -29,6 +29,8 @@ const ACCIDENT = /undefined|null|NaN|\[object/u;
 /** These texts are stored, or are pasted into other programs, so they must not contain isolation marks. */
 const NOT_ISOLATED =
   /\.(?:landing\.meetingName|chat\.fileName|shortcuts\.key|captions\.languageName|invitation\.(?:join|code|password))$/u;
+/** The parameter of these texts is never empty: `Intl` rejects that as a language tag. */
+const TAKES_LANGUAGE_TAG = /\.captions\.languageName$/u;
 
 /** The sample string of a slot. It is a valid language tag, since a text may expect one. */
 const markerOf = (place: number): string => `qz${String.fromCharCode(97 + place)}`;
@@ -180,7 +182,7 @@ export class TranslationCheck {
       else if (one.flags & ts.TypeFlags.Undefined) samples.others.push(undefined);
       else if (one.flags & ts.TypeFlags.String) {
         samples.pairs.push([marker, 'qxx']);
-        samples.others.push('');
+        if (!TAKES_LANGUAGE_TAG.test(this.#path)) samples.others.push('');
       } else if (one.flags & ts.TypeFlags.Number) {
         samples.pairs.push(NUMBERS);
         samples.others.push(...SMALL_NUMBERS);

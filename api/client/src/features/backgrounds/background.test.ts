@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
+import { waitUntil } from '../../testing/wait';
 import { startBackground, type BackgroundStatus } from './background';
 import type { WorkerReply, WorkerRequest } from './messages';
 
@@ -76,7 +77,7 @@ describe('a background effect', () => {
     await effect.set({ blur: 'strong' });
     await expect(effect.set({ image: 'missing.png' })).rejects.toMatchObject({ code: 'IMAGE_UNREADABLE' });
     camera.enqueue(new FakeFrame('room'));
-    await vi.waitUntil(() => sent.length > 1, 30_000);
+    await waitUntil(() => sent.length > 1);
     effect.stop();
     expect([sent, effect.status.state, isWorkerRunning]).toEqual([['light', 'strong'], 'stopped', false]);
   });

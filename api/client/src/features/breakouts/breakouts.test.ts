@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Meeting } from '../../meeting';
 import type { BreakoutRooms, Member } from '../../protocol/messages';
 import { fakeFetch, FakeSocket, joins } from '../../testing/fake-socket';
+import { waitFor } from '../../testing/wait';
 import { OPEN_SETTINGS } from '../moderation/hosts';
 import { Breakouts } from './breakouts';
 
@@ -116,8 +117,8 @@ it('allows breakout rooms in the meeting if that has none yet', async () => {
 it('forgets the rooms that another node does not have any more', async () => {
   tell({});
   FakeSocket.all[0]?.reset();
-  await vi.waitFor(() => expect(joins()).toHaveLength(2), 30_000);
-  await vi.waitFor(() => expect(meeting.phase).toBe('live'), 30_000);
+  await waitFor(() => expect(joins()).toHaveLength(2));
+  await waitFor(() => expect(meeting.phase).toBe('live'));
   expect(breakouts.rooms).toEqual(ROOMS);
   for (const socket of FakeSocket.all) socket.push({ type: 'settings', ...OPEN_SETTINGS });
   expect(breakouts.rooms).toEqual([]);

@@ -1,12 +1,11 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { Meeting } from '../../meeting';
 import type { Member } from '../../protocol/messages';
 import { FakeSocket, joins } from '../../testing/fake-socket';
+import { waitFor } from '../../testing/wait';
 import { Chat } from './chat';
 import { FakeChat } from './fake-chat';
-
-const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
 
 let server: FakeChat;
 let meeting: Meeting;

@@ -5,6 +5,7 @@ import type { MeetingOptions } from '../../meeting-options';
 import type { Push } from '../../protocol/messages';
 import { FakePeerConnection } from '../../testing/fake-peer-connection';
 import { FakeSocket, joins, requestsTo } from '../../testing/fake-socket';
+import { waitFor } from '../../testing/wait';
 import { Chat } from '../chat/chat';
 import { FakeChat } from '../chat/fake-chat';
 import { encryptText } from './chat-cipher';
@@ -13,7 +14,6 @@ import { KeyExchange } from './key-exchange';
 import { deriveMeetingKeys } from './meeting-keys';
 import { createMeetingKey } from './secret';
 
-const waitFor = (check: () => void): Promise<void> => vi.waitFor(check, 30_000);
 const KEY = createMeetingKey();
 const LINK = 'http://proxy/m/meeting_1';
 

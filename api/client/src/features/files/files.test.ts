@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { FileTooLarge } from '../../errors';
 import { Meeting } from '../../meeting';
 import { FakeSocket } from '../../testing/fake-socket';
+import { waitFor } from '../../testing/wait';
 import { Chat } from '../chat/chat';
 import { FakeChat } from '../chat/fake-chat';
 import { Whiteboards } from '../whiteboards/whiteboards';
@@ -99,5 +100,5 @@ it('knows the files of messages', () => {
   const received = vi.fn();
   chat.on('received', received);
   FakeSocket.all[0]?.push({ ...message, files: [PLAN] });
-  return vi.waitFor(() => expect(received).toHaveBeenCalledWith(expect.objectContaining({ files: [PLAN] })));
+  return waitFor(() => expect(received).toHaveBeenCalledWith(expect.objectContaining({ files: [PLAN] })));
 });

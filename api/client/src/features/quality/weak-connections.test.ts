@@ -1,7 +1,8 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { Meeting } from '../../meeting';
 import { FakeSocket, fakeFetch, joins } from '../../testing/fake-socket';
+import { waitFor } from '../../testing/wait';
 
 const GOOD = { uplink: false, downlink: false, delay: false };
 const UPLINK = { ...GOOD, uplink: true };
@@ -28,7 +29,7 @@ it('follows the weak connections, and forgets them on another node', async () =>
   report('ada', GOOD);
   expect([...meeting.weakConnections]).toEqual([['me', UPLINK]]);
   FakeSocket.all[0]?.reset();
-  await vi.waitFor(() => expect(seen).toEqual(['ada', 'ada,me', 'me', '']), 30_000);
+  await waitFor(() => expect(seen).toEqual(['ada', 'ada,me', 'me', '']));
   expect(joins()).toHaveLength(2);
 });
 

@@ -1,7 +1,8 @@
-import { beforeEach, expect, it, vi } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 
 import type { Meeting } from '../../meeting';
 import type { CaptionInfo, Member, RecordingInfo } from '../../protocol/messages';
+import { waitFor } from '../../testing/wait';
 import { Captions } from '../captions/captions';
 import { Recordings } from './recordings';
 
@@ -161,7 +162,7 @@ it('keeps no captions that were deleted', async () => {
   answer = { captions: [] };
   tell('captions_changed', {});
   await early;
-  await vi.waitFor(() => expect(requests).toHaveLength(3));
+  await waitFor(() => expect(requests).toHaveLength(3));
   expect(texts()).toEqual(['fo']);
 });
 

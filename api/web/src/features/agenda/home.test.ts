@@ -1,6 +1,7 @@
 import { Agenda, Api } from '@plenary/client';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 
+import { waitFor } from '../../../../client/src/testing/wait';
 import { HomeLists } from './home.svelte';
 
 test('an open home page asks only what is live, until that changes', async () => {
@@ -12,7 +13,7 @@ test('an open home page asks only what is live, until that changes', async () =>
     return Promise.resolve(Response.json({ data: path.endsWith('/live') ? live : [] }));
   };
   const lists = new HomeLists(new Agenda(new Api('https://meet.example/', { fetch })));
-  await vi.waitFor(() => expect(lists.recordings.isLoading).toBe(false));
+  await waitFor(() => expect(lists.recordings.isLoading).toBe(false));
   const askedAfter = async (seconds: number): Promise<number> => {
     asked.length = 0;
     await lists.refresh(Date.now() + seconds * 1000);

@@ -1,6 +1,7 @@
 import { ApiError, type Chat, type ChatFiles, type FileInfo, type Meeting, type UploadOptions } from '@plenary/client';
 import { expect, it, vi } from 'vitest';
 
+import { waitFor } from '../../../../client/src/testing/wait';
 import { Attachments } from './attachments.svelte';
 import { filesIn, pastedFiles } from './dropped-files';
 import { FileMessage, FileMessages } from './file-messages.svelte';
@@ -53,11 +54,11 @@ it('sends a message when its files are uploaded, a few at a time', async () => {
   const { files, end, begun } = uploads();
   const attachments = new Attachments(files);
   expect(attachments.add(named('1', '2', '3', '4'))).toBe(true);
-  await vi.waitFor(() => expect(begun).toEqual(['1', '2', '3']));
+  await waitFor(() => expect(begun).toEqual(['1', '2', '3']));
   const { messages, send } = sending();
   const sent = messages.send(new FileMessage('look', { to: 'ada' }, attachments));
   end('2');
-  await vi.waitFor(() => expect(begun).toContain('4'));
+  await waitFor(() => expect(begun).toContain('4'));
   expect([send.mock.calls.length, messages.list.length]).toEqual([0, 1]);
   for (const name of ['1', '3', '4']) end(name);
   await sent;
@@ -80,7 +81,7 @@ it('keeps a message whose file failed, and uploads that one again', async () => 
   const { files, end, begun } = uploads();
   const attachments = new Attachments(files);
   attachments.add(named('1', '2'));
-  await vi.waitFor(() => expect(begun).toHaveLength(2));
+  await waitFor(() => expect(begun).toHaveLength(2));
   const { messages, send, failed } = sending();
   const message = new FileMessage('', {}, attachments);
   const first = messages.send(message);
@@ -89,7 +90,7 @@ it('keeps a message whose file failed, and uploads that one again', async () => 
   await first;
   expect([failed.mock.calls.length, attachments.hasFailed]).toEqual([1, true]);
   const second = messages.send(message);
-  await vi.waitFor(() => expect(begun).toEqual(['1', '2', '2']));
+  await waitFor(() => expect(begun).toEqual(['1', '2', '2']));
   end('2');
   await second;
   expect(send).toHaveBeenCalledOnce();
@@ -99,7 +100,7 @@ it('does not send a message to another room than the one it was written in', asy
   const { files, end, begun } = uploads();
   const attachments = new Attachments(files);
   attachments.add(named('1'));
-  await vi.waitFor(() => expect(begun).toHaveLength(1));
+  await waitFor(() => expect(begun).toHaveLength(1));
   const room: { now: string | undefined } = { now: undefined };
   const { messages, send } = sending(room);
   const message = new FileMessage('', {}, attachments);
@@ -121,9 +122,9 @@ it('deletes the upload of a removed attachment', async () => {
   const { files, end, begun, deleted } = uploads();
   const attachments = new Attachments(files);
   attachments.add(named('1', '2'));
-  await vi.waitFor(() => expect(begun).toHaveLength(2));
+  await waitFor(() => expect(begun).toHaveLength(2));
   end('1');
-  await vi.waitFor(() => expect(attachments.list[0]?.stored).toBeDefined());
+  await waitFor(() => expect(attachments.list[0]?.stored).toBeDefined());
   attachments.clear();
   expect([attachments.list, deleted]).toEqual([[], ['file_1']]);
   expect(attachments.add(named(...'abcdefghijk'))).toBe(false);

@@ -1,6 +1,7 @@
 import type { Meeting, RecordingInfo, RecordingList } from '@plenary/client';
 import { beforeEach, expect, it, vi } from 'vitest';
 
+import { waitFor } from '../../../../client/src/testing/wait';
 import { Notices } from '../../ui/notices.svelte';
 import { CaptionState } from '../captions/captions.svelte';
 import { RecordingState } from './recordings.svelte';
@@ -65,7 +66,7 @@ it('sends the answer that was given before joining, and does not ask meanwhile',
   tell('joined');
   tellRecordings([recording('active')], { consent_needed: true });
   expect([recordings.asks, requests]).toEqual([false, [['POST', 'recordings/consent', { consent: true }]]]);
-  await vi.waitFor(() => expect(recordings.consent).toBe('agreed'));
+  await waitFor(() => expect(recordings.consent).toBe('agreed'));
   tell('joined');
   expect(requests, 'only once').toHaveLength(1);
 });

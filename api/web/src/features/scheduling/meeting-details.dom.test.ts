@@ -11,7 +11,7 @@ it.each([
   ['was last held a week ago', '2029-12-31T10:00:00Z', '2030-01-07T08:30:00.000Z'],
   ['has ended early', '2030-01-07T09:20:00Z', '2030-01-07T09:20:00.000Z'],
 ])('looks for the next occurrence of a class that %s', async (_, ended_at, from) => {
-  vi.setSystemTime('2030-01-07T09:30:00Z');
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date('2030-01-07T09:30:00Z') });
   server.respond(`GET ${MEETING}`, {
     id: 'meeting_1',
     status: 'scheduled',

@@ -50,7 +50,7 @@ it('creates an API key, shows its secret, and revokes it after a confirmation', 
 });
 
 it('gives a key the chosen role and lifetime', async () => {
-  vi.setSystemTime('2026-01-01T10:00:00Z');
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-01-01T10:00:00Z') });
   await click('add-key');
   await fill({ 'key-name': 'Moodle' });
   await user.selectOptions(screen.getByLabelText('Expires'), '7');

@@ -1,6 +1,7 @@
 import type { RecordedTrack, RecordingDetails } from '@plenary/client';
 import { beforeEach, expect, it, vi } from 'vitest';
 
+import { waitFor } from '../../../../../client/src/testing/wait';
 import { ELEMENTS } from './element-pool.svelte';
 import { Playback } from './playback.svelte';
 
@@ -113,9 +114,9 @@ it('waits for a whiteboard, and goes on without one that does not load', async (
   playback.replace({ ...recording, whiteboards } as unknown as RecordingDetails);
   playback.seek(5000);
   expect([playback.picture?.name, playback.isWaiting]).toEqual(['board', true]);
-  await vi.waitFor(() => expect([playback.picture?.name, playback.failed]).toEqual(['camera', ['board']]));
+  await waitFor(() => expect([playback.picture?.name, playback.failed]).toEqual(['camera', ['board']]));
   playback.retry();
-  await vi.waitFor(() => expect([playback.picture?.name, playback.isWaiting]).toEqual(['board', false]));
+  await waitFor(() => expect([playback.picture?.name, playback.isWaiting]).toEqual(['board', false]));
   playback.seek(1000);
   pass(1);
   expect([playback.isWaiting, fetched.mock.calls]).toEqual([false, Array(2).fill(['/files/board?key=1'])]);
