@@ -1,7 +1,7 @@
 """Stores the data that format 3 added. None of it expires.
 
-Each function yields the requests that show its data: (credential, method, path, body). A credential is `ada`, `pia`,
-`root`, a token, or empty. All secrets were made for this data, and protect nothing.
+Each function yields the requests that show its data: (credential, method, path, body). A credential is one of
+`USERS`, a token, or empty. All secrets were made for this data, and protect nothing.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 Request = tuple[str, str, str, dict[str, Any] | None]
 
+USERS = ("ada", "cyd", "pia", "root", "root@hill")
 PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg=="
 YEAR_3000 = 32_503_680_000
 WEEKLY = {
@@ -109,8 +110,8 @@ def calendar_feed(node: Node) -> Iterator[Request]:
     yield from gets("", path_of(call(node, "finn", "POST", "/api/me/calendar")["url"]))
 
 
-def livekit(node: Node) -> Iterator[Request]:
-    """A key, and a room with an agent dispatch. The room may stay empty for over a century."""
+def livekit_token(node: Node) -> str:
+    """Creates a key, and signs a token for the room `lobby` with it."""
 
     def encode(data: bytes) -> str:
         return base64.urlsafe_b64encode(data).decode().rstrip("=")
@@ -119,7 +120,12 @@ def livekit(node: Node) -> Iterator[Request]:
     grants = {"room": "lobby", "roomCreate": True, "roomList": True, "roomAdmin": True}
     parts = {"alg": "HS256", "typ": "JWT"}, {"iss": key["id"], "sub": "lena", "exp": YEAR_3000, "video": grants}
     signed = ".".join(encode(json.dumps(part).encode()) for part in parts)
-    token = f"{signed}.{encode(hmac.digest(key['secret'].encode(), signed.encode(), 'sha256'))}"
+    return f"{signed}.{encode(hmac.digest(key['secret'].encode(), signed.encode(), 'sha256'))}"
+
+
+def livekit(node: Node) -> Iterator[Request]:
+    """A key, and a room with an agent dispatch. The room may stay empty for over a century."""
+    token = livekit_token(node)
     room = {"name": "lobby", "metadata": "Grüße", "empty_timeout": 2**32 - 1, "agents": [{"agent_name": "tutor"}]}
     node.call("POST", "/twirp/livekit.RoomService/CreateRoom", token, room)
     yield from gets("root", "/api/livekit/keys")

@@ -35,15 +35,23 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
 from local_cluster import node as launcher
 from local_cluster.basics import until
 from local_cluster.results import scratch_folder
-from school import store_school
+from organisation import store_organisation, store_replaced_keys
+from school import USERS, store_school
 from workshop import send, store_workshop
 
 CASES = {"one-stopped": (1, signal.SIGTERM), "one-killed": (1, signal.SIGKILL), "three-stopped": (3, signal.SIGTERM), "three-killed": (3, signal.SIGKILL)}
 # The cases of a new release, with the passphrases of their backups.
 NEW_CASES = {"one-stopped": "fünf Wörter schützen hier nichts", "three-killed": ""}
-# Over, Workshop, Lessons, and the meeting in a personal room.
-ARCHIVED = 4
+# Over, Workshop, and the meeting in a personal room.
+ARCHIVED = 3
+# The chat and attendance of Lessons, and all seven kinds of Seminar.
+SEGMENTS = 9
 READY_WITHIN = 60.0
+FILL_SETTINGS = {
+    "storage.archive_seconds": 1, "streaming.spare_cpu_percent": 0, "webhooks.private_networks": ["127.0.0.1/32"], **launcher.NO_LOAD_LIMITS,
+}
+# Without an encoder, a stored stream needs no ffmpeg and connects to no target.
+CHECK_SETTINGS = {"streaming.node_streams": 0}
 
 CONFIG = """[http]
 listen = "127.77.0.{number}:47100"
@@ -68,7 +76,9 @@ VOLATILE = {
     "system_uptime_seconds", "timestamp", "turn_servers", "updated_at", "uptime", "webrtc_config", "worker_stats",
 }
 # Fields that `fill` does not record: new credentials, and assessments that a later version may compute differently.
-NOT_RECORDED = {"access_token", "token", "advice", "cause", "conclusion", "engagement", "findings", "participant_engagement", "rating"}
+NOT_RECORDED = {"access_token", "token", "advice", "cause", "conclusion", "engagement", "findings", "participant_engagement", "presets", "rating"}
+# Nor does it record the condition of a stream's encoder, in the responses whose paths end like this.
+ENCODER_FIELDS = {"/stream": {"node", "problem", "status"}, "/status.json": {"generation", "state"}}
 # The node that was asked, and the key of a link to a recording.
 VOLATILE_IN_LINKS = re.compile(r"^http://127\.77\.0\.\d:47100|\?key=.*")
 
@@ -84,9 +94,11 @@ class Node(launcher.Node):
         self.config.write_text(CONFIG.format(number=number))
 
     def token(self, user: str) -> str:
-        """A user token. The user `root` is an administrator."""
+        """A token for `NAME` or `NAME@TENANT`. The user `root` is an administrator."""
         if user not in self.tokens:
-            self.tokens[user] = self.command("token", "user", "--user", user, *(["--type", "admin"] if user == "root" else []))
+            name, _, tenant = user.partition("@")
+            options = (["--type", "admin"] if name == "root" else []) + (["--tenant", tenant] if tenant else [])
+            self.tokens[user] = self.command("token", "user", "--user", name, *options)
         return self.tokens[user]
 
     def archived(self) -> int:
@@ -156,9 +168,17 @@ def bootstrap(nodes: list[Node], settings: dict[str, Any]) -> None:
     until("all nodes vote", lambda: all(len(node.status()["raft"]["voters"]) == len(nodes) for node in nodes), READY_WITHIN)
 
 
+def metric(node: Node, name: str) -> float:
+    with launcher.DIRECT.open(node.url + "/metrics", timeout=20) as response:
+        found = re.search(rf"^plenary_{name} (\S+)$", response.read().decode(), re.MULTILINE)
+    if not found:
+        raise RuntimeError(f"node {node.number} has no metric {name} yet")
+    return float(found[1])
+
+
 def is_data(file: tarfile.TarInfo) -> bool:
-    """Leaves out the socket, and the 32 MiB of reserved disk space, which a node allocates again."""
-    return not file.name.endswith((".sock", "/raft/reserve"))
+    """Leaves out the socket, a stream's video, and the 32 MiB of reserved disk space, which a node allocates again."""
+    return not file.name.endswith((".sock", "/data/streams", "/raft/reserve"))
 
 
 def unpack(release: Path, case: str, folder: Path) -> None:
@@ -245,7 +265,7 @@ def api_responses(node: Node, kept: dict[str, Any]) -> dict[str, Any]:
         for track in answer["data"]["tracks"] if part.startswith("/recordings/") else []:
             track["content"] = node.call("GET", track["url"].removeprefix(node.url), ada)
     for credential, method, path, body in kept.get("requests", []):
-        token = node.token(credential) if credential in ("ada", "pia", "root") else credential
+        token = node.token(credential) if credential in USERS else credential
         said[f"{method} {path}"] = node.call(method, path, token, body)
     return said
 
@@ -281,14 +301,28 @@ def missing(old: Any, new: Any, at: str) -> list[str]:
     return [] if old == new else [f"{at}: was {old!r:.80}, is {new!r:.80}"]
 
 
-def fill_case(nodes: list[Node]) -> dict[str, Any]:
-    bootstrap(nodes, {"storage.archive_seconds": 1, **launcher.NO_LOAD_LIMITS})
+def recorded(request: str, response: Any) -> Any:
+    """The part of a response that later versions must repeat."""
+    left_out = NOT_RECORDED.union(*(fields for end, fields in ENCODER_FIELDS.items() if request.endswith(end)))
+    return json.loads(json.dumps(response), object_hook=lambda one: {key: one[key] for key in one if key not in left_out})
+
+
+def after_restore(kept: dict[str, Any]) -> dict[str, Any]:
+    """A restored cluster has its watch links, but no running streams."""
+    stopped = {path: old | {"data": old["data"] | {"stream": None}} for path, old in kept["answers"].items() if path.endswith("/stream")}
+    return kept | {"answers": kept["answers"] | stopped}
+
+
+def fill_case(nodes: list[Node], target: socket.socket) -> dict[str, Any]:
+    bootstrap(nodes, FILL_SETTINGS)
+    requests = store_replaced_keys(nodes)
     first, meetings = nodes[0], store(nodes)
     workshop, content = store_workshop(nodes[-1])
-    kept = {"meetings": [*meetings, workshop], "content": content, "requests": store_school(nodes[-1], workshop)}
-    until("the past meetings are archived", lambda: all(node.archived() == ARCHIVED for node in nodes), READY_WITHIN)
-    answers = json.dumps(api_responses(first, kept))
-    return kept | {"answers": json.loads(answers, object_hook=lambda one: {key: one[key] for key in one if key not in NOT_RECORDED})}
+    requests += store_school(nodes[-1], workshop) + store_organisation(nodes[-1], workshop, target)
+    kept = {"meetings": [*meetings, workshop], "content": content, "requests": requests}
+    until("the past meetings are archived", lambda: all(metric(node, "meetings_archived") == ARCHIVED for node in nodes), READY_WITHIN)
+    until("the series are in segments", lambda: all(metric(node, "history_segments") == SEGMENTS for node in nodes), READY_WITHIN)
+    return kept | {"answers": {request: recorded(request, response) for request, response in api_responses(first, kept).items()}}
 
 
 def fill(binary: Path, folder: Path) -> None:
@@ -296,8 +330,9 @@ def fill(binary: Path, folder: Path) -> None:
     kept = {}
     for case, passphrase in NEW_CASES.items():
         count, how = CASES[case]
-        with scratch_folder(f"released/{folder.name}/{case}") as scratch, cluster(binary, scratch, count) as nodes:
-            kept[case] = {"backup_passphrase": passphrase, **fill_case(nodes)}
+        with scratch_folder(f"released/{folder.name}/{case}") as scratch, socket.socket() as target, cluster(binary, scratch, count) as nodes:
+            target.bind(("127.0.0.1", 0))
+            kept[case] = {"backup_passphrase": passphrase, **fill_case(nodes, target)}
             nodes[0].command("backup", *backup_arguments(scratch, passphrase))
             for node in nodes:
                 node.stop(how)
@@ -312,6 +347,7 @@ def compare(title: str, nodes: list[Node], kept: dict[str, Any]) -> None:
     """Starts the nodes, and fails unless each gives the recorded responses."""
     began, lines = time.monotonic(), []
     for node in nodes:
+        node.settings = CHECK_SETTINGS
         node.start()
     for node in nodes:
         node.until_ready()
@@ -335,7 +371,7 @@ def check(binary: Path, folder: Path) -> None:
                 launcher.plenary(binary, "backup", "verify", *backup)
                 with Node(binary, scratch / "restored", 1, {}) as node:
                     node.command("restore", *backup, "--config", node.config)
-                    compare(f"{folder.name} {case}, restored", [node], kept)
+                    compare(f"{folder.name} {case}, restored", [node], after_restore(kept))
 
 
 def main() -> int:
