@@ -1,37 +1,28 @@
 #!/usr/bin/env python3
 """Upgrades three nodes with archived series during a call, and kills the leader while it migrates those to segments.
 
-  series.py OLD NEW    OLD is the binary of 0.3.0.
+  series.py OLD NEW    OLD is a release from 0.3.0 on. It is held at cluster version 3, which archives whole series.
 
 All responses must be the same before, during and after the migration. Then every series meets again.
 """
 
 from __future__ import annotations
 
-import re
 import sys
 from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
-from local_cluster.node import DIRECT, NO_LOAD_LIMITS
+from local_cluster.node import NO_LOAD_LIMITS
 from local_cluster.results import scratch_folder
 from migration import is_leader, restart, running_call, until
-from visit import Node, bootstrap, cluster, missing
+from visit import Node, bootstrap, cluster, metric, missing
 
 # The migration of this many takes long enough to be interrupted.
 SERIES = 40
 
 SETTINGS = {"storage.archive_seconds": 0, **NO_LOAD_LIMITS}
 LISTS = ["chat", "captions", "polls", "questions", "attendance", "held-occurrences", "participants", "blocked"]
-
-
-def metric(node: Node, name: str) -> float:
-    with DIRECT.open(node.url + "/metrics", timeout=20) as response:
-        found = re.search(rf"^plenary_{name} (\S+)$", response.read().decode(), re.MULTILINE)
-    if not found:
-        raise RuntimeError(f"node {node.number} has no metric {name} yet")
-    return float(found[1])
 
 
 def create_series(node: Node) -> str:
@@ -127,7 +118,7 @@ def main() -> None:
         raise SystemExit(__doc__)
     old, new = (Path(one).resolve() for one in sys.argv[1:])
     with scratch_folder("released/series") as scratch, cluster(old, scratch, 3) as nodes:
-        bootstrap(nodes, SETTINGS)
+        bootstrap(nodes, {**SETTINGS, "max_cluster_version": 3})
         migrate(nodes, new)
 
 

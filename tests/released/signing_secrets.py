@@ -3,7 +3,8 @@
 
   signing_secrets.py OLD NEW     two `plenary` binaries: the latest release, and its successor
 
-The secrets must work during a rolling upgrade, after a replacement of the keys, and after a restore on a fresh node.
+OLD is held at cluster version 3, which stores the secrets unencrypted.
+They must work during a rolling upgrade, after a replacement of the keys, and after a restore on a fresh node.
 """
 
 from __future__ import annotations
