@@ -1,27 +1,34 @@
-"""Hooks for schemathesis (scripts/properties): send one valid request for each operation that random requests rarely
-satisfy, and every second random one to the same objects. At the end, print the operations that never succeeded, and exit
-with 1 if there are any.
+"""Hooks for schemathesis (scripts/properties): send one valid request for each operation before any random ones, and
+every second random one to the same objects. At the end, print the operations that never succeeded, and exit with 1 if
+there are any.
 """
 
 import atexit
 import collections
 import json
 import os
+import re
+import sys
 import urllib.request
 
 import schemathesis
-from valid_requests import DESTROYS, GOOD, HOST, URL, account, member, token
+from valid_requests import DESTROYS, HOST, MEETING, URL, account, ask, member, stop_streams, streamed, token, valid_request
 
-# These operations need an identity provider or a mail server, which this node does not have.
+# These operations need an identity provider, an LDAP server or a mail server, which this node does not have.
 NEED_SERVERS = {
+    "POST /api/auth/ldap/test",
     "POST /api/auth/reset/request",
     *(f"POST /api/auth/sso/{path}" for path in ("start", "finish", "logout", "test/start", "test/finish")),
 }
 
 succeeded = set()
+# For each operation, the response to its valid request.
+first_responses = {}
 # For each operation, the path parameters of its valid request, and how many requests it got.
 valid_paths = {}
 counts = collections.Counter()
+# The operation for which a stream is running.
+streaming_for = None
 
 
 @schemathesis.serializer("application/sdp", "application/trickle-ice-sdpfrag")
@@ -35,48 +42,77 @@ def has_documented_method(case):
 
 
 @schemathesis.hook
+def before_add_examples(context, examples):
+    """Adds the request that `before_call` makes valid, so that success depends on neither the seed nor the number of requests."""
+    media_types = context.operation.get_request_payload_content_types()
+    body = {"body": {}, "media_type": media_types[0]} if media_types else {}
+    path = {parameter.name: "placeholder" for parameter in context.operation.path_parameters}
+    examples.insert(0, context.operation.Case(path_parameters=path, **body))
+
+
+@schemathesis.hook
 def before_call(context, case, kwargs):
+    global streaming_for
     label = case.operation.label
     if not has_documented_method(case):
         return
+    if streamed and label != streaming_for:
+        stop_streams()
+        del valid_paths[streaming_for]
     who = HOST
     counts[label] += 1
-    if label in DESTROYS:
+    if counts[label] == 1:
+        valid_paths[label], case.query, body = valid_request(label)
+        case.path_parameters = dict(valid_paths[label])
+        if body is not None:
+            # An operation with a text as its body has only one media type, which is already set.
+            types = {str: case.media_type, bytes: "application/octet-stream"}
+            case.body, case.media_type = body, types.get(type(body), "application/json")
+    elif label in DESTROYS:
         case.path_parameters = DESTROYS[label]()
+    elif counts[label] % 2:
+        if label not in valid_paths:
+            valid_paths[label] = valid_request(label)[0]
+        case.path_parameters = dict(valid_paths[label])
+    streaming_for = label if streamed else None
     if label == "DELETE /api/me":
         who = token(member()[0]["user_id"])
     if label == "POST /api/auth/password":
         made, known = account()
         who = made["token"]
-        if label not in succeeded:
+        if counts[label] == 1:
             case.body = {"old_password": known["password"], "new_password": "battery staple"}
-            case.media_type = "application/json"
-    if label in GOOD and label not in succeeded:
-        path, body = GOOD[label]()
-        valid_paths[label] = {name: value for name, value in path.items() if f"{{{name}}}" in label}
-        case.path_parameters, case.query = dict(valid_paths[label]), {}
-        case.headers.pop("If-Match", None)
-        if body is not None:
-            # An operation with a text as its body has only one media type, which is already set.
-            types = {str: case.media_type, bytes: "application/octet-stream"}
-            case.body, case.media_type = body, types.get(type(body), "application/json")
-    elif label in valid_paths and counts[label] % 2:
-        case.path_parameters = dict(valid_paths[label])
     case.headers["Authorization"] = f"Bearer {who}"
 
 
 @schemathesis.hook
 def after_call(context, case, response):
-    if has_documented_method(case) and 200 <= response.status_code < 300:
-        succeeded.add(case.operation.label)
+    label = case.operation.label
+    first_responses.setdefault(label, response)
+    if not (has_documented_method(case) and 200 <= response.status_code < 300):
+        return
+    succeeded.add(label)
+    if label == "PUT /api/policy":
+        # A random policy would forbid much of what the later requests do.
+        ask("PUT", "/api/policy")
+    if label == f"POST {MEETING}/stream/start":
+        streamed.append(case.path_parameters)
+        stop_streams()
 
 
 @atexit.register
 def tell():
     with urllib.request.urlopen(URL + "/openapi.json") as answer:
         paths = json.load(answer)["paths"]
-    described = {f"{method.upper()} {path}" for path, methods in paths.items() for method in methods} - NEED_SERVERS
+    labels = (f"{method.upper()} {path}" for path, methods in paths.items() for method in methods)
+    only = sys.argv[sys.argv.index("--include-name-regex") + 1]
+    selected = {label for label in labels if re.search(only, label)}
+    described = selected - NEED_SERVERS
     never = sorted(described - succeeded)
-    print(f"{len(described) - len(never)} of {len(described)} operations succeeded at least once", *never, sep="\n  ", flush=True)
-    if never:
+    print(f"{len(described) - len(never)} of {len(described)} operations succeeded at least once", flush=True)
+    for label in never:
+        response = first_responses.get(label)
+        reason = f"{response.status_code} {response.text}" if response else "no response"
+        print(f"  {label} needs a valid request in tests/properties/valid_requests.py: {reason}", flush=True)
+    if never or not selected:
         os._exit(1)

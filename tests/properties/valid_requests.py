@@ -1,14 +1,16 @@
-"""A valid request for each operation that random requests rarely satisfy, with the objects that it needs.
+"""A valid request for each operation, with the objects that it needs.
 
-PLENARY_URL is the URL of the node, and PLENARY_SECOND_NODE the id of another. PLENARY_TOKENS is a command that prints a
-user token; the name and options are appended.
+PLENARY_URL is the URL of the node, PLENARY_BIN its binary, PLENARY_DATA its data folder, and PLENARY_SECOND_NODE the id
+of another node.
 """
 
+import base64
 import itertools
 import json
 import os
 import subprocess
 import sys
+import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -20,6 +22,9 @@ from local_cluster.basics import until
 URL = os.environ["PLENARY_URL"]
 SECOND_NODE = os.environ["PLENARY_SECOND_NODE"]
 ADMIN = ["--type", "admin"]
+# Both are much longer than needed, even on a busy machine.
+DEADLINE_SECONDS = 120
+TOKEN_MINUTES = 24 * 60
 names = (f"somebody{number}" for number in itertools.count())
 sessions = []
 POLL = {"question": "Which day suits you?", "options": ["Monday", "Friday"]}
@@ -27,7 +32,8 @@ QUESTION = {"text": "Will there be slides?"}
 
 
 def token(name, *arguments):
-    command = os.environ["PLENARY_TOKENS"].split() + [name, *arguments]
+    command = [os.environ["PLENARY_BIN"], "token", "user", "--data-dir", os.environ["PLENARY_DATA"]]
+    command += ["--minutes", str(TOKEN_MINUTES), "--user", name, *arguments]
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
 
 
@@ -37,8 +43,11 @@ HOST = token("ada", *ADMIN)
 def ask(method, path, body=None, who=HOST):
     headers = {"Authorization": f"Bearer {who}", "Content-Type": "application/json"}
     request = urllib.request.Request(URL + path, json.dumps(body or {}).encode(), headers, method=method)
-    with urllib.request.urlopen(request) as answer:
-        return json.load(answer)["data"]
+    try:
+        with urllib.request.urlopen(request, timeout=DEADLINE_SECONDS) as answer:
+            return json.load(answer).get("data")
+    except urllib.error.HTTPError as error:
+        raise RuntimeError(f"{method} {path}: {error.code} {error.read().decode()}") from None
 
 
 def planned(**fields):
@@ -54,11 +63,12 @@ def meeting(**fields):
 def join(where, who, answer):
     """Joins a meeting over the WebSocket and waits for a message of the type `answer`. Returns the id of the participant."""
     place = ask("POST", f"/api/meeting/{where}/join", who=who)
-    # Nobody reads the later messages, and a full queue would also hold back pings.
-    session = connect(URL.replace("http", "ws", 1) + "/ws", max_queue=None)
+    # Nobody reads the later messages, and a full queue would also hold back pings. Our own pings would draw from
+    # `random` in another thread, while Hypothesis has seeded it.
+    session = connect(URL.replace("http", "ws", 1) + "/ws", max_queue=None, open_timeout=DEADLINE_SECONDS, ping_interval=None)
     sessions.append(session)
     session.send(json.dumps({"v": 1, "id": 1, "type": "join", "meeting": where, "token": place["access_token"]}))
-    while json.loads(session.recv(timeout=10))["type"] != answer:
+    while json.loads(session.recv(timeout=DEADLINE_SECONDS))["type"] != answer:
         pass
     return place["participant_id"]
 
@@ -129,7 +139,7 @@ def recorded():
     path = recording()
     create(path, "recordings/stop")
     url = f"/api/meeting/{path['meeting_id']}/recordings/{path['recording_id']}"
-    until("the recording has ended", lambda: ask("GET", url)["status"] in ("ready", "failed"), 60)
+    until("the recording has ended", lambda: ask("GET", url)["status"] in ("ready", "failed"), DEADLINE_SECONDS)
     return path
 
 
@@ -217,17 +227,16 @@ TARGET = {"url": "rtmp://localhost/live", "key": "key"}
 streamed = []
 
 
-def streamable():
-    """A live meeting. Each stream takes an encoder, so the earlier one is stopped."""
-    if streamed:
-        create(streamed.pop(), "stream/stop")
-    streamed.append(present())
-    return streamed[0]
-
-
 def stream():
-    path = streamable()
+    path = present()
+    streamed.append(path)
     return {**path, "target_id": create(path, "stream/start", {"targets": [TARGET]})["stream"]["targets"][0]["id"]}
+
+
+def stop_streams():
+    """A node has only a few encoders, and each takes CPU time."""
+    while streamed:
+        create(streamed.pop(), "stream/stop")
 
 
 DIRECTIONS = {"whip": "sendonly", "whep": "recvonly"}
@@ -247,13 +256,40 @@ def opened(protocol, fragment=None):
     return {"meeting_id": where, "participant": participant, "session": session}, fragment
 
 
+def after(make_path, action):
+    path = make_path()
+    create(path, action)
+    return path
+
+
+def held():
+    path = after(present, "end")
+    until("the attendance is stored", lambda: ask("GET", f"/api/meeting/{path['meeting_id']}/attendance"), DEADLINE_SECONDS)
+    return path
+
+
+def logo():
+    image = b'<svg xmlns="http://www.w3.org/2000/svg" width="96" height="96"/>'
+    ask("PATCH", "/api/branding", {"logo": base64.b64encode(image).decode()})
+    return {}
+
+
+def personal_room():
+    return {"code": ask("POST", "/api/me/room/open")["code"]}
+
+
+def address():
+    return {"email": f"{next(names)}@example.org"}
+
+
 def of(make_path, body=None):
     return lambda: (make_path(), body)
 
 
 MEETING = "/api/meeting/{meeting_id}"
 PARTICIPANT = MEETING + "/participants/{participant_id}"
-# For each operation, a function that creates the path parameters and, if needed, the body.
+# For each operation, a function that creates the path parameters and, if needed, the body. Operations that are not
+# listed need no more than a live meeting and an empty body.
 GOOD = {
     "POST /whip/{meeting_id}": lambda: endpoint("whip"),
     "POST /whep/{meeting_id}": lambda: endpoint("whep"),
@@ -343,11 +379,52 @@ GOOD = {
     f"GET {MEETING}/recordings/{{recording_id}}/transcript": of(recorded),
     f"GET {MEETING}/recordings/{{recording_id}}/files/{{file_name}}": lambda: ({**recorded(), "file_name": "chat.txt"}, None),
     f"DELETE {PARTICIPANT}/recordings": of(recorded),
-    f"POST {MEETING}/stream/start": of(streamable, {}),
+    f"POST {MEETING}/stream/start": of(present, {}),
     f"POST {MEETING}/stream/consent": of(stream, {"consent": True}),
     f"POST {MEETING}/stream/targets": of(stream, TARGET),
     f"DELETE {MEETING}/stream/targets/{{target_id}}": of(stream),
     "POST /api/outbox/retry": of(dict, {}),
+    "PATCH /api/accounts/{user_id}": lambda: ({"user_id": account()[0]["user_id"]}, {"user_type": "teacher"}),
+    "POST /api/addresses": of(dict, {"text": "Bob <bob@example.org>"}),
+    "PUT /api/agenda/hidden/{meeting}": lambda: ({"meeting": planned()}, None),
+    "DELETE /api/agenda/hidden/{meeting}": lambda: ({"meeting": planned()}, None),
+    "POST /api/auth/guest": of(dict, {"name": "Bob"}),
+    "POST /api/auth/invitation": lambda: ({}, {"invitation": invitation(**address())}),
+    "POST /api/auth/invitations": lambda: ({}, address()),
+    "POST /api/auth/invitations/import": of(dict, b"email,name\nimported@example.org,Bob\n"),
+    "DELETE /api/auth/invitations/{invitation_id}": lambda: ({"invitation_id": ask("POST", "/api/auth/invitations", address())["id"]}, None),
+    "PATCH /api/branding": of(dict, {"name": "School"}),
+    "GET /api/branding/logo": of(logo),
+    "GET /api/codes/{code}": of(personal_room),
+    "DELETE /api/me/room": of(personal_room),
+    "POST /api/keys": of(dict, {"name": "Timetable"}),
+    "POST /api/livekit/keys": of(dict, {"name": "Agent"}),
+    "DELETE /api/livekit/keys/{key_id}": lambda: ({"key_id": ask("POST", "/api/livekit/keys", {"name": "Agent"})["id"]}, None),
+    "GET /api/people/{user_id}/export": lambda: (member()[0], None),
+    "POST /api/meeting": of(dict, {"meeting_name": "Tried"}),
+    f"PUT {MEETING}": of(present, {"meeting_name": "Renamed"}),
+    f"PATCH {MEETING}": of(present, {"meeting_name": "Renamed"}),
+    f"GET {MEETING}/attendance": of(held),
+    f"GET {MEETING}/attendance/export": of(held),
+    f"GET {MEETING}/calendar": lambda: (weekly()[0], None),
+    f"GET {MEETING}/occurrences": lambda: (weekly()[0], None),
+    f"POST {MEETING}/start": lambda: ({"meeting_id": planned()}, None),
+    f"POST {MEETING}/resume": lambda: (after(present, "pause"), None),
+    f"POST {MEETING}/reopen": lambda: (after(present, "end"), None),
+    f"POST {MEETING}/participants": of(present, {"participants": ["bob"]}),
+    f"POST {MEETING}/search-users": of(present, {"query": "bob"}),
+    f"PUT {MEETING}/waiting-room/message": of(present, {"message": "We start at nine."}),
+    f"DELETE {MEETING}/breakout-rooms": of(breakout_room),
+    f"POST {MEETING}/recordings/pause": of(recording),
+    f"POST {MEETING}/recordings/resume": lambda: (after(recording, "recordings/pause"), None),
+    f"POST {MEETING}/recordings/stop": of(recording),
+    f"PUT {MEETING}/recordings/{{recording_id}}/share": of(recorded, {"audience": "anyone"}),
+    f"DELETE {MEETING}/recordings/{{recording_id}}/share": of(recorded),
+}
+# For each operation that requires a query, a function that creates it.
+QUERIES = {
+    "GET /api/calendar.ics": lambda: {"token": ask("POST", "/api/me/calendar")["url"].split("token=")[1]},
+    "GET /api/people": lambda: {"q": "bob"},
 }
 # These always get an object of their own, because other requests still need the existing ones.
 DESTROYS = {
@@ -358,3 +435,12 @@ DESTROYS = {
     "DELETE /api/nodes/{node_id}/drain": lambda: {"node_id": SECOND_NODE},
     "DELETE /api/people/{user_id}": lambda: {"user_id": member()[0]["user_id"]},
 }
+
+
+def valid_request(label):
+    """The path parameters, the query and the body, which is `None` if an empty one is enough."""
+    if label in DESTROYS:
+        path, body = DESTROYS[label](), None
+    else:
+        path, body = GOOD.get(label, live if MEETING in label else of(dict))()
+    return {name: value for name, value in path.items() if f"{{{name}}}" in label}, QUERIES.get(label, dict)(), body
