@@ -26,7 +26,7 @@ pub(crate) mod page;
 pub(crate) mod participation;
 pub(crate) mod password_attempts;
 pub(crate) mod path;
-mod policy;
+pub(crate) mod policy;
 pub(crate) mod problem;
 pub(crate) mod provider_ids;
 mod proxy_protocol;

@@ -28,6 +28,7 @@ pub mod weak_connections;
 pub use app::Services;
 pub use archives::{Archives, SealError};
 pub use http::listener::{AddressLimit, AddressPermit, ClientListener, HttpVersion, HttpsConnection, HttpsListener};
+pub use http::policy::with_new_role;
 pub use http::redirect::HttpsRedirect;
 pub use http::starting::{Reason, answer_https_while_starting, answer_while_starting};
 pub use server::Server;

@@ -11,6 +11,7 @@ mod api;
 mod doctor;
 mod joining;
 mod listeners;
+mod live_meeting;
 mod metrics_port;
 mod parts;
 mod peer_requests;
@@ -25,11 +26,9 @@ use std::time::Duration;
 
 use plenary_api::ports::storage::Storage;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{MeetingId, NodeAddresses, RoomId, UserId};
-use plenary_directory::state::{Command, NewMeeting};
+use plenary_directory::model::{MeetingId, NodeAddresses};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinSet;
-use uuid::Uuid;
 
 pub use crate::membership::identity::Origin;
 pub(crate) use site::Site;
@@ -154,20 +153,6 @@ impl Node {
     #[must_use]
     pub fn meeting_url(&self, meeting: MeetingId) -> String {
         format!("http://{}/m/{meeting}", self.parts.advertised.current().0.http)
-    }
-
-    /// Creates and starts a meeting in the tenant `default` that guests may join.
-    ///
-    /// # Errors
-    /// When the command is rejected or there is no leader.
-    pub async fn create_live_meeting(&self, name: &str, creator: UserId) -> anyhow::Result<MeetingId> {
-        let meeting = MeetingId::from_uuid(Uuid::now_v7());
-        let room = RoomId::from_uuid(Uuid::now_v7());
-        let plain = NewMeeting::new(meeting, room, "default".parse()?, creator, name);
-        let new = NewMeeting { guests_allowed: true, ..plain };
-        self.parts.raft.propose(Some(meeting), Command::CreateMeeting(Arc::new(new))).await?;
-        self.parts.raft.propose(Some(meeting), Command::StartMeeting { meeting }).await?;
-        Ok(meeting)
     }
 
     /// Runs until SIGINT or SIGTERM arrives, the cluster removes this node, or one of its tasks fails. The first signal

@@ -37,7 +37,8 @@ pub(super) async fn record_role(app: &App, token: &str, user: &User) {
 }
 
 /// The user's entry for the directory, if it is missing or has another role.
-fn with_new_role(state: &State, user: &User) -> Option<Person> {
+#[must_use]
+pub fn with_new_role(state: &State, user: &User) -> Option<Person> {
     if state.account(&user.tenant, &user.id).is_some() {
         return None;
     }

@@ -49,6 +49,7 @@ impl Dev {
         runtime()?.block_on(async {
             let node = Node::start(config, Origin::InitOrResume).await?;
             let host = host()?;
+            node.record_role(&host).await?;
             let meeting = node.create_live_meeting("Development meeting", host.id.clone()).await?;
             let (url, token) = (node.meeting_url(meeting), token_of(&host, &data_dir)?);
             say(&node.ready_line())?;
