@@ -25,7 +25,12 @@ impl<'a> Fields<'a> {
     pub(crate) fn describe(read: impl FnOnce(&mut Self)) -> Value {
         let mut fields = Self { builder: Some(SchemaBuilder::default()), ..Self::new(&NOTHING) };
         read(&mut fields);
-        let SchemaBuilder { mut properties, required, descriptions } = fields.builder.unwrap_or_default();
+        fields.into_schema()
+    }
+
+    /// Apart from `describe`, which is compiled once for each caller.
+    fn into_schema(self) -> Value {
+        let SchemaBuilder { mut properties, required, descriptions } = self.builder.unwrap_or_default();
         for (name, property) in &mut properties {
             if let Some(description) = descriptions.get(name) {
                 property["description"] = description.clone();
