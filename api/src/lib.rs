@@ -24,6 +24,7 @@ pub mod settings;
 mod signalling;
 mod transports;
 pub mod weak_connections;
+pub mod web_client;
 
 pub use app::Services;
 pub use archives::{Archives, SealError};

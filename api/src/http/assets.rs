@@ -12,7 +12,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use plenary_directory::model::{Right, TenantId};
-use rust_embed::{EmbeddedFile, RustEmbed};
+use rust_embed::EmbeddedFile;
 
 use super::compression;
 use super::entity_tag::Condition;
@@ -25,9 +25,7 @@ use crate::app::App;
 use crate::auth::DEFAULT_TENANT;
 use crate::client_address::ClientAddress;
 use crate::input::path::page_for;
-
-// Defines `Dist`, the embedded web client. `build.rs` generates this file with the path of the client's folder.
-include!(concat!(env!("OUT_DIR"), "/web_client.rs"));
+use crate::web_client::files;
 
 /// The content security policy of the web client: resources from this origin only, no inline code, no framing.
 /// [`client_policy`] adds the nodes. `'self'` includes the WebSocket of the same origin (CSP 3 §6.7.2.8).
@@ -180,7 +178,7 @@ fn library(headers: &HeaderMap, name: &str) -> Result<Response, Problem> {
 fn file(headers: &HeaderMap, path: &str, caching: &'static str) -> Result<Response, Problem> {
     let plain = find(path)?;
     let (coding, compressed) = compression::accepted(headers)
-        .find_map(|(coding, ending)| Some((coding, Dist::get(&format!("{path}.{ending}"))?)))
+        .find_map(|(coding, ending)| Some((coding, files().get(&format!("{path}.{ending}"))?)))
         .unzip();
     let EmbeddedFile { data, metadata } = compressed.as_ref().unwrap_or(&plain);
     let mut full = data.clone().into_response();
@@ -196,17 +194,21 @@ fn file(headers: &HeaderMap, path: &str, caching: &'static str) -> Result<Respon
 /// The files (WOFF 2) of an embedded font, each with a subset of its glyphs.
 pub(crate) fn font_files(name: &str) -> Vec<Cow<'static, [u8]>> {
     let start = format!("assets/{name}-");
-    let files = Dist::iter().filter(|path| path.starts_with(&start) && path.ends_with(".woff2"));
-    files.filter_map(|path| Dist::get(&path)).map(|file| file.data).collect()
+    contents(|path| path.starts_with(&start) && path.ends_with(".woff2")).collect()
 }
 
 /// The translations of the emails, as JSON (`languages.plugin.ts`).
 pub(crate) fn mail_translations() -> impl Iterator<Item = Cow<'static, [u8]>> {
-    Dist::iter().filter(|path| path.starts_with("mail/")).filter_map(|path| Dist::get(&path)).map(|file| file.data)
+    contents(|path| path.starts_with("mail/"))
+}
+
+fn contents(is_wanted: impl Fn(&str) -> bool) -> impl Iterator<Item = Cow<'static, [u8]>> {
+    let paths = files().names().into_iter().filter(move |path| is_wanted(path));
+    paths.filter_map(|path| files().get(&path)).map(|file| file.data)
 }
 
 fn find(path: &str) -> Result<EmbeddedFile, Problem> {
-    Dist::get(path).ok_or_else(|| {
+    files().get(path).ok_or_else(|| {
         let message = format!("the web client has no file {path}: reload the page to get the current version");
         Problem::new(Code::NotFound, message)
     })

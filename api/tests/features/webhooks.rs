@@ -87,8 +87,8 @@ async fn administrators_manage_the_webhooks_of_their_tenant() {
 
 #[test]
 fn all_events_are_documented() {
-    let page = include_str!("../../../docs/developers/webhooks.md");
-    let client = include_str!("../../web/src/features/webhooks/en-portal.ts");
+    let page = std::fs::read_to_string("../docs/developers/webhooks.md").unwrap();
+    let client = std::fs::read_to_string("web/src/features/webhooks/en-portal.ts").unwrap();
     for (name, _) in WebhookEvent::ALL {
         assert!(page.contains(&format!("`{name}`")), "docs/developers/webhooks.md says nothing about {name}");
         assert!(client.contains(&format!("'{name}'")), "the web client has no text for {name}");

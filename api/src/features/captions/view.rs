@@ -264,7 +264,7 @@ mod tests {
     #[test]
     fn texts_are_folded_as_in_the_web_client() {
         let table: Vec<[String; 2]> =
-            serde_json::from_str(include_str!("../../../web/src/search/folding.json")).unwrap();
+            serde_json::from_str(&std::fs::read_to_string("web/src/search/folding.json").unwrap()).unwrap();
         for [text, plain] in table {
             assert_eq!([folded(&text), folded(&plain)], [plain.as_str(); 2], "{text}");
         }

@@ -8,13 +8,10 @@ use std::process::Command;
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
-    let client = PathBuf::from("web/dist");
-    let client = if client.join("index.html").is_file() {
-        println!("cargo::rerun-if-changed=web/dist");
-        client.canonicalize().map_err(|error| error.to_string())
-    } else {
-        build_client()
-    };
+    // Watching this folder would recompile the library after each change. The compiler tracks the embedded files for the
+    // binary alone, and each build of the web client rewrites all of them.
+    let built = PathBuf::from("../api/web/dist");
+    let client = if built.join("index.html").is_file() { Ok(built) } else { build_client() };
     if let Err(reason) = client.and_then(|folder| embed(&folder)) {
         // Cargo shows only the first line of each message.
         for line in format!("the web client can't be built: {reason}").lines() {
@@ -29,9 +26,9 @@ fn out_dir() -> Result<PathBuf, String> {
     std::env::var("OUT_DIR").map(PathBuf::from).map_err(|error| error.to_string())
 }
 
-/// Writes the type that `src/http/assets.rs` includes. It is generated because its attribute needs a literal path.
+/// Writes the type that `src/main.rs` includes. It is generated because its attribute needs a literal path.
 fn embed(folder: &Path) -> Result<(), String> {
-    let code = format!("#[derive(RustEmbed)]\n#[folder = {folder:?}]\nstruct Dist;\n");
+    let code = format!("#[derive(rust_embed::RustEmbed)]\n#[folder = {folder:?}]\nstruct WebClient;\n");
     fs::write(out_dir()?.join("web_client.rs"), code).map_err(|error| error.to_string())
 }
 
@@ -44,7 +41,7 @@ fn build_client() -> Result<PathBuf, String> {
         if copied.exists() {
             fs::remove_dir_all(&copied).map_err(|error| error.to_string())?;
         }
-        copy(Path::new(source), &copied).map_err(|error| error.to_string())?;
+        copy(&Path::new("../api").join(source), &copied).map_err(|error| error.to_string())?;
     }
     // As in the repository, the library finds its packages through this link.
     let link = folder.with_file_name("client").join("node_modules");
