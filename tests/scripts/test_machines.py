@@ -1,0 +1,38 @@
+"""The scripts on other systems."""
+
+from checkout import CheckoutTest
+
+FIND = '. scripts/lib.sh; . scripts/browsers.sh; find_browser FIREFOX fox fox-esr; echo "$FIREFOX"'
+
+
+class Machines(CheckoutTest):
+    def setUp(self):
+        super().setUp()
+        self.copy("scripts/lib.sh", "scripts/browsers.sh", "scripts/up", "scripts/test")
+        self.environment["PATH"] = f"{self.checkout}/bin:{self.environment['PATH']}"
+
+    def test_macos_is_refused_with_the_way_out(self):
+        self.write("bin/uname", "echo Darwin")
+        for script in ("scripts/up", "scripts/test"):
+            self.assertRegex(self.shell(script, status=1), f"^{script}: error: .* not on Darwin: .*virtual machine")
+
+    def test_a_snap_does_not_count_as_a_browser(self):
+        self.write("bin/fox", 'exec /snap/bin/firefox "$@"')
+        self.assertEqual(self.shell(FIND), "\n")
+        self.write("bin/fox-esr", "")
+        self.assertEqual(self.shell(FIND), f"{self.checkout}/bin/fox-esr\n")
+
+    def test_a_chosen_browser_is_used_by_name_or_by_path(self):
+        self.write("bin/fox", "")
+        self.write("bin/mine", "")
+        for value in ("mine", "bin/mine", f"{self.checkout}/bin/mine"):
+            self.assertEqual(self.shell(f"FIREFOX='{value}'; {FIND}"), f"{self.checkout}/bin/mine\n")
+
+    def test_chosen_browsers_need_no_package(self):
+        self.assertEqual(
+            self.shell(". scripts/lib.sh; . scripts/browsers.sh; CHROMIUM=a FIREFOX=b browser_packages"), ""
+        )
+
+    def test_a_mistyped_browser_is_refused_before_anything_is_built(self):
+        output = self.shell("CHROMIUM=/missing scripts/test", status=1)
+        self.assertRegex(output, "^scripts/test: error: CHROMIUM=/missing is not a program")
