@@ -1,6 +1,7 @@
 //! Validates responses against the OpenAPI document.
 
 use std::collections::BTreeMap;
+use std::fs;
 use std::sync::Arc;
 use std::task::{Poll, ready};
 
@@ -26,12 +27,23 @@ type Validator = Arc<(Schemas, SchemaIndex)>;
 static VALIDATORS: Mutex<BTreeMap<String, Validator>> = Mutex::new(BTreeMap::new());
 
 pub(crate) async fn document() -> &'static Value {
-    let read = async || {
-        let response =
-            World::new().router.oneshot(request("GET", "/openapi.json", None, None)).await.expect("a response");
-        serde_json::from_slice(&to_bytes(response.into_body(), usize::MAX).await.expect("a body")).expect("JSON")
-    };
-    DOCUMENT.get_or_init(read).await
+    DOCUMENT.get_or_init(async || serde_json::from_slice(&document_text().await).expect("JSON")).await
+}
+
+/// Generating the document takes a third of a typical test, so the processes of one build share it through a file.
+async fn document_text() -> Vec<u8> {
+    let program = std::env::current_exe().expect("a path");
+    let built = format!("{:?}\n", program.metadata().and_then(|file| file.modified()).expect("a time"));
+    let shared = program.with_extension("openapi");
+    if let Some(text) = fs::read(&shared).unwrap_or_default().strip_prefix(built.as_bytes()) {
+        return text.to_vec();
+    }
+    let response = World::new().router.oneshot(request("GET", "/openapi.json", None, None)).await.expect("a response");
+    let text = to_bytes(response.into_body(), usize::MAX).await.expect("a body");
+    // Other processes must not read half a file.
+    let own = program.with_extension(std::process::id().to_string());
+    fs::write(&own, [built.as_bytes(), &text].concat()).and_then(|()| fs::rename(own, shared)).expect("written");
+    text.into()
 }
 
 /// Passes a response on, and validates it when the test has read its whole body.
