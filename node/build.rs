@@ -28,7 +28,12 @@ fn out_dir() -> Result<PathBuf, String> {
 
 /// Writes the type that `src/main.rs` includes. It is generated because its attribute needs a literal path.
 fn embed(folder: &Path) -> Result<(), String> {
-    let code = format!("#[derive(rust_embed::RustEmbed)]\n#[folder = {folder:?}]\nstruct WebClient;\n");
+    // The compiler tracks only files that exist, so an unfinished build must be an error. This file is written last.
+    let last = std::path::absolute(folder.join("client/package.tgz")).map_err(|error| error.to_string())?;
+    let code = format!(
+        "#[derive(rust_embed::RustEmbed)]\n#[folder = {folder:?}]\nstruct WebClient;\n\
+        const _: &[u8] = include_bytes!({last:?}); // If this is missing, run `scripts/up --install`.\n"
+    );
     fs::write(out_dir()?.join("web_client.rs"), code).map_err(|error| error.to_string())
 }
 
@@ -72,8 +77,7 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
 
 fn run(folder: &Path, arguments: &[&str]) -> Result<(), String> {
     let output = Command::new("npm").args(arguments).current_dir(folder).output();
-    let output =
-        output.map_err(|error| format!("npm can't be run ({error}); install Node.js 20.19 or newer with npm"))?;
+    let output = output.map_err(|error| format!("npm can't be run ({error}); install a current Node.js with npm"))?;
     if output.status.success() {
         return Ok(());
     }

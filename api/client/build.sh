@@ -26,6 +26,6 @@ fi
 
 mkdir -p "$served"
 # The web client has the same models, with the same hash in their names. Nodes serve its copy for both.
-for file in dist/*.* "$cache"/*.*; do
+for file in dist/*.* "$cache"/*.br "$cache"/*.gz "$cache/package.tgz"; do
   [ -e "../web/dist/assets/${file##*/}" ] || cp "$file" "$served"
 done

@@ -19,6 +19,7 @@ WITHOUT_WEB_CLIENT = "count monitoring no-speech rustdoc scenarios scripts"
 # Patterns of files, and the only parts that read them; after `not`, the only parts that don't. The first match counts,
 # and `*` also matches slashes.
 READERS = [
+    ("api/client/*.md", "programs"),
     ("*.md docs/images/* tests/bench/results/*", ""),
     (".ci/run tests/scripts/*", "scripts"),
     ("scripts/bench scripts/check scripts/fix scripts/rules.py scripts/config_reference.py", ""),

@@ -56,6 +56,20 @@ class Cache(CheckoutTest):
         self.expect("first", compiles=True)
         self.assertEqual(self.shell("target/debug/small"), "result: draft draft\n")
 
+    def test_a_change_that_cargo_has_missed_in_the_checkout_is_built(self):
+        self.shell("sed -i.bak s/first/draft/ compiled && bash scripts/test && mv compiled.bak compiled")
+        self.expect("first", compiles=True)
+
+    def test_a_build_on_another_disk_is_not_written_to(self):
+        self.edit("draft")
+        self.shell("mkdir ../disk && ln -s $(realpath ../disk) target && bash scripts/test")
+        self.expect("first", compiles=True)
+        self.assertEqual(self.shell("target/debug/small"), "result: draft draft\n")
+
+    def test_a_relative_cache_and_a_source_archive_work(self):
+        self.expect("first", compiles=True, before="PLENARY_CI_CACHE=../other")
+        self.expect("first", compiles=True, before="rm -rf .git &&")
+
     def test_the_cache_outlives_the_checkout(self):
         self.shell("bash scripts/test")
         self.expect("first", compiles=False)

@@ -3,7 +3,7 @@ import { vi } from 'vitest';
 
 export const DEADLINE_MS = 30_000;
 
-/** Waits until `check` no longer throws. */
+/** Waits until `check` no longer throws. Fake timers advance meanwhile, so this does not prove that it was prompt. */
 export function waitFor<T>(check: () => T | Promise<T>): Promise<T> {
   return vi.waitFor(check, DEADLINE_MS);
 }

@@ -28,7 +28,7 @@ impl<'a> Fields<'a> {
         fields.into_schema()
     }
 
-    /// Apart from `describe`, which is compiled once for each caller.
+    /// Separate from `describe`, which is compiled once for each caller.
     fn into_schema(self) -> Value {
         let SchemaBuilder { mut properties, required, descriptions } = self.builder.unwrap_or_default();
         for (name, property) in &mut properties {
