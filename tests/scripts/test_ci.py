@@ -49,6 +49,13 @@ class Cache(CheckoutTest):
             self.commit()
             self.expect(text, compiles=False)
 
+    def test_a_copied_test_has_its_temporary_folder(self):
+        self.write("small/tests/writes.rs", '#[test] fn writes() { std::fs::read_dir(env!("CARGO_TARGET_TMPDIR")).unwrap(); }')
+        self.write("scripts/test", ". scripts/lib.sh; cargo run --offline && cargo test --offline && offer_to_ci")
+        self.shell("bash scripts/test")
+        self.commit()
+        self.expect("first", compiles=False)
+
     def test_uncommitted_changes_of_the_checkout_are_neither_tested_nor_touched(self):
         self.edit("draft")
         self.write("small/build.rs", 'fn main() { assert!(std::env::var_os("CI").is_none()) }')
