@@ -16,8 +16,8 @@ RUST_FLOOR=1.95.0
 # Exactly this one: later versions take `--config` in another position.
 DENY_VERSION=0.19.0
 NEXTEST_VERSION=0.9.132
-# Only for a machine without a suitable Node.js.
-NODE_VERSION=22.20.0
+# Only for a machine without a suitable Node.js. Both conda-forge and PyPI must have it.
+NODE_VERSION=24.16.0
 STAMPS=$ROOT/.run/stamps
 TOOLS=$ROOT/.run/tools
 CI_CACHE=${PLENARY_CI_CACHE:-${HOME:-/root}/.cache/plenary-ci}
