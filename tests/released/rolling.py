@@ -134,6 +134,10 @@ def main() -> int:
         until("the cluster version increases", lambda: versions(nodes) == {of_new}, WITHIN)
         before = len(writer.acknowledged)
         until("writes are acknowledged at the new version", lambda: len(writer.acknowledged) >= before + 10, WITHIN)
+        if of_old == of_new:
+            replace(nodes, old, {}, writer, of_new)
+            verify(f"rolled back at cluster version {of_new}", nodes, writer)
+            replace(nodes, new, {}, writer, of_new)
         writer.ended.set()
         writer.join()
         verify(f"upgraded, cluster version {of_new}", nodes, writer)
@@ -142,10 +146,6 @@ def main() -> int:
         last.stop()
         last.binary = old
         if of_old == of_new:
-            last.start()
-            last.until_ready()
-            verify("one node rolled back at the same cluster version", nodes, writer)
-            last.stop()
             schema = last.data / "raft/schema"
             schema.write_text(str(int(schema.read_text()) + 1))
         expect_rejection(last)
