@@ -58,7 +58,7 @@ def before_call(context, case, kwargs):
         return
     if streamed and label != streaming_for:
         stop_streams()
-        del valid_paths[streaming_for]
+        valid_paths.pop(streaming_for, None)
     who = HOST
     counts[label] += 1
     if counts[label] == 1:

@@ -229,8 +229,9 @@ streamed = []
 
 def stream():
     path = present()
+    started = create(path, "stream/start", {"targets": [TARGET]})
     streamed.append(path)
-    return {**path, "target_id": create(path, "stream/start", {"targets": [TARGET]})["stream"]["targets"][0]["id"]}
+    return {**path, "target_id": started["stream"]["targets"][0]["id"]}
 
 
 def stop_streams():
@@ -380,6 +381,8 @@ GOOD = {
     f"GET {MEETING}/recordings/{{recording_id}}/files/{{file_name}}": lambda: ({**recorded(), "file_name": "chat.txt"}, None),
     f"DELETE {PARTICIPANT}/recordings": of(recorded),
     f"POST {MEETING}/stream/start": of(present, {}),
+    f"GET {MEETING}/stream": of(stream),
+    f"POST {MEETING}/stream/stop": of(stream),
     f"POST {MEETING}/stream/consent": of(stream, {"consent": True}),
     f"POST {MEETING}/stream/targets": of(stream, TARGET),
     f"DELETE {MEETING}/stream/targets/{{target_id}}": of(stream),
