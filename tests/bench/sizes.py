@@ -34,6 +34,7 @@ PARTS = {
 SETTINGS = {
     "limits.anonymous_requests": 0,
     "limits.codes": 0,
+    "streaming.spare_cpu_percent": 0,
     "webhooks.allow_http": "true",
     "webhooks.private_networks": '["127.0.0.1/32"]',
 }
