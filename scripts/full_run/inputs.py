@@ -42,6 +42,7 @@ READERS = [
     ("tests/providers/*", "providers"),
     ("tests/released/*", "released upgrade archives"),
     ("tests/scenarios/* scripts/local_cluster/test*.py", "scenarios"),
+    (".config/nextest.toml", "rust nodes"),
     ("tests/tests/* tests/full/*", "rust nodes rustdoc"),
     ("api/tests/* tests/count/*.rs", "rust rustdoc count"),
     ("tests/bench/*.rs tests/fuzz/*.rs tests/simulation/*.rs */tests/*.rs */tests.rs *_tests.rs", "rust rustdoc"),
