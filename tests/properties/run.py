@@ -55,7 +55,7 @@ def run_schemathesis(node, second_id, work, options):
 def main():
     binary, work, options = Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve(), sys.argv[3:]
     prepare_network()
-    # Each erasure rewrites the stored state. On a busy disk, writes behind it would time out, which counts as a server error.
+    # Each erasure rewrites the stored state. On a busy disk, writes behind it would fail with 503.
     subprocess.run(["mount", "-t", "tmpfs", "none", work], check=True)
     # The only node of a cluster cannot be drained.
     with Node(binary, work / "first") as first, Node(binary, work / "second") as second:

@@ -50,7 +50,9 @@ class Cache(CheckoutTest):
             self.expect(text, compiles=False)
 
     def test_a_copied_test_has_its_temporary_folder(self):
-        self.write("small/tests/writes.rs", '#[test] fn writes() { std::fs::read_dir(env!("CARGO_TARGET_TMPDIR")).unwrap(); }')
+        self.write(
+            "small/tests/writes.rs", '#[test] fn writes() { std::fs::read_dir(env!("CARGO_TARGET_TMPDIR")).unwrap(); }'
+        )
         self.write("scripts/test", ". scripts/lib.sh; cargo run --offline && cargo test --offline && offer_to_ci")
         self.shell("bash scripts/test")
         self.commit()
