@@ -19,8 +19,16 @@ const ROOM_SIZE: usize = 4;
 
 /// `scripts/count` counts from the start to the end of this function.
 #[inline(never)]
-fn counted(runtime: &Runtime, work: impl Future<Output = ()>) {
-    runtime.block_on(work);
+fn counted(work: impl FnOnce()) {
+    work();
+}
+
+/// Under valgrind, the joins can outlast the server's idle timeout. `scripts/count` leaves this function out, by its name.
+#[inline(never)]
+fn keep_clients_alive(runtime: &Runtime, clients: &mut [Client]) {
+    for client in clients {
+        runtime.block_on(client.ask(json!({"type": "ping"})));
+    }
 }
 
 fn start() -> (Runtime, LiveServer) {
@@ -57,11 +65,12 @@ fn meeting() {
     // The first request fills caches.
     drop(runtime.block_on(send(&server.world, new())));
     let requests: Vec<_> = std::iter::repeat_with(new).take(COUNTED).collect();
-    counted(&runtime, async {
+    let work = async {
         for request in requests {
             drop(send(&server.world, request).await);
         }
-    });
+    };
+    counted(|| runtime.block_on(work));
 }
 
 #[test]
@@ -75,10 +84,15 @@ fn join() {
         (runtime.block_on(async { field(created.await, "id").await }), tokens, Vec::new())
     });
     let mut rooms: Vec<_> = rooms.collect();
-    counted(&runtime, async {
-        for (meeting, tokens, clients) in &mut rooms {
-            for token in tokens {
-                join_and_publish(&server, meeting, token, clients).await;
+    let mut connected = Vec::with_capacity(COUNTED);
+    counted(|| {
+        for some_rooms in rooms.chunks_mut(5) {
+            keep_clients_alive(&runtime, &mut connected);
+            for (meeting, tokens, clients) in some_rooms {
+                for token in tokens {
+                    runtime.block_on(join_and_publish(&server, meeting, token, clients));
+                }
+                connected.append(clients);
             }
         }
     });
