@@ -33,13 +33,13 @@ const noneIsWrong = (clients) =>
     assert.deepEqual(wrong, [], `${name} got frames under the wrong participant`);
   });
 
-/** Subscribes the clients to each other's microphones, or unsubscribes them. */
-async function hearEachOther(room, clients, subscribe) {
+/** Subscribes the clients to each other's tracks of these types, or unsubscribes them. */
+async function setSubscribed(room, clients, types, subscribe) {
   const rooms = new RoomServiceClient(shared.origins[0], shared.key.id, shared.key.secret);
   const people = (await rooms.listParticipants(room)).filter(({ name }) => name in clients);
   for (const one of people) {
-    const microphones = people.flatMap((other) => (other === one ? [] : other.tracks)).filter(({ type }) => type === TrackType.AUDIO);
-    await rooms.updateSubscriptions(room, one.identity, microphones.map(({ sid }) => sid), subscribe);
+    const tracks = people.flatMap((other) => (other === one ? [] : other.tracks)).filter(({ type }) => types.includes(type));
+    await rooms.updateSubscriptions(room, one.identity, tracks.map(({ sid }) => sid), subscribe);
   }
 }
 
@@ -57,8 +57,8 @@ test("five of LiveKit's clients and Plenary's page receive each other, while pub
   });
   await allReceive(clients);
 
-  // Twenty audio streams leave no CPU time for a sixth participant on two cores.
-  await hearEachOther(room, clients, false);
+  // Decoding forty streams leaves no CPU time for a sixth participant on two cores.
+  await setSubscribed(room, clients, [TrackType.AUDIO, TrackType.VIDEO], false);
   // Chromium's fake camera is green.
   const page = await join(await visit(shared.browser, shared.cluster.nodes[2].url), 'green');
   await each(clients, (client, name) => receives(client, name, ['green'], ['frames', 'loud']));
@@ -69,13 +69,14 @@ test("five of LiveKit's clients and Plenary's page receive each other, while pub
   await receivesMedia(page, 'green');
   await page.context().close();
 
+  await setSubscribed(room, clients, [TrackType.VIDEO], true);
   for (const visitor of ['white', 'grey']) {
     const visit = await crowd(room, { [visitor]: origins[1] });
     t.after(visit.close);
     await each(clients, (client, name) => receives(client, name, [visitor], ['frames']));
     await Promise.all([visit.close(), each(clients, (client) => client.republish())]);
   }
-  await hearEachOther(room, clients, true);
+  await setSubscribed(room, clients, [TrackType.AUDIO], true);
   await allReceive(clients);
   await noneIsWrong(clients);
 });
