@@ -36,7 +36,7 @@ impl Player {
         let mut ffmpeg = ffmpeg();
         ffmpeg.args(["-threads", "1", "-copyts", "-ss", &from, "-t", &seconds, "-i"]).arg(self.file.path());
         // Output every frame exactly once, without scaling, and with its original timestamp.
-        ffmpeg.args(["-fps_mode", "passthrough", "-autoscale", "0", "-enc_time_base", "1:1000"]);
+        ffmpeg.args(["-fps_mode", "passthrough", "-noautoscale", "-enc_time_base", "1:1000"]);
         ffmpeg.args(["-f", "framehash", "-hash", "md5", "-"]);
         let output = run(&mut ffmpeg)?;
         let frame = |line: &str| {

@@ -89,7 +89,7 @@ pub(crate) fn decode(format: &Format, frames: Vec<Vec<u8>>) -> Result<Vec<Option
     }
     ffmpeg.args(["-threads", "1", "-f", "ivf", "-i"]).arg(file.path());
     // Output every frame exactly once, without scaling.
-    ffmpeg.args(["-fps_mode", "passthrough", "-autoscale", "0", "-f", "framehash", "-hash", "md5", "-"]);
+    ffmpeg.args(["-fps_mode", "passthrough", "-noautoscale", "-f", "framehash", "-hash", "md5", "-"]);
     for line in run(&mut ffmpeg)?.lines().filter(|line| !line.starts_with('#')) {
         // The fields: stream, DTS, PTS, duration, size, hash.
         let fields: Vec<&str> = line.split(',').map(str::trim).collect();
