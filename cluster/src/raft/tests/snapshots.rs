@@ -97,6 +97,9 @@ async fn with_many_sessions_nodes_join_and_restart_from_packs() {
     wait_until("a purge", || founder.with_metrics(|metrics| metrics.purged.is_some())).await;
 
     let newcomer = cluster.add_node().await;
+    // A learner applies entries before its own sync, but writes rows only after it.
+    let lag = || cluster.node(0).replication_lag().remove(&cluster.node(newcomer).id());
+    wait_until("the newcomer's log is durable", || lag() == Some(0)).await;
     assert_eq!(restart(&mut cluster, newcomer).await, (many, many));
     assert_eq!(restart(&mut cluster, 0).await, (many, many));
 
