@@ -4,8 +4,8 @@ import type { SignalingClient, SignalEvents } from '../protocol/signal';
 import { backoffMs } from './backoff';
 import type { PreparedPeer } from './prepared-peer';
 
-/** Opens a signalling connection to a server, whose URL ends with a slash. */
-export type Open = (server: string, events: SignalEvents) => SignalingClient;
+/** Opens a signalling connection to a server, whose URL ends with a slash. It may be that of one of `nodes`. */
+export type Open = (server: string, events: SignalEvents, nodes?: (StandbyNode | undefined)[]) => SignalingClient;
 
 /** A request to move the call to a new session. Only a node gives a reason for a planned move. */
 export type Move = Partial<Extract<Push, { type: 'move' }>>;
@@ -86,15 +86,18 @@ export class Standby {
   #resumption: Resumption = { ticket: '', standbys: [] };
   /** The node that serves the session. */
   #serving = 0;
+  /** The connection to the node that has agreed to stand by, and the id of that node. */
   #route: Route | undefined;
-  /** The id of the standby node, once it has agreed to stand by. */
   #node: number | undefined;
+  /** The connection that replaces `#route` once its node has agreed. */
+  #candidate: Route | undefined;
   /**
    * Nodes whose media connection has failed since the last move, with the next retry time and the current backoff.
    */
   readonly #unreachable = new Map<number, { at: number; pauseMs: number }>();
   #attempt = 0;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #searchTimer: ReturnType<typeof setTimeout> | undefined;
+  #prepareTimer: ReturnType<typeof setTimeout> | undefined;
   #pingTimer: ReturnType<typeof setInterval> | undefined;
 
   constructor(
@@ -112,14 +115,20 @@ export class Standby {
     if (serving !== this.#serving) this.#unreachable.clear();
     this.#serving = serving;
     this.#attempt = 0;
-    const isStandby = resumption.standbys.some(({ node }) => node === this.#node);
-    if (this.#route === undefined || followsMeeting || (this.#node !== undefined && !isStandby)) this.#connect();
-    else void this.#standBy(this.#route);
+    if (this.#node === serving || standbysOf(resumption).length === 0) this.close();
+    const route = this.#route;
+    if (route !== undefined) void this.#standBy(route);
+    // A node that is no longer listed may be down, although its socket is still open.
+    if (route !== undefined && !this.#isListed()) void this.answers().then((answers) => answers || this.#lose(route));
+    if (followsMeeting) this.#connect();
+    else if (route !== undefined && preferred === this.#node) this.#endSearch();
+    else if (this.#candidate !== undefined) void this.#standBy(this.#candidate);
+    else if (!this.#isListed()) this.#connect();
   }
 
   /** Whether the standby responds, which shows that our own network works. */
   async answers(): Promise<boolean> {
-    if (this.#node === undefined || this.#route === undefined) return false;
+    if (this.#route === undefined) return false;
     const answered = this.#route.signaling.request({ type: 'ping' }).then(
       () => true,
       () => false,
@@ -133,24 +142,39 @@ export class Standby {
     const route = this.#route;
     // Discard the route: the node would expect the session on the prepared media connection, which is down.
     if (route?.prepared?.isConnected === false) return void this.close();
-    clearTimeout(this.#timer);
-    clearInterval(this.#pingTimer);
-    [this.#route, this.#node] = [undefined, undefined];
+    this.#route = undefined;
+    this.close();
     return route;
   }
 
   /** Opens a new standby connection after a failed move has used up the previous one. */
   restore(): void {
-    if (this.#route !== undefined) return;
+    if (this.#route !== undefined || this.#candidate !== undefined) return;
     this.#attempt = 0;
-    clearTimeout(this.#timer);
+    this.#endSearch();
     // Wait before connecting, because the serving node may request the same move again.
-    this.#timer = setTimeout(() => this.#connect(), backoffMs(Infinity, Math.random()));
+    this.#searchTimer = setTimeout(() => this.#connect(), backoffMs(Infinity, Math.random()));
   }
 
   close(): void {
+    this.#endSearch();
+    this.#closeRoute();
+  }
+
+  #isListed(): boolean {
+    return this.#resumption.standbys.some(({ node }) => node === this.#node);
+  }
+
+  #endSearch(): void {
+    clearTimeout(this.#searchTimer);
+    const candidate = this.#candidate;
+    this.#candidate = undefined;
+    candidate?.signaling.close();
+  }
+
+  #closeRoute(): void {
     clearInterval(this.#pingTimer);
-    clearTimeout(this.#timer);
+    clearTimeout(this.#prepareTimer);
     const route = this.#route;
     [this.#route, this.#node] = [undefined, undefined];
     route?.prepared?.close();
@@ -159,62 +183,65 @@ export class Standby {
 
   /** Connects to the next candidate server. */
   #connect(): void {
-    this.close();
+    this.#endSearch();
     const standbys = standbysOf(this.#resumption);
     if (standbys.length === 0 || this.#attempt >= MAX_ATTEMPTS) return;
     const servers = serversOf(standbys, this.home);
     const retries = this.#resumption.preferred === undefined ? 0 : PREFERRED_RETRIES;
+    if (this.#attempt > retries && this.#isListed()) return;
     const server = servers[Math.max(0, this.#attempt - retries) % servers.length] ?? this.home;
-    const isCurrent = (): boolean => this.#route === route;
+    const moved = (move: Move): void => {
+      if (this.#route === route && this.#node !== undefined)
+        this.moved({ to: { node: this.#node, url: server }, ...move });
+    };
     const events: SignalEvents = {
       push: (push) => {
         if (push.type === 'ice_servers') route.iceServers = push.ice_servers;
-        if (push.type === 'move' && isCurrent()) this.moved(push);
+        // The push can overtake our handling of the reply to `stand_by`.
+        if (push.type === 'move') void answered.then(() => moved(push));
       },
-      closed: () => {
-        if (isCurrent()) this.#retry();
-      },
+      closed: () => this.#lose(route),
     };
-    const route: Route = { server, signaling: this.open(server, events) };
-    this.#route = route;
-    this.#timer = setTimeout(() => this.#retry(), CONNECT_TIMEOUT_MS);
-    void this.#standBy(route);
+    const route: Route = { server, signaling: this.open(server, events, standbys) };
+    this.#candidate = route;
+    this.#searchTimer = setTimeout(() => this.#lose(route), CONNECT_TIMEOUT_MS);
+    const answered = this.#standBy(route);
   }
 
   async #standBy(route: Route): Promise<void> {
     const { node, entry } = await route.signaling
       .request({ type: 'stand_by', ticket: this.#resumption.ticket })
       .catch(() => ({ node: undefined, entry: undefined }));
-    if (this.#route !== route) return;
     // A proxy can route to the same node that serves the session.
-    if (node === undefined || node === this.#serving || entry === this.#serving) return this.#retry();
-    if (entry !== undefined) this.#watch(route);
-    clearTimeout(this.#timer);
-    this.#node = node;
-    this.#attempt = 0;
-    if (route.prepared !== undefined) return;
+    if (node === undefined || node === this.#serving || entry === this.#serving) return this.#lose(route);
+    if (this.#candidate === route) {
+      this.#candidate = undefined;
+      this.close();
+      [this.#route, this.#node, this.#attempt] = [route, node, 0];
+      if (entry !== undefined) this.#watch(route);
+    }
+    if (this.#route !== route || route.prepared !== undefined) return;
+    clearTimeout(this.#prepareTimer);
     const pauseMs = (this.#unreachable.get(node)?.at ?? 0) - performance.now();
     const [soonest, latest] = PREPARE_AFTER_MS;
-    this.#timer = setTimeout(
+    this.#prepareTimer = setTimeout(
       () => this.#prepareMedia(route),
       Math.max(soonest + Math.random() * (latest - soonest), pauseMs),
     );
   }
 
-  #watch({ signaling }: Route): void {
+  #watch(route: Route): void {
+    const { signaling } = route;
     let pingedAt = -Infinity;
-    clearInterval(this.#pingTimer);
     this.#pingTimer = setInterval(() => {
-      if (signaling.lastHeard < pingedAt) return this.#retry();
+      if (signaling.lastHeard < pingedAt) return this.#lose(route);
       pingedAt = performance.now();
       signaling.request({ type: 'ping' }).catch(() => undefined);
     }, PING_INTERVAL_MS);
   }
 
   #prepareMedia(route: Route): void {
-    const prepared = this.prepare(route, () => {
-      if (this.#route === route) this.#retry();
-    });
+    const prepared = this.prepare(route, () => this.#lose(route));
     if (prepared !== undefined) route.prepared = prepared;
   }
 
@@ -224,10 +251,16 @@ export class Standby {
     this.#unreachable.set(node, { at: performance.now() + pauseMs, pauseMs });
   }
 
-  #retry(): void {
-    if (this.#node !== undefined && this.#route?.prepared?.wasConnected === false) this.#postpone(this.#node);
-    this.close();
+  /** Closes a connection that has failed, and goes on searching. */
+  #lose(route: Route): void {
+    if (route === this.#route) {
+      if (this.#node !== undefined && route.prepared?.wasConnected === false) this.#postpone(this.#node);
+      this.#closeRoute();
+      if (this.#candidate !== undefined) return;
+      this.#attempt = 0;
+    } else if (route !== this.#candidate) return;
+    this.#endSearch();
     this.#attempt += 1;
-    this.#timer = setTimeout(() => this.#connect(), backoffMs(this.#attempt, Math.random()));
+    this.#searchTimer = setTimeout(() => this.#connect(), backoffMs(this.#attempt, Math.random()));
   }
 }
