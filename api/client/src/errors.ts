@@ -34,6 +34,8 @@ export class ApiError extends PlenaryError {
     readonly organisations: Organisation[] = [],
     /** One message for each invalid field, or for each faulty row of a file. */
     readonly details: string[] = [],
+    /** How long to wait before trying again, if the server has said so. */
+    readonly retryAfterMs?: number,
   ) {
     super(code, message);
     this.name = 'ApiError';

@@ -41,6 +41,7 @@ export { canEncrypt, createMeetingKey, type MeetingSecret } from './features/enc
 export type { ChatFiles } from './features/files/files';
 export type { MessageOptions, OutgoingMessage } from './features/chat/outbox';
 export type { Phase } from './connection/interface';
+export type { QueuePlace } from './connection/join-queue';
 export type { MediaProblem } from './connection/ice-errors';
 export { ApiError, FileTooLarge, PlenaryError, SignalError, type Organisation } from './errors';
 export { raisedHands, spotlights } from './features/reactions/hands';

@@ -1,6 +1,7 @@
 // The events that a meeting emits.
 import type { MediaProblem } from './connection/ice-errors';
 import type { Phase } from './connection/interface';
+import type { QueuePlace } from './connection/join-queue';
 import type { Encryption } from './features/encryption/encryption';
 import type { Participants } from './features/participants/roster';
 import type { WeakConnections } from './features/quality/weak-connections';
@@ -15,6 +16,8 @@ export interface MeetingEvents extends Notifications, LibraryEvents {}
 
 interface LibraryEvents {
   phase: Phase;
+  /** A join or a reconnect waits for a busy server; undefined when that wait is over. */
+  queue: QueuePlace | undefined;
   /** We have joined, or moved to another node. The server then resends the meeting's state as notifications. */
   joined: Joined;
   /**
@@ -45,6 +48,7 @@ interface LibraryEvents {
 /** The type makes the compiler refuse an event that is missing here. */
 const LIBRARY_EVENTS: Record<keyof LibraryEvents, true> = {
   phase: true,
+  queue: true,
   joined: true,
   arrived: true,
   left: true,

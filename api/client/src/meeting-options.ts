@@ -13,6 +13,8 @@ export interface MeetingOptions {
   secret?: MeetingSecret | undefined;
   /** Keep an idle media connection to another node, so that audio and video resume sooner after a failover. */
   warmStandby?: boolean;
+  /** Follow only this many participants of a large meeting: see `Meeting.limitRoster`. */
+  rosterLimit?: number;
   /** The name and version of the application, for troubleshooting. */
   client?: ClientInfo;
   /** The `WebSocket` class of the package `ws`, for Node.js 20. */
@@ -37,4 +39,9 @@ export interface JoinOptions {
   audience?: boolean;
   /** The `rejoinToken` of an earlier join, to continue as the same participant. An expired token is ignored. */
   rejoinToken?: string | undefined;
+  /**
+   * How long to retry without progress while the server is full, before `NODE_FULL` is thrown. The default is five
+   * minutes, and 0 throws at the first refusal. A wait in a node's queue is not limited.
+   */
+  busyTimeoutMs?: number | undefined;
 }

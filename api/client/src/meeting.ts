@@ -1,6 +1,7 @@
 // `Meeting`, the library's main interface for applications.
 import { Connection } from './connection/connection';
 import type { Phase } from './connection/interface';
+import type { QueuePlace } from './connection/join-queue';
 import { PublishedTracks } from './connection/published-tracks';
 import { withSlash } from './connection/standby';
 import { PlenaryError } from './errors';
@@ -19,6 +20,7 @@ import {
   type Participants,
   type Roster,
 } from './features/participants/roster';
+import { RosterLimit } from './features/participants/roster-limit';
 import { SupportLog } from './features/quality/support-log';
 import { applyConnectionChanges, type WeakConnections } from './features/quality/weak-connections';
 import { canOpenScreen } from './media/devices';
@@ -60,6 +62,8 @@ export class Meeting extends Emitter<MeetingEvents> {
   participantId: string | undefined;
   /** The operator's limit for the shorter side of our video in pixels, known after joining. Larger video is scaled down. */
   maxVideoHeight = Infinity;
+  /** Whether our node is overloaded, and therefore sends us smaller video or pauses some. */
+  isServerBusy = false;
   /** The received media, slot by slot, for pages that place videos themselves instead of using `attach`. */
   readonly received: ReceivedMedia;
   /** The moderation actions of hosts and co-hosts. */
@@ -76,6 +80,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   );
   #encryption: MeetingEncryption | undefined;
   #roster: Roster = EMPTY_ROSTER;
+  readonly #rosterLimit: RosterLimit;
   #roommates: Participants = EMPTY_ROSTER.participants;
   #weakConnections: WeakConnections = new Map();
   readonly #subscriptions = new Subscriptions((interest) => this.#connection.session?.setInterest(interest));
@@ -97,6 +102,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     const { token: userToken, fetch, WebSocket } = options;
     const client = { name: 'plenary-client', version: VERSION, ...options.client };
     this.#supportLog = new SupportLog(this, { meeting: id, client });
+    this.#rosterLimit = new RosterLimit(this, options.rosterLimit);
     const media = options.media ?? 'RTCPeerConnection' in globalThis;
     this.#hasMedia = media;
     this.#setSecret(options.secret ?? secretInLink(link));
@@ -121,12 +127,14 @@ export class Meeting extends Emitter<MeetingEvents> {
         tracks: () => this.#tracks.bySource(),
         published: () => this.#tracks.infos(),
         participants: () => this.everyone.keys(),
+        rosterLimit: () => this.#rosterLimit.forJoin(),
       },
       this.#api,
       this.received,
       server,
       {
         phase: (phase) => this.#phaseChanged(phase),
+        queue: (place) => this.emit('queue', place),
         joined: (joined) => this.#joined(joined),
         pushed: (push) => this.#pushed(push),
         published: (list) => this.emit('published', list),
@@ -151,6 +159,11 @@ export class Meeting extends Emitter<MeetingEvents> {
     return this.#connection.waiting;
   }
 
+  /** Defined while a join or a reconnect waits for a busy server. */
+  get queue(): QueuePlace | undefined {
+    return this.#connection.queue.place;
+  }
+
   /**
    * Everyone in our room, by id, in the order in which they joined. Without breakout rooms, this is the whole meeting.
    */
@@ -161,6 +174,16 @@ export class Meeting extends Emitter<MeetingEvents> {
   /** Like `participants`, plus the people in other rooms, whom we neither see nor hear. */
   get everyone(): Participants {
     return this.#roster.participants;
+  }
+
+  /** Whether `participants` and `everyone` leave people out: see `limitRoster`. */
+  get isRosterPartial(): boolean {
+    return this.#roster.total !== undefined;
+  }
+
+  /** The number of people in our room or, while the roster is partial, in the whole meeting. */
+  get participantCount(): number {
+    return this.#roster.total ?? this.participants.size;
   }
 
   /** Whose connection in our room is weak, including our own, and in which direction. */
@@ -179,12 +202,12 @@ export class Meeting extends Emitter<MeetingEvents> {
 
   /** Whether we joined as host or co-host. */
   get joinedAsHost(): boolean {
-    return this.#connection.access?.isHost === true;
+    return this.#connection.credentials.access?.isHost === true;
   }
 
   /** A secret token, available after joining, for rejoining as the same participant and viewing recordings. */
   get rejoinToken(): string | undefined {
-    return this.#connection.access?.rejoinToken;
+    return this.#connection.credentials.access?.rejoinToken;
   }
 
   /** Defined if we have a secret. We then encrypt audio, video and chat end to end, whatever the server says. */
@@ -194,7 +217,7 @@ export class Meeting extends Emitter<MeetingEvents> {
 
   /** Whether hosts can turn on speech recognition: see `Captions`. */
   get recognizesSpeech(): boolean {
-    return this.#connection.access?.recognizesSpeech === true;
+    return this.#connection.credentials.access?.recognizesSpeech === true;
   }
 
   /** The meeting-wide settings that hosts control. */
@@ -214,7 +237,9 @@ export class Meeting extends Emitter<MeetingEvents> {
   get canShareScreen(): boolean {
     return (
       canOpenScreen() &&
-      (this.#settings === undefined ? this.#connection.access?.canShareScreen === true : this.may('share_screen'))
+      (this.#settings === undefined
+        ? this.#connection.credentials.access?.canShareScreen === true
+        : this.may('share_screen'))
     );
   }
 
@@ -241,10 +266,10 @@ export class Meeting extends Emitter<MeetingEvents> {
   }
 
   /** Joins the meeting, waiting for admission or the meeting's start if necessary. Throws a `PlenaryError`. */
-  async join({ name, password, audience = false, rejoinToken, secret }: JoinOptions): Promise<void> {
+  async join({ name, password, audience = false, rejoinToken, secret, busyTimeoutMs }: JoinOptions): Promise<void> {
     this.#setSecret(secret);
     const [video, audio] = [this.#tracks.has('camera'), this.#tracks.has('microphone')];
-    await this.#connection.join({
+    const request = {
       name,
       password,
       audience,
@@ -253,7 +278,8 @@ export class Meeting extends Emitter<MeetingEvents> {
       audio,
       screen: canOpenScreen(),
       browser: browserName(globalThis.navigator?.userAgent ?? ''),
-    });
+    };
+    await this.#connection.join(request, busyTimeoutMs);
   }
 
   async leave(): Promise<void> {
@@ -305,6 +331,14 @@ export class Meeting extends Emitter<MeetingEvents> {
   /** Chooses the videos to receive and their sizes. By default, the node sends the active speakers. */
   subscribe(interest: Interest): void {
     this.#subscriptions.set(interest);
+  }
+
+  /**
+   * In a meeting of more than 100, follows only ourselves and the `limit` most relevant participants; without `limit`,
+   * everyone. `arrived` and `left` then also report who enters and drops out of that part. Encrypted calls ignore it.
+   */
+  limitRoster(limit?: number): void {
+    this.#rosterLimit.set(limit);
   }
 
   /** Stops sending and receiving cameras; shared screens continue. Turning the mode off doesn't publish the camera. */
@@ -416,9 +450,11 @@ export class Meeting extends Emitter<MeetingEvents> {
     this.maxVideoHeight = joined.max_video_height ?? Infinity;
     // The new node lists the weak connections again.
     this.#setWeakConnections(new Map());
+    this.isServerBusy = false;
     this.#subscriptions.resend();
+    this.#rosterLimit.joined();
     this.emit('joined', joined);
-    this.#setRoster({ revision: joined.revision, participants: participantsOf(joined.roster) });
+    this.#setRoster({ revision: joined.revision, participants: participantsOf(joined.roster), total: joined.total });
   }
 
   #setRoster(roster: Roster): void {
@@ -459,6 +495,8 @@ export class Meeting extends Emitter<MeetingEvents> {
       if (push.disabled.join() !== before.join()) this.#connection.session?.publish(this.#tracks.infos());
     } else if (push.type === 'connection_quality') {
       this.#setWeakConnections(applyConnectionChanges(this.#weakConnections, push.changes));
+    } else if (push.type === 'busy') {
+      this.isServerBusy = push.busy;
     } else if (push.type === 'mute' && push.muted) {
       this.mute(push.source);
     }

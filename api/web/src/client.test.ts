@@ -35,7 +35,9 @@ function importsFromElsewhere(path: string, source: string): string[] {
 
 describe('the client library depends only on what it bundles, and never on the web client', () => {
   it.each(Object.entries(SOURCES))('%s', (path, source) =>
-    expect(importsFromElsewhere(path, source)).toEqual(path.endsWith('/testing/wait.ts') ? ['vitest'] : []),
+    expect(importsFromElsewhere(path, source)).toEqual(
+      /\/testing\/(?:wait|fake-call)\.ts$/u.test(path) ? ['vitest'] : [],
+    ),
   );
 
   it('finds what does', () => {

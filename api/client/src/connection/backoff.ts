@@ -33,7 +33,8 @@ const NO_QUORUM_RETRIES = 3;
 
 /**
  * Whether to retry a first join after this error. In the waiting room, all temporary errors and `NODE_FULL` are
- * retried, because a host may already have admitted us. Outside the waiting room, only `NO_QUORUM` is retried.
+ * retried, because a host may already have admitted us. Outside the waiting room, only `NO_QUORUM` is retried,
+ * unless the server is busy (`join-queue.ts`).
  */
 export function retriesJoin(code: string, attempt: number, isWaiting: boolean): boolean {
   return isWaiting
@@ -62,5 +63,7 @@ export function reconnectTimeoutMs(attempt: number, hasTicket: boolean): number 
 }
 /** The timeout for a redirect to a less busy node, whose address may be reachable only inside the cluster. */
 export const REDIRECT_TIMEOUT_MS = 3_000;
+/** The timeout between two `queued` messages, which a busy node tries to send every 2 s. */
+export const QUEUED_TIMEOUT_MS = 15_000;
 /** The timeout between two `waiting` messages, which the server sends every 15 s. */
 export const WAITING_TIMEOUT_MS = 40_000;

@@ -1,9 +1,9 @@
 // A call's connection to its meeting. The connection outlives its sessions: when a session fails or its node requests
 // a move, the call continues with a new session, on another node if possible.
-import { connectionLost, PlenaryError, SignalError } from '../errors';
+import { connectionLost, SignalError, type PlenaryError } from '../errors';
 import type { ReceivedMedia } from '../media/received';
 import type { Close, Joined, Push, ResumedSession, StandbyNode, TrackInfo, Waiting } from '../protocol/messages';
-import { uniqueKey, type Api, type JoinRequest, type MeetingAccess } from '../rest/api';
+import type { Api, JoinRequest, MeetingAccess } from '../rest/api';
 import {
   ATTEMPT_TIMEOUT_MS,
   backoffMs,
@@ -12,18 +12,20 @@ import {
   MOVE_INTERVAL_MS,
   PERMANENT_ERRORS,
   PREPARE_TIMEOUT_MS,
+  QUEUED_TIMEOUT_MS,
   reconnectTimeoutMs,
   REDIRECT_TIMEOUT_MS,
   REPLACED_ERRORS,
   retriesJoin,
   TEMPORARY_ERRORS,
-  TOKEN_ERRORS,
-  WAITING_TIMEOUT_MS,
 } from './backoff';
 import { leaveBridge } from './bridge';
+import { Credentials } from './credentials';
 import { Dialer } from './dialer';
 import { Handover } from './handover';
 import type { ConnectionEvents, ConnectionOptions, Phase } from './interface';
+import { JoinQueue, retryAfterMs } from './join-queue';
+import { JoinTimer } from './join-timer';
 import { LastSession } from './last-session';
 import type { Health } from './liveness';
 import { PathProbe } from './path-probe';
@@ -31,7 +33,7 @@ import { connectAhead } from './planned-move';
 import { needsNewConnection, Preparation } from './preparation';
 import type { PreparedPeer } from './prepared-peer';
 import { Session, type SessionEvents } from './session';
-import { isForwarded, serverOf, serversOf, Standby, targetOf, type Move, type Route } from './standby';
+import { isForwarded, serverOf, serversOf, Standby, type Move, type Route } from './standby';
 import { Pause } from './wait';
 
 export class Connection {
@@ -39,18 +41,18 @@ export class Connection {
   /** Why the join is waiting. */
   waiting: Waiting | undefined;
   session: Session | undefined;
-  access: MeetingAccess | undefined;
+  readonly credentials: Credentials;
   readonly preparation: Preparation;
-  #request: JoinRequest | undefined;
-  /** Increases when a join starts or is cancelled, so that an earlier join's late results can be ignored. */
-  #generation = 0;
+  readonly queue = new JoinQueue((place) => this.events.queue(place));
   /** The session that is being started. */
   #starting: Session | undefined;
-  #startTimer: ReturnType<typeof setTimeout> | undefined;
   /** Why the server closed the session while it was being started. */
   #rejection: Close | undefined;
   readonly #last = new LastSession();
+  readonly #timer = new JoinTimer(this.#last);
   #isContinuing = false;
+  /** A standby's request to move, which replaces the move in progress. */
+  #nextMove: Move | undefined;
   /** The backoff before the next attempt. */
   readonly #pause = new Pause();
   readonly #dialer: Dialer;
@@ -71,13 +73,15 @@ export class Connection {
     private readonly events: ConnectionEvents,
   ) {
     this.#home = this.#server = home;
-    this.#dialer = new Dialer(options);
+    const send = (request: JoinRequest): Promise<MeetingAccess> => api.join(options.meeting, request);
+    this.credentials = new Credentials(this.#last, send, (access) => events.accessRenewed(access));
+    this.#dialer = new Dialer(options, home);
     this.preparation = new Preparation(options.meeting, home, this.#dialer);
     this.#handover = new Handover(received);
     this.#standby = new Standby(
       home,
       this.#dialer.open,
-      (move) => void this.#continue(move),
+      (move) => this.#moveToStandby(move),
       (route, lost) => (options.warmStandby ? this.#prepareMove(route, lost) : undefined),
     );
     this.#probe = new PathProbe(this.#dialer, this.#standby);
@@ -89,17 +93,14 @@ export class Connection {
   }
 
   /** Throws a `PlenaryError` when joining fails. */
-  async join(request: JoinRequest): Promise<void> {
-    const generation = ++this.#generation;
-    this.#request = { ...request, key: uniqueKey() };
+  async join(request: JoinRequest, busyTimeoutMs?: number): Promise<void> {
+    const generation = this.credentials.begin(request);
     this.waiting = undefined;
-    this.#last.forget();
-    this.access = undefined;
     this.#setPhase('joining');
     if (!(await this.options.startWorkers())) return;
-    for (let attempt = 0; this.#isIn('joining') && generation === this.#generation; attempt++) {
+    for (let attempt = 0; this.#isIn('joining') && generation === this.credentials.generation; attempt++) {
       // Reusing an earlier attempt's credentials keeps our position in the waiting room.
-      const { access } = this;
+      const { access } = this.credentials;
       const waiting = this.waiting as Waiting | undefined; // TypeScript ignores that it can change during an `await`.
       const known = new Set([this.preparation.nearest ?? this.#home, this.#home, this.#server]);
       const servers = waiting === undefined ? [...known] : serversOf(waiting.standbys, this.#home);
@@ -107,7 +108,7 @@ export class Connection {
       try {
         return await this.#startFirst(server);
       } catch (error) {
-        if (generation !== this.#generation) return;
+        if (generation !== this.credentials.generation) return;
         const { code = '', message } = error as Partial<PlenaryError>;
         // The server had accepted the join already: reconnect if the failure is temporary.
         if (this.#isIn('live')) {
@@ -120,23 +121,24 @@ export class Connection {
         // The user left or cancelled.
         if (!this.#isIn('joining')) return;
         // The credentials from an earlier attempt are no longer valid.
-        const isOutdated = access !== undefined && [...GONE_ERRORS, ...TOKEN_ERRORS].includes(code);
-        if (isOutdated) this.access = undefined;
-        if (GONE_ERRORS.includes(code)) this.#forgetParticipant();
-        const retry = isOutdated || retriesJoin(code, attempt, this.waiting !== undefined);
+        const isOutdated = this.credentials.refused(code) && access !== undefined;
+        const delayMs = Math.max(backoffMs(attempt + 1, Math.random()), retryAfterMs(error) ?? 0);
+        const retry =
+          isOutdated ||
+          retriesJoin(code, attempt, this.waiting !== undefined) ||
+          this.queue.retries(error, delayMs, busyTimeoutMs);
         if (!retry && !(code === 'CONNECTION_LOST' && attempt + 1 < servers.length)) {
           this.#setPhase('idle');
           throw error;
         }
-        const retryAfterMs = error instanceof SignalError ? error.body.retry_after_ms : undefined;
-        await this.#pause.wait(Math.max(backoffMs(attempt + 1, Math.random()), retryAfterMs ?? 0));
+        await this.#pause.wait(delayMs);
       }
     }
   }
 
   /** Cancels a join, or ends the call immediately without telling the server. */
   dispose(): void {
-    this.#generation++;
+    this.credentials.generation++;
     this.waiting = undefined;
     this.#setPhase('idle');
     this.#close();
@@ -172,67 +174,49 @@ export class Connection {
     this.#pause.skip();
   }
 
-  async #fetchAccess(): Promise<MeetingAccess> {
-    if (this.#request === undefined) throw new PlenaryError('NOT_JOINED', 'join the meeting first');
-    const [generation, access] = [this.#generation, await this.api.join(this.options.meeting, this.#request)];
-    // The caller was cancelled, and drops the credentials.
-    if (generation !== this.#generation) return access;
-    this.access = access;
-    // After a long interruption, we have to join again.
-    this.#request = { ...this.#request, rejoinToken: this.access.rejoinToken };
-    this.events.accessRenewed(this.access);
-    return this.access;
-  }
-
-  /** Forgets a participant that the server has dropped. Without a valid rejoin token, we rejoin as a new one. */
-  #forgetParticipant(): void {
-    this.#last.forget();
-    this.access = undefined;
-    if (this.#request !== undefined) this.#request = { ...this.#request, key: uniqueKey() };
-  }
-
   /** Starts the first session at `server`, or at the less busy node that it redirects to. */
   async #startFirst(server: string): Promise<void> {
     try {
       if (await this.#startPrepared()) return;
       // Reuse the credentials, so that an admitted user doesn't have to wait again.
-      const access = this.access ?? this.#fetchAccess();
+      const access = this.credentials.access ?? this.credentials.fetch();
       return await this.#start(access, this.#dialer.route(server), ATTEMPT_TIMEOUT_MS, true);
     } catch (error) {
       const to = error instanceof SignalError ? error.body.to : undefined;
-      const { access } = this;
+      const { access } = this.credentials;
       if (to === undefined || access === undefined) throw error;
-      return this.#start(access, this.#dialer.route(serverOf(to, this.#home) ?? server), REDIRECT_TIMEOUT_MS).catch(
-        (failure: unknown) => {
-          if (!this.#isIn('joining')) throw failure;
-          return this.#start(access, this.#dialer.route(server), ATTEMPT_TIMEOUT_MS);
-        },
-      );
+      const route = this.#dialer.route(serverOf(to, this.#home) ?? server, [to]);
+      return this.#start(access, route, REDIRECT_TIMEOUT_MS).catch((failure: unknown) => {
+        if (!this.#isIn('joining')) throw failure;
+        return this.#start(access, this.#dialer.route(server), ATTEMPT_TIMEOUT_MS);
+      });
     }
   }
 
   /** Starts the first session on the prepared connection. Returns false if it needs a new connection. */
   async #startPrepared(): Promise<boolean> {
     const isPrepared = this.preparation.finish(this.options.encryption() !== undefined);
-    // A password is checked before connecting: that can take longer than a node keeps a connection that has not joined.
-    if (!isPrepared && (this.access !== undefined || this.#request?.password === undefined)) return false;
+    // A password check or a busy server can take longer than a node keeps a connection that has not joined.
+    const isSlow = this.credentials.hasPassword || this.queue.place !== undefined;
+    if (!isPrepared && (this.credentials.access !== undefined || !isSlow)) return false;
     // The preparation survives a refused request, such as one with the wrong password.
-    const [generation, access] = [this.#generation, await this.#fetchAccess()];
-    if (!this.#isIn('joining') || generation !== this.#generation) return true;
-    const route = isPrepared ? this.preparation.take(access, this.#isViewer()) : undefined;
+    const [generation, access] = [this.credentials.generation, await this.credentials.fetch()];
+    if (!this.#isIn('joining') || generation !== this.credentials.generation) return true;
+    const route = isPrepared ? this.preparation.take(access, this.credentials.isViewer) : undefined;
     try {
       if (route !== undefined) await this.#start(access, route, ATTEMPT_TIMEOUT_MS, true);
       return route !== undefined;
     } catch (error) {
-      if (generation === this.#generation && this.#isIn('joining') && needsNewConnection(error)) return false;
+      if (generation === this.credentials.generation && this.#isIn('joining') && needsNewConnection(error))
+        return false;
       throw error;
     }
   }
 
   /** Connects media to a node that the call may move to. */
   #prepareMove(route: Route, lost?: () => void): PreparedPeer | undefined {
-    const servers = this.access && (route.iceServers ?? this.access.iceServers);
-    const prepared = servers && this.#dialer.connectMedia(route, servers, !this.#isViewer(), lost);
+    const servers = this.credentials.access && (route.iceServers ?? this.credentials.access.iceServers);
+    const prepared = servers && this.#dialer.connectMedia(route, servers, !this.credentials.isViewer, lost);
     void prepared?.settled.then(() => this.received.prepare(prepared.reception));
     return prepared;
   }
@@ -244,7 +228,8 @@ export class Connection {
     const timeout = this.#pause.wait(PREPARE_TIMEOUT_MS);
     const connected = await connectAhead(route, { ticket, iceServers, timeout }, () => this.#prepareMove(route));
     // A busy node refuses to connect media in advance, but still accepts calls that move to it.
-    if (this.#isIn('live', 'reconnecting')) return connected ?? this.#dialer.route(route.server);
+    if (this.#isIn('live', 'reconnecting'))
+      return connected ?? this.#dialer.route(this.#dialer.sockets.reached(route.server));
     connected?.prepared?.close();
     route.signaling.close();
     throw connectionLost();
@@ -259,7 +244,7 @@ export class Connection {
   ): Promise<void> {
     const { signaling, prepared } = route;
     const reception = prepared?.reception ?? this.#dialer.reception();
-    const tracks = this.#isViewer() ? undefined : this.options.tracks();
+    const tracks = this.credentials.isViewer ? undefined : this.options.tracks();
     const session: Session = new Session(
       signaling,
       reception,
@@ -271,17 +256,13 @@ export class Connection {
     // Don't dispose of the current session: it may still be negotiating when its node requests a move.
     if (this.#starting !== this.session) this.#starting?.dispose();
     this.#starting = session;
-    clearTimeout(this.#startTimer);
-    this.#startTimer = setTimeout(() => {
-      this.#last.joinTimedOut();
-      session.dispose();
-    }, timeoutMs);
+    this.#timer.restart(session, timeoutMs);
     this.#rejection = undefined;
-    const { meeting, client } = this.options;
-    const published = (): TrackInfo[] => (this.#isViewer() ? [] : this.options.published());
+    const { meeting, client, rosterLimit } = this.options;
+    const published = (): TrackInfo[] => (this.credentials.isViewer ? [] : this.options.published());
     const resume = (now: MeetingAccess): ResumedSession | undefined => this.#last.resume(now.participant, published());
     try {
-      await session.start({ ...route, meeting, access, client, redirect, resume }, published);
+      await session.start({ ...route, meeting, access, client, redirect, resume, rosterLimit }, published);
     } catch (error) {
       session.dispose();
       if (prepared !== undefined) this.received.update();
@@ -289,13 +270,9 @@ export class Connection {
     } finally {
       if (this.#starting === session) {
         this.#starting = undefined;
-        clearTimeout(this.#startTimer);
+        this.#timer.stop();
       }
     }
-  }
-
-  #isViewer(): boolean {
-    return this.#request?.audience === true;
   }
 
   #sessionEvents(session: () => Session, route: Route): SessionEvents {
@@ -315,10 +292,7 @@ export class Connection {
         if (reception !== undefined) this.received.sourceChanged(reception, change, admit);
       },
       published: ifCurrent((tracks) => this.events.published(tracks)),
-      accessRenewed: ifCurrent((access) => {
-        this.access &&= { ...this.access, ...access };
-        if (this.access !== undefined) this.events.accessRenewed(this.access);
-      }),
+      accessRenewed: ifCurrent((access) => this.credentials.renew(access)),
       mediaProblem: ifCurrent((problem) => this.events.mediaProblem(problem)),
       checked: ifCurrent((health) => void this.#checked(session(), health)),
       closed: ifCurrent((close) => {
@@ -329,11 +303,13 @@ export class Connection {
     };
   }
 
-  #joined(joined: Joined, session: Session, { server, isBridge }: Route): void {
+  #joined(joined: Joined, session: Session, route: Route): void {
+    const server = this.#dialer.sockets.reached(route.server);
     const previous = this.session;
     this.session = session;
-    clearTimeout(this.#startTimer);
+    this.#timer.stop();
     this.waiting = undefined;
+    this.queue.leave();
     this.#server = server;
     if (server !== this.#home && !isForwarded(server, this.#home)) this.api.alternative = server;
     this.#joinedAt = performance.now();
@@ -342,7 +318,7 @@ export class Connection {
     this.#handover.begin(previous, session);
     const to = { node: joined.node, url: server };
     const leave = (): unknown => session === this.session && !this.#isContinuing && this.#continue({ to });
-    if (isBridge && session.pc) leaveBridge(session, leave);
+    if (route.isBridge && session.pc) leaveBridge(session, leave);
     this.events.joined(joined);
     this.#setPhase('live');
   }
@@ -355,11 +331,15 @@ export class Connection {
       case 'move':
         void this.#continue(push);
         break;
+      case 'queued':
+        if (session === this.session) break;
+        this.#timer.restart(session, QUEUED_TIMEOUT_MS);
+        this.queue.queued(push.ahead);
+        break;
       case 'waiting':
-        // Admission can take long, so time out only if the server stops repeating this message.
-        clearTimeout(this.#startTimer);
-        this.#startTimer = setTimeout(() => session.dispose(), WAITING_TIMEOUT_MS);
+        this.#timer.awaitAdmission(session);
         this.waiting = push;
+        this.queue.leave();
         this.api.alternative =
           serversOf(push.standbys, this.#home).find((server) => server !== this.#home) ?? this.api.alternative;
         break;
@@ -380,9 +360,19 @@ export class Connection {
     // The session was replaced by our own new one.
     if (isReplaced && this.#starting !== undefined) return;
     if (close !== undefined && (isReplaced ? !this.#last.takeBack() : !close.rejoin)) return this.end(close);
-    if (GONE_ERRORS.includes(close?.code ?? '')) this.#forgetParticipant();
+    if (close !== undefined && GONE_ERRORS.includes(close.code)) this.credentials.refused(close.code);
     const to = this.session?.survivesOn;
     void this.#continue(to && { reason: 'node_down', to });
+  }
+
+  /** Follows a standby that knows our session to be lost, even if we are trying to return to the session's node. */
+  #moveToStandby(move: Move): void {
+    if (this.#isContinuing && this.session?.survivesOn !== undefined) {
+      this.session.survivesOn = undefined;
+      this.#nextMove = move;
+      if (this.#starting !== undefined) this.#timer.abandon(this.#starting);
+    }
+    void this.#continue(move);
   }
 
   /** Continues the call in a new session. Prefers the probe's socket, the target of `move`, the standby, any node. */
@@ -395,12 +385,16 @@ export class Connection {
     let redirect: StandbyNode | undefined;
     const goesOn = (attempt: number): boolean => this.#isLost() || attempt < MOVE_ATTEMPTS;
     for (let attempt = 0; this.#isIn('live', 'reconnecting') && goesOn(attempt); attempt++) {
-      await this.#pause.wait(Math.max(attempt === 0 ? tooSoon : 0, backoffMs(attempt, Math.random())));
+      if (this.#nextMove === undefined)
+        await this.#pause.wait(Math.max(attempt === 0 ? tooSoon : 0, backoffMs(attempt, Math.random())));
+      if (this.#nextMove !== undefined) [move, attempt, redirect] = [this.#nextMove, 0, undefined];
+      this.#nextMove = undefined;
       if (!this.#isIn('live', 'reconnecting')) break;
       try {
         await this.#startElsewhere(attempt, move, redirect);
         break;
       } catch (error) {
+        this.queue.leave();
         if (!this.#canRetry(error)) break;
         // The site's URL may lead to the same node every time, so go to the node that it names.
         redirect = error instanceof SignalError ? error.body.to : undefined;
@@ -408,6 +402,7 @@ export class Connection {
       }
     }
     this.#isContinuing = false;
+    this.#nextMove = undefined;
     if (this.#isIn('live') && !this.#isLost()) this.#standby.restore();
   }
 
@@ -421,19 +416,18 @@ export class Connection {
   }
 
   async #startElsewhere(attempt: number, move: Move | undefined, redirect: StandbyNode | undefined): Promise<void> {
-    const { access } = this;
+    const { access } = this.credentials;
     const { ticket } = this.#last;
-    const target = targetOf(move?.to, this.#home);
-    const to = target === undefined ? undefined : move?.to;
+    const to = this.#last.targetOf(move, this.#home, this.#server);
     const servers = this.#last.servers(to, this.#home, this.#server);
     const server = serverOf(redirect, this.#home) ?? servers[attempt % servers.length] ?? this.#home;
     // Close the standby: it was prepared for our old participant, and a fresh join may create a new one.
     if (access === undefined && this.options.warmStandby) this.#standby.close();
     // If any node will do for a drain, prefer a direct connection, which does not depend on a second node.
-    const takesAny = move?.reason === 'draining' && !this.#last.movesTogether && isForwarded(target ?? '', this.#home);
+    const takesAny = move?.reason === 'draining' && !this.#last.movesTogether && isForwarded(to?.url ?? '', this.#home);
     let route = attempt === 0 ? (this.#probe.take() ?? this.#standby.take(takesAny ? undefined : to?.node)) : undefined;
-    route ??= this.#dialer.route(server);
-    if (access === undefined) return this.#start(this.#fetchAccess(), route, reconnectTimeoutMs(attempt, false));
+    route ??= this.#dialer.route(server, [redirect, to, ...this.#last.standbys]);
+    if (access === undefined) return this.#start(this.credentials.fetch(), route, reconnectTimeoutMs(attempt, false));
     const isPlanned = move !== undefined && move.reason !== 'node_down' && !this.#isLost();
     if (isPlanned && ticket !== undefined) route = await this.#connectAhead(route, ticket, access);
     if (!isPlanned && route.prepared !== undefined) this.received.hear(route.prepared.reception);
@@ -453,17 +447,14 @@ export class Connection {
       this.end({ code: isReplaced ? 'session_replaced' : code, message, rejoin: false });
       return false;
     }
-    if (GONE_ERRORS.includes(code)) this.#forgetParticipant();
-    else if (TOKEN_ERRORS.includes(code)) {
-      if (this.#last.ticket === undefined) this.access = undefined;
-      else this.#last.dropTicket();
-    }
+    this.credentials.refused(code);
     return true;
   }
 
   #setPhase(phase: Phase): void {
     if (phase === this.phase) return;
     this.phase = phase;
+    if (this.#isIn('idle', 'ended')) this.queue.leave();
     this.events.phase(phase);
   }
 

@@ -1,23 +1,31 @@
 // Opens the connections to nodes: signalling, and media ahead of a session.
 import { Reception } from '../media/reception';
-import type { IceServer, Push } from '../protocol/messages';
+import type { IceServer, Push, StandbyNode } from '../protocol/messages';
 import { SignalingClient } from '../protocol/signal';
 import type { ConnectionOptions } from './interface';
+import { NodeSockets } from './node-sockets';
 import { PreparedPeer } from './prepared-peer';
 import type { Open, Route } from './standby';
 
 export class Dialer {
+  readonly sockets: NodeSockets;
   #receptions = 0;
 
-  constructor(private readonly options: ConnectionOptions) {}
+  constructor(
+    private readonly options: ConnectionOptions,
+    home: string,
+  ) {
+    this.sockets = new NodeSockets(home, options.openTransport);
+  }
 
-  readonly open: Open = (server, events) => new SignalingClient(this.options.openTransport(server), events);
+  readonly open: Open = (server, events, nodes) => new SignalingClient(this.sockets.open(server, nodes), events);
 
-  route(server: string, closed = (): void => undefined): Route {
+  /** If `server` is the own URL of one of `nodes` and is silent, the route leads through the site. */
+  route(server: string, nodes: (StandbyNode | undefined)[] = [], closed = (): void => undefined): Route {
     const push = (push: Push): void => {
       if (push.type === 'ice_servers') route.iceServers = push.ice_servers;
     };
-    const route: Route = { server, signaling: this.open(server, { push, closed }) };
+    const route: Route = { server, signaling: this.open(server, { push, closed }, nodes) };
     return route;
   }
 

@@ -3,6 +3,7 @@ import type { ClientInfo, Close, Joined, Push, TrackInfo } from '../protocol/mes
 import type { Transport } from '../protocol/signal';
 import type { MeetingAccess } from '../rest/api';
 import type { MediaProblem } from './ice-errors';
+import type { QueuePlace } from './join-queue';
 import type { FrameEncryption, LocalTracks } from './peer';
 
 /**
@@ -13,6 +14,7 @@ export type Phase = 'idle' | 'joining' | 'live' | 'reconnecting' | 'ended';
 
 export interface ConnectionEvents {
   phase(phase: Phase): void;
+  queue(place: QueuePlace | undefined): void;
   joined(joined: Joined): void;
   pushed(push: Push): void;
   published(tracks: TrackInfo[]): void;
@@ -44,4 +46,6 @@ export interface ConnectionOptions {
   tracks: () => LocalTracks;
   published: () => TrackInfo[];
   participants: () => Iterable<string>;
+  /** Called once for each join request. */
+  rosterLimit: () => number | undefined;
 }

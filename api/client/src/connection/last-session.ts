@@ -1,10 +1,11 @@
 // The data needed to resume a call's last session on another node.
 import type { Joined, ResumedSession, Resumption, StandbyNode, TrackInfo } from '../protocol/messages';
 import { LATE_JOIN_MS } from './backoff';
-import { serversOf, standbysOf } from './standby';
+import { serversOf, standbysOf, targetOf, type Move } from './standby';
 
 export class LastSession {
   #last: { session: string; participant: string; ticket: string | undefined; nodes: Resumption } | undefined;
+  #node: number | undefined;
   /** The time of the last join that timed out. */
   #abandonedAt = -Infinity;
 
@@ -18,7 +19,12 @@ export class LastSession {
     return this.#last?.nodes.preferred !== undefined;
   }
 
-  joined({ session, participant, resume }: Joined): void {
+  get standbys(): StandbyNode[] {
+    return standbysOf(this.#last?.nodes);
+  }
+
+  joined({ session, participant, resume, node }: Joined): void {
+    this.#node = node;
     this.#last = resume && { session, participant, ticket: resume.ticket, nodes: resume };
   }
 
@@ -41,9 +47,16 @@ export class LastSession {
     return this.#last?.participant === participant ? { session: this.#last.session, tracks } : undefined;
   }
 
+  /** The node that a move leads to, if we can reach it. `server` is that of the last session. */
+  targetOf({ to, reason }: Move = {}, home: string, server: string): StandbyNode | undefined {
+    if (to === undefined || targetOf(to, home) !== undefined) return to;
+    // A node that moves us to another of its workers needs no URL.
+    return reason === 'overloaded' && to.node === this.#node ? { ...to, url: server } : undefined;
+  }
+
   /** The servers to try, in order of preference. `home` is the site's URL, and `server` that of the last session. */
   servers(to: StandbyNode | undefined, home: string, server: string): string[] {
-    const servers = serversOf([...(to === undefined ? [] : [to]), ...standbysOf(this.#last?.nodes)], home);
+    const servers = serversOf([...(to === undefined ? [] : [to]), ...this.standbys], home);
     // Without a session we know no standbys. Also try `server`, since the site's own node may have failed.
     return this.#last === undefined ? [...new Set([...servers, server])] : servers;
   }

@@ -128,7 +128,7 @@ describe('a prepared join', () => {
   it('does not open another connection if all nodes are full', async () => {
     await meeting.prepare();
     FakeSocket.refusal = 'NODE_FULL';
-    await expect(meeting.join({ name: 'Me' })).rejects.toMatchObject({ code: 'NODE_FULL' });
+    await expect(meeting.join({ name: 'Me', busyTimeoutMs: 0 })).rejects.toMatchObject({ code: 'NODE_FULL' });
     expect(requests()).toEqual(['1 offer join']);
   });
 

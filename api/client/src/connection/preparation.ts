@@ -87,9 +87,10 @@ export class Preparation {
     for (const route of this.#routes) this.#drop(route);
   }
 
-  #connect(server: string): Route {
-    const route = this.dialer.route(server, () => {
-      if (this.#routes.includes(route) && this.nearest === server) this.nearest = undefined;
+  #connect(server: string, node?: StandbyNode): Route {
+    const route = this.dialer.route(server, [node], () => {
+      if (this.#routes.includes(route) && this.nearest === this.dialer.sockets.reached(server))
+        this.nearest = undefined;
       this.#drop(route);
     });
     this.#routes.push(route);
@@ -114,12 +115,13 @@ export class Preparation {
 
   /** Changes to the meeting's node, unless that can't be reached. */
   async #followRedirect(first: Route): Promise<Route> {
-    const server = serverOf(this.#redirects.get(first), this.home);
+    const to = this.#redirects.get(first);
+    const server = serverOf(to, this.home);
     if (server === undefined || !this.#routes.includes(first)) return first;
-    const route = this.#connect(server);
+    const route = this.#connect(server, to);
     const reply = await Promise.race([this.#prepare(route).catch(() => undefined), wait(REDIRECT_TIMEOUT_MS)]);
     const isReached = Array.isArray(reply);
-    if (isReached) this.nearest = server;
+    if (isReached) this.nearest = this.dialer.sockets.reached(server);
     this.#drop(isReached ? first : route);
     return isReached ? route : first;
   }

@@ -4,7 +4,6 @@ import { connectionLost, SignalError } from '../errors';
 import type { Reception } from '../media/reception';
 import { LatestQueue } from '../protocol/latest-queue';
 import type {
-  ClientInfo,
   Close,
   IceServer,
   Interest,
@@ -12,7 +11,6 @@ import type {
   PoolSize,
   Push,
   Request,
-  ResumedSession,
   SourceName,
   StandbyNode,
   TrackInfo,
@@ -21,6 +19,7 @@ import type { ReplyTo, SignalingClient } from '../protocol/signal';
 import type { MeetingAccess } from '../rest/api';
 import { explainIceFailure, type MediaProblem, type TurnError } from './ice-errors';
 import type { CallEncryption } from './interface';
+import { joinRequest, type JoinParameters } from './join-request';
 import { Liveness, PATIENCE_MS, type Health } from './liveness';
 import { onNetworkChange } from './network-change';
 import { Peer, type LocalTracks, type PeerEvents } from './peer';
@@ -45,20 +44,6 @@ export interface SessionEvents {
   checked(health: Health): void;
   /** Called once, when the session fails. `close` is the server's reason, if it gave one. */
   closed(close: Close | undefined): void;
-}
-
-export interface JoinParameters {
-  meeting: string;
-  /** The credentials, or a promise while they are being fetched. */
-  access: MeetingAccess | Promise<MeetingAccess>;
-  /** The ICE servers of the node, if it has sent them on this connection. */
-  iceServers?: IceServer[];
-  isBridge?: boolean;
-  client: ClientInfo;
-  /** The session to continue. */
-  resume: (access: MeetingAccess) => ResumedSession | undefined;
-  /** Whether a busy node may redirect us to another one. */
-  redirect: boolean;
 }
 
 /** The ping interval. Pings keep proxies from closing an idle connection, and detect a dead connection. */
@@ -197,18 +182,9 @@ export class Session {
     return peer.createOffer();
   }
 
-  async #join({ meeting, client, resume, redirect }: JoinParameters, access: MeetingAccess): Promise<void> {
-    const continued = resume(access);
-    this.#resumedTracks = continued && JSON.stringify(continued.tracks);
-    const join = {
-      type: 'join' as const,
-      meeting,
-      token: access.accessToken,
-      client,
-      ...(continued && { resume: continued }),
-      ...(redirect && { redirect }),
-      ...(this.encryption && { e2ee: true }),
-    };
+  async #join(parameters: JoinParameters, access: MeetingAccess): Promise<void> {
+    const join = { ...joinRequest(parameters, access), ...(this.encryption && { e2ee: true }) };
+    this.#resumedTracks = join.resume && JSON.stringify(join.resume.tracks);
     this.#onJoined(await this.request(join));
   }
 

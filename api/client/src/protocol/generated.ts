@@ -273,6 +273,8 @@ export interface Joined {
   session: string;
   /** The node's current time, as an RFC 3339 time in UTC. Use it as the reference for other times, such as the closing time of breakout rooms, because the client's clock can be wrong. */
   time?: string;
+  /** The number of participants, if `limit_roster` leaves some out. */
+  total?: number;
 }
 
 /** A key message. Nodes forward it without interpreting it. */
@@ -516,7 +518,9 @@ export interface ProtocolError {
 
 /** A notification from a node. */
 export type Push =
-  | { changes: RosterChange[]; reset?: boolean; revision: number; type: 'roster' }
+  | { changes: RosterChange[]; reset?: boolean; revision: number; total?: number; type: 'roster' }
+  | { ahead: number; type: 'queued' }
+  | { busy: boolean; type: 'busy' }
   | { slots: SlotAnnouncement[]; type: 'slots' }
   | { mids: string[]; type: 'switching' }
   | { bitrates?: number[]; rids: string[]; source: SourceName; type: 'layers' }
@@ -664,7 +668,8 @@ export type Reply =
 
 /** A request of a client. */
 export type Request =
-  | { client?: ClientInfo; e2ee?: boolean; meeting?: string; redirect?: boolean; resume?: ResumedSession; token?: string; type: 'join' }
+  | { client?: ClientInfo; e2ee?: boolean; meeting?: string; queue?: boolean; redirect?: boolean; resume?: ResumedSession; roster_limit?: number; token?: string; type: 'join' }
+  | { limit?: number; type: 'limit_roster' }
   | { meeting: string; type: 'prepare' }
   | { ticket: string; type: 'stand_by' }
   | { sdp: string; slots: string[]; tracks: OfferedTrack[]; type: 'offer' }

@@ -5,10 +5,19 @@ import type { IceServer } from '../protocol/messages';
 /** The `data` of a response. Nodes of older versions omit some fields. */
 export type Received<Data> = Data extends object ? { [Field in keyof Data]?: Received<Data[Field]> } : Data;
 
-export function errorOf({ status }: Response, reply: Record<string, unknown>): ApiError {
+export function errorOf({ status, headers }: Response, reply: Record<string, unknown>): ApiError {
   const message = text(reply, 'message') ?? `the server responded with status ${status}`;
   const details = [reply['errors']].flat().flatMap((error) => text(asObject(error), 'message') ?? []);
-  return new ApiError(status, text(reply, 'code') ?? `HTTP_${status}`, message, organisations(reply), details);
+  const seconds = Number.parseInt(headers.get('retry-after') ?? '', 10);
+  const retryAfterMs = seconds >= 0 ? seconds * 1000 : undefined;
+  return new ApiError(
+    status,
+    text(reply, 'code') ?? `HTTP_${status}`,
+    message,
+    organisations(reply),
+    details,
+    retryAfterMs,
+  );
 }
 
 export function asObject(value: unknown): Record<string, unknown> {

@@ -9,7 +9,12 @@ const STANDBYS = [
   { node: 2, url: 'http://two' },
   { node: 3, url: 'http://three' },
 ];
-const NODES: Partial<Record<string, number>> = { 'ws://two/ws': 2, 'ws://three/ws': 3, 'ws://proxy/node/3/ws': 3 };
+const NODES: Partial<Record<string, number>> = {
+  'ws://two/ws': 2,
+  'ws://three/ws': 3,
+  'ws://proxy/node/2/ws': 2,
+  'ws://proxy/node/3/ws': 3,
+};
 
 export class FakeSocket {
   static all: FakeSocket[] = [];
@@ -33,10 +38,17 @@ export class FakeSocket {
   static slow: Partial<Record<number, Request['type']>> = {};
   /** The ids in the roster of the next joins. */
   static members = ['me', 'ada'];
+  /** The URLs that never open. */
+  static silent: string[] = [];
+  /** What forwarded sessions are told about their node. */
+  static serving: StandbyNode | undefined;
+  /** The request type that the nodes are too old for. */
+  static unknown: Request['type'] | undefined;
 
   static reset(): void {
     Object.assign(FakeSocket, { all: [], proxied: [], refusal: undefined, to: undefined, slow: {} });
     Object.assign(FakeSocket, { standbys: STANDBYS, hasTurn: false, drained: undefined, otherZones: [] });
+    Object.assign(FakeSocket, { silent: [], serving: undefined, unknown: undefined });
     FakeSocket.details = RETRY;
     FakeSocket.roomNode = undefined;
     FakeSocket.members = ['me', 'ada'];
@@ -54,7 +66,7 @@ export class FakeSocket {
     if (url.includes('unreachable')) throw new Error('this page can not use the URL');
     this.node = NODES[url] ?? FakeSocket.proxied.shift() ?? 1;
     FakeSocket.all.push(this);
-    queueMicrotask(() => this.onopen?.());
+    if (!FakeSocket.silent.includes(url)) queueMicrotask(() => this.onopen?.());
   }
 
   send(text: string): void {
@@ -92,6 +104,7 @@ export class FakeSocket {
   }
 
   #answer(frame: Frame): object {
+    if (frame.type === FakeSocket.unknown) return { type: 'error', code: 'UNKNOWN_TYPE', message: '' };
     if (frame.type === 'stand_by' && FakeSocket.hasTurn)
       this.push({ type: 'ice_servers', ice_servers: this.#iceServers() });
     if (frame.type === 'stand_by') return { type: 'standing_by', node: this.node };
@@ -106,6 +119,7 @@ export class FakeSocket {
     const roster = FakeSocket.members.map((id) => ({ id, name: id, role: 'attendee', tracks: [] }));
     const resume = {
       ticket: `ticket of ${String(this.node)}`,
+      serving: FakeSocket.serving,
       standbys: FakeSocket.standbys.filter(({ node }) => node !== this.node),
     };
     const meeting = { id: 'meeting_1', name: 'Weekly' };

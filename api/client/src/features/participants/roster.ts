@@ -8,6 +8,8 @@ export interface Roster {
   /** The revision of the server's directory that this roster reflects. */
   readonly revision: number;
   readonly participants: Participants;
+  /** The number of participants, if some are left out. */
+  readonly total?: number | undefined;
 }
 
 export const EMPTY_ROSTER: Roster = { revision: 0, participants: new Map() };
@@ -43,7 +45,7 @@ export function applyRoster(roster: Roster, push: RosterPush): Roster {
         break;
     }
   }
-  return { revision: push.revision, participants };
+  return { revision: push.revision, participants, total: push.total };
 }
 
 export function hasTrack(member: Member, source: SourceName): boolean {

@@ -28,6 +28,7 @@ export class SupportLog {
       this.#add('published', { tracks: tracks.map(({ source, muted }) => ({ source, muted })) });
     });
     meeting.on('paused', ({ pictures }) => this.#add('paused', { videos: pictures.length }));
+    meeting.on('busy', ({ busy }) => this.#add('server_busy', { busy }));
     meeting.on('unsupported', ({ tracks }) => this.#add('unsupported', { codecs: tracks.map(({ codec }) => codec) }));
     meeting.on('connection_quality', ({ changes }) => {
       const own = changes.find(({ participant }) => participant === this.#participant);

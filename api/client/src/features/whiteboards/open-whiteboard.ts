@@ -113,7 +113,7 @@ export class OpenWhiteboard extends Emitter<OpenWhiteboardEvents> {
 
   constructor(
     readonly id: string,
-    private readonly meeting: Pick<Meeting, 'on' | 'request' | 'participants'>,
+    private readonly meeting: Pick<Meeting, 'on' | 'request' | 'participants'> & { participantCount?: number },
   ) {
     super();
     this.#unsubscribe = [
@@ -151,7 +151,8 @@ export class OpenWhiteboard extends Emitter<OpenWhiteboardEvents> {
   point(pointer: Omit<WhiteboardPointer, 'participant'>): void {
     this.#pointer = pointer;
     if (this.#pointerTimer !== undefined) return;
-    const interval = Math.max(POINTER_INTERVAL_MS, POINTER_INTERVAL_PER_PERSON_MS * this.meeting.participants.size);
+    const people = this.meeting.participantCount ?? this.meeting.participants.size;
+    const interval = Math.max(POINTER_INTERVAL_MS, POINTER_INTERVAL_PER_PERSON_MS * people);
     this.#pointerTimer = setTimeout(
       () => this.#sendPointer(),
       Math.max(0, this.#pointerSentAt + interval - performance.now()),

@@ -1,0 +1,48 @@
+// Tells each session how much of a large roster we want.
+import { SignalError } from '../../errors';
+import type { Meeting } from '../../meeting';
+
+export class RosterLimit {
+  /** The limits that the current session and the latest join were sent. */
+  #ofSession: number | undefined;
+  #ofJoin: number | undefined;
+
+  constructor(
+    private readonly meeting: Pick<Meeting, 'encryption' | 'request'>,
+    private wanted: number | undefined,
+  ) {}
+
+  set(limit: number | undefined): void {
+    this.wanted = limit;
+    this.#send();
+  }
+
+  forJoin(): number | undefined {
+    return (this.#ofJoin = this.#limit());
+  }
+
+  /** The limit may have changed while the join was pending. */
+  joined(): void {
+    this.#ofSession = this.#ofJoin;
+    this.#send();
+  }
+
+  #limit(): number | undefined {
+    const { wanted = Infinity } = this;
+    // The key exchange has to know everyone. On the wire, the limit is an unsigned 32-bit integer.
+    return this.meeting.encryption === undefined && wanted < 2 ** 32 ? Math.max(0, Math.floor(wanted)) : undefined;
+  }
+
+  #send(): void {
+    if (this.#limit() !== this.#ofSession) this.#request();
+  }
+
+  #request(): void {
+    const limit = (this.#ofSession = this.#limit());
+    this.meeting.request({ type: 'limit_roster', ...(limit !== undefined && { limit }) }).catch((error: unknown) => {
+      // Other errors need no retry: the next join has the limit, and older nodes always send the whole roster.
+      const delayMs = error instanceof SignalError ? error.body.retry_after_ms : undefined;
+      if (delayMs !== undefined) setTimeout(() => this.#request(), delayMs);
+    });
+  }
+}
