@@ -25,6 +25,7 @@
   <ReconnectBanner
     mediaError={call.phase === 'reconnecting' ? undefined : call.mediaError}
     waitingForHost={call.waitingFor === 'host'}
+    queue={call.queue}
     onreconnect={() => call.meeting.reconnectNow()}
   />
 {/if}

@@ -12,7 +12,7 @@
   let { call }: { call: Call } = $props();
 
   const { recordings, roster } = $derived(call);
-  const count = $derived(text.call.count(roster.participants.size, roster.audience));
+  const count = $derived(text.call.count(roster.count, roster.audience));
 </script>
 
 <header class="flex-row" data-region>
@@ -31,7 +31,7 @@
     aria-expanded={call.openPanel === 'people'}
     title={count}
     data-testid="people"
-    data-count={text.call.countShort(roster.participants.size, roster.audience)}
+    data-count={text.call.countShort(roster.count, roster.audience)}
     onclick={() => call.togglePanel('people')}
   >
     <Icon name="people" size={20} />

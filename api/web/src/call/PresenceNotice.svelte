@@ -18,12 +18,15 @@
 
   onMount(() => {
     const { meeting, roster } = call;
-    let before = meeting.everyone;
+    // A part of the roster doesn't show who has joined or left.
+    const whole = () => (meeting.isRosterPartial ? undefined : meeting.everyone);
+    let before = whole();
     /** Runs while changes are collected or a notice is shown. */
     let timer: ReturnType<typeof setTimeout> | undefined;
     const report = (): void => {
-      const { joined, left } = presenceChange(before, meeting.everyone, roster.selfId);
-      before = meeting.everyone;
+      const now = whole();
+      const { joined, left } = before && now ? presenceChange(before, now, roster.selfId) : { joined: [], left: [] };
+      before = now;
       sentences = [
         ...(joined.length === 0 ? [] : [text.call.joined(joined.map((member) => roster.nameOf(member)))]),
         ...(left.length === 0

@@ -1,4 +1,6 @@
 <script lang="ts">
+  import type { QueuePlace } from '@plenary/client';
+
   import { text } from '../text';
 
   interface Props {
@@ -6,22 +8,29 @@
     mediaError: string | undefined;
     /** The user is back in the waiting room. */
     waitingForHost: boolean;
+    queue: QueuePlace | undefined;
     onreconnect: () => void;
   }
 
-  let { mediaError, waitingForHost, onreconnect }: Props = $props();
+  let { mediaError, waitingForHost, queue, onreconnect }: Props = $props();
 </script>
 
 <div class="banner" role="alert" data-testid="reconnecting">
   <span class="dot" aria-hidden="true"></span>
   {#if mediaError !== undefined}
     <p><strong>{text.connection.noMedia}</strong> {mediaError}</p>
+  {:else if queue}
+    <p data-testid="queued">
+      <strong>{text.queue.busy}</strong>
+      {text.connection.reconnecting}
+      {#if queue.ahead}<span aria-live="off">{text.queue.ahead(queue.ahead)}</span>{/if}
+    </p>
   {:else if waitingForHost}
     <p><strong>{text.connection.inWaitingRoom}</strong> {text.connection.waitingForHost}</p>
   {:else}
     <p><strong>{text.connection.lost}</strong> {text.connection.reconnecting}</p>
   {/if}
-  {#if mediaError === undefined && !waitingForHost}
+  {#if mediaError === undefined && !waitingForHost && !queue}
     <button type="button" class="primary" data-testid="reconnect-now" onclick={onreconnect}>
       {text.connection.reconnectNow}
     </button>

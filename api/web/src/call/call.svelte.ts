@@ -6,6 +6,7 @@ import {
   type Api,
   type Close,
   type Phase,
+  type QueuePlace,
   type ReceivedSlot,
   type ReceivedStream,
   type Waiting,
@@ -21,9 +22,11 @@ import type { EncryptionState } from '../features/encryption/encryption.svelte';
 import { Moderation } from '../features/moderation/moderation.svelte';
 import { Permissions } from '../features/moderation/permissions.svelte';
 import { endAway } from '../features/participants/away';
+import { ROSTER_LIMIT } from '../features/participants/roster-demand';
 import { Roster } from '../features/participants/roster.svelte';
 import { pollsText } from '../features/polls/en';
 import { PollState } from '../features/polls/polls.svelte';
+import { noticeBusyServer } from '../features/quality/busy-server-notice';
 import { noticeWeakConnection } from '../features/quality/weak-connection-notice';
 import { questionsText } from '../features/questions/en';
 import { QuestionState } from '../features/questions/questions.svelte';
@@ -58,6 +61,8 @@ export class Call {
   mediaError = $state<string | undefined>();
   /** Why the join is waiting, and the hosts' message to the waiting room. */
   waiting = $state.raw<Waiting | undefined>();
+  /** Defined while a join or a reconnect waits for a busy server. */
+  queue = $state.raw<QueuePlace | undefined>();
   /** Why the call ended. */
   close = $state.raw<Close | undefined>();
   streams = $state.raw<readonly ReceivedStream[]>([]);
@@ -106,7 +111,7 @@ export class Call {
   /** `link` is the meeting's URL. */
   constructor(link: string, setup: DeviceSetup, encryption: EncryptionState, api: Api, { warmStandby = false } = {}) {
     this.link = link;
-    this.meeting = new Meeting(link, { api, warmStandby, client: { name: 'plenary-web' } });
+    this.meeting = new Meeting(link, { api, warmStandby, rosterLimit: ROSTER_LIMIT, client: { name: 'plenary-web' } });
     this.roster = new Roster(this.meeting, () => [
       // Reserve "Everyone", so that a participant with that name isn't mistaken for the chat's public recipient.
       { id: EVERYONE, name: chatText.everyone },
@@ -143,6 +148,7 @@ export class Call {
     );
     this.meeting.received.whenHidden = (key) => this.#hidden.whenHidden(key);
     noticeWeakConnection(this.meeting, this.notices, () => (this.openDialog = 'statistics'));
+    noticeBusyServer(this.meeting, this.notices);
     staySignedIn(this.meeting, api);
     this.#follow();
   }
@@ -156,7 +162,7 @@ export class Call {
     await this.meeting.join({ name, password, secret: this.encryption.secretForJoin() });
   }
 
-  /** Cancels a join that waits for a host or for the start of the meeting. */
+  /** Cancels a join that waits for a busy server, for a host or for the start of the meeting. */
   cancelJoin(): void {
     this.waiting = undefined;
     this.meeting.dispose();
@@ -259,7 +265,9 @@ export class Call {
     meeting.on('ended', (close) => ([this.close, this.openMenu] = [close, undefined]));
     meeting.on('speakers', ({ speakers }) => this.view.handleSpeakers(speakers, this.roster.selfId));
     meeting.on('paused', ({ pictures }) => (this.unavailable = { ...this.unavailable, paused: pictures }));
+    meeting.on('busy', ({ busy }) => (this.unavailable = { ...this.unavailable, isServerBusy: busy }));
     meeting.on('unsupported', ({ tracks }) => (this.unavailable = { ...this.unavailable, unsupported: tracks }));
+    meeting.on('queue', (place) => (this.queue = place));
     meeting.on('waiting', () => (this.waiting = meeting.waiting));
   }
 }

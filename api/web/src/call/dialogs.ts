@@ -39,7 +39,7 @@ export const DIALOGS = {
   stream: dialog(() => import('../features/streams/parts'), ({ liveStream, roster, permissions, breakouts }) => ({ liveStream, roster, permissions, everyone: breakouts.everyone })),
   whiteboards: dialog(() => import('../features/whiteboards/WhiteboardsDialog.svelte'), ({ whiteboards, breakouts, roster, permissions, notices }) => ({ whiteboards, breakouts, roster, permissions, notices })),
   settings: dialog(() => import('./devices/SettingsDialog.svelte'), ({ devices, settingsTab }) => ({ devices, tab: settingsTab })),
-  statistics: dialog(() => import('../features/quality/StatisticsDialog.svelte'), ({ meeting, roster, phase, mediaError, unavailable }) => ({ meeting, roster, isConnected: phase === 'live' && mediaError === undefined, hasPausedVideo: unavailable.paused.length > 0 })),
+  statistics: dialog(() => import('../features/quality/StatisticsDialog.svelte'), ({ meeting, roster, phase, mediaError, unavailable }) => ({ meeting, roster, isConnected: phase === 'live' && mediaError === undefined, hasPausedVideo: unavailable.paused.length > 0, isServerBusy: unavailable.isServerBusy === true })),
   encryption: dialog(() => import('../features/encryption/EncryptionDialog.svelte'), ({ encryption, roster }) => ({ encryption, roster })),
   shortcuts: dialog(() => import('./bar/ShortcutsDialog.svelte'), (call) => ({ groups: callShortcuts(call) })),
 };

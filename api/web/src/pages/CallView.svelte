@@ -26,6 +26,7 @@
   import { LOW, SHEET } from '../call/panels/sheet';
   import SidePanel from '../call/panels/SidePanel.svelte';
   import PresenceNotice from '../call/PresenceNotice.svelte';
+  import RosterNeeds from '../call/RosterNeeds.svelte';
   import { stageParts } from '../call/stage/parts';
   import SlotAudio from '../call/stage/SlotAudio.svelte';
   import Stage from '../call/stage/Stage.svelte';
@@ -156,6 +157,7 @@
         </div>
         {#if isJoined}
           <CallAnnouncements {call} />
+          <RosterNeeds {call} />
           <CallDevices {call} />
         {/if}
       </main>

@@ -58,8 +58,10 @@
   /** The user has clicked "Join" before the call's code has loaded. */
   let isEarly = $state(false);
   const joining = $derived(isEarly || call?.phase === 'joining');
-  /** Waiting for admission, or for the meeting to start. */
-  const isWaiting = $derived(joining && call?.waitingFor !== undefined && !call.canStart);
+  /** Waiting for a busy server, for admission, or for the meeting to start. */
+  const isWaiting = $derived(
+    joining && (call?.queue !== undefined || (call?.waitingFor !== undefined && !call.canStart)),
+  );
   const keepsName = $derived(preview?.participant?.keepsName === true);
   const listenOnly = $derived(media.camera === undefined && media.microphone === undefined && !media.opening);
   const action = $derived(
@@ -236,13 +238,22 @@
       {#if !joining}<EncryptionNotice {encryption} isSetUp={preview?.e2ee !== false} />{/if}
       <JoinNotice recordings={call?.recordings} {meeting} {api} />
       {#if call && isWaiting}
-        <div role="status" data-testid="waiting">
-          <h1 bind:this={waitingHeading} tabindex="-1">
-            {call.waitingFor === 'host'
-              ? text.prejoin.waitingForHost(call.waiting?.hosts ?? [])
-              : text.prejoin.waitingForStart}
-          </h1>
-        </div>
+        {#if call.queue}
+          <div role="status" data-testid="queued">
+            <h1 bind:this={waitingHeading} tabindex="-1">{text.queue.busy}</h1>
+            <p class="quiet">{text.queue.joinsSoon}</p>
+            <!-- The number changes too often to be announced. -->
+            {#if call.queue.ahead}<p class="quiet" aria-live="off">{text.queue.ahead(call.queue.ahead)}</p>{/if}
+          </div>
+        {:else}
+          <div role="status" data-testid="waiting">
+            <h1 bind:this={waitingHeading} tabindex="-1">
+              {call.waitingFor === 'host'
+                ? text.prejoin.waitingForHost(call.waiting?.hosts ?? [])
+                : text.prejoin.waitingForStart}
+            </h1>
+          </div>
+        {/if}
         {#if preview}
           <div>
             {#if preview.name !== undefined}<p class="name">{preview.name}</p>{/if}

@@ -199,6 +199,7 @@ export const enCall = {
     away: 'Be right back',
     videoUnsupported: (codec: string) => `Your browser can't play this video (${codec})`,
     audioUnsupported: (codec: string) => `Your browser can't play this audio (${codec})`,
+    serverBusy: 'Video paused. The server is busy.',
     videoPaused: 'Video paused. Your connection is slow.',
   },
 

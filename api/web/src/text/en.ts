@@ -98,6 +98,11 @@ export const en = {
     joinToListen: 'Join to listen',
     joining: 'Joining…',
   },
+  queue: {
+    busy: 'The server is busy.',
+    joinsSoon: 'Keep this page open. You will join automatically.',
+    ahead: (count: number) => `People ahead of you: ${number(count)}`,
+  },
 
   ...enCall,
   ...enDevices,

@@ -12,9 +12,10 @@
     label: string;
     testid: string;
     row: Snippet<[Item]>;
+    onscroll?: () => void;
   }
 
-  let { items, key, rowHeight, label, testid, row }: Props = $props();
+  let { items, key, rowHeight, label, testid, row, onscroll }: Props = $props();
 
   let list: HTMLOListElement | undefined = $state();
   let view = $state.raw({ top: 0, height: 0 });
@@ -47,11 +48,15 @@
     // Measure again on resize, because the content above the list can change in height.
     const observer = new ResizeObserver(measure);
     for (const one of [scroller, ...scroller.children]) observer.observe(one);
-    scroller.addEventListener('scroll', measure, { passive: true });
+    const scrolled = (): void => {
+      measure();
+      onscroll?.();
+    };
+    scroller.addEventListener('scroll', scrolled, { passive: true });
     measure();
     return () => {
       observer.disconnect();
-      scroller.removeEventListener('scroll', measure);
+      scroller.removeEventListener('scroll', scrolled);
     };
   });
 

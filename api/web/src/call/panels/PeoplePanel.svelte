@@ -33,6 +33,7 @@
   const ROW_HEIGHT = 3.25;
 
   let search = $state('');
+  let hasScrolled = $state(false);
   const requests = new Requests();
   const people = $derived(peopleOf(roster.participants, (member) => roster.nameOf(member), search));
   const places = $derived(new Map(raisedHands(roster.participants).map(({ id }, index) => [id, index + 1])));
@@ -41,6 +42,9 @@
     permissions.settings.waiting_room || moderation.waiting > 0 || moderation.message !== undefined,
   );
   const key = ({ id }: Member): string => id;
+
+  // The list is sorted by name, so any row can be missing from a part of the roster.
+  $effect(() => (hasScrolled || search !== '' ? roster.demand.need() : undefined));
 </script>
 
 <div>
@@ -74,11 +78,18 @@
       {#if requests.error !== ''}<p class="quiet" role="alert">{requests.error}</p>{/if}
     </Section>
   {/if}
-  <Section title={text.call.count(roster.participants.size, roster.audience)} testid="in-the-meeting">
-    <VirtualList items={people.all} {key} rowHeight={ROW_HEIGHT} label={text.call.participants} testid="people-list">
+  <Section title={text.call.count(roster.count, roster.audience)} testid="in-the-meeting">
+    <VirtualList
+      items={people.all}
+      {key}
+      rowHeight={ROW_HEIGHT}
+      label={text.call.participants}
+      testid="people-list"
+      onscroll={() => (hasScrolled = true)}
+    >
       {#snippet row(member)}<PersonRow {roster} {member} {menu} />{/snippet}
     </VirtualList>
-    {#if people.all.length === 0}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
+    {#if people.all.length === 0 && !roster.isPartial}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
   </Section>
   {#if isHost && moderation.blocked.length > 0}<BlockedPeople {moderation} {roster} />{/if}
 </div>

@@ -55,6 +55,8 @@ export interface Arrangement {
 
 export interface Wanted {
   tiles: Tile[];
+  /** The number of participants who have no tile yet, because the roster leaves them out. */
+  unlisted?: number;
   layout: LayoutName;
   /** The keys of the tiles that are pinned or in the spotlight, in their order. */
   large: readonly string[];
@@ -106,7 +108,9 @@ export function arrange(wanted: Wanted, area: Area): Arrangement {
       tiles.map((tile) => shapeOf(tile, wanted.ratioOf(tile))),
     );
   });
-  return { ...plain, tiles: [...first, ...shown.tiles], rects, dividers, page: shown.page, pages: shown.pages };
+  const pages =
+    others?.name === 'others' ? Math.ceil((rest.length + (wanted.unlisted ?? 0)) / Math.max(1, size)) : shown.pages;
+  return { ...plain, tiles: [...first, ...shown.tiles], rects, dividers, page: shown.page, pages };
 }
 
 /** A screen is never cropped, so its tile has exactly its shape. */

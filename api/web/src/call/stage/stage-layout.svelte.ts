@@ -31,8 +31,20 @@ export class StageLayout {
     const [tiles, area] = isJoined ? [this.call.tiles, this.area] : [[PLACEHOLDER], PLACEHOLDER_AREA];
     const { layout, speaker, recent, page, shares, maximized } = view;
     const large = [...view.pins, ...spotlights(roster.participants).map(({ id }) => `${id}/camera`)];
+    const unlisted = roster.count - roster.participants.size;
     return arrange(
-      { tiles, large, layout, speaker, recent, page, shares, maximized, ratioOf: (tile) => this.ratioOf(tile) },
+      {
+        tiles,
+        unlisted,
+        large,
+        layout,
+        speaker,
+        recent,
+        page,
+        shares,
+        maximized,
+        ratioOf: (tile) => this.ratioOf(tile),
+      },
       area.height < MIN_HEIGHT_PX ? NONE : area,
     );
   });

@@ -5,8 +5,9 @@ import { text } from '../../text';
 import type { Tile } from './tiles';
 
 export interface UnavailableTracks {
-  /** Paused for lack of bandwidth. */
+  /** Paused for lack of bandwidth, or because the server is busy. */
   paused: readonly PausedPicture[];
+  isServerBusy?: boolean;
   /** The browser supports none of these tracks' codecs. */
   unsupported: readonly UnsupportedTrack[];
 }
@@ -16,13 +17,14 @@ export const NONE_UNAVAILABLE: UnavailableTracks = { paused: [], unsupported: []
 /** Why a tile has no video. */
 export function videoNotice(
   { participant, source, reconnecting }: Tile,
-  { paused, unsupported }: UnavailableTracks,
+  { paused, unsupported, isServerBusy }: UnavailableTracks,
 ): string | undefined {
   if (reconnecting) return text.tiles.reconnecting;
   const codec = unsupportedCodec(unsupported, participant, source);
   if (codec !== undefined) return text.tiles.videoUnsupported(codec);
   const isPaused = paused.some((picture) => picture.participant === participant && picture.source === source);
-  return isPaused ? text.tiles.videoPaused : undefined;
+  if (!isPaused) return undefined;
+  return isServerBusy === true ? text.tiles.serverBusy : text.tiles.videoPaused;
 }
 
 /** The audio source that belongs to each video source. */

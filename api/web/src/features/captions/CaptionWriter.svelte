@@ -23,6 +23,7 @@
   let begun = $state.raw<{ participant: string | undefined; since: number } | undefined>();
 
   const { client } = $derived(captions);
+  $effect(() => roster.demand.need());
   const people = $derived(findPeople([...roster.participants.values()], (member) => roster.nameOf(member), ''));
   const participant = $derived(choice === ACTIVE_SPEAKER ? begun?.participant : choice === NOBODY ? undefined : choice);
 

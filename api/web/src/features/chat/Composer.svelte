@@ -53,6 +53,7 @@
   const mention = $derived(typedMention(chat.draft, cursor));
   const people = $derived.by(() => {
     if (mention === undefined || mention.at === closedAt || chat.to !== undefined) return [];
+    void roster.isPartial; // Search again when the rest of the roster arrives.
     // Untracked: if people joining or leaving reordered the list, Enter could select the wrong person.
     return untrack(() => {
       const others = [...roster.participants.values()].filter(({ id }) => id !== roster.selfId);
@@ -61,6 +62,7 @@
     });
   });
   const current = $derived(Math.min(chosen, people.length - 1));
+  $effect(() => (mention === undefined ? undefined : roster.demand.need()));
 
   onMount(() => {
     // Don't focus the field on phones, where the keyboard would cover the messages.

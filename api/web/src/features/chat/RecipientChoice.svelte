@@ -35,6 +35,7 @@
   // The roster is untracked: if people joining or leaving reordered the rows, a click could hit the wrong person.
   const found = $derived.by(() => {
     const wanted = search;
+    void roster.isPartial; // Search again when the rest of the roster arrives.
     return untrack(() =>
       findPeople(
         [...roster.participants.values()].filter((member) => member.id !== roster.selfId && isAllowed(member)),
@@ -51,6 +52,7 @@
   /** The selected index. */
   let current = $state(0);
 
+  onMount(() => roster.demand.need());
   onMount(() => {
     current = Math.max(
       0,
@@ -112,7 +114,9 @@
         </Option>
       {/each}
     </ul>
-    {#if found.length === 0 && search.trim() !== ''}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
+    {#if found.length === 0 && !roster.isPartial && search.trim() !== ''}<p class="quiet" role="status">
+        {peopleText.nobodyFound}
+      </p>{/if}
     {#if found.length > MAX_SHOWN}<p class="quiet">{peopleText.moreFound(found.length - MAX_SHOWN)}</p>{/if}
   </div>
 </div>

@@ -122,6 +122,8 @@ export class ChatState {
   /** The name of a private message's recipient. A recipient who has left can read the message on returning. */
   recipientOf(participant: string): string {
     const member = this.panel.memberOf(participant);
+    // The rest of the roster is still loading.
+    if (member === undefined && this.meeting.isRosterPartial) return '…';
     return member === undefined ? chatText.absent : this.panel.nameOf(member);
   }
 

@@ -16,7 +16,7 @@
 
   let before: Member[] = [];
   $effect(() => {
-    const added = addedMembers(before, away);
+    const added = addedMembers(before, away).filter(({ id }) => roster.isNews(id));
     if (added.length > 0) announcement = awayText.announcement(added.map((member) => roster.nameOf(member)));
     // Clear the text, because screen readers announce only changes.
     else if (away.length < before.length) announcement = '';

@@ -1,23 +1,34 @@
 // The participants of a call, and the names under which they are shown.
-import { participantsOf, type Meeting, type WeakConnections } from '@plenary/client';
+import { participantsOf, type Meeting, type Participants, type WeakConnections } from '@plenary/client';
 
 import { peopleText } from './en';
 import { markedName } from './guests';
 import { DistinctNames, type Named } from './names';
+import { RosterDemand } from './roster-demand';
 
 const NONE_WEAK: WeakConnections = new Map();
+/** A change that is older than this when it arrives is no news. */
+const RECENT_MS = 5_000;
 
 export class Roster {
   /** The local participant's id. */
   selfId = $state<string | undefined>();
-  /** The participants in the same room. */
+  /** The participants in the same room. In a large meeting, only those that `demand` asks for. */
   participants = $state.raw(participantsOf([]));
   readonly self = $derived(this.participants.get(this.selfId ?? ''));
+  /** The number of participants, including those who are left out. */
+  count = $state(0);
+  isPartial = $state(false);
+  readonly demand: RosterDemand;
   /** The ids of the active speakers. */
   speakers = $state.raw<string[]>([]);
   weakConnections = $state.raw(NONE_WEAK);
   /** The number of viewers, who are not participants. */
   audience = $state(0);
+  /** The participants before the last change, if some were left out. */
+  #earlierPart: Participants | undefined;
+  /** How far the node's clock is ahead of ours. */
+  #clockOffsetMs = 0;
   readonly #names = new DistinctNames();
   readonly #numbers = $derived.by(() => this.#names.numbersFor(this.allNames()));
 
@@ -26,15 +37,27 @@ export class Roster {
     meeting: Meeting,
     private readonly allNames: () => Named[],
   ) {
-    meeting.on('joined', ({ participant }) => {
+    this.demand = new RosterDemand(meeting);
+    meeting.on('joined', ({ participant, time }) => {
+      this.#clockOffsetMs = time === undefined ? 0 : Date.parse(time) - Date.now();
       this.selfId = participant;
       this.speakers = [];
       this.audience = 0;
     });
-    meeting.on('participants', (participants) => (this.participants = participants));
+    meeting.on('participants', (participants) => {
+      this.#earlierPart = this.isPartial ? this.participants : undefined;
+      this.participants = participants;
+      this.count = meeting.participantCount;
+      this.isPartial = meeting.isRosterPartial;
+    });
     meeting.on('speakers', ({ speakers }) => (this.speakers = speakers));
     meeting.on('weakConnections', (weak) => (this.weakConnections = weak));
     meeting.on('audience', ({ size }) => (this.audience = size));
+  }
+
+  /** Whether to announce a change. Someone who was left out until now may have made it long ago: `changedAt` tells. */
+  isNews(id: string, changedAt = ''): boolean {
+    return this.#earlierPart?.has(id) !== false || Date.now() + this.#clockOffsetMs - Date.parse(changedAt) < RECENT_MS;
   }
 
   /** A person's name for use in a text, which also says whether they are a guest. */

@@ -16,10 +16,11 @@
     roster: Roster;
     isConnected: boolean;
     hasPausedVideo: boolean;
+    isServerBusy: boolean;
     onclose: () => void;
   }
 
-  let { meeting, roster, isConnected, hasPausedVideo, onclose }: Props = $props();
+  let { meeting, roster, isConnected, hasPausedVideo, isServerBusy, onclose }: Props = $props();
 
   /** Numbers that change faster are hard to read. */
   const INTERVAL_MS = 2000;
@@ -36,7 +37,7 @@
   });
 
   const weakness = $derived(roster.weakConnections.get(roster.selfId ?? ''));
-  const verdict = $derived(verdictOf({ statistics, weakness, hasPausedVideo, isConnected }));
+  const verdict = $derived(verdictOf({ statistics, weakness, hasPausedVideo, isServerBusy, isConnected }));
   const others = $derived(
     [...roster.weakConnections].flatMap(([id, weak]) => {
       const name = nameOf(id);

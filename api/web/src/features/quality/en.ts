@@ -44,6 +44,10 @@ export const weakConnectionText = translated('weakConnection', {
 export const statisticsText = translated('statistics', {
   title: 'Connection details',
   verdicts: {
+    serverBusy: {
+      title: 'The server is busy.',
+      advice: 'Videos may lose quality or pause for a while. Sound continues.',
+    },
     measuring: { title: 'Measuring your connection…', advice: 'This takes a few seconds.' },
     disconnected: { title: 'Sound and video are not connected.', advice: 'The call keeps trying to connect.' },
     good: { title: 'Your connection is good.', advice: 'There is nothing you need to do.' },

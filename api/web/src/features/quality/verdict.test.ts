@@ -17,6 +17,7 @@ it("blames the user's connection only for what the node has found on it", () => 
   expect(title({ weakness: UPLINK })).toBe('Your connection is weak. Others may not hear or see you well.');
   const busy: Statistics = { sent: [{ source: 'camera', bitrate: 1, loss: 0, limitedBy: 'cpu' }], received: [] };
   expect(title({ statistics: busy })).toBe('Your connection is good, but your device is busy.');
+  expect(title({ isServerBusy: true, hasPausedVideo: true, weakness: UPLINK })).toBe('The server is busy.');
   expect(title({ isConnected: false, weakness: UPLINK })).toBe('Sound and video are not connected.');
   expect([lossPercent(statistics.received), lossPercent([])]).toEqual([15, 0]);
 });

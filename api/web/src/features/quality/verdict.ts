@@ -14,15 +14,18 @@ export interface Evidence {
   statistics: Statistics | undefined;
   /** What the node finds wrong with the user's connection. */
   weakness: Weakness | undefined;
-  /** Whether the node has paused videos for lack of bandwidth. */
+  /** Whether the node has paused videos. */
   hasPausedVideo: boolean;
+  /** An overloaded node can itself cause the loss and delay that it measures. */
+  isServerBusy?: boolean;
   isConnected: boolean;
 }
 
 /** The browser's count of lost packets is no evidence here, because it includes those that senders have lost. */
-export function verdictOf({ statistics, weakness, hasPausedVideo, isConnected }: Evidence): Verdict {
+export function verdictOf({ statistics, weakness, hasPausedVideo, isServerBusy, isConnected }: Evidence): Verdict {
   const { verdicts } = statisticsText;
   if (!isConnected) return { level: 'poor', ...verdicts.disconnected };
+  if (isServerBusy === true) return { level: 'poor', ...verdicts.serverBusy };
   if (weakness !== undefined) {
     const advice = weakConnectionText.advice[kindOf(weakness)];
     return { level: 'poor', title: describeWeakness(weakness, undefined), advice };

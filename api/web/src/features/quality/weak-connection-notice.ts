@@ -16,7 +16,7 @@ export function noticeWeakConnection(meeting: Meeting, notices: Notices, showDet
     const own = weak.get(meeting.participantId ?? '');
     if (own === undefined) {
       if (wasWeak) notices.dismiss(KEY);
-    } else if (!wasWeak && performance.now() - shownAt >= QUIET_MS) {
+    } else if (!wasWeak && !meeting.isServerBusy && performance.now() - shownAt >= QUIET_MS) {
       shownAt = performance.now();
       const advice = weakConnectionText.advice[kindOf(own)];
       notices.show({ key: KEY, title: describeWeakness(own, undefined), text: advice, run: showDetails });

@@ -15,7 +15,9 @@
 
   let before: Member[] = [];
   $effect(() => {
-    const others = addedMembers(before, hands).filter(({ id }) => id !== roster.selfId);
+    const others = addedMembers(before, hands).filter(
+      ({ id, hand_raised_at: at }) => id !== roster.selfId && roster.isNews(id, at),
+    );
     const isShorter = hands.length < before.length;
     before = hands;
     if (others.length === 0) {

@@ -181,6 +181,11 @@ export const call: CallTexts = {
     joinToListen: 'الانضمام للاستماع',
     joining: 'جارٍ الانضمام…',
   },
+  queue: {
+    busy: 'الخادم مشغول.',
+    joinsSoon: 'أبقِ هذه الصفحة مفتوحة. سيتم انضمامك تلقائيًا.',
+    ahead: (count) => `عدد الأشخاص قبلك: ${number(count)}`,
+  },
   devices: {
     name: (device) => DEVICE[device],
     numbered: (device, index) => `${DEVICE[device]} ${number(index)}`,
@@ -429,6 +434,7 @@ export const call: CallTexts = {
     away: 'سأعود حالًا',
     videoUnsupported: (codec) => `لا يمكن لمتصفحك تشغيل هذا الفيديو (${isolate(codec)})`,
     audioUnsupported: (codec) => `لا يمكن لمتصفحك تشغيل هذا الصوت (${isolate(codec)})`,
+    serverBusy: 'توقف الفيديو مؤقتًا لانشغال الخادم.',
     videoPaused: 'توقف الفيديو مؤقتًا لبطء اتصالك.',
   },
   away: { leave: 'سأعود حالًا', back: 'لقد عدت', announcement: (names) => `غياب مؤقت: ${list(names)}` },
@@ -1311,6 +1317,7 @@ export const call: CallTexts = {
   statistics: {
     title: 'تفاصيل الاتصال',
     verdicts: {
+      serverBusy: { title: 'الخادم مشغول.', advice: 'قد تنخفض جودة الفيديو أو يتوقف لبعض الوقت، ويستمر الصوت.' },
       measuring: { title: 'جارٍ قياس اتصالك…', advice: 'يستغرق ذلك بضع ثوانٍ.' },
       disconnected: { title: 'الصوت والفيديو غير متصلين.', advice: 'محاولات الاتصال مستمرة.' },
       good: { title: 'اتصالك جيد.', advice: 'لا يلزمك فعل أي شيء.' },

@@ -142,6 +142,11 @@ export const call: CallTexts = {
     joinToListen: 'Nur zuhören',
     joining: 'Wird verbunden…',
   },
+  queue: {
+    busy: 'Der Server ist ausgelastet.',
+    joinsSoon: 'Lassen Sie diese Seite geöffnet. Sie treten automatisch bei.',
+    ahead: (count) => `Personen vor Ihnen: ${number(count)}`,
+  },
   devices: {
     name: (device) => DEVICE[device],
     numbered: (device, index) => `${DEVICE[device]} ${number(index)}`,
@@ -407,6 +412,7 @@ export const call: CallTexts = {
     away: 'Gleich zurück',
     videoUnsupported: (codec) => `Ihr Browser kann dieses Video nicht abspielen (${codec})`,
     audioUnsupported: (codec) => `Ihr Browser kann diesen Ton nicht abspielen (${codec})`,
+    serverBusy: 'Video pausiert. Der Server ist ausgelastet.',
     videoPaused: 'Video pausiert. Ihre Verbindung ist langsam.',
   },
   away: {
@@ -1334,6 +1340,10 @@ export const call: CallTexts = {
   statistics: {
     title: 'Verbindungsdetails',
     verdicts: {
+      serverBusy: {
+        title: 'Der Server ist ausgelastet.',
+        advice: 'Videos können vorübergehend unschärfer sein oder pausieren. Der Ton läuft weiter.',
+      },
       measuring: { title: 'Ihre Verbindung wird gemessen…', advice: 'Das dauert einige Sekunden.' },
       disconnected: {
         title: 'Ton und Video sind nicht verbunden.',

@@ -131,6 +131,11 @@ export const call: CallTexts = {
     joinToListen: 'Unirse como oyente',
     joining: 'Uniéndose…',
   },
+  queue: {
+    busy: 'El servidor está ocupado.',
+    joinsSoon: 'Mantenga esta página abierta. Se unirá automáticamente.',
+    ahead: (count) => `Personas delante de usted: ${number(count)}`,
+  },
   devices: {
     name: (device) => DEVICE[device],
     numbered: (device, index) => `${DEVICE[device]} ${number(index)}`,
@@ -389,6 +394,7 @@ export const call: CallTexts = {
     away: 'Vuelvo enseguida',
     videoUnsupported: (codec) => `Su navegador no puede reproducir este video (${codec})`,
     audioUnsupported: (codec) => `Su navegador no puede reproducir este audio (${codec})`,
+    serverBusy: 'Video en pausa. El servidor está ocupado.',
     videoPaused: 'Video en pausa. Su conexión es lenta.',
   },
   away: {
@@ -1322,6 +1328,10 @@ export const call: CallTexts = {
   statistics: {
     title: 'Detalles de la conexión',
     verdicts: {
+      serverBusy: {
+        title: 'El servidor está ocupado.',
+        advice: 'Los videos pueden perder calidad o pausarse por un tiempo. El sonido continúa.',
+      },
       measuring: { title: 'Midiendo su conexión…', advice: 'Tardará unos segundos.' },
       disconnected: {
         title: 'El audio y el video no están conectados.',

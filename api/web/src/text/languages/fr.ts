@@ -158,6 +158,11 @@ export const call: CallTexts = {
     joinToListen: 'Rejoindre pour écouter',
     joining: 'Connexion…',
   },
+  queue: {
+    busy: 'Le serveur est très sollicité.',
+    joinsSoon: 'Gardez cette page ouverte. Vous rejoindrez la réunion automatiquement.',
+    ahead: (count) => `Personnes avant vous\u00a0: ${number(count)}`,
+  },
   devices: {
     name: (device) => DEVICE[device],
     numbered: (device, index) => `${DEVICE[device]} ${number(index)}`,
@@ -432,6 +437,7 @@ export const call: CallTexts = {
     away: 'Je reviens',
     videoUnsupported: (codec) => `Votre navigateur ne peut pas lire cette vidéo (${codec})`,
     audioUnsupported: (codec) => `Votre navigateur ne peut pas lire ce son (${codec})`,
+    serverBusy: 'Vidéo en pause. Le serveur est très sollicité.',
     videoPaused: 'Vidéo en pause. Votre connexion est lente.',
   },
   away: {
@@ -1377,6 +1383,10 @@ export const call: CallTexts = {
   statistics: {
     title: 'Détails de la connexion',
     verdicts: {
+      serverBusy: {
+        title: 'Le serveur est très sollicité.',
+        advice: 'Les vidéos peuvent perdre en qualité ou se mettre en pause un moment. Le son continue.',
+      },
       measuring: { title: 'Analyse de votre connexion…', advice: 'Cela prend quelques secondes.' },
       disconnected: {
         title: 'Le son et la vidéo ne sont pas connectés.',

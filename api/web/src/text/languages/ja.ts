@@ -126,6 +126,11 @@ export const call: CallTexts = {
     joinToListen: '視聴のみで参加',
     joining: '参加しています…',
   },
+  queue: {
+    busy: 'サーバーが混み合っています。',
+    joinsSoon: 'このページを開いたままお待ちください。自動的に参加します。',
+    ahead: (count) => `前に待っている人数：${number(count)}`,
+  },
   devices: {
     name: (device) => DEVICES[device],
     numbered: (device, index) => `${DEVICES[device]}${number(index)}`,
@@ -373,6 +378,7 @@ export const call: CallTexts = {
     away: '一時離席',
     videoUnsupported: (codec) => `このブラウザでは再生できない映像です（${codec}）`,
     audioUnsupported: (codec) => `このブラウザでは再生できない音声です（${codec}）`,
+    serverBusy: 'サーバーが混み合っているため、映像を一時停止しています。',
     videoPaused: '通信速度が遅いため、映像を一時停止しています。',
   },
   away: { leave: '一時離席', back: '戻りました', announcement: (names) => `${persons(names)}は一時離席中です` },
@@ -1259,6 +1265,10 @@ export const call: CallTexts = {
   statistics: {
     title: '接続の詳細',
     verdicts: {
+      serverBusy: {
+        title: 'サーバーが混み合っています。',
+        advice: 'しばらくの間、画質が下がったり映像が止まったりすることがあります。音声は続きます。',
+      },
       measuring: { title: '接続を測定しています…', advice: '数秒かかります。' },
       disconnected: { title: '音声と映像が接続されていません。', advice: '引き続き接続を試みています。' },
       good: { title: '接続は良好です。', advice: '対応は必要ありません。' },

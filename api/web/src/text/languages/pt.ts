@@ -123,6 +123,11 @@ export const call: CallTexts = {
     joinToListen: 'Entrar como ouvinte',
     joining: 'Entrando…',
   },
+  queue: {
+    busy: 'O servidor está ocupado.',
+    joinsSoon: 'Mantenha esta página aberta. Você entrará automaticamente.',
+    ahead: (count) => `Pessoas à sua frente: ${number(count)}`,
+  },
   devices: {
     name: (device) => DEVICE[device],
     numbered: (device, index) => `${DEVICE[device]} ${number(index)}`,
@@ -388,6 +393,7 @@ export const call: CallTexts = {
     away: 'Volto já',
     videoUnsupported: (codec) => `Seu navegador não reproduz este vídeo (${codec})`,
     audioUnsupported: (codec) => `Seu navegador não reproduz este áudio (${codec})`,
+    serverBusy: 'Vídeo pausado. O servidor está ocupado.',
     videoPaused: 'Vídeo pausado. Sua conexão está lenta.',
   },
   away: {
@@ -1315,6 +1321,10 @@ export const call: CallTexts = {
   statistics: {
     title: 'Detalhes da conexão',
     verdicts: {
+      serverBusy: {
+        title: 'O servidor está ocupado.',
+        advice: 'Os vídeos podem perder qualidade ou pausar por um tempo. O som continua.',
+      },
       measuring: { title: 'Medindo sua conexão…', advice: 'Isso leva alguns segundos.' },
       disconnected: {
         title: 'O áudio e o vídeo não estão conectados.',

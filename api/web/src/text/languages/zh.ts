@@ -130,6 +130,11 @@ export const call: CallTexts = {
     joinToListen: '加入旁听',
     joining: '正在加入…',
   },
+  queue: {
+    busy: '服务器繁忙。',
+    joinsSoon: '请保持此页面打开，您将自动加入。',
+    ahead: (count) => `排在您前面的人数：${number(count)}`,
+  },
   devices: {
     name: (device) => DEVICE[device],
     numbered: (device, index) => `${DEVICE[device]} ${number(index)}`,
@@ -368,6 +373,7 @@ export const call: CallTexts = {
     away: '马上回来',
     videoUnsupported: (codec) => `您的浏览器无法播放此视频（${codec}）`,
     audioUnsupported: (codec) => `您的浏览器无法播放此音频（${codec}）`,
+    serverBusy: '服务器繁忙，视频已暂停。',
     videoPaused: '您的网速较慢，视频已暂停。',
   },
   away: { leave: '马上回来', back: '我回来了', announcement: (names) => `${list(names)}暂时离开，马上回来` },
@@ -1200,6 +1206,7 @@ export const call: CallTexts = {
   statistics: {
     title: '连接详情',
     verdicts: {
+      serverBusy: { title: '服务器繁忙。', advice: '视频可能会暂时降低画质或暂停，声音不受影响。' },
       measuring: { title: '正在检测网络…', advice: '这需要几秒钟。' },
       disconnected: { title: '声音和视频未连接。', advice: '系统会持续尝试连接。' },
       good: { title: '您的网络状况良好。', advice: '无需任何操作。' },

@@ -1,0 +1,27 @@
+<script lang="ts">
+  // Asks for more of a large roster while the call needs it. Lists of people ask for themselves.
+  import { canModerate } from '@plenary/client';
+
+  import type { Call } from './call.svelte';
+  import { MAX_TILES } from './stage/tiles';
+
+  let { call }: { call: Call } = $props();
+
+  /** The current page and the next one. */
+  const PAGES_AHEAD = 2;
+
+  const { breakouts, chat, roster, view } = $derived(call);
+  /** Hosts, co-hosts, shared screens and the user are always listed. */
+  const mayDropOut = (id: string): boolean => id !== roster.selfId && !canModerate(roster.participants.get(id));
+  const needsAll = $derived(
+    canModerate(roster.self) ||
+      breakouts.isOpen ||
+      call.openPanel === 'breakouts' ||
+      (chat.to !== undefined && mayDropOut(chat.to)) ||
+      call.tiles.some(
+        ({ key, source, participant }) => source === 'camera' && view.isPinned(key) && mayDropOut(participant),
+      ),
+  );
+
+  $effect(() => roster.demand.need(needsAll ? Infinity : (view.page + PAGES_AHEAD) * MAX_TILES));
+</script>
