@@ -26,10 +26,12 @@ use crate::auth::request_key::RequestKey;
 use crate::auth::{Passwords, SigningSecrets, Tokens};
 use crate::balance::clients::Clients;
 use crate::balance::load::{Load, Loads, Placement};
+use crate::balance::redirects::Redirects;
+use crate::balance::{JoinQueue, MediaFailures};
 use crate::batching::Batching;
 use crate::client_address::Proxies;
 use crate::codes::Codes;
-use crate::hub::Hub;
+use crate::hub::{Describe, Hub};
 use crate::limits::background::Background;
 use crate::limits::concurrency::ConcurrencyLimit;
 use crate::limits::connections::ConnectionLimits;
@@ -117,6 +119,9 @@ pub(crate) struct Inner {
     pub(crate) quotas: Quotas,
     pub(crate) connections: ConnectionLimits,
     pub(crate) clients: Clients,
+    pub(crate) joins: JoinQueue,
+    pub(crate) redirects: Redirects,
+    pub(crate) media_failures: MediaFailures,
     /// Limits the standby media sessions per participant.
     pub(crate) prepared: Arc<ConcurrencyLimit>,
     /// Limits the concurrent uploads per participant.
@@ -160,14 +165,14 @@ impl FromRequestParts<Self> for App {
 }
 
 impl App {
-    pub(crate) fn new(settings: Settings, mut services: Services, features: Extensions) -> Self {
+    pub(crate) fn new(settings: Settings, mut services: Services, features: Extensions, describe: Describe) -> Self {
         services.directory = Arc::new(Batching::new(services.directory));
         let mut tokens =
             Tokens::with_keys(&settings.token_keys).with_issuers(settings.issuers.clone()).with_clock(&services.clock);
         if settings.development_tokens {
             tokens.accept_development_tokens();
         }
-        let (hub, shutdown) = (Hub::new(Arc::clone(&services.directory)), CancellationToken::new());
+        let (hub, shutdown) = (Hub::new(Arc::clone(&services.directory), describe), CancellationToken::new());
         let limits = settings.limits;
         let request_key = RequestKey::new(&settings.secret);
         let pseudonyms = Pseudonyms::new(&settings.secret);
@@ -184,6 +189,9 @@ impl App {
             quotas: Quotas::new(limits),
             connections: ConnectionLimits::new(limits),
             clients: Clients::default(),
+            joins: JoinQueue::default(),
+            redirects: Redirects::default(),
+            media_failures: MediaFailures::default(),
             prepared: ConcurrencyLimit::new(PREPARED_PER_PARTICIPANT, 0),
             uploads: ConcurrencyLimit::new(UPLOADS_PER_PARTICIPANT, UPLOADS_MAX),
             background: Background::default(),

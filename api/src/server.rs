@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
 use crate::app::{App, Services};
-use crate::balance::clients::Clients;
+use crate::balance::{Clients, JoinQueue, MediaFailures};
 use crate::features::participants::audience::Audience;
 use crate::features::reactions::collector::Reactions;
 use crate::features::whiteboards::Whiteboards;
@@ -72,7 +72,7 @@ impl Server {
     pub fn new(settings: Settings, services: Services, whiteboards: Whiteboards) -> Self {
         let mut features = features::state(settings.limits, whiteboards);
         features.insert(Arc::new(Applications(livekit::reader)));
-        let app = App::new(settings, services, features);
+        let app = App::new(settings, services, features, features::participants::view::describe_member);
         let rest = InProcess::new(routes::finish(routes::routes(&app), app.clone()));
         let socket_io = SocketIo::new(app.clone(), rest.clone());
         Self {
@@ -118,6 +118,18 @@ impl Server {
     #[must_use]
     pub fn clients(&self) -> Clients {
         self.app.clients.clone()
+    }
+
+    /// The queue in which joins wait while this node is busy.
+    #[must_use]
+    pub fn join_queue(&self) -> JoinQueue {
+        self.app.joins.clone()
+    }
+
+    /// The clients that can't connect their media to this node.
+    #[must_use]
+    pub fn media_failures(&self) -> MediaFailures {
+        self.app.media_failures.clone()
     }
 
     /// All routes. If the site has a path prefix, they work with and without it, because some proxies strip it.

@@ -11,6 +11,7 @@ mod features;
 mod flood;
 mod https;
 mod input;
+mod large_rosters;
 mod limits;
 mod livekit;
 mod log_entries;

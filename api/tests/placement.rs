@@ -90,6 +90,25 @@ async fn simultaneous_first_joins_agree_despite_different_views_of_the_load() {
 }
 
 #[tokio::test]
+async fn released_clients_are_sent_through_the_site_after_a_failed_redirect() {
+    let [a, b, ..] = &cluster(PlacementPolicy::Room).await;
+    let (meeting, own) = (start(a, json!({})).await, "https://a.example.org");
+    let name = Command::NameNode { node: a.world.media.node().0, host: "a".to_owned(), url: own.to_owned() };
+    a.world.directory.propose(None, name).await.unwrap();
+    let _first = [join_via(a, &[], &meeting, 0).await, join_via(a, &[], &meeting, 1).await];
+    let join = async |user, redirect: bool, queue: bool| {
+        let mut request = join_request(b, &meeting, user).await;
+        (request["redirect"], request["queue"]) = (redirect.into(), queue.into());
+        b.connect_securely("/ws", "203.0.113.9").await.unwrap().ask(request).await
+    };
+    assert_eq!(join("ada", true, false).await["to"]["url"], own);
+    assert_eq!(join("ada", false, false).await["type"], "joined");
+    let redirect = join("bob", true, false).await;
+    assert!(redirect["to"]["url"].as_str().is_some_and(|url| url.ends_with(&format!("/node/{}", id(a)))), "{redirect}");
+    assert_eq!(join("eve", true, true).await["to"]["url"], own, "a current client tries both");
+}
+
+#[tokio::test]
 async fn a_meeting_uses_one_node_in_each_zone() {
     let [a, b, c, x] = &cluster(PlacementPolicy::Room).await;
     let y = &serve(x.world.neighbour().await, PlacementPolicy::Room).await;

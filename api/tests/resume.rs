@@ -73,6 +73,29 @@ async fn a_client_continues_with_its_ticket_while_there_is_no_quorum() {
 }
 
 #[tokio::test]
+async fn a_call_survives_failovers_that_were_never_committed() {
+    let open = LiveServer::new().await;
+    let (meeting, _) = open.world.live().await;
+    let (_first, mut joined) = open.joined(&meeting, "host").await;
+    open.world.directory.set_available(false);
+    for _ in 0..3 {
+        let mut lost = open.connect().await;
+        joined = lost.ask(resume(&meeting, &joined)).await;
+        assert_eq!(joined["type"], "joined", "{joined}");
+        lost.close(1000).await;
+    }
+    let mut overtaken = open.connect().await;
+    joined = overtaken.ask(resume(&meeting, &joined)).await;
+    open.world.directory.set_available(true);
+    let mut last = open.connect().await;
+    let session: SessionId = last.ask(resume(&meeting, &joined)).await["session"].as_str().unwrap().parse().unwrap();
+    assert_eq!(last.ask(json!({"type": "hand", "raised": true})).await["type"], "ok");
+    let state = open.world.directory.read_local();
+    assert_eq!(state.roster(meeting.parse().unwrap()).map(|one| one.session).collect::<Vec<_>>(), [Some(session)]);
+    assert_eq!(overtaken.push("closed").await["code"], "session_continued");
+}
+
+#[tokio::test]
 async fn a_client_can_disconnect_before_the_directory_knows_its_new_session() {
     let open = LiveServer::new().await;
     let (meeting, _) = open.world.live().await;

@@ -81,6 +81,9 @@ fn all(version: u8) -> Lines {
     if version >= 3 {
         add::<DiskStatus, _>(to, "disk status", version);
     }
+    if version >= 5 {
+        add::<plenary_directory::model::NodeFault, _>(to, "node fault", version);
+    }
     add::<ParticipantStatus, _>(to, "participant status", version);
     add::<PollKind, _>(to, "poll kind", version);
     add::<PollStatus, _>(to, "poll status", version);

@@ -6,6 +6,7 @@
 //! trips, and `disks` keeps it working around a full disk. If the majority is permanently lost, `recovery` continues with
 //! one survivor. openraft's types never leave this crate.
 
+mod acknowledge;
 mod compaction;
 mod compare;
 pub(crate) mod config;
@@ -21,6 +22,7 @@ mod measure;
 mod membership;
 mod network;
 mod node;
+mod pending;
 mod probe;
 mod propose;
 mod read;

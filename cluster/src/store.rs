@@ -39,6 +39,7 @@ mod rows;
 mod snapshot;
 mod space;
 mod sync;
+pub(crate) mod sync_time;
 mod wal;
 
 #[cfg(test)]

@@ -4,3 +4,4 @@ pub(crate) mod cpu;
 pub(crate) mod drain;
 pub(crate) mod load;
 mod shedder;
+mod usage;

@@ -152,7 +152,8 @@ fn span(duration: Duration) -> String {
 }
 
 fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
-    Ok(tokio::runtime::Builder::new_multi_thread().enable_all().build()?)
+    // A thread reports its progress to the watchdog only after this many tasks. The default of 61 can take too long.
+    Ok(tokio::runtime::Builder::new_multi_thread().event_interval(13).enable_all().build()?)
 }
 
 #[cfg(test)]

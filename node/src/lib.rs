@@ -13,6 +13,7 @@ mod doctor;
 pub mod features;
 mod ffmpeg;
 pub mod gateway;
+mod health;
 pub mod link;
 pub mod membership;
 mod memory;

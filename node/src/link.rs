@@ -25,6 +25,7 @@ mod accept;
 pub(crate) mod address_book;
 mod congestion;
 mod control;
+pub(crate) mod exits;
 mod keys;
 mod media;
 mod race;

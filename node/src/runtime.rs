@@ -112,6 +112,7 @@ impl Node {
             server = server.with_https_on(gateway.https());
         }
         parts.start_quality(&mut tasks, &server);
+        parts.start_health_monitor(&mut tasks, &server);
         let drainer = parts.start_balancing(&mut tasks, &server);
         let listener = tokio::net::TcpListener::from_std(listener)?;
         tasks.spawn("API server", |cancelled| async move { server.run(listener, cancelled).await });

@@ -7,6 +7,7 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use tokio::runtime::Handle;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep_until};
 
 static ORIGIN: OnceLock<Instant> = OnceLock::new();
@@ -30,6 +31,12 @@ pub(crate) fn interval(period: Duration) -> Interval {
 /// Sleeps until the next multiple of `period`.
 pub(crate) async fn next(period: Duration) {
     sleep_until(latest(origin(), Instant::now(), period) + period).await;
+}
+
+/// The total time that a runtime's threads have spent on tasks. They report it when they go idle or poll for I/O.
+pub(crate) fn busy_time(runtime: &Handle) -> Duration {
+    let metrics = runtime.metrics();
+    (0..metrics.num_workers()).map(|worker| metrics.worker_total_busy_duration(worker)).sum()
 }
 
 /// The latest multiple of `period` since `origin`.

@@ -1,6 +1,7 @@
 //! The media workers, and the adapters that connect them to the API, the directory, the media link and recorders.
 
 mod conversion;
+mod costs;
 pub mod driver;
 mod load_meter;
 pub mod media_adapter;

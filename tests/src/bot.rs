@@ -200,7 +200,7 @@ pub fn ignore_notifications() -> Listener {
 }
 
 /// The address in a URL such as `http://127.0.0.1:4500`.
-fn address(url: &str) -> Option<SocketAddr> {
+pub(crate) fn address(url: &str) -> Option<SocketAddr> {
     url.strip_prefix("http://")?.trim_end_matches('/').parse().ok()
 }
 

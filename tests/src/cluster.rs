@@ -127,6 +127,15 @@ impl Cluster {
     /// # Errors
     /// As [`Cluster::start`], and when there is no C compiler.
     pub async fn start_with_fault_controls(count: usize) -> Result<(Self, Vec<FaultControl>)> {
+        Self::start_disturbable(count, "", None).await
+    }
+
+    /// Like [`Cluster::start_with_fault_controls`], with settings, and on the hosts of a network if there is one.
+    pub async fn start_disturbable(
+        count: usize,
+        settings: &'static str,
+        lan: Option<&Lan>,
+    ) -> Result<(Self, Vec<FaultControl>)> {
         let folder = Self::folder()?;
         let library = PreloadLibrary::build(folder.path())?;
         let (mut nodes, mut controls) = (Vec::new(), Vec::new());
@@ -134,11 +143,16 @@ impl Cluster {
             let folder_of_node = Self::node_folder(&folder, number);
             std::fs::create_dir_all(&folder_of_node)?;
             let control = FaultControl::new(&folder_of_node, &library)?;
-            let host = HostOptions { environment: control.environment(), ..HostOptions::default() };
-            nodes.push(Node::new(folder_of_node, 1, "", host)?);
+            let mut host = HostOptions { environment: control.environment(), ..HostOptions::default() };
+            if let Some(lan) = lan {
+                (host.namespace, host.address) = (Some(lan.namespace(number)), lan.address(number).into());
+            }
+            nodes.push(Node::new(folder_of_node, 1, settings, host)?);
             controls.push(control);
         }
-        Ok((Self::create(folder, nodes).await?, controls))
+        let mut cluster = Self::create(folder, nodes).await?;
+        cluster.settings = settings;
+        Ok((cluster, controls))
     }
 
     /// Starts `count` nodes, each with its data folder on a volume of `mib` MiB in memory.

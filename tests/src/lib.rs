@@ -12,6 +12,8 @@
 
 mod binary;
 pub mod bot;
+pub mod bystanders;
+pub mod cgroup;
 pub mod chaos;
 mod clip;
 mod clock;
@@ -34,6 +36,7 @@ mod rest;
 mod results;
 mod search;
 mod signalling;
+pub mod student;
 mod turn;
 mod wait;
 
@@ -46,7 +49,7 @@ pub use ivf::Ivf;
 pub use lan::Lan;
 pub use log::error_lines;
 pub use network::{Conditions, Network};
-pub use node::{HostOptions, Node, Ports};
+pub use node::{DEFAULTS, HostOptions, Node, Ports};
 pub use player::Player;
 pub use quic_client::{CertificateAuthority, Credentials, QuicClient, Validity, connect, rejection, rejection_with};
 pub use report::{report_duration, say, setting, test_size};

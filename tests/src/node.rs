@@ -1,5 +1,6 @@
 //! One `plenary node` process.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -27,6 +28,9 @@ const NO_LOAD_LIMITS: &str = "soft_limit = 0\nhard_limit = 0\n";
 
 /// Keeps participants on the node that a test has chosen for them.
 const BY_ARRIVAL: &str = "placement = \"arrival\"\n";
+
+/// Settings that leave placement and all limits at the product's defaults.
+pub const DEFAULTS: &str = "# The default placement, hard_limit and [limits].\n";
 
 /// The timeout of a request to the admin socket. A healthy node responds much faster, unless the machine is busy.
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
@@ -344,6 +348,13 @@ impl Node {
         let status = self.admin_request(&"status".into()).await?;
         ensure!(status["error"].is_null(), "{status}");
         Ok(status)
+    }
+
+    /// The epochs of the nodes that are up, by id. A node that was declared down returns with another epoch.
+    pub async fn epochs(&self) -> Result<BTreeMap<u64, u64>> {
+        let status = self.status().await?;
+        let up = status["nodes"].as_array().into_iter().flatten().filter(|node| node["status"] == "up");
+        up.map(|node| node["id"].as_u64().zip(node["epoch"].as_u64()).context("a node's id and epoch")).collect()
     }
 
     /// Sends a request directly to the admin socket and returns the response.

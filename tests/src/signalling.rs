@@ -1,15 +1,16 @@
 //! A minimal client of the signalling WebSocket.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{Instant, sleep};
 use tokio_tungstenite::tungstenite::Message;
-use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async_with_config};
+use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
+use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, client_async_with_config, connect_async_with_config};
 
 use crate::wait::{DEADLINE, RETRY_AFTER};
 
@@ -38,6 +39,16 @@ impl Signalling {
         let connecting = connect_async_with_config(format!("ws://{node}/ws"), None, true);
         let (socket, _) = connecting.await.context("WebSocket")?;
         Ok(Self { socket, last: 0 })
+    }
+
+    /// Connects from a local address, with buffers that are small enough for thousands of connections.
+    pub async fn open_from(local: IpAddr, node: SocketAddr) -> Result<Self> {
+        let socket = TcpSocket::new_v4()?;
+        socket.bind((local, 0).into())?;
+        socket.set_nodelay(true)?;
+        let (stream, config) =
+            (MaybeTlsStream::Plain(socket.connect(node).await?), WebSocketConfig::default().read_buffer_size(8192));
+        Ok(Self { socket: client_async_with_config(format!("ws://{node}/ws"), stream, Some(config)).await?.0, last: 0 })
     }
 
     /// Connects and joins.

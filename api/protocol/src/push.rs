@@ -45,6 +45,19 @@ pub enum Push {
         reset: bool,
         /// The changes, in order.
         changes: Vec<RosterChange>,
+        /// The number of participants, if `limit_roster` leaves some out.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        total: Option<u32>,
+    },
+    /// The node is busy, and the `join` waits in its queue. Repeated every two seconds, if `join` had `queue`.
+    Queued {
+        /// At most this many people of the meeting are ahead.
+        ahead: u32,
+    },
+    /// Whether the node is overloaded, and therefore sends the client smaller video or pauses some. Audio continues.
+    Busy {
+        /// While true, `paused` does not mean that the client's connection is weak.
+        busy: bool,
     },
     /// The listed slots now show a different track. All other slots are unchanged.
     Slots {
@@ -70,8 +83,8 @@ pub enum Push {
         #[serde(default)]
         bitrates: Vec<u32>,
     },
-    /// The listed video tracks are paused, because the client has too little bandwidth for both them and audio. They
-    /// resume automatically. The list is complete: any track that is not listed is not paused.
+    /// The listed video tracks are paused, because the client has too little bandwidth for both them and audio, or the
+    /// node is `busy`. They resume automatically. The list is complete: any other track is not paused.
     Paused {
         /// The paused tracks.
         pictures: Vec<PausedPicture>,

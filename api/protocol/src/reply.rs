@@ -77,6 +77,9 @@ pub struct Joined {
     pub meeting: MeetingInfo,
     /// All connected participants, including the client, as of `revision`.
     pub roster: Vec<Member>,
+    /// The number of participants, if `limit_roster` leaves some out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<u32>,
     /// The directory revision that `roster` reflects. `roster` pushes have later revisions.
     pub revision: u64,
     /// The ICE servers for the `RTCPeerConnection`.

@@ -47,6 +47,22 @@ pub enum Request {
         /// The client encrypts its media end to end. An encrypted meeting refuses other clients with `E2EE_REQUIRED`.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         e2ee: bool,
+        /// The client waits for as long as it gets `queued`. Other clients get `NODE_FULL` after five seconds in a busy
+        /// node's queue.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        queue: bool,
+        /// As `limit` of the request `limit_roster`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        roster_limit: Option<u32>,
+    },
+    /// Asks for only a part of the roster once the meeting has more than 100 participants. The part has the client
+    /// itself and the first `limit` participants in this order: hosts, co-hosts, presenters, shared screens and
+    /// spotlights; open microphones; raised hands; cameras; all others, oldest first. A participant who drops out of it
+    /// is reported as `left`.
+    LimitRoster {
+        /// Omit it to get the whole roster, which is the default.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        limit: Option<u32>,
     },
     /// Announces a join, so that the client can connect its media in advance with one `offer`. It needs no token: the
     /// client is not in the meeting, and no media flows before `join`, which must follow within ten minutes. The reply

@@ -83,6 +83,8 @@ fn requests() {
             resume: None,
             redirect: false,
             e2ee: false,
+            queue: false,
+            roster_limit: None,
         },
         &json!({"v": 1, "id": 7, "type": "join", "token": "eyJ", "meeting": "meeting_1",
                 "client": {"name": "plenary-web", "version": "0.1.0"}}),
@@ -90,7 +92,16 @@ fn requests() {
     let tracks = vec![TrackInfo { source: SourceName::Microphone, muted: true }];
     let resume = Some(ResumedSession { session: text("session_1"), tracks });
     request(
-        Request::Join { token: text("eyJ"), meeting: text("meeting_1"), client, resume, redirect: true, e2ee: true },
+        Request::Join {
+            token: text("eyJ"),
+            meeting: text("meeting_1"),
+            client,
+            resume,
+            redirect: true,
+            e2ee: true,
+            queue: false,
+            roster_limit: None,
+        },
         &json!({"v": 1, "id": 7, "type": "join", "token": "eyJ", "meeting": "meeting_1",
                 "client": {"name": "plenary-web", "version": "0.1.0"},
                 "resume": {"session": "session_1", "tracks": [{"source": "microphone", "muted": true}]},
@@ -160,6 +171,7 @@ fn requests() {
         &json!({"v": 1, "id": 7, "type": "interest", "audio": false, "video": {"mode": "tracks", "tracks": [
                 {"participant": "participant_1", "source": "screen", "width": 640, "height": 360}]}}),
     );
+    request(Request::LimitRoster { limit: Some(50) }, &json!({"v": 1, "id": 7, "type": "limit_roster", "limit": 50}));
     request(Request::Keyframe { mid: text("4") }, &json!({"v": 1, "id": 7, "type": "keyframe", "mid": "4"}));
     let (method, path, idempotency_key) = (text("POST"), text("chat"), Some(text("a1")));
     request(
@@ -186,6 +198,7 @@ fn replies() {
             node: 2,
             meeting: MeetingInfo { id: text("meeting_1"), name: text("Weekly"), e2ee: false },
             roster: vec![ada()],
+            total: None,
             revision: 41,
             ice_servers: vec![turn],
             pool: PoolSize { audio: 3, video: 4 },
@@ -239,10 +252,13 @@ fn replies() {
 
 #[test]
 fn pushes() {
+    push(Push::Queued { ahead: 120 }, &json!({"v": 1, "seq": 3, "type": "queued", "ahead": 120}));
+    push(Push::Busy { busy: true }, &json!({"v": 1, "seq": 3, "type": "busy", "busy": true}));
     push(
         Push::Roster {
             revision: 42,
             reset: false,
+            total: None,
             changes: vec![RosterChange::Set { member: ada() }, RosterChange::Left { id: text("participant_2") }],
         },
         &json!({"v": 1, "seq": 3, "type": "roster", "revision": 42, "reset": false, "changes": [

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use plenary_directory::model::{MeetingId, NodeId, ParticipantId};
+use plenary_directory::model::{MeetingId, NodeId, ParticipantId, SessionId};
 use plenary_protocol::MoveReason;
 use tokio::sync::watch;
 use uuid::Uuid;
@@ -54,11 +54,13 @@ struct Client {
     asked_at: Option<Instant>,
     /// Set if the client is in `rooms`.
     member: Option<(MeetingId, ParticipantId)>,
+    /// Set if the session can move to another media worker.
+    session: Option<SessionId>,
 }
 
 impl Client {
     const fn new(orders: watch::Sender<Order>, is_movable: bool) -> Self {
-        Self { orders, is_movable, asked_at: None, member: None }
+        Self { orders, is_movable, asked_at: None, member: None, session: None }
     }
 
     /// Whether the client can be asked to move now.
@@ -105,7 +107,7 @@ pub(crate) enum Order {
     },
     /// Continue on the given node with the rest of the meeting, because this one is overloaded.
     Shed(NodeId),
-    /// Continue on the given node, which serves other people of the meeting.
+    /// Continue on the given node, which serves other people of the meeting. It can be this one.
     Gather(NodeId),
     /// Continue on a new connection, because the node that forwards this one stops.
     Reconnect,
@@ -172,6 +174,28 @@ impl Clients {
             connected.shed_at = Some(now);
         }
         asked
+    }
+
+    /// Asks `most` clients with one of these sessions to continue on this node, which gives them another media worker.
+    /// The newest go first, so that a lecturer usually stays. Returns how many were asked.
+    pub fn ask_to_change_worker(
+        &self,
+        now: Instant,
+        this: NodeId,
+        sessions: &BTreeSet<SessionId>,
+        most: usize,
+    ) -> usize {
+        let mut connected = self.0.connected.lock();
+        let is_chosen =
+            |client: &&mut Client| client.is_due(now) && client.session.is_some_and(|id| sessions.contains(&id));
+        let mut chosen: Vec<_> = connected.clients.values_mut().rev().filter(is_chosen).collect();
+        chosen.sort_by_key(|client| client.asked_at);
+        chosen.truncate(if self.is_draining() { 0 } else { most });
+        for client in &mut chosen {
+            client.asked_at = Some(now);
+            client.orders.send_replace(Order::Gather(this));
+        }
+        chosen.len()
     }
 
     /// The meetings whose clients move together, oldest first.
@@ -287,6 +311,12 @@ impl Presence {
         if let Some(client) = connected.clients.get_mut(&self.id) {
             client.member = Some((meeting, participant));
             connected.rooms.entry(meeting).or_default().insert(self.id);
+        }
+    }
+
+    pub(crate) fn set_session(&self, session: SessionId) {
+        if let Some(client) = self.clients.0.connected.lock().clients.get_mut(&self.id) {
+            client.session = Some(session);
         }
     }
 

@@ -298,7 +298,9 @@ impl Loads {
         let is_busy = own.used >= self.0.limits.soft;
         let others = if is_busy { self.candidates(state, this, Some(meeting)) } else { Vec::new() };
         let place = self.0.limits.place(own.used, &others);
-        if place == Placement::Here && state.node(this).is_some_and(|node| !node.disk.has_space()) {
+        if place == Placement::Here
+            && state.node(this).is_some_and(|node| !node.disk.has_space() || node.health.on_probation)
+        {
             return self.place_elsewhere(state, this, meeting).map_or(place, Placement::Better);
         }
         // Nodes of Plenary 0.1 don't report their load and may have spare capacity. If there is such a node, accept

@@ -28,6 +28,22 @@ pub(crate) fn shared_standbys<'s>(
     Some([first].into_iter().chain(open().filter(|node| node.id != first.id)).take(STANDBYS).collect())
 }
 
+/// The standbys while this node has no quorum. Each round puts another voter first. One that belongs to a majority knows
+/// that this node is down, and asks the client to move.
+pub(crate) fn in_search_of_majority<'s>(
+    state: &'s State,
+    voters: &[NodeId],
+    this: NodeId,
+    meeting: MeetingId,
+    round: usize,
+) -> Vec<&'s Node> {
+    let others: Vec<&Node> = voters.iter().filter(|id| **id != this).filter_map(|id| state.node(*id)).collect();
+    let first = round.checked_rem(others.len()).map(|index| others[index]);
+    let rest =
+        successors(state, this, meeting).into_iter().filter(|node| first.is_none_or(|first| first.id != node.id));
+    first.into_iter().chain(rest).take(STANDBYS).collect()
+}
+
 /// The other available nodes, in the order in which a meeting prefers them.
 pub(super) fn successors(state: &State, this: NodeId, meeting: MeetingId) -> Vec<&Node> {
     let zone = state.node(this).map_or("", |node| node.zone.as_str());

@@ -99,8 +99,10 @@ pub enum MediaEvent {
         bitrates: Vec<u32>,
     },
     /// The complete list of subscribed video tracks that are paused, because the client's available bandwidth is too
-    /// low.
+    /// low, or the worker is busy.
     Paused(Vec<(ParticipantId, Source)>),
+    /// Whether the client gets less video because its worker is overloaded.
+    Busy(bool),
     /// The complete list of subscribed tracks that the client can't decode, because its offer has none of their
     /// codecs. Each has the name of its codec.
     Unsupported(Vec<(ParticipantId, Source, String)>),

@@ -20,4 +20,9 @@ pub trait Peers: Send + Sync + 'static {
     ///
     /// The result is an error if the node can't be reached.
     fn open(&self, node: NodeId) -> BoxFuture<'_, io::Result<PeerStream>>;
+
+    /// Completes as soon as a node's process is known to have ended, which can be long before it is declared down.
+    fn exit_of(&self, _node: NodeId) -> Option<BoxFuture<'static, ()>> {
+        None
+    }
 }

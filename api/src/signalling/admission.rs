@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
-use super::placement::{check_placement, workers_full};
+use super::placement::{check_placement, has_session, workers_full};
 use super::prepared::PreparedSession;
 use super::resume::{ResumedSession, resumption};
 use super::session::Admission;
@@ -22,11 +22,12 @@ use super::wire::{error, field_error, propose_error, published_tracks, rejected}
 use crate::app::App;
 use crate::archives::IfUnreadable;
 use crate::auth::{Grant, Ticket, TokenError};
+use crate::balance::join_queue::Lane;
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER, Viewer};
 use crate::features::participants::view::member_of;
 use crate::http::access::check_viewer;
-use crate::hub::Subscription;
+use crate::hub::{Interest, RosterView, Subscription};
 use crate::input;
 use crate::ports::media::{MediaCommand, MediaError, MediaEvent, SessionHandle, SessionRequest};
 
@@ -44,6 +45,8 @@ pub(super) struct OpenedSession {
     pub(super) admission: Admission,
     pub(super) events: mpsc::Receiver<MediaEvent>,
     pub(super) subscription: Subscription,
+    /// Set in a large meeting. The roster in `admission` is empty then.
+    pub(super) roster: Option<RosterView>,
     /// Keeps the client counted in the audience. Set only for viewers.
     pub(super) viewer: Option<Viewer>,
     /// The content of the client's token.
@@ -57,20 +60,40 @@ pub(super) struct OpenedSession {
 pub(super) struct Entry {
     pub(super) grant: Grant,
     /// The session that the client continues, and the tracks that it publishes.
-    continues: Option<(SessionId, Vec<PublishedTrack>)>,
+    pub(super) continues: Option<(SessionId, Vec<PublishedTrack>)>,
     /// The client has a ticket for the old session, so the new session can open before the directory confirms it.
     has_ticket: bool,
     /// The client may be redirected to another node even if this node is not full.
     pub(super) redirect: bool,
     /// The client encrypts its media end to end.
     pub(super) e2ee: bool,
+    pub(super) roster_limit: Option<u32>,
     /// The media session that the client has connected in advance, and its events.
     pub(super) prepared: Option<(PreparedSession, mpsc::Receiver<MediaEvent>)>,
 }
 
 impl From<Grant> for Entry {
     fn from(grant: Grant) -> Self {
-        Self { grant, continues: None, has_ticket: false, redirect: false, e2ee: false, prepared: None }
+        Self {
+            grant,
+            continues: None,
+            has_ticket: false,
+            redirect: false,
+            e2ee: false,
+            roster_limit: None,
+            prepared: None,
+        }
+    }
+}
+
+impl Entry {
+    pub(super) fn lane(&self, state: &State) -> Lane {
+        let resumes = self.has_ticket || self.continues.is_some() && has_session(state, &self.grant);
+        match (resumes, self.grant.role.can_moderate()) {
+            (true, _) => Lane::Resume,
+            (false, true) => Lane::Host,
+            (false, false) => Lane::Session(self.grant.meeting),
+        }
     }
 }
 
@@ -241,7 +264,7 @@ fn is_admitted(state: &State, grant: &Grant) -> Result<bool, ProtocolError> {
 }
 
 async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) -> Result<OpenedSession, ProtocolError> {
-    let Entry { grant, continues, has_ticket, redirect, e2ee: _, prepared } = entry;
+    let Entry { grant, continues, has_ticket, redirect, e2ee: _, roster_limit, prepared } = entry;
     let record = running_meeting(state, grant.meeting)?;
     // Without a ticket, the directory decides whether there is a session to continue.
     let is_continued = has_ticket || continues.is_some() && !grant.audience;
@@ -253,9 +276,12 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
     let permit = grant.audience.then(|| app.feature::<Audience>().reserve(grant.meeting, address)).transpose();
     let permit = permit.map_err(|_| too_many_viewers())?;
     // Subscribe before opening the session, so that no update is missed.
-    let subscription = app.hub.subscribe(grant.meeting);
-    let session = SessionId::from_uuid(Uuid::now_v7());
+    let subscription = app.hub.subscribe(grant.meeting, Interest::Session(grant.participant));
     let Grant { meeting, participant, audience, .. } = grant;
+    let session = match &continues {
+        Some((earlier, _)) if !audience => state.successor_of(meeting, participant, *earlier, Uuid::now_v7()),
+        Some(_) | None => SessionId::from_uuid(Uuid::now_v7()),
+    };
     let room = state.media_room(meeting, participant).unwrap_or(record.room);
     let prepared = prepared.filter(|(prepared, _)| prepared.belongs_to(&grant));
     let is_prepared = prepared.is_some();
@@ -313,6 +339,7 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         // If this fails, the session's events end, which closes the connection and the session in the directory.
         let _ = prepared.start(SessionRequest { room, ..request });
     }
+    let roster = subscription.roster(&state, participant, roster_limit);
     let joined = Joined {
         participant: grant.participant.to_string(),
         session: session.to_string(),
@@ -320,8 +347,10 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         meeting: MeetingInfo { id: grant.meeting.to_string(), name: record.name.clone(), e2ee: record.e2ee },
         roster: state
             .roster(grant.meeting)
+            .take_while(|_| roster.is_none())
             .map(|entry| member_of(&entry, |id| state.is_unverified(grant.meeting, id)))
             .collect(),
+        total: None,
         revision: state.revision(),
         ice_servers: app.ice_servers(&grant.participant),
         pool: INITIAL_POOL,
@@ -345,7 +374,7 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
     };
     let viewer = permit.map(|permit| app.feature::<Audience>().add(grant.meeting, grant.participant, permit));
     let resumed = resumed.filter(|_| is_resuming);
-    Ok(OpenedSession { admission, events: handle.events, subscription, viewer, grant, resumed })
+    Ok(OpenedSession { admission, events: handle.events, subscription, roster, viewer, grant, resumed })
 }
 
 /// The participant's sources that were muted by the log entry at `revision`. These must be looked up, because the

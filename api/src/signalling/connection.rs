@@ -9,6 +9,7 @@ mod measure;
 mod moving;
 mod output;
 mod preparing;
+mod queueing;
 mod rest;
 mod waiting;
 mod wake;
@@ -20,11 +21,11 @@ use std::time::Duration;
 
 use axum::extract::ws::Message;
 use axum::http::HeaderMap;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Sink, Stream, StreamExt};
 use plenary_directory::model::{MeetingId, ParticipantId, SessionId, Timestamp};
-use plenary_protocol::{ErrorCode, ProtocolError, Reply, ServerFrame, StandbyNode, WaitingRoomMessage};
+use plenary_protocol::{ErrorCode, MoveReason, ProtocolError, Reply, ServerFrame, StandbyNode, WaitingRoomMessage};
 use tokio::sync::{RwLock, mpsc, oneshot, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
@@ -37,18 +38,19 @@ use self::wake::{
     viewer_replaced, weak_connections_changed,
 };
 use self::whiteboards::ReadyRequest;
-use super::admission::{Decision, OpenedSession, WaitingClient};
+use super::admission::{Decision, Entry, OpenedSession, WaitingClient};
 use super::pace::Pace;
 use super::prepared::PreparedSession;
 use super::session::Session;
 use crate::app::App;
 use crate::auth::{Grant, Ticket, TokenKeys};
 use crate::balance::clients::Presence;
+use crate::balance::join_queue::Place;
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::Viewer;
 use crate::features::whiteboards::OpenWhiteboards;
 use crate::http::in_process::InProcess;
-use crate::hub::{MeetingUpdate, Subscription};
+use crate::hub::{MeetingUpdate, RosterView, Subscription};
 use crate::input::encoding::decode;
 use crate::limits::connections::ConnectionPermits;
 use crate::ports::media::MediaEvent;
@@ -74,6 +76,8 @@ const TIME_TO_MOVE: Duration = Duration::from_secs(20);
 
 /// The result of an operation that involves the directory.
 enum Completed {
+    /// A join is still waiting for its turn.
+    Queued(Place, Box<Entry>),
     Admission(Result<Decision, ProtocolError>),
     /// The directory has accepted or rejected a resumed session.
     Resumed(Result<u64, ProtocolError>),
@@ -119,6 +123,8 @@ pub(crate) struct Connection<Tx, Rx> {
     pub(super) media_owner: Option<oneshot::Sender<mpsc::Receiver<MediaEvent>>>,
     media_setup: MediaSetup,
     subscription: Option<Subscription>,
+    /// The members of a large meeting as JSON, until they are sent in `joined`.
+    joined_roster: String,
     /// Notices from the room bus.
     notices: Option<Listener>,
     weak_connections: Option<watch::Receiver<WeakInMeeting>>,
@@ -140,6 +146,8 @@ pub(crate) struct Connection<Tx, Rx> {
     join_by: Instant,
     /// Set while the connection stands by for a session on another node.
     stands_by: Option<Ticket>,
+    /// Completes when the process of that node ends. A client whose connection is forwarded can't see that itself.
+    node_exit: Option<BoxFuture<'static, ()>>,
     /// The meeting that the client has named in `prepare`.
     prepares_for: Option<MeetingId>,
     /// The media session, if the client has sent an offer before `join`. Its events go to `events`.
@@ -193,6 +201,7 @@ where
             turn_credentials_at: app.services.clock.now(),
             node_changes: app.hub.node_changes(),
             key_changes: app.tokens.key_changes(),
+            media_setup: MediaSetup::new(app.media_failures.clone(), address),
             app,
             address,
             site: None,
@@ -209,8 +218,8 @@ where
             responses: FuturesOrdered::new(),
             events: None,
             media_owner: None,
-            media_setup: MediaSetup::default(),
             subscription: None,
+            joined_roster: String::new(),
             notices: None,
             weak_connections: None,
             notices_paid_at: now(),
@@ -222,6 +231,7 @@ where
             viewer: None,
             join_by: now() + JOIN_TIMEOUT,
             stands_by: None,
+            node_exit: None,
             prepares_for: None,
             prepared: None,
             standbys: Vec::new(),
@@ -269,6 +279,7 @@ where
                 order = ordered(&mut self.presence), if self.presence.is_some() => Wake::Ordered(order),
                 () = join_overdue(&self.session, self.join_by) => Wake::JoinDeadline,
                 Ok(()) = self.node_changes.changed() => Wake::NodesChanged,
+                Some(()) = OptionFuture::from(self.node_exit.as_mut()) => Wake::NodeExited,
                 Ok(()) = self.key_changes.changed() => Wake::KeysChanged,
                 () = deadline(self.superseded_until), if self.superseded_until.is_some() => Wake::SupersededDeadline,
                 () = viewer_replaced(&self.viewer), if self.viewer.is_some() => Wake::ViewerReplaced,
@@ -321,6 +332,7 @@ where
                 self.check_standby();
                 self.refresh_standbys();
             }
+            Wake::NodeExited => self.call_client(MoveReason::NodeDown),
             Wake::KeysChanged => self.handle_new_keys(),
             Wake::SupersededDeadline => self.session.handle_continued(),
             Wake::JoinDeadline => self.session.handle_join_deadline(),
@@ -358,6 +370,7 @@ where
     fn completed(&mut self, completed: Completed) {
         self.is_in_doubt |= completed.is_in_doubt();
         match completed {
+            Completed::Queued(place, entry) => self.still_queued(place, *entry),
             Completed::Admission(Ok(Decision::Waiting(waiting))) => {
                 self.granted = Some((waiting.grant.clone(), now()));
                 self.stands_by = None;
@@ -365,7 +378,11 @@ where
                 self.register_presence();
             }
             Completed::Admission(Ok(Decision::Opened(opened))) => {
-                let OpenedSession { mut admission, events, subscription, viewer, grant, resumed } = *opened;
+                let OpenedSession { mut admission, events, subscription, viewer, grant, resumed, roster } = *opened;
+                if let Some(mut roster) = roster {
+                    (self.joined_roster, admission.joined.total) = roster.open(self.session.roster_limit);
+                    self.session.roster = Some(roster);
+                }
                 (self.waiting, self.stands_by, self.is_sent_away) = (None, None, false);
                 self.register_session(&mut admission);
                 self.viewer = viewer;
@@ -416,13 +433,20 @@ where
         let Some((meeting, me, _)) = self.opened else { return };
         let missed = updates.iter().any(|update| matches!(update, MeetingUpdate::Reset));
         if missed {
-            self.session.handle_reset(&self.app.directory().read_local());
-            return;
+            let state = self.app.directory().read_local();
+            self.session.roster = self.subscription.as_ref().and_then(|updates| updates.roster(&state, me, None));
+            return self.session.handle_reset(&state);
+        }
+        for update in updates {
+            if let MeetingUpdate::Events(_, Some(roster)) = update {
+                self.session.roster.get_or_insert_with(|| RosterView::new(Arc::clone(roster), me)).advance(roster);
+            }
         }
         let events = updates.iter().flat_map(|update| match update {
-            MeetingUpdate::Events(events) => events.iter(),
+            MeetingUpdate::Events(events, _) => events.iter(),
             MeetingUpdate::Reset => [].iter(),
         });
+        let events = events.map(Arc::as_ref);
         self.session.handle_events(events.filter(|one| access::may_receive(&self.app, meeting, me, &one.event.kind)));
     }
 

@@ -32,6 +32,7 @@ impl ForwardedId {
 pub(crate) struct SharedSite {
     url: String,
     pub(crate) is_secure: bool,
+    pub(super) avoids_node_urls: bool,
 }
 
 impl SharedSite {
@@ -44,13 +45,15 @@ impl SharedSite {
         };
         // With room affinity most joins are redirected, so they must not wait for an address that may be private.
         let is_needed = is_secure || app.services.loads.keeps_rooms_together() && is_behind_balancer();
-        is_needed.then(|| Self { url: site.link(app, ""), is_secure })
+        is_needed.then(|| Self { url: site.link(app, ""), is_secure, avoids_node_urls: false })
     }
 
     /// The URL at which the client reaches a node. `own` is the node's own URL, which is preferred if it is usable.
     pub(crate) fn node_url(&self, app: &App, node: u64, own: Option<String>) -> Option<String> {
         let state = app.directory().read_local();
-        let is_usable = if self.is_secure {
+        let is_usable = if self.avoids_node_urls && !app.clients.is_draining() {
+            false
+        } else if self.is_secure {
             own.as_ref().is_some_and(|url| url.starts_with("https://"))
         } else {
             // The site's URL may be just another name of this node, which is no way out of a drain.

@@ -12,7 +12,7 @@ use crate::balance::load::Placement;
 use crate::client_address::ClientAddress;
 
 /// Whether the participant has a session, or had one until its node failed. Replacing it needs no additional capacity.
-fn has_session(state: &State, grant: &Grant) -> bool {
+pub(super) fn has_session(state: &State, grant: &Grant) -> bool {
     let record = state.participant(grant.meeting, grant.participant);
     record.is_some_and(|record| record.session.is_some() || record.lost.is_some())
 }
@@ -68,6 +68,7 @@ pub(super) fn workers_full(app: &App, grant: &Grant, client: ClientAddress) -> P
 
 fn redirected(app: &App, grant: &Grant, node: NodeId, client: ClientAddress) -> ProtocolError {
     metrics::counter!("plenary_joins_redirected_total").increment(1);
+    app.redirects.record(grant.participant);
     app.services.loads.expect(grant.meeting, grant.participant, node);
     let state = app.directory().read_local();
     let to = state.node(node).map(|node| standby(node, client));

@@ -22,6 +22,9 @@ use crate::ports::media::{MediaCommand, MediaError, MediaEvent, NOBODY, SessionH
 /// How long a client has to join after `prepare`, or to send a new ticket. Equals the lifetime of a ticket.
 pub(super) const TIMEOUT: Duration = Duration::from_mins(10);
 
+/// A queue this short is gone in a moment, as when a drained node's clients arrive.
+const MAX_WAITING_JOINS: usize = 100;
+
 /// A prepared media session, which is closed when this value is dropped.
 #[derive(Debug)]
 pub(super) struct PreparedSession {
@@ -41,10 +44,13 @@ impl PreparedSession {
     /// Opens a media session for the holder of a ticket.
     pub(super) fn for_move(
         app: &App,
-        Ticket { grant, .. }: &Ticket,
+        Ticket { grant, node, .. }: &Ticket,
         now: Instant,
     ) -> Result<(Self, mpsc::Receiver<MediaEvent>), ProtocolError> {
         let room = room_to_continue(&app.directory().read_local(), grant)?;
+        if *node != app.media().node().0 {
+            check_capacity(app, grant.meeting)?;
+        }
         let permit = app.prepared.take(grant.participant.to_string()).map_err(|_| node_full())?;
         Self::open(app, grant.meeting, room, Some((grant, permit)), now)
     }
@@ -56,6 +62,7 @@ impl PreparedSession {
         now: Instant,
     ) -> Result<(Self, mpsc::Receiver<MediaEvent>), ProtocolError> {
         let room = running_meeting(&app.directory().read_local(), meeting)?.room;
+        check_capacity(app, meeting)?;
         Self::open(app, meeting, room, None, now)
     }
 
@@ -66,10 +73,6 @@ impl PreparedSession {
         owner: Option<(&Grant, concurrency::Permit)>,
         now: Instant,
     ) -> Result<(Self, mpsc::Receiver<MediaEvent>), ProtocolError> {
-        // Sessions that may never be used must not take capacity from real joins.
-        if app.place(meeting) != Placement::Here && app.room_node(meeting) != Some(app.media().node().0) {
-            return Err(node_full());
-        }
         let (grant, permit) = owner.unzip();
         let session = SessionId::from_uuid(Uuid::now_v7());
         let (participant, audience) = grant.map_or((NOBODY, true), |grant| (grant.participant, grant.audience));
@@ -120,6 +123,12 @@ impl Drop for PreparedSession {
             let _ = self.app.media().command(session, MediaCommand::Close);
         }
     }
+}
+
+/// Sessions that may never be used must not take capacity from real joins.
+fn check_capacity(app: &App, meeting: MeetingId) -> Result<(), ProtocolError> {
+    let has_room = app.place(meeting) == Placement::Here || app.room_node(meeting) == Some(app.media().node().0);
+    if has_room && app.joins.waiting() <= MAX_WAITING_JOINS { Ok(()) } else { Err(node_full()) }
 }
 
 /// Returns the ticket holder's room. Fails only if this node knows that the participant can't resume there; a missing

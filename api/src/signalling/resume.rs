@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use super::wire::propose_error;
 use crate::app::App;
 use crate::auth::{Grant, Ticket};
-use crate::balance::standbys::shared_standbys;
+use crate::balance::standbys::{in_search_of_majority, shared_standbys};
 use crate::client_address::ClientAddress;
 use crate::http::origin::url_of;
 
@@ -49,7 +49,11 @@ pub(super) fn resumption(app: &App, grant: &Grant, session: SessionId, client: C
 /// The nodes to which this node's clients of a meeting can move, if they stay together.
 pub(super) fn standbys_of_meeting(app: &App, meeting: MeetingId, client: ClientAddress) -> Option<Vec<StandbyNode>> {
     let state = app.directory().read_local();
-    let nodes = shared_standbys(&state, &app.services.loads, &app.clients, app.media().node().0, meeting)?;
+    let this = app.media().node().0;
+    let nodes = match app.hub.search_round() {
+        Some(round) => in_search_of_majority(&state, &app.directory().status().voters, this, meeting, round),
+        None => shared_standbys(&state, &app.services.loads, &app.clients, this, meeting)?,
+    };
     Some(nodes.into_iter().map(|node| standby(node, client)).collect())
 }
 
@@ -89,7 +93,11 @@ impl ResumedSession {
             let retry_after = match fault {
                 ProposeError::Unavailable { retry_after } => retry_after,
                 ProposeError::Rejected(Rejection::NodeNotCurrent) => REGISTRATION_RETRY_INTERVAL,
-                ProposeError::Rejected(_) | ProposeError::StorageFull { .. } => return Err(propose_error(&fault)),
+                ProposeError::Rejected(_) | ProposeError::StorageFull { .. } => {
+                    // The session looks up who has replaced it.
+                    drop(app.directory().read_linearizable().await);
+                    return Err(propose_error(&fault));
+                }
             };
             tokio::select! {
                 () = disconnected.cancelled() => return Err(propose_error(&fault)),

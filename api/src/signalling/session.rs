@@ -41,6 +41,7 @@ pub(crate) use self::whiteboards::whiteboard_not_found;
 use super::activities::ChangedActivities;
 use super::frame::parse;
 use super::wire::{List, error, field_error};
+use crate::hub::RosterView;
 use crate::ports::media::{MediaCommand, source_name};
 use crate::room_bus::{KeyMessage, NoticeContent, RoomNotice};
 
@@ -119,6 +120,8 @@ pub(crate) enum Output {
         whiteboard: WhiteboardId,
         request: WhiteboardRequest,
     },
+    /// Charge the client for another part of the roster.
+    RosterLimited,
     /// Send a command to the media plane.
     Media(MediaCommand),
     /// Look up the meeting's lists, such as its rooms and whiteboards. They go to [`Session::handle_lists`].
@@ -181,6 +184,11 @@ pub(crate) struct Session {
     pushes: u64,
     /// The revision of the roster that the client has.
     revision: u64,
+    /// What the client knows of the roster, once the meeting is large.
+    pub(super) roster: Option<RosterView>,
+    pub(super) roster_limit: Option<u32>,
+    /// The client waits for as long as its join is queued.
+    pub(super) waits_in_queue: bool,
     /// The client is a viewer.
     is_viewer: bool,
     /// The participant is host or co-host, and so receives waiting room updates.
@@ -358,7 +366,7 @@ impl Session {
                 // Recheck the participant's record, since events about it were ignored until now.
                 self.check_record(state);
             }
-            Err(ProtocolError { code: ErrorCode::SessionReplaced, .. }) => self.handle_replaced(),
+            Err(ProtocolError { code: ErrorCode::SessionReplaced, .. }) => self.handle_overtaken(state),
             Err(ProtocolError { code, message, .. }) => {
                 let code = serde_json::to_value(code).ok().and_then(|code| code.as_str().map(str::to_owned));
                 self.close(&code.unwrap_or_default(), message, true, false);
@@ -371,6 +379,10 @@ impl Session {
         let message = "you have to wait: send the offer again after the reply to `join`";
         self.handle_unprepared(&error(ErrorCode::NotJoined, message));
         self.push(Push::Waiting(waiting));
+    }
+
+    pub(crate) fn handle_queued(&mut self, ahead: u32) {
+        self.push(Push::Queued { ahead });
     }
 
     pub(crate) fn handle_token(&mut self, access_token: String) {

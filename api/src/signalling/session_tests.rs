@@ -35,6 +35,7 @@ fn admission() -> Admission {
         node: 1,
         meeting: MeetingInfo { id: meeting().to_string(), name: "Planning".to_owned(), e2ee: false },
         roster: Vec::new(),
+        total: None,
         revision: 10,
         ice_servers: Vec::new(),
         pool: PoolSize { audio: 3, video: 4 },
@@ -96,6 +97,7 @@ fn replies(outputs: &[Output]) -> Vec<u64> {
         Output::Send(ServerFrame::Push(_))
         | Output::SendShared { .. }
         | Output::Join { .. }
+        | Output::RosterLimited
         | Output::StandBy { .. }
         | Output::Prepare { .. }
         | Output::EarlyOffer(_)

@@ -28,6 +28,7 @@ use tower_http::set_header::SetResponseHeaderLayer;
 
 use crate::app::App;
 use crate::client_address::ClientAddress;
+use crate::features::participants::join::cluster_full;
 use crate::http::caller::{MeetingPath, count_anonymous};
 use crate::http::entity_tag::Condition;
 use crate::http::origin::Site;
@@ -190,7 +191,7 @@ async fn open(
     if let Some(response) = forward_offer(&request, protocol).await {
         return Ok(response);
     }
-    let client = Client::of(&request, protocol);
+    let (client, node) = (Client::of(&request, protocol), request.app.clone());
     let opened = timeout_at(deadline, async {
         let OfferRequest {
             app,
@@ -223,7 +224,8 @@ async fn open(
             }
         }
     });
-    let opened = opened.await.unwrap_or_else(|_| Err(Problem::no_quorum(Duration::from_secs(1))));
+    let late = || if node.joins.is_paced() { cluster_full(&node) } else { Problem::no_quorum(Duration::from_secs(1)) };
+    let opened = opened.await.unwrap_or_else(|_| Err(late()));
     opened.map(IntoResponse::into_response).map_err(|problem| client.refuse(problem))
 }
 
@@ -246,8 +248,16 @@ async fn negotiate(
 ) -> Result<CreatedSession, Problem> {
     let Negotiation { protocol, sdp, media, purpose } = negotiation;
     let info = ClientInfo { name: protocol.path().to_owned(), version: String::new() };
-    let join =
-        Request::Join { token, meeting: meeting.to_string(), client: info, resume: None, redirect: false, e2ee: false };
+    let join = Request::Join {
+        token,
+        meeting: meeting.to_string(),
+        client: info,
+        resume: None,
+        redirect: false,
+        e2ee: false,
+        queue: false,
+        roster_limit: Some(0),
+    };
     let Reply::Joined(joined) = client.request(join).await.map_err(to_problem)? else {
         return Err(Problem::internal());
     };

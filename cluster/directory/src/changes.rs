@@ -128,6 +128,28 @@ impl Feed {
         self.ready.notified().await;
     }
 
+    /// The meetings that have something to [take](Self::take_of).
+    pub fn waiting_meetings(&self) -> Vec<MeetingId> {
+        let waiting = self.waiting.lock();
+        waiting.events.keys().chain(&waiting.missed).copied().collect()
+    }
+
+    /// Whether a meeting is one of the [`Self::waiting_meetings`].
+    pub fn is_waiting(&self, meeting: MeetingId) -> bool {
+        let waiting = self.waiting.lock();
+        waiting.events.contains_key(&meeting) || waiting.missed.contains(&meeting)
+    }
+
+    /// Empties one meeting's queue. Returns the state after its events, and the events unless some were missed.
+    pub fn take_of(&self, meeting: MeetingId) -> (Arc<State>, Option<Vec<Arc<Event>>>) {
+        let (published, mut waiting) = (self.published.lock(), self.waiting.lock());
+        let events = (!waiting.missed.remove(&meeting)).then(|| waiting.events.remove(&meeting).unwrap_or_default());
+        let state = Arc::clone(&published.state);
+        drop((waiting, published));
+        let events = events.map(|all| all.iter().filter_map(|event| state.current_event(event)).cloned().collect());
+        (state, events)
+    }
+
     /// Empties the queues. While an event is in the outbox, later entries can still merge or scrub it.
     pub fn take(&self) -> Batch {
         let published = self.published.lock();

@@ -12,7 +12,9 @@ mod codes;
 mod duplicate_names;
 mod files;
 mod folding;
+mod health;
 mod id;
+mod lineage;
 mod livekit;
 mod mail;
 mod meetings;
@@ -47,6 +49,7 @@ pub use codes::PersonalRoom;
 pub use duplicate_names::DuplicateNames;
 pub use files::{File, FileInfo};
 pub use folding::{folded, words};
+pub use health::{NodeFault, NodeHealth};
 pub use id::{
     DeliveryId, ElementId, FileId, Id, IdError, IdKind, InvitationId, KeyId, MailId, MeetingId, MessageId, NodeId,
     ObjectId, ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId,

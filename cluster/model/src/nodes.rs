@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 
-use super::{NodeId, Timestamp};
+use super::{NodeHealth, NodeId, Timestamp};
 
 /// The advertised addresses of a node. They may differ from the addresses that it binds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,12 +117,20 @@ pub struct Node {
     /// What the node last reported about its disk. Nodes report it from cluster version 3 on.
     #[serde(default)]
     pub disk: DiskStatus,
+    #[serde(default)]
+    pub health: NodeHealth,
 }
 
 impl Node {
-    /// Whether the node can take new work: it is up, is not draining, and has disk space.
+    /// Whether the node gets new work.
     #[must_use]
     pub const fn is_available(&self) -> bool {
+        self.is_in_service() && !self.health.on_probation
+    }
+
+    /// Whether the node is up, is not draining, and has disk space.
+    #[must_use]
+    pub const fn is_in_service(&self) -> bool {
         matches!(self.status, NodeStatus::Up) && self.drain.is_none() && self.disk.has_space()
     }
 

@@ -13,7 +13,7 @@
 ///
 /// This is also the newest *cluster version* that this program supports. Records that need a newer version than the
 /// cluster's are not written until every member supports that version.
-pub const FORMAT: u8 = 4;
+pub const FORMAT: u8 = 5;
 
 /// The newest released [`FORMAT`]. The encoding of released versions never changes; unreleased versions may change.
 pub const RELEASED_FORMAT: u8 = 4;

@@ -25,8 +25,9 @@ pub(crate) const ELECTION_MAX: Duration = HEARTBEAT_INTERVAL.saturating_add(MAX_
 /// Deadline for sending a snapshot chunk.
 pub(crate) const SNAPSHOT_CHUNK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Maximum number of entries in one append request.
-const MAX_APPEND_ENTRIES: u64 = 256;
+/// Maximum number of entries in one append request. Each request waits for a sync, so this limits how fast a node with
+/// a slow disk catches up.
+const MAX_APPEND_ENTRIES: u64 = 4096;
 
 /// Size of openraft's queue for proposals and other calls.
 const QUEUE_SIZE: u64 = 8192;

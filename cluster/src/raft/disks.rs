@@ -3,6 +3,8 @@
 //! The member reports its disk in the state, so that it gets no new work and a learner can take its vote. It hands over
 //! leadership, and stands for election only if no other member wins. It still stores every entry. The leader therefore
 //! refuses changes in two cases: no member with space can lead, or the quorum depends on a member that is about to stop.
+//!
+//! A leader on probation hands over in the same way.
 
 use std::time::Duration;
 
@@ -16,6 +18,7 @@ use super::membership::is_ready;
 use super::node::RaftNode;
 use super::wire::ProposeReply;
 use crate::runtime::{Instant, now};
+use crate::store::sync_time::SLOW_SYNC;
 use crate::types::TypeConfig;
 
 /// The first cluster version in which members report their disks.
@@ -44,13 +47,20 @@ impl RaftNode {
         let is_needed = timers.leaderless_since.is_some_and(|since| since.elapsed() >= CANDIDACY_DELAY);
         self.raft.runtime_config().elect(disk.has_space() || is_needed);
 
-        if !disk.has_space()
+        // Quick commits show that a majority has quick disks, without which the election would time out.
+        let steps_aside =
+            state.node(self.id).is_some_and(|node| node.health.on_probation) && *self.commit_time.lock() < SLOW_SYNC;
+        if (!disk.has_space() || steps_aside)
             && timers.last_handover.is_none_or(|at| at.elapsed() >= HANDOVER_INTERVAL)
             && let Some(to) = self.with_metrics(|metrics| successor(metrics, state))
         {
             timers.last_handover = Some(now());
             let transfer = self.offer_leadership(Some(to)).await;
-            tracing::warn!(?transfer, "this node hands over leadership because its disk is nearly full");
+            if disk.has_space() {
+                tracing::warn!(?transfer, "this node hands over leadership because it is on probation");
+            } else {
+                tracing::warn!(?transfer, "this node hands over leadership because its disk is nearly full");
+            }
             return true;
         }
         let is_outdated = state.node(self.id).is_some_and(|node| node.disk != disk);

@@ -22,10 +22,13 @@ use tokio::sync::{mpsc, oneshot};
 use super::RpcError;
 use super::node::RaftNode;
 use super::wire::{Kind, ProposeReply, decode_reply, encode_request};
-use crate::runtime::{Instant, now, sleep_until, time_until, timeout_at};
+use crate::runtime::{Instant, now, sleep_until};
 
 /// The timeout of one attempt at a nearby leader. Then another node is tried, because the leader may have just failed.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Slow commits stretch attempts and the delay of batches, up to this commit time.
+const MAX_COMMIT_TIME: Duration = Duration::from_secs(2);
 
 /// Size of the queue. Callers wait when it is full.
 pub(super) const QUEUE_SIZE: usize = 8192;
@@ -35,6 +38,7 @@ pub(super) const QUEUE_SIZE: usize = 8192;
 const MAX_IN_FLIGHT: usize = 4;
 
 /// The longest that a proposal waits for its batch to fill, in case the request in flight never gets a response.
+/// While commits are slow, it grows so that the requests in flight are evenly spaced.
 const MAX_BATCH_DELAY: Duration = Duration::from_millis(50);
 
 /// Maximum number of proposals in one request.
@@ -55,6 +59,7 @@ pub(super) async fn run(node: Weak<RaftNode>, mut queue: mpsc::Receiver<Forwarde
     let mut waiting = Vec::new();
     // When the oldest waiting proposal arrived, and whether it has exceeded the maximum batch delay.
     let (mut waiting_since, mut overdue) = (now(), false);
+    let mut delay = MAX_BATCH_DELAY;
     loop {
         let free = MAX_BATCH - waiting.len();
         if should_send(in_flight.len(), waiting.len(), overdue) {
@@ -63,6 +68,7 @@ pub(super) async fn run(node: Weak<RaftNode>, mut queue: mpsc::Receiver<Forwarde
                 in_flight.push(send(Arc::clone(&node), leader, batch).boxed());
             }
             overdue = false;
+            delay = MAX_BATCH_DELAY.max(node.expected_commit_time().div_f32(MAX_IN_FLIGHT as f32));
             continue;
         }
         tokio::select! {
@@ -76,7 +82,7 @@ pub(super) async fn run(node: Weak<RaftNode>, mut queue: mpsc::Receiver<Forwarde
                     waiting_since = now();
                 }
             }
-            () = sleep_until(waiting_since + MAX_BATCH_DELAY), if !waiting.is_empty() && !overdue => overdue = true,
+            () = sleep_until(waiting_since + delay), if !waiting.is_empty() && !overdue => overdue = true,
         }
     }
 }
@@ -116,7 +122,8 @@ async fn send(node: Arc<RaftNode>, leader: NodeId, batch: Vec<ForwardedProposal>
     let (proposals, callers): (Vec<_>, Vec<_>) =
         batch.into_iter().map(|forward| (forward.proposal, forward.reply)).unzip();
     let Ok(request) = encode_request(Kind::Propose, &proposals) else { return };
-    let replies = match node.call_leader(leader, request, node.deadline()).await {
+    let timeout = node.attempt_timeout() + node.expected_commit_time();
+    let replies = match node.call_leader(leader, request, timeout).await {
         Ok(reply) => decode_reply::<Vec<ProposeReply>, _>(&reply).unwrap_or_default(),
         Err(error) => {
             tracing::debug!(%leader, %error, "proposals could not be forwarded");
@@ -130,15 +137,24 @@ async fn send(node: Arc<RaftNode>, leader: NodeId, batch: Vec<ForwardedProposal>
 }
 
 impl RaftNode {
-    /// Forwards a proposal to the leader and returns its reply.
-    pub(super) async fn forward(&self, leader: NodeId, proposal: Proposal, deadline: Instant) -> ProposeReply {
+    /// Forwards a proposal to the leader and returns its reply, if one arrives.
+    pub(super) async fn forward(&self, leader: NodeId, proposal: Proposal, deadline: Instant) -> Option<ProposeReply> {
         let (sender, reply) = oneshot::channel();
         let exchange = async {
             let forward = ForwardedProposal { leader, proposal, reply: sender };
             self.forward_queue.send(forward).await.ok()?;
             reply.await.ok()
         };
-        timeout_at(deadline, exchange).await.ok().flatten().unwrap_or(ProposeReply::Unavailable)
+        self.await_commit(deadline, exchange).await.flatten()
+    }
+
+    /// The leader needs up to two round trips of its own: the append in progress, and the next one.
+    pub(super) fn attempt_timeout(&self) -> Duration {
+        ATTEMPT_TIMEOUT + 2 * self.longest_round_trip()
+    }
+
+    fn expected_commit_time(&self) -> Duration {
+        MAX_COMMIT_TIME.min(*self.commit_time.lock())
     }
 
     /// Calls the presumed leader. Stops waiting when the leader changes, because a failed leader never responds.
@@ -146,11 +162,9 @@ impl RaftNode {
         &self,
         leader: NodeId,
         request: Bytes,
-        deadline: Instant,
+        timeout: Duration,
     ) -> Result<Bytes, RpcError> {
-        // The leader needs up to two round trips of its own: the append in progress, and the next one.
-        let left = time_until(deadline).min(ATTEMPT_TIMEOUT + 2 * self.longest_round_trip());
-        match select(pin!(self.call(leader, request, left)), pin!(self.other_leader_elected(leader))).await {
+        match select(pin!(self.call(leader, request, timeout)), pin!(self.other_leader_elected(leader))).await {
             Either::Left((reply, _)) => reply,
             Either::Right(_) => {
                 let reason = "another node leads".to_owned();

@@ -7,6 +7,7 @@ use plenary_directory::directory::{ProposeError, Written};
 use plenary_directory::model::NodeId;
 
 use super::node::RaftNode;
+use crate::store::sync_time::SLOW_SYNC;
 
 /// Records the result of a proposal that this node has made, and the time that it took if it succeeded.
 pub(super) fn record_proposal(result: &Result<Written, ProposeError>, time: Duration) {
@@ -23,6 +24,18 @@ pub(super) fn record_proposal(result: &Result<Written, ProposeError>, time: Dura
 }
 
 impl RaftNode {
+    /// The proposals that wait on this node: to be forwarded, or to be committed under its leadership.
+    #[must_use]
+    pub fn waiting_proposals(&self) -> usize {
+        self.pending.len() + self.forward_queue.max_capacity() - self.forward_queue.capacity()
+    }
+
+    /// How long this node's disk takes to sync the log, if that is slow.
+    #[must_use]
+    pub fn slow_sync_time(&self) -> Option<Duration> {
+        Some(self.sync_time.current()).filter(|time| *time >= SLOW_SYNC)
+    }
+
     /// How many log entries each other node has not acknowledged yet. Only the leader knows this, so the result is
     /// empty on other nodes.
     #[must_use]

@@ -34,6 +34,9 @@ type SnapshotOf = openraft::alias::SnapshotOf<TypeConfig, SnapshotFile>;
 /// longer, and a retry would only add to its load.
 const APPEND_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// How often a member is asked whether it has synced the entries of a request that has timed out.
+const SYNC_POLLS: u32 = 3;
+
 /// Creates a client for each member that openraft calls.
 #[derive(Clone)]
 pub(super) struct Network {
@@ -95,6 +98,23 @@ impl Client {
         decode_reply(&reply).map_err(|error| NetworkError::new(&error).into())
     }
 
+    /// Waits until a member has synced the log that an empty `request` follows. openraft's retry would include newer
+    /// entries, which need another sync, so a disk slower than [`APPEND_TIMEOUT`] would never acknowledge anything.
+    async fn await_sync(
+        &self,
+        request: AppendEntriesRequest<TypeConfig>,
+    ) -> Result<AppendEntriesResponse<TypeConfig>, CallError> {
+        for _ in 0..SYNC_POLLS {
+            match self.call(Kind::Append, &request, APPEND_TIMEOUT).await {
+                Err(RPCError::Network(_)) => {}
+                // The entries have not arrived. That says nothing about the log before them.
+                Ok(AppendEntriesResponse::Conflict) => break,
+                response => return response,
+            }
+        }
+        Err(NetworkError::from_string("the entries were not acknowledged").into())
+    }
+
     pub(super) async fn send_snapshot(
         &self,
         vote: Vote,
@@ -150,7 +170,12 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request.entries.truncate(kept);
         let last = request.entries.last().map(|entry| entry.log_id);
         let deadline = if request.entries.is_empty() { option.hard_ttl().max(ELECTION_MIN) } else { APPEND_TIMEOUT };
-        let response = self.call(Kind::Append, &request, deadline).await?;
+        let response = match self.call(Kind::Append, &request, deadline).await {
+            Err(RPCError::Network(_)) if last.is_some() => {
+                self.await_sync(AppendEntriesRequest { prev_log_id: last, entries: Vec::new(), ..request }).await?
+            }
+            response => response?,
+        };
         match response {
             AppendEntriesResponse::Success if cut => Ok(AppendEntriesResponse::PartialSuccess(last)),
             AppendEntriesResponse::Success

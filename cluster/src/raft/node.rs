@@ -21,6 +21,7 @@ use plenary_directory::model::{Node, NodeAddresses, NodeId, NodeStatus};
 use plenary_directory::state::{Applied, Command, State};
 use tokio::sync::{mpsc, watch};
 
+use super::acknowledge::Acknowledged;
 use super::compare;
 use super::config::config;
 use super::distance;
@@ -29,6 +30,7 @@ use super::forward::ForwardedProposal;
 use super::heartbeat;
 use super::maintenance;
 use super::network::Network;
+use super::pending::PendingProposals;
 use super::probe;
 use super::receive::IncomingSnapshot;
 use super::tree::{Tree, TreeShape};
@@ -36,6 +38,7 @@ use super::{Rpc, RpcError};
 use crate::health::clock_skew::SkewDetector;
 use crate::health::failure_detector::ObserverReports;
 use crate::runtime::{Instant, Tasks, blocking, now, random};
+use crate::store::sync_time::SyncTime;
 use crate::store::{DiskSpace, Snapshots, StateMachine, Store, StoreError, View};
 use crate::types::{Member, TypeConfig, Vote};
 
@@ -105,12 +108,17 @@ pub struct RaftNode {
     pub(super) clock: Clock,
     pub(super) snapshots: Arc<Snapshots>,
     pub(super) space: Arc<DiskSpace>,
+    pub(super) sync_time: Arc<SyncTime>,
     pub(super) network: Network,
     pub(super) tree: Tree,
     /// The snapshot that is being received.
     pub(super) incoming: tokio::sync::Mutex<Option<IncomingSnapshot>>,
     /// When the leader's last message arrived.
     pub(super) last_leader_message: Mutex<Option<Instant>>,
+    pub(super) acknowledged: Mutex<Option<Acknowledged>>,
+    pub(super) pending: PendingProposals,
+    /// How long this node's proposals have taken lately. It rises immediately, and halves with each quick one.
+    pub(super) commit_time: Mutex<Duration>,
     /// The observers' reports about the other nodes.
     pub(super) observer_reports: Mutex<ObserverReports>,
     /// The readings of the other nodes' wall clocks.
@@ -148,7 +156,9 @@ impl RaftNode {
         let Store { log, machine } =
             opened.ok_or_else(|| StartError::Raft("opening the store was interrupted".to_owned()))??;
         let config = config().map_err(|error| StartError::Raft(error.to_string()))?;
-        Self::start_on(options, config, TreeShape::default(), log, machine).await.inspect(Self::start_probes)
+        Self::start_on(options, config, TreeShape::default(), log.sync_time(), log, machine)
+            .await
+            .inspect(Self::start_probes)
     }
 
     /// Joins the Raft group with an opened store.
@@ -156,6 +166,7 @@ impl RaftNode {
         options: Options,
         config: Config,
         shape: TreeShape,
+        sync_time: Arc<SyncTime>,
         mut log: impl RaftLogStorage<TypeConfig, LogReader: Clone>,
         machine: StateMachine,
     ) -> Result<Arc<Self>, StartError> {
@@ -174,10 +185,14 @@ impl RaftNode {
             clock,
             snapshots,
             space,
+            sync_time,
             network,
             tree,
             incoming: tokio::sync::Mutex::new(None),
             last_leader_message: Mutex::new(None),
+            acknowledged: Mutex::default(),
+            pending: PendingProposals::default(),
+            commit_time: Mutex::default(),
             observer_reports: Mutex::default(),
             clocks: Mutex::default(),
             released_lease: Mutex::new(None),

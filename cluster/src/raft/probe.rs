@@ -303,6 +303,8 @@ impl RaftNode {
         let is_down = |voter: NodeId| state.node(voter).is_some_and(|node| node.status == NodeStatus::Down);
         let is_gone = |voter: NodeId| dead.contains_key(&voter) || (voter != self.id && is_down(voter));
         let alive = voters.iter().filter(|voter| **voter != leader && !is_gone(**voter)).filter(has_space);
+        let mut alive: Vec<&NodeId> = alive.collect();
+        alive.sort_by_key(|voter| state.node(**voter).is_some_and(|node| node.health.on_probation));
         let rank = alive.into_iter().position(|voter| *voter == self.id)?;
         u32::try_from(rank).ok()
     }

@@ -6,13 +6,15 @@
 //!               └─► forward to the leader ([`super::forward`]) ─► response ─► wait until applied here
 //! ```
 //!
-//! A proposal without a response is retried until the deadline. Retries keep the same id, so that the state machine can
-//! deduplicate them.
+//! A proposal without a response is retried. Retries keep the same id, so that the leader ([`super::pending`]) and the
+//! state machine can deduplicate them. Without a quorum a call fails at its deadline, but a slow commit is awaited.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
 use plenary_directory::directory::{ProposeError, Written};
@@ -21,6 +23,8 @@ use plenary_directory::planted;
 use plenary_directory::record::{VALUE_MAX, measure};
 use plenary_directory::state::{Applied, Command, Outcome, Proposal, ProposalId, Rejection};
 
+use super::acknowledge::STALL_TIMEOUT;
+use super::config::HEARTBEAT_INTERVAL;
 use super::node::RaftNode;
 use super::wire::ProposeReply;
 use crate::runtime::{Instant, now, random_below, timeout_at};
@@ -28,6 +32,9 @@ use crate::types::TypeConfig;
 
 /// Deadline of a call between nearby nodes. It is long enough for an election after the leader has crashed.
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long a call may outlast its deadline while the quorum holds. It allows for syncs of two seconds.
+const SLOW_COMMIT_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Delay between two attempts, unless a leader is elected earlier.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -87,38 +94,67 @@ impl RaftNode {
             Applied::Replayed { .. } | Applied::Batch(_) => {}
         }
         let upto = if planted!(AnswerBeforeApply) { 0 } else { revision };
-        self.wait_applied(upto, deadline).await.ok_or(UNAVAILABLE)?;
+        self.catch_up_to(upto, deadline).await.ok_or(UNAVAILABLE)?;
         Ok(Written { revision, applied })
     }
 
     /// Sends the proposal to the leader until there is a result.
     async fn submit(&self, mut proposal: Proposal, deadline: Instant) -> Result<(u64, Applied), ProposeError> {
-        let mut hint = None;
-        while now() < deadline && !self.was_removed.load(Ordering::SeqCst) {
+        let (mut hint, started) = (None, now());
+        while !self.was_removed.load(Ordering::SeqCst) {
             if planted!(RetryUnderNewName) {
                 proposal.id.sequence = self.next_sequence();
             }
             let leader = hint.take().or_else(|| self.leader());
-            let reply = match leader {
-                Some(leader) if leader == self.id => self.write(proposal.clone(), deadline).await,
-                Some(leader) => self.forward(leader, proposal.clone(), deadline).await,
-                None => match self.random_member() {
-                    Some(member) => self.forward(member, proposal.clone(), deadline).await,
-                    None => ProposeReply::NotLeader { leader: None },
-                },
+            let reply = match leader.or_else(|| self.random_member()) {
+                Some(to) if to == self.id => Some(self.write(proposal.clone(), deadline).await),
+                Some(to) => self.forward(to, proposal.clone(), deadline).await,
+                None => Some(ProposeReply::NotLeader { leader: None }),
             };
+            let is_refused = reply.is_some();
             match reply {
-                ProposeReply::Written { revision, applied } => return Ok((revision, applied)),
-                ProposeReply::StorageFull { node, .. } => return Err(ProposeError::StorageFull { node }),
-                ProposeReply::NotLeader { leader: Some(next) } if Some(next) != leader => hint = Some(next),
-                ProposeReply::NotLeader { .. } | ProposeReply::Unavailable => self.wait_before_retry(deadline).await,
+                Some(ProposeReply::Written { revision, applied }) => {
+                    let mut time = self.commit_time.lock();
+                    *time = started.elapsed().max(*time / 2);
+                    return Ok((revision, applied));
+                }
+                Some(ProposeReply::StorageFull { node, .. }) => return Err(ProposeError::StorageFull { node }),
+                Some(ProposeReply::NotLeader { leader: Some(next) }) if Some(next) != leader => hint = Some(next),
+                Some(ProposeReply::NotLeader { .. } | ProposeReply::Unavailable) | None => {
+                    self.wait_before_retry().await;
+                }
+            }
+            if is_refused && now() >= deadline || !self.awaits_commit(deadline) {
+                break;
             }
         }
         Err(UNAVAILABLE)
     }
 
-    /// If this node is the leader, stamps a proposal with its time and appends it to the log.
-    pub(super) async fn write(&self, mut proposal: Proposal, deadline: Instant) -> ProposeReply {
+    /// If this node is the leader, commits a proposal, or returns the result of an earlier attempt.
+    pub(super) async fn write(&self, proposal: Proposal, deadline: Instant) -> ProposeReply {
+        if planted!(RetryAppended) {
+            return self.append(proposal, deadline).await;
+        }
+        let attempt = match self.pending.begin(proposal.id) {
+            Ok(attempt) => attempt,
+            Err(first) => return first.await.unwrap_or(ProposeReply::Unavailable),
+        };
+        let known = self.read_state().stored_outcome(proposal.id).cloned();
+        let reply = match known {
+            Some(Outcome { revision, applied }) => ProposeReply::Written { revision, applied },
+            None => self.append(proposal, deadline).await,
+        };
+        attempt.finish(&reply);
+        reply
+    }
+
+    /// Stamps a proposal with this node's time and appends it to the log, unless it has to be refused.
+    async fn append(&self, mut proposal: Proposal, deadline: Instant) -> ProposeReply {
+        let last_log = self.with_metrics(|metrics| metrics.last_log_index.filter(|_| metrics.state.is_leader()));
+        if self.pending.stalled_for(self.read_state().revision(), last_log.unwrap_or(0)) > 2 * STALL_TIMEOUT {
+            return ProposeReply::Unavailable;
+        }
         if let Some(refused) = self.check_space(&proposal.command) {
             return refused;
         }
@@ -130,20 +166,37 @@ impl RaftNode {
             return ProposeReply::Written { revision, applied: Applied::Rejected(Rejection::QuorumNeedsNode) };
         }
         proposal.time = self.time();
-        let written = timeout_at(deadline, self.raft.client_write(proposal)).await;
-        match written {
-            Ok(Ok(response)) => {
+        match self.await_commit(deadline, self.raft.client_write(proposal)).await {
+            Some(Ok(response)) => {
                 let Outcome { revision, applied } = response.data;
                 ProposeReply::Written { revision, applied }
             }
-            Ok(Err(RaftError::APIError(error))) => reply_for(error),
-            Ok(Err(RaftError::Fatal(_))) | Err(_) => ProposeReply::Unavailable,
+            Some(Err(RaftError::APIError(error))) => reply_for(error),
+            Some(Err(RaftError::Fatal(_))) | None => ProposeReply::Unavailable,
+        }
+    }
+
+    /// Whether a call with this deadline still waits for a commit.
+    fn awaits_commit(&self, deadline: Instant) -> bool {
+        let now = now();
+        now < deadline || now < deadline + SLOW_COMMIT_TIMEOUT && self.has_contact() && !planted!(SlowCommitAbandoned)
+    }
+
+    /// Waits for something that depends on a commit: until the deadline, and longer while the quorum holds.
+    pub(super) async fn await_commit<T>(&self, deadline: Instant, future: impl Future<Output = T> + Send) -> Option<T> {
+        let (mut future, mut until) = (pin!(future), deadline);
+        loop {
+            match timeout_at(until, &mut future).await {
+                Ok(done) => return Some(done),
+                Err(_) if self.awaits_commit(deadline) => until = now() + HEARTBEAT_INTERVAL,
+                Err(_) => return None,
+            }
         }
     }
 
     /// Waits until the leader changes, or for [`RETRY_DELAY`].
-    pub(super) async fn wait_before_retry(&self, deadline: Instant) {
-        drop(timeout_at(deadline.min(now() + RETRY_DELAY), self.leader_changed()).await);
+    pub(super) async fn wait_before_retry(&self) {
+        drop(timeout_at(now() + RETRY_DELAY, self.leader_changed()).await);
     }
 
     /// Waits until this node's view of the leader changes, either to another node or to no leader.

@@ -18,7 +18,7 @@ use super::measure::record_proposal;
 use super::node::RaftNode;
 use super::propose::RETRY_AFTER;
 use super::wire::{Kind, ReadIndexReply, decode_reply, encode_request};
-use crate::runtime::{Instant, now, timeout_at};
+use crate::runtime::{Instant, now, time_until, timeout_at};
 
 /// The time without messages after which a follower has lost contact with the leader, or the leader with a quorum.
 const LEASE_TIMEOUT: Duration = HEARTBEAT_INTERVAL.saturating_mul(5);
@@ -44,6 +44,13 @@ impl RaftNode {
         matches!(applied, Ok(Ok(_))).then(|| self.view.state())
     }
 
+    /// Like [`Self::wait_applied`] for an entry that is known to be committed, which slow syncs can only delay.
+    pub(super) async fn catch_up_to(&self, revision: u64, deadline: Instant) -> Option<Arc<State>> {
+        let mut revisions = self.view.revisions();
+        let applied = async { revisions.wait_for(|applied| *applied >= revision).await.is_ok() };
+        self.await_commit(deadline, applied).await?.then(|| self.view.state())
+    }
+
     async fn linearizable(&self) -> Option<Arc<State>> {
         let deadline = self.deadline();
         let mut hint = None;
@@ -55,11 +62,9 @@ impl RaftNode {
                 None => ReadIndexReply::Unavailable,
             };
             match reply {
-                ReadIndexReply::Index(index) => return self.wait_applied(index, deadline).await,
+                ReadIndexReply::Index(index) => return self.catch_up_to(index, deadline).await,
                 ReadIndexReply::NotLeader { leader: Some(next) } if Some(next) != leader => hint = Some(next),
-                ReadIndexReply::NotLeader { .. } | ReadIndexReply::Unavailable => {
-                    self.wait_before_retry(deadline).await
-                }
+                ReadIndexReply::NotLeader { .. } | ReadIndexReply::Unavailable => self.wait_before_retry().await,
             }
         }
         None
@@ -84,7 +89,7 @@ impl RaftNode {
 
     async fn request_read_index(&self, leader: NodeId, deadline: Instant) -> ReadIndexReply {
         let Ok(request) = encode_request(Kind::ReadIndex, &()) else { return ReadIndexReply::Unavailable };
-        match self.call_leader(leader, request, deadline).await {
+        match self.call_leader(leader, request, time_until(deadline).min(self.attempt_timeout())).await {
             Ok(reply) => decode_reply(&reply).unwrap_or(ReadIndexReply::Unavailable),
             Err(_) => ReadIndexReply::Unavailable,
         }

@@ -31,7 +31,7 @@ impl RaftNode {
         match kind {
             Kind::Append => {
                 self.note_leader_message();
-                reply(&self.raft.append_entries(body.decode().map_err(to_text)?).await.map_err(to_text)?)
+                reply(&self.handle_append(body.decode().map_err(to_text)?).await.map_err(to_text)?)
             }
             Kind::Vote => reply(&self.raft.vote(self.decode_vote_request(body)?).await.map_err(to_text)?),
             Kind::PreVote => reply(&self.raft.pre_vote(self.decode_vote_request(body)?).await.map_err(to_text)?),

@@ -42,7 +42,9 @@ pub async fn start(options: Options, disk: &Disk, tuning: Tuning) -> Result<Arc<
     let mut config = config().map_err(|error| failed(error.to_string()))?;
     config.snapshot_policy = SnapshotPolicy::LogsSinceLast(tuning.snapshot_every);
     config.max_in_snapshot_log_to_keep = tuning.keep_behind;
-    let node = RaftNode::start_on(options, config, tuning.tree, Log::start(disk.clone(), generation), machine).await?;
+    let node =
+        RaftNode::start_on(options, config, tuning.tree, Arc::default(), Log::start(disk.clone(), generation), machine)
+            .await?;
     if tuning.probes {
         node.start_probes();
     }

@@ -3,12 +3,14 @@
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
+use std::sync::Arc;
 
 use futures_util::{Stream, TryStreamExt, stream};
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use openraft::{OptionalSend, RaftTypeConfig};
 
 use super::sync::Syncer;
+use super::sync_time::SyncTime;
 use super::wal::Wal;
 use crate::types::{Entry, LogId, TypeConfig, Vote};
 
@@ -25,6 +27,10 @@ pub(crate) struct LogStore {
 impl LogStore {
     pub(super) const fn new(wal: Wal, sync: Syncer) -> Self {
         Self { wal, sync }
+    }
+
+    pub(crate) fn sync_time(&self) -> Arc<SyncTime> {
+        Arc::clone(&self.sync.time)
     }
 
     /// The last entry.

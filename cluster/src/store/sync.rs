@@ -19,6 +19,7 @@ use tokio::sync::oneshot;
 
 use super::mark::{Mark, MarkFile, VoteMark};
 use super::space::DiskSpace;
+use super::sync_time::{SLOW_SYNC, SyncTime};
 use super::wal::Wal;
 use crate::types::TypeConfig;
 
@@ -31,6 +32,9 @@ const MAX_BATCH: usize = 1024;
 /// How long the mark on disk may lag behind the log. The mark isn't needed for durability; it only detects data that is
 /// lost later. Syncing it before each response would gain little and halve the write rate.
 const MAX_MARK_LAG: Duration = Duration::from_millis(20);
+
+/// On a slow disk, the mark may lag by the time of this many syncs instead, so that few requests wait behind it.
+const MARK_LAG_SYNCS: u32 = 8;
 
 /// How often the free disk space is checked when nothing is written.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -73,6 +77,7 @@ struct Request {
 pub(super) struct Syncer {
     queue: SyncSender<Request>,
     durable: Durable,
+    pub(super) time: Arc<SyncTime>,
 }
 
 impl Syncer {
@@ -82,9 +87,18 @@ impl Syncer {
         mark_file.sync()?;
         let (queue, requests) = sync_channel(QUEUE_SIZE);
         let durable = Durable::new(mark.end);
-        let worker = Worker { wal, mark_file, mark, mark_synced: now(), space, durable: durable.clone() };
+        let time = Arc::<SyncTime>::default();
+        let worker = Worker {
+            wal,
+            mark_file,
+            mark,
+            mark_synced: now(),
+            space,
+            durable: durable.clone(),
+            time: Arc::clone(&time),
+        };
         thread::Builder::new().name("raft-fsync".to_owned()).spawn(move || worker.run(&requests))?;
-        Ok(Self { queue, durable })
+        Ok(Self { queue, durable, time })
     }
 
     /// A handle that tracks how much of the log is durable.
@@ -191,16 +205,23 @@ struct Worker {
     mark_synced: Instant,
     space: Arc<DiskSpace>,
     durable: Durable,
+    time: Arc<SyncTime>,
 }
 
 impl Worker {
     fn run(mut self, requests: &Receiver<Request>) {
         loop {
-            let pause = if self.mark_file.is_synced() { SPACE_CHECK_INTERVAL } else { MAX_MARK_LAG };
+            let sync_time = self.time.current();
+            let mark_lag = MAX_MARK_LAG.max(sync_time * MARK_LAG_SYNCS);
+            let pause = SPACE_CHECK_INTERVAL.min(if self.mark_file.is_synced() { Duration::MAX } else { mark_lag });
             let first = match requests.recv_timeout(pause) {
                 Ok(first) => first,
                 Err(RecvTimeoutError::Timeout) => {
                     let _ = self.space.check_full();
+                    if sync_time >= SLOW_SYNC {
+                        // Only a sync shows that the disk of an idle node has recovered.
+                        self.run_unless_failed(|worker| worker.mark_file.write(worker.mark)).unwrap_or_default();
+                    }
                     self.run_unless_failed(Self::sync_mark).unwrap_or_default();
                     continue;
                 }
@@ -212,7 +233,7 @@ impl Worker {
             for request in batch {
                 request.completion.send(result.as_ref().map(|&()| ()).map_err(io::Error::from));
             }
-            if self.mark_synced.elapsed() > MAX_MARK_LAG {
+            if self.mark_synced.elapsed() > mark_lag {
                 self.run_unless_failed(Self::sync_mark).unwrap_or_default();
             }
         }
@@ -234,7 +255,7 @@ impl Worker {
     fn sync(&mut self, batch: &[Request]) -> io::Result<()> {
         // This check releases the reserve file if the disk is full.
         let _ = self.space.check_full();
-        self.wal.sync()?;
+        self.time.measure(|| self.wal.sync())?;
         let mut mark = self.mark;
         let mut sync_mark_now = false;
         for request in batch {
@@ -262,12 +283,12 @@ impl Worker {
 
     fn sync_mark(&mut self) -> io::Result<()> {
         self.mark_synced = now();
-        self.mark_file.sync()
+        if self.mark_file.is_synced() { Ok(()) } else { self.time.measure(|| self.mark_file.sync()) }
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "paces a sync; nothing is decided by it")]
-fn now() -> Instant {
+#[expect(clippy::disallowed_methods, reason = "times the real disk, which no simulation uses")]
+pub(super) fn now() -> Instant {
     Instant::now()
 }
 

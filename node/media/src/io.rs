@@ -141,6 +141,13 @@ pub enum Input<'a> {
     PeerUp(Peer),
     /// A peer has become unreachable.
     PeerDown(Peer),
+    /// Makes the forwarded video cost less because the worker falls behind, or lets it cost more again.
+    ScaleVideo {
+        /// The new cost in percent of the current one.
+        percent: u32,
+        /// Whether even active speakers and shared screens may be paused.
+        is_urgent: bool,
+    },
 }
 
 /// A command from the node to an `Sfu`.
@@ -378,8 +385,11 @@ pub enum SessionEvent {
         /// The maximum useful bitrate of each layer, or of the single stream, in bit/s; 0 means no limit.
         bitrates: Vec<u32>,
     },
-    /// All requested video tracks that are paused because the client's available bandwidth is too low.
+    /// All requested video tracks that are paused because the client's available bandwidth is too low, or the worker is
+    /// overloaded.
     Paused(Vec<(ParticipantId, Source)>),
+    /// Whether the client gets less video because the worker is overloaded.
+    Busy(bool),
     /// All requested tracks that cannot be sent because the client does not support their codec.
     Unsupported(Vec<(ParticipantId, Source, Codec)>),
     /// The client should negotiate more slots, so that the pool has this size.

@@ -83,6 +83,10 @@ pub(crate) struct Session {
     pub(crate) budgets: Vec<(TrackId, u8, u32)>,
     /// Wanted video tracks that are not sent, for lack of bandwidth.
     pub(crate) paused: Vec<TrackId>,
+    /// The video tracks that are paused because the worker is overloaded.
+    pub(crate) shed: Vec<TrackId>,
+    /// Whether the client was told that it gets less video for that reason.
+    pub(crate) is_busy: bool,
     /// When a track last stopped being paused.
     resumed_at: Option<Instant>,
     /// Published sources for which the client still applies the layer limits of the previous room.
@@ -159,6 +163,8 @@ impl Session {
             wanted_video: Vec::new(),
             budgets: Vec::new(),
             paused: Vec::new(),
+            shed: Vec::new(),
+            is_busy: false,
             resumed_at: None,
             stale_limits: Vec::new(),
             requested_pool: 0,

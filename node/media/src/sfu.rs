@@ -18,11 +18,13 @@ use crate::relay::{Frame, WorkerLocation};
 use crate::rtcp::wallclock::WallClock;
 use crate::session::{RtcTemplate, Session, SessionKey, SessionOutput, Sessions};
 use crate::shard::effects::{Effects, Handles, count};
+use crate::shard::shedding::Level;
 use crate::shard::{Shard, ShardContext};
 use crate::stats::{ParticipantStats, PathStats, QualityStats, SessionStats, Stats};
 use demux::Demux;
 use drive::Round;
 use timers::{TimerOwner, Timers};
+use video_queue::{Arrival, VideoQueue};
 
 mod binding;
 mod command;
@@ -30,6 +32,7 @@ mod control;
 mod demux;
 mod drive;
 mod timers;
+mod video_queue;
 
 /// The maximum number of queued pulls for tracks not yet in this worker's view. When full, the oldest is dropped.
 const MAX_PENDING_PULLS: usize = 1_024;
@@ -77,6 +80,8 @@ pub struct Sfu {
     /// The nodes with a link to this one.
     links: BTreeSet<NodeId>,
     pending_pulls: VecDeque<PendingPull>,
+    shedding: Level,
+    video: VideoQueue,
     effects: Effects,
     round: Round,
     timers: Timers,
@@ -116,6 +121,8 @@ impl Sfu {
             handles: Handles::new(settings.worker),
             links: BTreeSet::new(),
             pending_pulls: VecDeque::new(),
+            shedding: Level::NONE,
+            video: VideoQueue::default(),
             effects: Effects::default(),
             round: Round::default(),
             timers: Timers::default(),
@@ -137,6 +144,7 @@ impl Sfu {
             Input::Datagram { path, contents } => self.handle_datagram(path, contents),
             Input::Command(command) => return self.handle_command(command),
             Input::Relay { from, frame } => self.handle_frame(from, frame),
+            Input::ScaleVideo { percent, is_urgent } => self.scale_video(percent, is_urgent),
             Input::PeerUp(peer) => {
                 if let Peer::Node(node) = peer {
                     self.links.insert(node);
@@ -214,6 +222,24 @@ impl Sfu {
         open.map(Session::stats).ok_or(SfuError::NoSession(session))
     }
 
+    /// Whether any video is reduced or paused because of [`Input::ScaleVideo`].
+    #[must_use]
+    pub fn sheds_video(&self) -> bool {
+        self.shedding != Level::NONE
+    }
+
+    fn scale_video(&mut self, percent: u32, is_urgent: bool) {
+        let mut steps = Vec::new();
+        self.shards.values().for_each(|shard| shard.list_steps(&self.sessions, &mut steps));
+        let has_effect = |level| steps.iter().any(|(step, saving)| *step < level && *saving > 0.0);
+        let level = self.shedding.scaled(f64::from(percent) / 100.0, steps.clone());
+        let level = if is_urgent { level } else { level.min(self.shedding.max(Level::ESSENTIALS)) };
+        let level = if has_effect(level) { level } else { Level::NONE };
+        if std::mem::replace(&mut self.shedding, level) != level {
+            self.for_each_shard(|shard, _| shard.handle_shedding_change());
+        }
+    }
+
     fn handle_timeout(&mut self) {
         while let Some(owner) = self.timers.pop_due(self.now) {
             match owner {
@@ -247,7 +273,7 @@ impl Sfu {
             }
             Frame::Media { handle, packet } => match self.handles.find(handle) {
                 Some((room, layer)) => {
-                    self.with_shard(room, |shard, context| shard.handle_media(context, from, layer, handle, packet));
+                    self.handle_arrival(Arrival { room, layer, relay: Some((from, handle)), packet })
                 }
                 None => self.effects.stats.relay_dropped += 1,
             },
@@ -311,6 +337,7 @@ impl Sfu {
             loudest: usize::from(self.settings.loudest),
             max_video_height: self.settings.max_video_height,
             linger: self.settings.linger,
+            shedding: self.shedding,
             links: &self.links,
             sessions: &mut self.sessions,
             effects: &mut self.effects,

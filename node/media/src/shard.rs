@@ -43,6 +43,7 @@ mod quality;
 mod reconcile;
 mod relay;
 mod selection;
+pub(crate) mod shedding;
 mod speakers;
 mod taps;
 mod track;
@@ -66,6 +67,7 @@ pub(crate) struct ShardContext<'a> {
     pub(crate) loudest: usize,
     pub(crate) max_video_height: u16,
     pub(crate) linger: Duration,
+    pub(crate) shedding: shedding::Level,
     /// The nodes with a link to this one.
     pub(crate) links: &'a BTreeSet<NodeId>,
     pub(crate) sessions: &'a mut Sessions,
@@ -190,7 +192,7 @@ impl Shard {
         let members = view.members.iter().map(|member| (member.session, member.participant)).collect();
         let before = std::mem::replace(&mut self.members, members);
         self.message_peers = MessagePeers::of(view, context.location);
-        let mut live: Vec<TrackId> = Vec::new();
+        let mut live = BTreeSet::new();
         for member in &view.members {
             for published in &member.tracks {
                 let id = TrackId { session: member.session, source: published.source };
@@ -203,7 +205,7 @@ impl Shard {
                 track.origin = origin;
                 track.is_restricted = member.is_restricted;
                 if !published.muted {
-                    live.push(id);
+                    live.insert(id);
                 }
             }
         }
@@ -218,7 +220,7 @@ impl Shard {
 
     /// Marks exactly these tracks as live, and removes tracks whose publisher has left. Returns the pulls of the
     /// removed tracks.
-    fn update_live_tracks(&mut self, context: &mut ShardContext<'_>, live: &[TrackId]) -> Vec<EndedPull> {
+    fn update_live_tracks(&mut self, context: &mut ShardContext<'_>, live: &BTreeSet<TrackId>) -> Vec<EndedPull> {
         let mut unmuted = Vec::new();
         let mut removed = Vec::new();
         for (id, track) in &mut self.tracks {
@@ -265,6 +267,12 @@ impl Shard {
         self.release_all(context, id);
         self.speakers.remove(id);
         self.tracks.remove(&id);
+        // The track returns if its publisher has only muted everything in a large room.
+        if let Some(session) = context.sessions.key(id.session).and_then(|key| context.sessions.get_mut(key))
+            && !session.stale_limits.contains(&id.source)
+        {
+            session.stale_limits.push(id.source);
+        }
     }
 
     /// Removes all tracks and releases all pulls.

@@ -171,6 +171,7 @@ pub(crate) fn joined() -> Joined {
         node: 1,
         meeting: MeetingInfo { id: "meeting_1".to_owned(), name: "Test".to_owned(), e2ee: false },
         roster: vec![member("participant_1")],
+        total: None,
         revision: 1,
         ice_servers: Vec::new(),
         pool: PoolSize { audio: 3, video: 4 },

@@ -46,6 +46,9 @@ pub struct Report {
     pub waiting: Option<WaitingFor>,
     /// The wanted video tracks that are currently not sent for lack of bandwidth.
     pub paused: Vec<PausedPicture>,
+    /// Whether the node sends less video because it is overloaded.
+    #[serde(default)]
+    pub is_node_busy: bool,
     /// The current speakers, loudest first.
     pub speakers: Vec<String>,
     /// The number of participants in the audience.

@@ -1,7 +1,7 @@
 //! The warnings about single nodes in `plenary cluster status`.
 
 use plenary_directory::directory::RaftStatus;
-use plenary_directory::model::{DiskStatus, Node, NodeId};
+use plenary_directory::model::{DiskStatus, Node, NodeFault, NodeId};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +22,7 @@ pub struct NodeWarning {
 #[serde(rename_all = "snake_case")]
 pub enum WarningKind {
     Disk,
+    Health,
     Memory,
     Settings,
     Certificate,
@@ -41,6 +42,7 @@ pub(super) fn collect(state: &State, raft: &RaftStatus, memory: &MemoryStatus) -
             warnings.extend(message.map(|message| NodeWarning { node: node.id, kind, message }));
         };
         add(WarningKind::Disk, disk(node, raft));
+        add(WarningKind::Health, health(node));
         add(
             WarningKind::Memory,
             if node.id == raft.node { memory.warning() } else { reported_warning(state, node.id) },
@@ -48,6 +50,19 @@ pub(super) fn collect(state: &State, raft: &RaftStatus, memory: &MemoryStatus) -
         add(WarningKind::Settings, settings::describe(&state.minority_settings(node.id)));
     }
     warnings
+}
+
+fn health(node: &Node) -> Option<String> {
+    let fault = node.health.fault?;
+    let fix = match fault {
+        NodeFault::SlowDisk => "look for other work on the disk with its `data_dir`, or move that to a local SSD",
+        NodeFault::Lagging => "look for other busy processes, swapping or a CPU limit on its machine",
+        NodeFault::Flapping => "check its network link, and read its log for crashes",
+        NodeFault::MediaUnreachable => "open its media ports in the firewall, and check `media.advertise`",
+    };
+    let probation = if node.health.on_probation { ", so it is on probation and gets no new meetings" } else { "" };
+    let seconds = node.health.recovery_time().as_secs();
+    Some(format!("{}{probation}: {fix}; this ends once it has worked for {seconds} s", fault.description()))
 }
 
 fn disk(node: &Node, raft: &RaftStatus) -> Option<String> {

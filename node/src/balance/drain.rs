@@ -191,6 +191,9 @@ impl Drainer {
         }
         let mut counts = self.clients.counts();
         if *counts.borrow() == 0 {
+            // Otherwise the stop would count as a crash, and a second one would put the node on probation.
+            let announced = self.directory.propose(None, drain_command(&self.directory, time, 0));
+            drop(tokio::time::timeout(SILENCE_INTERVAL, announced).await);
             return;
         }
         self.stops_at.send_replace(Some(until));
@@ -225,7 +228,7 @@ impl Drainer {
 
     fn can_others_take_over(&self) -> bool {
         let state = self.directory.read_local();
-        state.nodes().any(|node| node.id != self.directory.id() && Node::is_available(node))
+        state.nodes().any(|node| node.id != self.directory.id() && Node::is_in_service(node))
     }
 }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::{join, join_all};
-use plenary_api::balance::{Clients, Load, LoadLimits, LoadReport, Loads};
+use plenary_api::balance::{Clients, JoinQueue, Load, LoadLimits, LoadReport, Loads};
 use plenary_api::ports::media::Media;
 use plenary_cluster::raft::{NodeLoad, RaftNode, Rpc};
 use plenary_directory::directory::Directory;
@@ -19,12 +19,12 @@ use plenary_directory::state::State;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::cpu::CpuUsage;
 use super::shedder::Balancer;
-use crate::link::ControlLink;
+use super::usage::UsageMeter;
 use crate::link::request_tag;
+use crate::link::{ControlLink, MediaLink};
 use crate::ticks;
-use crate::workers::media_adapter::MediaAdapter;
+use crate::workers::media_adapter::{MediaAdapter, Usage};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
@@ -38,6 +38,9 @@ const REFRESH_TICKS: u64 = 10;
 /// In a cluster without sessions, an exchange every this many ticks keeps the loads from expiring.
 const IDLE_TICKS: u64 = 2;
 
+/// Sessions move between workers every this many ticks, so that the previous moves show in the measurements.
+const SPREAD_TICKS: u64 = 4;
+
 /// Exchanges load reports with the other nodes.
 pub(crate) struct LoadExchange {
     pub(crate) directory: Arc<RaftNode>,
@@ -45,6 +48,9 @@ pub(crate) struct LoadExchange {
     pub(crate) media: Arc<MediaAdapter>,
     pub(crate) loads: Loads,
     pub(crate) clients: Clients,
+    pub(crate) joins: JoinQueue,
+    pub(crate) links: Arc<MediaLink>,
+    pub(crate) bandwidth_mbps: u32,
 }
 
 impl LoadExchange {
@@ -65,7 +71,7 @@ impl LoadExchange {
     async fn publish(&self) {
         let mut seconds = ticks::interval(INTERVAL);
         let (mut published, mut measured_at) = (Load::default(), None::<Instant>);
-        let (mut cpu, mut was_full) = (CpuUsage::default(), false);
+        let (mut usage, mut was_full) = (UsageMeter::default(), false);
         let mut balancer = Balancer::new(self.directory.id(), self.clients.clone(), self.loads.clone());
         let mut choice = mix(self.directory.id().number());
         loop {
@@ -76,7 +82,7 @@ impl LoadExchange {
             }
             measured_at = Some(Instant::now());
             let state = self.directory.read_local();
-            let load = self.measure(&state, cpu.used_percent(Instant::now()));
+            let load = self.measure(&state, usage.measure(self));
             let is_full = load.used >= self.loads.limits().hard;
             if is_full != was_full {
                 let load_percent = load.percent();
@@ -85,6 +91,9 @@ impl LoadExchange {
             }
             balancer.tick(&state, Instant::now(), load, self.media.open_sessions());
             choice = choice.wrapping_add(1);
+            if choice.is_multiple_of(SPREAD_TICKS) {
+                self.spread_over_workers();
+            }
             let is_due = self.directory.feeder().is_none() || choice.is_multiple_of(REFRESH_TICKS);
             let has_changed = is_significant(published, load, self.loads.limits());
             if is_due || has_changed {
@@ -99,8 +108,17 @@ impl LoadExchange {
         }
     }
 
-    fn measure(&self, state: &State, cpu_percent: u8) -> Load {
-        self.media.measure(cpu_percent);
+    fn spread_over_workers(&self) {
+        for (sessions, count) in self.media.surplus() {
+            let asked =
+                self.clients.ask_to_change_worker(Instant::now().into_std(), self.directory.id(), &sessions, count);
+            metrics::counter!("plenary_worker_moves_total").increment(asked as u64);
+        }
+    }
+
+    fn measure(&self, state: &State, usage: Usage) -> Load {
+        self.media.measure(usage);
+        metrics::gauge!("plenary_joins_waiting").set(self.joins.waiting() as f64);
         let node = self.directory.id();
         let load = self.media.load(self.loads.joining(state, node));
         self.loads.learn(LoadReport { node, load, age_ms: 0 });

@@ -33,10 +33,10 @@ impl Balancer {
     pub(crate) fn tick(&mut self, state: &State, now: Instant, load: Load, sessions: u32) {
         let count = self.shedder.moves(now, self.loads.limits(), load.used, sessions);
         // A draining node already moves all its clients.
-        let is_available = state.node(self.this).is_some_and(Node::is_available);
+        let is_in_service = state.node(self.this).is_some_and(Node::is_in_service);
         if count == 0 {
             self.rebalancer.end_overload();
-        } else if is_available && self.loads.has_room_elsewhere(state, self.this) {
+        } else if is_in_service && self.loads.has_room_elsewhere(state, self.this) {
             let asked = self.rebalancer.shed(state, now.into_std(), count as usize);
             metrics::counter!("plenary_relief_moves_total").increment(asked as u64);
         }

@@ -11,6 +11,7 @@ use crate::admin::{NodeWarning, Status, WarningKind, WrongClock};
 
 const QUORUM: &str = "quorum";
 const CLOCK: &str = "clock";
+const HEALTH: &str = "health";
 const MEMORY: &str = "memory";
 const SETTINGS: &str = "settings";
 pub(super) const NODES: &str = "nodes";
@@ -72,6 +73,7 @@ fn warnings(warnings: &[NodeWarning]) -> Vec<Finding> {
                 Level::Problem,
                 "this node takes no new participants or files; if no other node has space, nobody can join a meeting",
             ),
+            WarningKind::Health => (HEALTH, Level::Problem, "people on this node; if most nodes have it, everyone"),
             WarningKind::Memory => (MEMORY, Level::Problem, "people who write chat, captions or whiteboards"),
             WarningKind::Settings => (SETTINGS, Level::Problem, "requests succeed on some nodes and fail on others"),
             WarningKind::Keys => ("keys", Level::Warning, "the old keys of the cluster may still be valid"),

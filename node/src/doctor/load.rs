@@ -12,7 +12,11 @@ const OVERLOADED_PERCENT: u8 = 90;
 
 impl Doctor {
     pub(super) fn check_load(&self) -> Vec<Finding> {
-        vec![judge(&self.media.workers(), self.media.load(0).percent(), self.config.media.hard_limit)]
+        // A worker that holds back video has idle time again, but counts as fully used.
+        let workers = self.media.workers().into_iter().zip(self.media.media_loads());
+        let workers: Vec<_> =
+            workers.map(|(one, load)| WorkerStatus { load_percent: one.load_percent.max(load), ..one }).collect();
+        vec![judge(&workers, self.media.load(0).percent(), self.config.media.hard_limit)]
     }
 }
 
@@ -22,7 +26,7 @@ fn judge(workers: &[WorkerStatus], percent: u32, limit: u32) -> Finding {
     let busiest = workers.iter().enumerate().max_by_key(|(_, worker)| worker.load_percent);
     if let Some((index, worker)) = busiest.filter(|(_, worker)| worker.load_percent >= OVERLOADED_PERCENT) {
         let summary = format!("media worker {index} is overloaded: it uses {} % of a core", worker.load_percent);
-        let affected = format!("the {} sessions on this worker get delayed or frozen video", worker.sessions);
+        let affected = format!("the {} sessions on this worker get smaller or paused video", worker.sessions);
         return Finding::problem(CHECK, summary, &affected, fix);
     }
     if limit > 0 && percent >= limit {

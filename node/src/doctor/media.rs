@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::NodeId;
+use plenary_directory::model::{Node, NodeId};
 use tokio::time::Instant;
 
-use super::Doctor;
 use super::dns::Name;
 use super::finding::{Finding, Level, listed};
 use super::peers::Request;
 use super::probes::{self, Probe, SEND_TIMEOUT};
+use super::{CHECK_TIMEOUT, Doctor};
 use crate::link::reach::{self, is_public};
 use crate::workers::driver::reachability::{RecentSessions, SMALLEST_PROBE};
 
@@ -85,6 +85,31 @@ impl Doctor {
             outcomes.map(|((kind, address), arrived)| Outcome { kind, address, is_own: is_own(address), arrived });
         let sessions = self.reachability.recent_sessions(Instant::now().into_std());
         judge(&Observation { sender, outcomes: outcomes.collect(), untested, sessions, names })
+    }
+
+    /// Whether no probe reaches this node's media ports, although probes reach those of another node. If none arrive
+    /// there either, the nodes are probably behind a NAT router without hairpinning.
+    pub(crate) async fn is_media_blocked(&self) -> bool {
+        if self.receives_probes().await {
+            return false;
+        }
+        let Some(other) = self.others().into_iter().find(Node::is_available) else { return false };
+        self.ask(&other, &Request::ReceivesProbes, CHECK_TIMEOUT).await.unwrap_or(false)
+    }
+
+    /// Whether a datagram from another node arrives at the port of each media worker.
+    pub(super) async fn receives_probes(&self) -> bool {
+        let expected: Vec<_> =
+            self.udp_addresses.iter().map(|address| (*address, self.reachability.expect_probe())).collect();
+        let probes = expected.iter().map(|(address, one)| Probe {
+            id: one.id,
+            address: *address,
+            is_tcp: false,
+            size: SMALLEST_PROBE,
+        });
+        self.have_sent(&probes.collect::<Vec<_>>()).await;
+        let arrivals = join_all(expected.iter().map(|(_, one)| one.arrives_within(ARRIVAL_TIME))).await;
+        arrivals.chunks((arrivals.len() / self.media.gauges().len()).max(1)).all(|of_worker| of_worker.contains(&true))
     }
 
     fn targets(&self) -> Vec<(Kind, SocketAddr)> {

@@ -26,6 +26,8 @@ pub(super) enum Request {
     Examine,
     /// Sends probes. Returns the ids of those that the node can't send.
     Send(Vec<Probe>),
+    /// Returns whether probes arrive at the node's own media ports.
+    ReceivesProbes,
 }
 
 impl Doctor {
@@ -34,6 +36,7 @@ impl Doctor {
         let response = match serde_json::from_slice(&request[1..]).map_err(|error| error.to_string())? {
             Request::Ping => serde_json::to_vec(&()),
             Request::Examine => serde_json::to_vec(&self.examine().await),
+            Request::ReceivesProbes => serde_json::to_vec(&self.receives_probes().await),
             Request::Send(probes) => serde_json::to_vec(&probes::send(&probes).await),
         };
         response.map(Bytes::from).map_err(|error| error.to_string())

@@ -126,7 +126,7 @@ impl Captioner {
                 Err(RpcError::Unreachable { .. } | RpcError::Timeout { .. }) => None,
             }
         };
-        let available = state.nodes().filter(|node| node.is_available() && is_selected(node.id));
+        let available = state.nodes().filter(|node| node.is_in_service() && is_selected(node.id));
         let available: Vec<_> = available.map(|node| (node.id, node.addresses.control)).collect();
         join_all(available.into_iter().map(ask)).await.into_iter().flatten().collect()
     }
@@ -145,7 +145,7 @@ fn tasks_of(state: &State, node: NodeId) -> Vec<Task> {
 /// Whether a meeting can stay on its node. A node that is merely slow to respond keeps its meetings.
 fn is_served(state: &State, live: &LiveCaptions, models: &Models) -> bool {
     live.recognizer.is_some_and(|one| {
-        state.node(one.node).is_some_and(Node::is_available) && models.get(&one.node) != Some(&false)
+        state.node(one.node).is_some_and(Node::is_in_service) && models.get(&one.node) != Some(&false)
     })
 }
 

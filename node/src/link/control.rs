@@ -13,6 +13,7 @@ mod dial;
 mod pinned;
 mod probe;
 mod streams;
+mod watchdog;
 mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +30,7 @@ use plenary_cluster::raft::{Rpc, RpcError};
 use plenary_directory::model::NodeId;
 use quinn::{Connection, Endpoint, RecvStream, SendStream, VarInt};
 use serde::Serialize;
+use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::Instant;
 
@@ -36,6 +38,7 @@ pub use self::dial::Silence;
 use self::dial::{Dialler, Target};
 use self::streams::StreamConnections;
 pub use self::streams::StreamKind;
+use self::watchdog::Watchdog;
 pub(crate) use self::wire::{WireError, read_answer, read_body, write_answer, write_body};
 use super::accept::{Accepted, Acceptor, REMOVED};
 use super::enroll::{self, EnrollError, EnrollReply, EnrollRequest, JoinLimits};
@@ -44,11 +47,12 @@ use super::refusal::RefusalCounts;
 use super::roster::Roster;
 use super::scope::Scope;
 use super::tls::Alpn;
-use super::{LinkError, race, socket, tls};
+use super::{LinkError, race, request_tag, socket, tls};
 
 /// The maximum number of concurrent requests from one peer.
 const MAX_STREAMS: u16 = 256;
-/// The maximum number of requests handled concurrently, over all peers. Further requests wait.
+/// The maximum number of requests handled concurrently, over all peers. Further requests wait, except the
+/// directory's.
 const MAX_CONCURRENT_REQUESTS: usize = 512;
 /// Socket buffer size: enough for a burst of log entries to several peers.
 const SOCKET_BUFFER: usize = 2 << 20;
@@ -183,10 +187,15 @@ impl ControlLink {
     }
 
     /// Starts to handle requests. Until then, peers that connect wait in their handshake.
+    ///
+    /// The directory's requests are handled on the link's threads, and all others in the caller's runtime. While that
+    /// runtime hangs, probes get no response.
     pub fn serve(&self, handler: Arc<dyn Handler>) {
         let server = Arc::new(Server {
             identity: Arc::clone(&self.identity),
             handler,
+            handler_runtime: Handle::current(),
+            watchdog: Watchdog::new(Handle::current()),
             request_permits: Semaphore::new(MAX_CONCURRENT_REQUESTS),
             join_limits: JoinLimits::default(),
             scope: Arc::clone(&self.dialler.scope),
@@ -388,6 +397,8 @@ async fn exchange(
 struct Server {
     identity: Arc<Identity>,
     handler: Arc<dyn Handler>,
+    handler_runtime: Handle,
+    watchdog: Watchdog,
     request_permits: Semaphore,
     join_limits: JoinLimits,
     scope: Arc<Scope>,
@@ -424,36 +435,40 @@ impl Server {
                 },
                 datagram = connection.read_datagram() => match datagram {
                     Ok(datagram) => {
-                        probe::respond(&connection, datagram);
+                        if self.watchdog.sees_progress() {
+                            probe::respond(&connection, datagram);
+                        }
                         continue;
                     }
                     Err(_) => return,
                 },
             };
-            let server = Arc::clone(&self);
-            self.scope.spawn_work(async move {
-                match server.respond(from, send, recv).await {
-                    Ok(()) => {}
-                    Err(error @ WireError::TooLong { .. }) => {
-                        tracing::warn!(peer = %from, %error, "request refused");
-                    }
-                    Err(error) => tracing::debug!(peer = %from, %error, "could not respond to a request"),
-                }
-            });
+            self.scope.spawn_work(Arc::clone(&self).handle_request(from, send, recv));
         }
     }
 
-    async fn respond(&self, from: NodeId, mut send: SendStream, mut recv: RecvStream) -> Result<(), WireError> {
-        let reading = read_body(&mut recv, wire::MAX_BODY);
-        let Ok(request) = tokio::time::timeout(REQUEST_TIMEOUT, reading).await else {
-            return Err(WireError::CutOff);
-        };
-        let Ok(_permit) = self.request_permits.acquire().await else { return Err(WireError::CutOff) };
-        let response = self.handler.handle(from, request?).await;
-        write_answer(&mut send, response).await?;
-        // Wait for the acknowledgement: closing the connection earlier would discard the response.
-        let _ = send.stopped().await;
-        Ok(())
+    async fn handle_request(self: Arc<Self>, from: NodeId, send: SendStream, mut recv: RecvStream) {
+        let reading = tokio::time::timeout(REQUEST_TIMEOUT, read_body(&mut recv, wire::MAX_BODY));
+        match reading.await.unwrap_or(Err(WireError::CutOff)) {
+            Ok(request) if request_tag::is_for_directory(&request) => self.respond(from, request, send).await,
+            Ok(request) => {
+                let server = Arc::clone(&self);
+                self.scope.spawn_work_on(&self.handler_runtime, async move {
+                    let _permit = server.request_permits.acquire().await;
+                    server.respond(from, request, send).await;
+                });
+            }
+            Err(error @ WireError::TooLong { .. }) => tracing::warn!(peer = %from, %error, "request refused"),
+            Err(error) => tracing::debug!(peer = %from, %error, "could not read a request"),
+        }
+    }
+
+    async fn respond(&self, from: NodeId, request: Bytes, mut send: SendStream) {
+        match write_answer(&mut send, self.handler.handle(from, request).await).await {
+            // Wait for the acknowledgement: closing the connection earlier would discard the response.
+            Ok(()) => drop(send.stopped().await),
+            Err(error) => tracing::debug!(peer = %from, %error, "could not respond to a request"),
+        }
     }
 
     fn handle_join(self: Arc<Self>, connection: Connection) {

@@ -10,6 +10,7 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::{NodeId, NodeStatus};
 use tokio::time::Instant;
 
+use super::exits::Exits;
 use super::{ControlLink, StreamKind};
 
 /// How long to wait for the connection to another node. Only the first stream has to wait for a new connection.
@@ -22,6 +23,8 @@ pub(crate) struct PeerStreams {
     pub(crate) kind: StreamKind,
     pub(crate) directory: Arc<dyn Directory>,
     pub(crate) control: Arc<ControlLink>,
+    pub(crate) this: NodeId,
+    pub(crate) exits: Exits,
 }
 
 impl Peers for PeerStreams {
@@ -43,6 +46,13 @@ impl Peers for PeerStreams {
                 }
             }
         })
+    }
+
+    fn exit_of(&self, node: NodeId) -> Option<BoxFuture<'static, ()>> {
+        let state = self.directory.read_local();
+        let [address, own] = [node, self.this].map(|id| state.node(id).map(|record| record.addresses.http));
+        // Nodes behind local proxies can all have the same loopback address.
+        address.filter(|_| address != own).map(|address| self.exits.of(address))
     }
 }
 

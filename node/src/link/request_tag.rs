@@ -29,3 +29,8 @@ pub(crate) const QUALITY: u8 = 0x88;
 pub(crate) const WEAK_CONNECTIONS: u8 = 0x90;
 /// A step in the replacement of the cluster's keys.
 pub(crate) const KEYS: u8 = 0xaf;
+
+/// Whether a request belongs to Raft or to the failure detector.
+pub(crate) fn is_for_directory(request: &[u8]) -> bool {
+    request.first().is_some_and(|first| *first < STATS)
+}

@@ -36,11 +36,16 @@ impl Scope {
 
     /// Starts a task that may finish its work after closing has started.
     pub(crate) fn spawn_work(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.spawn_work_on(&self.runtime, task);
+    }
+
+    /// Like [`Self::spawn_work`], on other threads.
+    pub(crate) fn spawn_work_on(&self, runtime: &Handle, task: impl Future<Output = ()> + Send + 'static) {
         let token = self.work.clone();
         let task = async move {
             token.run_until_cancelled(task).await;
         };
-        self.tasks.spawn_on(task, &self.runtime);
+        self.tasks.spawn_on(task, runtime);
     }
 
     /// Ends all tasks immediately. Call this in `drop`, since a task and its scope may keep each other alive.

@@ -1,28 +1,40 @@
-//! Dedicated threads for relaying media between nodes. When a node fails, hundreds of clients reconnect to the others
-//! simultaneously, and that work must not delay the media of running calls.
+//! Dedicated threads for the traffic between nodes: one set relays media, and another runs Raft and the failure
+//! detector. Thousands of clients can connect simultaneously, and neither may wait behind them.
 
 use std::io;
 use std::num::NonZero;
 
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::{Builder, Handle, Runtime};
 
-/// The number of CPUs per media link thread. Media workers get one thread per CPU, as they do more per packet.
+/// The number of CPUs per link thread. Media workers get one thread per CPU, as they do more per packet.
 const CPUS_PER_THREAD: usize = 4;
 
-/// Threads for the media links.
+/// The threads of one link.
 #[derive(Debug)]
 pub struct LinkThreads(Option<Runtime>);
 
 impl LinkThreads {
-    /// Starts the threads.
+    /// Starts the threads of the media link.
     ///
     /// # Errors
     /// When the system refuses them.
     pub fn start() -> io::Result<Self> {
+        Self::named("media-link", 1)
+    }
+
+    /// Starts the threads of the control link and Raft. Probes need a second one while the first installs a snapshot.
+    pub(crate) fn for_control() -> io::Result<Self> {
+        Self::named("control", 2)
+    }
+
+    pub(crate) fn handle(&self) -> &Handle {
+        self.0.as_ref().expect("only `drop` takes it").handle()
+    }
+
+    fn named(name: &str, at_least: usize) -> io::Result<Self> {
         let cpus = std::thread::available_parallelism().map_or(1, NonZero::get);
-        let threads = cpus.div_ceil(CPUS_PER_THREAD);
-        let mut builder = Builder::new_multi_thread();
-        let runtime = builder.worker_threads(threads).thread_name("media-link").enable_all().build()?;
+        let threads = cpus.div_ceil(CPUS_PER_THREAD).max(at_least);
+        let runtime = Builder::new_multi_thread().worker_threads(threads).thread_name(name).enable_all().build()?;
         Ok(Self(Some(runtime)))
     }
 

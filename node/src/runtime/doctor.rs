@@ -3,10 +3,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use plenary_api::Server;
+
 use super::parts::Parts;
 use super::tasks::Tasks;
 use crate::admin::server::Diagnose;
 use crate::doctor::Doctor;
+use crate::health::HealthMonitor;
 
 impl Parts {
     /// Answers the requests of other nodes from now on. Returns the handler for the admin socket.
@@ -33,6 +36,11 @@ impl Parts {
                 serde_json::to_value(doctor.examine_cluster(status).await).expect("a report is plain data")
             })
         })
+    }
+
+    pub(super) fn start_health_monitor(&self, tasks: &mut Tasks, server: &Server) {
+        let Some(doctor) = self.peer_requests.doctor.get().cloned() else { return };
+        tasks.spawn("health monitor", |cancelled| HealthMonitor::new(doctor, server.media_failures()).run(cancelled));
     }
 
     /// Lets the doctor check the TURN server and the speech model, so call this after starting them. Also logs what is

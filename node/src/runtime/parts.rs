@@ -23,6 +23,7 @@ use crate::config::Config;
 use crate::features::audit::keyring::KeyringFile;
 use crate::features::quality::survey::Measurements;
 use crate::gateway::{Gateway, Ports};
+use crate::link::exits::Exits;
 use crate::link::peer_streams::PeerStreams;
 use crate::link::{ControlLink, Identity, LinkThreads, MediaLink, Roster, StreamKind};
 use crate::membership::advertised::{Advertised, Listener};
@@ -50,6 +51,7 @@ pub(super) struct Parts {
     pub(super) raft: Arc<RaftNode>,
     pub(super) control_link: Arc<ControlLink>,
     pub(super) media_link: Arc<MediaLink>,
+    pub(super) control_threads: LinkThreads,
     _link_threads: LinkThreads,
     pub(super) advertised: Arc<Advertised>,
     pub(super) connectivity: Arc<Connectivity>,
@@ -85,9 +87,11 @@ impl Parts {
         if let Some(gateway) = &gateway {
             starting.answer_https(gateway.https());
         }
-        let control_link = Arc::new(ControlLink::bind(control.bound, Arc::clone(&identity), roster.clone())?);
+        let control_threads = LinkThreads::for_control()?;
+        let bind = || ControlLink::bind(control.bound, Arc::clone(&identity), roster.clone());
+        let control_link = Arc::new(control_threads.run(bind)?);
         book.keep_in(&config.data_dir);
-        let raft = start_raft(&config, id, announced, &control_link).await?;
+        let raft = start_raft(&config, id, announced, &control_link, &control_threads).await?;
         let state_at_start = raft.read_local();
         let connectivity = Arc::new(Connectivity::new(Arc::clone(&raft), Arc::clone(&control_link)));
         starting.explain(Arc::clone(&connectivity));
@@ -153,6 +157,7 @@ impl Parts {
             raft,
             control_link,
             media_link,
+            control_threads,
             _link_threads: link_threads,
             advertised,
             connectivity,
@@ -178,7 +183,13 @@ impl Parts {
     }
 
     pub(super) fn peer_streams(&self, kind: StreamKind) -> Arc<PeerStreams> {
-        Arc::new(PeerStreams { kind, directory: self.directory(), control: Arc::clone(&self.control_link) })
+        Arc::new(PeerStreams {
+            kind,
+            directory: self.directory(),
+            control: Arc::clone(&self.control_link),
+            this: self.id(),
+            exits: Exits::default(),
+        })
     }
 
     pub(super) async fn stop(&mut self) {
@@ -194,11 +205,12 @@ async fn start_raft(
     id: NodeId,
     control_address: SocketAddr,
     link: &Arc<ControlLink>,
+    threads: &LinkThreads,
 ) -> anyhow::Result<Arc<RaftNode>> {
     let data_dir = config.data_dir.join("raft");
     let had_store = identity::had_store(&config.data_dir, &data_dir)?;
     let options = Options { id, data_dir, control_address, clock: Clock::system(), rpc: Arc::clone(link) as _ };
-    let raft = RaftNode::start(options).await?;
+    let raft = threads.handle().spawn(RaftNode::start(options)).await??;
     crate::ticks::align(raft.uptime());
     // Bootstrap the cluster on the first node, even if its previous start ended before this step.
     if !had_store && id == identity::FIRST_NODE && !raft.is_initialized().await? {

@@ -193,7 +193,8 @@ impl Parts {
     pub(super) fn start_media(&self, tasks: &mut Tasks) {
         let (media, fence) = (Arc::clone(&self.media), Arc::clone(self.workers.fence()));
         let guard = MediaGuard { directory: Arc::clone(&self.raft), media: Arc::clone(&media), fence };
-        tasks.spawn("media guard", |cancelled| async move { guard.run(cancelled).await });
+        // Media stands still until the guard acts, so it must not wait behind clients.
+        self.control_threads.run(|| tasks.spawn("media guard", |cancelled| guard.run(cancelled)));
         let (mailboxes, links) = (self.workers.mailboxes().to_vec(), Arc::clone(&self.media_link));
         let reconciler = Reconciler::new(self.id(), self.directory(), mailboxes, media, links);
         tasks.spawn("reconciler", |cancelled| reconciler.run(cancelled));
@@ -357,6 +358,9 @@ impl Parts {
             media: Arc::clone(&self.media),
             loads: self.peer_requests.loads.clone(),
             clients: server.clients(),
+            joins: server.join_queue(),
+            links: Arc::clone(&self.media_link),
+            bandwidth_mbps: self.config.media.bandwidth_mbps,
         };
         tasks.spawn("load exchange", |cancelled| async move { exchange.run(cancelled).await });
         let drainer = Arc::new(Drainer::new(Arc::clone(&self.raft), server.clients()));

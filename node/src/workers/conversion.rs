@@ -50,6 +50,7 @@ pub(super) fn to_media_event(event: SessionEvent) -> MediaEvent {
         SessionEvent::Slots(changes) => MediaEvent::Slots(changes.into_iter().map(announcement).collect()),
         SessionEvent::Switching(mids) => MediaEvent::Switching(mids),
         SessionEvent::Layers { source, rids, bitrates } => MediaEvent::Layers { source, rids, bitrates },
+        SessionEvent::Busy(busy) => MediaEvent::Busy(busy),
         SessionEvent::Paused(pictures) => MediaEvent::Paused(pictures),
         SessionEvent::Unsupported(tracks) => MediaEvent::Unsupported(
             tracks.into_iter().map(|(whose, source, codec)| (whose, source, codec.name().to_owned())).collect(),

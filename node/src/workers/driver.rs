@@ -15,6 +15,7 @@
 pub(crate) mod client_queue;
 mod counters;
 mod fence;
+mod governor;
 mod mailbox;
 pub(crate) mod reachability;
 mod relay_outbox;

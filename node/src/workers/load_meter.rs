@@ -13,6 +13,21 @@ const MIN_SESSIONS: u32 = 20;
 /// The maximum plausible load per session. If the measured value is higher, other work is causing the load.
 const MAX_PER_SESSION: u32 = Load::FULL / 100;
 
+const PERCENT: u32 = Load::FULL / 100;
+
+/// What the node uses besides its workers, in percent.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Usage {
+    /// Of the process's CPU limit.
+    pub(crate) cpu: u8,
+    /// Of the threads that serve clients.
+    pub(crate) signalling: u8,
+    /// Of `media.bandwidth_mbps`.
+    pub(crate) bandwidth: u32,
+    /// Whether joins are queueing.
+    pub(crate) has_rush: bool,
+}
+
 /// Measures the load.
 #[derive(Debug)]
 pub(crate) struct LoadMeter {
@@ -27,6 +42,9 @@ pub(crate) struct LoadMeter {
 struct Measurement {
     /// Utilisation in parts per million.
     busy: u32,
+    /// The utilisation of the most loaded part. The node relieves that itself, by moving sessions between workers or by
+    /// queueing joins, so it makes other nodes preferable but refuses nobody.
+    strain: u32,
     sessions: u32,
 }
 
@@ -35,21 +53,21 @@ impl LoadMeter {
         Self { hard_limit, measurements: VecDeque::new(), per_session: 0 }
     }
 
-    /// Adds a measurement of the last second. `workers` is each worker's utilisation by media, and `cpu` is the
-    /// process's share of its CPU limit, both in percent.
-    pub(crate) fn record(&mut self, workers: &[u8], cpu: u8, sessions: u32) {
-        let busiest = u32::from(workers.iter().copied().max().unwrap_or(0));
+    /// Adds a measurement of the last second. `workers` is each worker's utilisation by media in percent.
+    pub(crate) fn record(&mut self, workers: &[u8], usage: Usage, sessions: u32) {
+        let busiest = workers.iter().copied().max().unwrap_or(0);
         let count = u32::try_from(workers.len()).unwrap_or(u32::MAX).max(1);
-        let average = workers.iter().copied().map(u32::from).sum::<u32>() / count;
-        // One large meeting can saturate a worker while the others have spare capacity. So the load is halfway between
-        // the busiest worker and the average.
-        let busy = u32::midpoint(busiest, average).max(cpu.into()) * (Load::FULL / 100);
+        let average = workers.iter().copied().map(u32::from).sum::<u32>() * PERCENT / count;
+        // Queued joins use whatever CPU time is left, which says nothing about the cost of calls.
+        let of_calls = if usage.has_rush { 0 } else { usage.cpu };
+        let busy = average.max(usage.bandwidth.max(of_calls.into()).min(100) * PERCENT);
+        let strain = u32::from(busiest.max(usage.signalling).max(usage.cpu)) * PERCENT;
         // Count only the sessions that were open for the whole second.
         let measured = self.measurements.back().map_or(0, |last| last.sessions.min(sessions));
         if measured >= MIN_SESSIONS {
             self.per_session = (busy / measured).min(MAX_PER_SESSION);
         }
-        self.measurements.push_back(Measurement { busy, sessions });
+        self.measurements.push_back(Measurement { busy, strain, sessions });
         if self.measurements.len() > MEASUREMENTS {
             self.measurements.pop_front();
         }
@@ -73,7 +91,11 @@ impl LoadMeter {
         let new = sessions.saturating_sub(oldest.sessions).saturating_add(joining);
         let busy = self.measurements.iter().map(|one| one.busy).min().unwrap_or(0);
         let busy = busy.saturating_add(self.per_session.saturating_mul(new));
-        Load { used: used.max(busy), per_session: of_capacity(1).max(self.per_session) }
+        let strain = self.measurements.iter().map(|one| one.strain).min().unwrap_or(0);
+        Load {
+            used: used.max(busy).max(strain.min(self.hard_limit.saturating_sub(1))),
+            per_session: of_capacity(1).max(self.per_session),
+        }
     }
 }
 
@@ -108,11 +130,11 @@ mod tests {
     fn one_busy_worker_does_not_fill_a_node_whose_others_have_time() {
         let load = |busy: [u8; 4], cpu| {
             let mut meter = new_meter();
-            (0..3).for_each(|_| meter.record(&busy, cpu, 0));
+            (0..3).for_each(|_| meter.record(&busy, Usage { cpu, ..Usage::default() }, 0));
             percent(meter.load(0, 0, 8_000))
         };
-        assert_eq!(load([100, 20, 20, 20], 40), 70);
-        assert_eq!(load([100, 90, 90, 80], 90), 95);
+        assert_eq!(load([100, 20, 20, 20], 40), 89);
+        assert_eq!(load([100, 90, 90, 80], 90), 90);
         assert_eq!(load([10, 10, 10, 10], 95), 95, "a limit for the whole process is reached");
     }
 
@@ -120,7 +142,7 @@ mod tests {
     fn a_node_is_busy_if_it_is_so_for_three_seconds() {
         let mut meter = new_meter();
         for (busy, expected) in [(100, 0), (100, 0), (95, 95), (20, 20), (100, 20), (100, 20), (100, 100)] {
-            meter.record(&[busy], 0, 0);
+            meter.record(&[busy], Usage::default(), 0);
             assert_eq!(percent(meter.load(0, 0, 4_000)), expected);
         }
     }
@@ -129,13 +151,13 @@ mod tests {
     fn new_sessions_are_expected_to_need_as_much_time_as_the_others() {
         let mut meter = new_meter();
         for _ in 0..3 {
-            meter.record(&[40], 0, 100);
+            meter.record(&[40], Usage::default(), 100);
         }
         assert_eq!(percent(meter.load(100, 0, 4_000)), 40);
         // Each additional session adds 0.4 %.
         assert_eq!(percent(meter.load(150, 25, 4_000)), 70);
         for _ in 0..3 {
-            meter.record(&[70], 0, 175);
+            meter.record(&[70], Usage::default(), 175);
         }
         assert_eq!(percent(meter.load(175, 0, 4_000)), 70, "they are measured now");
     }
@@ -144,7 +166,7 @@ mod tests {
     fn the_load_is_known_while_more_and_more_people_join() {
         let mut meter = new_meter();
         for second in 1..=3_u8 {
-            meter.record(&[second * 15], 0, u32::from(second) * 30);
+            meter.record(&[second * 15], Usage::default(), u32::from(second) * 30);
         }
         let load = percent(meter.load(90, 0, 4_000));
         assert!((45..=60).contains(&load), "{load}: it may only be too careful");

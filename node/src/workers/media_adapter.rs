@@ -22,6 +22,7 @@ use uuid::Uuid;
 use super::conversion::to_command;
 use super::driver::{Mailbox, Message, WorkerGauges, Workers};
 use super::load_meter::LoadMeter;
+pub(crate) use super::load_meter::Usage;
 use super::placement::{Assignment, Limits, Placement};
 use super::stats::{self, OtherNodes, StatsQuery};
 use crate::config;
@@ -38,6 +39,8 @@ pub struct MediaAdapter {
     mailboxes: Vec<Mailbox>,
     gauges: Vec<Arc<WorkerGauges>>,
     limits: Limits,
+    /// Without load limits, sessions are placed by their number alone.
+    has_limits: bool,
     placement: Mutex<Placement>,
     meter: Mutex<LoadMeter>,
     /// Notified when a worker gets its first session of a room or loses its last one.
@@ -60,6 +63,7 @@ impl MediaAdapter {
             mailboxes: workers.mailboxes().to_vec(),
             gauges: workers.gauges().to_vec(),
             limits: Limits { per_shard: config.sessions_per_shard, per_worker: config.sessions_per_worker },
+            has_limits: config.hard_limit > 0,
             placement: Mutex::new(placement),
             meter: Mutex::new(LoadMeter::new(LoadLimits::percent(config.soft_limit, config.hard_limit).hard)),
             meetings_changed: Notify::new(),
@@ -67,10 +71,26 @@ impl MediaAdapter {
         }
     }
 
-    /// Measures how busy this node is. Call this every second. `cpu_percent` is the process's CPU usage relative to its
-    /// limit.
-    pub(crate) fn measure(&self, cpu_percent: u8) {
-        self.meter.lock().record(&self.media_loads(), cpu_percent, self.open_sessions());
+    /// Measures how busy this node is. Call this every second.
+    pub(crate) fn measure(&self, usage: Usage) {
+        let loads = self.media_loads();
+        self.meter.lock().record(&loads, usage, self.open_sessions());
+        let mut placement = self.placement.lock();
+        for (worker, (gauges, load)) in self.gauges.iter().zip(loads).enumerate().filter(|_| self.has_limits) {
+            let sessions = placement.active_sessions(worker);
+            placement.costs.record(worker, load, sessions);
+            gauges.shared_use[0].store(usage.cpu.into(), Ordering::Relaxed);
+            gauges.shared_use[1].store(usage.bandwidth, Ordering::Relaxed);
+        }
+    }
+
+    /// For each worker that should have fewer sessions: all of them, and how many should leave.
+    pub(crate) fn surplus(&self) -> Vec<(BTreeSet<SessionId>, usize)> {
+        self.placement.lock().surplus()
+    }
+
+    pub(crate) fn gauges(&self) -> &[Arc<WorkerGauges>] {
+        &self.gauges
     }
 
     /// Each worker's utilisation by media over the last second, in percent.
@@ -117,7 +137,7 @@ impl MediaAdapter {
 
     /// Whether a worker has a session of this meeting.
     pub(crate) fn has_sessions(&self, meeting: MeetingId) -> bool {
-        !self.placement.lock().sessions_of(meeting).is_empty()
+        self.placement.lock().has_meeting(meeting)
     }
 
     /// Moves each session of a meeting to the room that `room_of` returns for its participant. Returns false if a

@@ -6,6 +6,8 @@ use plenary_api::ports::media::{NOBODY, SessionRequest};
 use plenary_directory::model::{MeetingId, ParticipantId, RoomId, SessionId};
 use plenary_directory::state::PendingResume;
 
+use super::costs::Costs;
+
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
     pub(super) per_shard: u32,
@@ -43,11 +45,12 @@ impl Limits {
 pub(super) struct Placement {
     pub(super) sessions: HashMap<SessionId, Assignment>,
     /// The sessions of each meeting.
-    meetings: HashMap<MeetingId, BTreeSet<SessionId>>,
+    meetings: BTreeMap<MeetingId, BTreeSet<SessionId>>,
     /// Number of sessions by room and worker.
     pub(super) shards: HashMap<(RoomId, u16), u32>,
     /// Number of sessions by worker.
     pub(super) workers: Vec<u32>,
+    pub(super) costs: Costs,
     /// The standby sessions of each worker. They cost almost nothing, and may never be used.
     prepared: Vec<BTreeSet<SessionId>>,
     /// The meetings in which a room gained its first session on a worker, or lost its last, since the previous call of
@@ -68,7 +71,12 @@ pub(super) struct Assignment {
 
 impl Placement {
     pub(super) fn new(workers: usize) -> Self {
-        Self { workers: vec![0; workers], prepared: vec![BTreeSet::new(); workers], ..Self::default() }
+        Self {
+            workers: vec![0; workers],
+            costs: Costs::new(workers),
+            prepared: vec![BTreeSet::new(); workers],
+            ..Self::default()
+        }
     }
 
     /// The number of sessions on a worker, without standby sessions.
@@ -91,10 +99,18 @@ impl Placement {
             let worker = u16::try_from(index).ok()?;
             let all = if is_prepared { self.workers[index] } else { self.active_sessions(index) };
             let here = self.shards.get(&(room, worker)).copied().unwrap_or(0);
-            let joins_shard = here > 0 && here < limits.per_shard;
-            (all < limits.per_worker).then_some((!joins_shard, here >= limits.per_shard, all, worker))
+            let joins_shard = here > 0 && here < limits.per_shard && self.costs.has_room(index);
+            (all < limits.per_worker).then_some((
+                !joins_shard,
+                self.costs.step(index),
+                here >= limits.per_shard,
+                all,
+                worker,
+            ))
         };
         let (.., worker) = (0..self.workers.len()).filter_map(rank).min()?;
+        let of_room = (0..).take(self.workers.len()).filter(|other| self.shards.contains_key(&(room, *other)));
+        self.costs.add(worker.into(), of_room.map(usize::from));
         let place = Assignment { participant, meeting, room, worker };
         self.sessions.insert(session, place);
         self.meetings.entry(meeting).or_default().insert(session);
@@ -135,6 +151,20 @@ impl Placement {
             of_meeting.remove(&prepared);
             of_meeting.insert(id);
         }
+    }
+
+    pub(super) fn has_meeting(&self, meeting: MeetingId) -> bool {
+        self.meetings.contains_key(&meeting)
+    }
+
+    /// For each worker that should have fewer sessions: all of them, and how many should leave.
+    pub(super) fn surplus(&self) -> Vec<(BTreeSet<SessionId>, usize)> {
+        let counts = (0..self.workers.len()).map(|worker| (worker, self.costs.surplus(worker) as usize));
+        let sessions_on = |worker| {
+            let all = self.meetings.values().flatten().copied();
+            all.filter(|session| usize::from(self.sessions[session].worker) == worker).collect()
+        };
+        counts.filter(|(_, count)| *count > 0).map(|(worker, count)| (sessions_on(worker), count)).collect()
     }
 
     pub(super) fn sessions_of(&self, meeting: MeetingId) -> Vec<(SessionId, Assignment)> {

@@ -36,6 +36,13 @@ const RETRY: Duration = Duration::from_millis(100);
 /// client that moves keeps using its old session until the new one has media, for up to five seconds.
 const FORMER_TIMEOUT: Duration = Duration::from_secs(6);
 
+/// In a room with more people than this, workers don't learn of those who have muted everything. Unmuting then takes a
+/// round trip between workers longer, but a change no longer costs each worker time for each listener.
+const LARGE_ROOM: usize = 100;
+
+/// After an update, a large meeting's next one waits this long per session, so that its changes share the cost.
+const PAUSE_PER_SESSION: Duration = Duration::from_micros(30);
+
 /// The reconcile loop of one node.
 pub struct Reconciler {
     node: NodeId,
@@ -51,8 +58,10 @@ pub struct Reconciler {
     peers: BTreeMap<NodeId, SocketAddr>,
     /// Whether the nodes of a room, or their records, have changed since then.
     has_stale_peers: bool,
-    /// When the former nodes of meetings time out.
+    /// When the former nodes of meetings time out, or their pauses end.
     expiries: BTreeSet<(Instant, MeetingId)>,
+    /// The large meetings that were just updated, and when their next update may follow.
+    paused: BTreeMap<MeetingId, Instant>,
     feed: Arc<Feed>,
     /// The cluster version, which affects how cascades are computed.
     cluster_version: u8,
@@ -98,6 +107,7 @@ impl Reconciler {
             peers,
             has_stale_peers,
             expiries,
+            paused: BTreeMap::new(),
             feed,
             cluster_version,
         }
@@ -146,7 +156,16 @@ impl Reconciler {
     fn reconcile(&mut self) {
         self.dirty.iter().for_each(|meeting| self.feed.follow(*meeting));
         let state = self.directory.read_local();
+        self.paused.retain(|_, until| *until > now());
         for meeting in std::mem::take(&mut self.dirty) {
+            if let Some(until) = self.paused.get(&meeting) {
+                self.expiries.insert((*until, meeting));
+                continue;
+            }
+            let sessions = state.connected_count(meeting) + state.audience(meeting);
+            if sessions as usize > LARGE_ROOM {
+                self.paused.insert(meeting, now() + PAUSE_PER_SESSION * sessions);
+            }
             if !self.update_meeting(&state, meeting) {
                 self.dirty.insert(meeting);
             } else if !self.serves(&state, meeting) {
@@ -306,7 +325,12 @@ fn local_room(
     let with_participants = sessions().map(|session| session.node).collect();
     // While a meeting is paused nobody publishes.
     let publish = record.status != MeetingStatus::Paused;
-    let members: Vec<MemberView> = people.iter().filter(|_| publish).filter_map(|one| member(one)).collect();
+    let sends = |one: &Participant| one.session.iter().flat_map(|session| &session.tracks).any(|track| !track.muted);
+    let members: Vec<MemberView> = people
+        .iter()
+        .filter(|one| publish && (people.len() <= LARGE_ROOM || sends(one)))
+        .filter_map(|one| member(one))
+        .collect();
     let cascade = cascade(state, others.iter().copied().chain([node]));
     let nodes = linked_nodes(&cascade, node, &others, &with_participants, &members);
     Some(LocalRoom { view: RoomView { room, members, locations, cascade }, workers: needed_by, nodes })

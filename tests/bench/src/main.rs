@@ -9,7 +9,7 @@
 //!
 //! Each measurement records how much CPU time other processes used, and is void if that was too much.
 
-mod cgroup;
+mod campus;
 mod chat;
 mod clock;
 mod directory;
@@ -58,6 +58,8 @@ enum Command {
     Scale(scale::Scale),
     /// CPU time and capacity of rooms that arrive at three nodes.
     Placement(media::Placement),
+    /// A rush into one lecture, and a change of classes during which a node dies.
+    Campus(campus::Campus),
     /// Memory, join time and catch-up time of a node whose cluster has up to a million participants.
     Million(million::Million),
     /// Message delivery in a large room, the data that latecomers load, and a flooding client.
@@ -109,6 +111,7 @@ fn main() -> ExitCode {
         Command::Idle(idle) => block_on(idle.run()),
         Command::Scale(scale) => scale.run(),
         Command::Placement(placement) => placement.run(),
+        Command::Campus(campus) => block_on(campus.run()),
         Command::Million(million) => million.run(),
         Command::Chat(chat) => block_on(chat.run()),
         Command::History(history) => block_on(history.run()),

@@ -1,6 +1,5 @@
 //! Measures what each further node and each write cost, and whether a large cluster suspects only a node that failed.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -87,7 +86,7 @@ impl Scale {
 
     async fn measure(&self, lan: &Lan, nodes: usize) -> Result<Outcome> {
         let mut cluster = Cluster::start_on(lan, nodes, |_| Vec::new()).await?;
-        let first_epochs = epochs(cluster.node(1)).await?;
+        let first_epochs = cluster.node(1).epochs().await?;
         let meeting = large_meeting(&cluster).await?;
         sleep(SETTLE).await;
         let leader = cluster.leader_seen_by(1).await?;
@@ -109,7 +108,7 @@ impl Scale {
         cluster.kill(leader);
         self.write(&writers).await?;
         let last_epochs = until("the leader is declared down", async || {
-            Ok(Some(epochs(cluster.node(witness)).await?).filter(|epochs| !epochs.contains_key(&failed)))
+            Ok(Some(cluster.node(witness).epochs().await?).filter(|epochs| !epochs.contains_key(&failed)))
         })
         .await?;
         let suspected = first_epochs.iter().filter(|(id, epoch)| **id != failed && last_epochs.get(id) != Some(epoch));
@@ -129,13 +128,6 @@ impl Scale {
 
 async fn join(cluster: &Cluster, meeting: &Meeting, node: usize) -> Result<Bot> {
     Bot::join(&cluster.participant_options(node, meeting, &format!("Guest {node}")), ignore_notifications()).await
-}
-
-/// The epochs of the nodes that are up, by id. A node that was declared down returns with another epoch.
-async fn epochs(asked: &Node) -> Result<BTreeMap<u64, u64>> {
-    let status = asked.status().await?;
-    let up = status["nodes"].as_array().into_iter().flatten().filter(|node| node["status"] == "up");
-    up.map(|node| node["id"].as_u64().zip(node["epoch"].as_u64()).context("a node's id and epoch")).collect()
 }
 
 /// Each node has a network namespace of its own, so the counters of its interface are the node's (proc_pid_net(5)).

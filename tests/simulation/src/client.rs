@@ -19,7 +19,7 @@ use crate::network::{Host, Network};
 pub(crate) const CLIENTS: Group = Group(2);
 
 /// The timeout of a request.
-const TIMEOUT: Duration = Duration::from_secs(4);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The state that all clients share.
 #[derive(Clone)]
@@ -31,6 +31,7 @@ pub(crate) struct Clients {
     /// The object storage, in a simulation with archives.
     pub(crate) bucket: Option<Bucket>,
     pub(crate) next_request_id: Arc<AtomicU64>,
+    pub(crate) timeout: Duration,
     pub(crate) stopped: Arc<AtomicBool>,
 }
 
@@ -66,7 +67,7 @@ impl Clients {
         let request_id = RequestId(self.next_request_id.fetch_add(1, Ordering::Relaxed));
         self.history.record(HistoryEvent::Requested { request_id, node, request: request.clone() });
         let serving = self.handle.spawn_in(host.group, serve(host.node, self.bucket.clone(), request));
-        let outcome = match select(serving, std::pin::pin!(sleep(TIMEOUT))).await {
+        let outcome = match select(serving, std::pin::pin!(sleep(self.timeout))).await {
             Either::Left((Ok(outcome), _)) => outcome,
             Either::Left((Err(_), _)) | Either::Right(_) => Outcome::Unknown,
         };

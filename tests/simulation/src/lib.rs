@@ -19,6 +19,7 @@ pub mod planted;
 
 mod archive_clients;
 mod archives;
+mod caller;
 pub mod check;
 mod client;
 mod commands;

@@ -15,6 +15,7 @@ simulate --seed N [--trace]          replay one seed; --trace prints every event
 simulate --planted [--seeds A..B]    plant each bug in turn and print the seed that catches it
   --partitions N                     inject only partitions: N rounds per seed, each with agreement within 5 s after it
   --archives                         also move meetings into archives, with late writes and erasures
+  --calls                            run calls through slow disks, a slow node and chains of failovers
   --nodes N [--zones]                measure traffic and one failure in a cluster of N nodes, or in three distant zones
   --bug NAME                         plant this bug (with --seed, --seeds or --planted)
   --log FILTER                       print the logs of the nodes to stderr, for example plenary_cluster=debug,openraft=info
@@ -26,6 +27,7 @@ struct Arguments {
     twice: bool,
     partition_rounds: Option<u64>,
     archives: bool,
+    calls: bool,
     nodes: Option<usize>,
     zones: bool,
     trace: bool,
@@ -54,6 +56,7 @@ fn arguments() -> anyhow::Result<Option<Arguments>> {
                 parsed.partition_rounds = Some(value()?.parse().context("--partitions must be a number")?);
             }
             "--nodes" => parsed.nodes = Some(value()?.parse().context("--nodes must be a number")?),
+            "--calls" => parsed.calls = true,
             "--zones" => parsed.zones = true,
             "--archives" => parsed.archives = true,
             "--twice" => parsed.twice = true,
@@ -106,9 +109,9 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
     let seeds = arguments.seeds.clone().unwrap_or(0..100);
     let (mut failed, mut differ, mut all) = (Vec::new(), Vec::new(), Total::default());
     for seed in seeds.clone() {
-        let Arguments { bug, partition_rounds, archives, trace, .. } = *arguments;
+        let Arguments { bug, partition_rounds, archives, calls, trace, .. } = *arguments;
         let scale = arguments.nodes.map(|nodes| Scale { nodes, has_zones: arguments.zones });
-        let settings = Settings { seed, bug, partition_rounds, archives, keep_trace: trace, scale };
+        let settings = Settings { seed, bug, partition_rounds, archives, calls, keep_trace: trace, scale };
         let report = simulate(settings);
         for line in &report.trace {
             writeln!(out, "{line}")?;
@@ -121,7 +124,11 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
             let partitions = partition_rounds.map_or_else(String::new, |rounds| format!(" --partitions {rounds}"));
             let nodes = arguments.nodes.map_or_else(String::new, |nodes| format!(" --nodes {nodes}"));
             let flag = |is_set, name| if is_set { name } else { "" };
-            let options = partitions + flag(archives, " --archives") + &nodes + flag(arguments.zones, " --zones");
+            let options = partitions
+                + flag(archives, " --archives")
+                + flag(calls, " --calls")
+                + &nodes
+                + flag(arguments.zones, " --zones");
             writeln!(out, "seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed}{options} --trace")?;
         }
         if let Some(measurements) = &report.measurements {

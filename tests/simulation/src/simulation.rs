@@ -1,6 +1,7 @@
 //! One simulation: runs the executor, checks each event, injects faults, and ends them.
 
 mod archives;
+mod calls;
 mod partitions;
 mod scale;
 #[cfg(test)]
@@ -22,8 +23,9 @@ use tempfile::TempDir;
 pub use self::scale::{Measurements, Rate, Scale};
 use crate::archive_clients::Workload;
 use crate::archives::{ArchiveCounts, Bucket};
+use crate::caller::Caller;
 use crate::check::{Checks, ClusterView, Observation, Violation};
-use crate::client::{CLIENTS, Clients};
+use crate::client::{CLIENTS, Clients, TIMEOUT};
 use crate::commands::CommandGenerator;
 use crate::fault::{Fault, FaultKind};
 use crate::history::{History, HistoryEvent, Outcome, Request, RequestId};
@@ -67,6 +69,8 @@ pub struct Settings {
     pub partition_rounds: Option<u64>,
     /// Whether meetings move into archives, while clients write to them and erase people.
     pub archives: bool,
+    /// Whether to run calls through slow disks, a slow node and chains of failovers, with no other faults.
+    pub calls: bool,
     /// Whether to keep the trace as text.
     pub keep_trace: bool,
 }
@@ -157,6 +161,8 @@ struct Simulation {
     history: History,
     commands: CommandGenerator,
     clients: Clients,
+    has_calls: bool,
+    callers: Vec<Caller>,
     slots: BTreeMap<NodeId, Slot>,
     /// The node of each process's task group.
     groups: BTreeMap<Group, NodeId>,
@@ -191,6 +197,9 @@ impl Simulation {
         if let Some(scale) = settings.scale {
             plan = plan.without_faults(scale.nodes);
         }
+        if settings.calls {
+            plan = plan.without_faults([3, 5, 12][random.index(3)]);
+        }
         if settings.partition_rounds.is_some() {
             plan.late = 0;
         }
@@ -214,6 +223,7 @@ impl Simulation {
             commands: commands.clone(),
             bucket: settings.archives.then(|| Bucket::new(random.fork())),
             next_request_id: Arc::default(),
+            timeout: TIMEOUT,
             stopped: Arc::new(AtomicBool::new(false)),
         };
         Self {
@@ -229,6 +239,8 @@ impl Simulation {
             history,
             commands,
             clients,
+            has_calls: settings.calls,
+            callers: Vec::new(),
             slots: BTreeMap::new(),
             groups: BTreeMap::new(),
             disks: BTreeMap::new(),
@@ -253,6 +265,7 @@ impl Simulation {
         }
         match self.partition_rounds {
             Some(rounds) => self.run_partitions(rounds),
+            None if self.has_calls => self.run_calls(),
             None => self.run_faults(),
         }
         if self.clients.bucket.is_some() {
@@ -489,7 +502,7 @@ impl Simulation {
             }
             HistoryEvent::NotStarted { node, reason } => self.check(&Observation::Stopped { node, reason: &reason }),
             // Clients declare nodes down at random if they know their epochs, which would look like false suspicions.
-            HistoryEvent::Registered { .. } if self.scale.is_some() => {}
+            HistoryEvent::Registered { .. } if self.scale.is_some() || self.has_calls => {}
             HistoryEvent::Registered { node, epoch } => self.commands.registered(node, epoch),
             HistoryEvent::Recovered { node } => drop(self.recovered.insert(node)),
             HistoryEvent::Fault(fault) => self.inject(fault),
@@ -708,7 +721,7 @@ impl Simulation {
 
     /// The problems that remain after the faults.
     fn unrecovered(&self) -> Vec<String> {
-        let mut unrecovered = Vec::new();
+        let mut unrecovered = self.problems_of_calls();
         let tip = self.reference_log.committed_entries().len() as u64;
         for (id, slot) in self.slots.iter().filter(|(id, _)| !self.damaged.contains(id)) {
             let Some(host) = self.network.host(*id).filter(|_| slot.up) else {

@@ -34,6 +34,17 @@ fn nodes_agree_within_seconds_after_each_partition() {
 }
 
 #[test]
+fn calls_survive_slow_disks_slow_nodes_and_chains_of_failovers() {
+    for seed in 0..runs(1, 9) {
+        let report = simulate(Settings { seed, calls: true, ..Settings::default() });
+        if let Some(violation) = report.violation {
+            panic!("seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed} --calls --trace");
+        }
+        assert!(report.counts.committed > 48, "seed {seed} committed almost nothing");
+    }
+}
+
+#[test]
 fn the_same_seed_produces_an_identical_trace() {
     let hash = |seed| simulate(Settings { seed, ..Settings::default() }).hash;
     let (seeds, mut hashes) = (runs(2, 25), Vec::new());

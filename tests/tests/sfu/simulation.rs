@@ -402,6 +402,7 @@ impl Simulation {
                 node: node_id(home).number(),
                 meeting: MeetingInfo { id: "meeting_1".to_owned(), name: "Test".to_owned(), e2ee: false },
                 roster: Vec::new(),
+                total: None,
                 revision: 1,
                 ice_servers: Vec::new(),
                 pool: self.pool(),
@@ -457,6 +458,7 @@ impl Simulation {
                 return self.say(peer, ServerFrame::Reply(reply));
             }
             SessionEvent::Connected => Push::MediaConnected,
+            SessionEvent::Busy(busy) => Push::Busy { busy },
             SessionEvent::Silent => Push::MediaSilent,
             SessionEvent::Control(event) => panic!("no transport controls these sessions: {event:?}"),
             SessionEvent::Slots(changes) => {

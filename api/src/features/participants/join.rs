@@ -21,6 +21,7 @@ use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::password_link::is_password_link;
 use crate::auth::{Grant, Owner, Rejoin, User, pseudonyms};
+use crate::balance::join_queue::Lane;
 use crate::balance::load::{Placement, Reservation};
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
@@ -81,6 +82,9 @@ pub(crate) async fn join(
     Ok(ApiResponse::new(revision, access).with_message(message))
 }
 
+/// Released clients allow 10 s for this request and for opening the session.
+const MAX_QUEUE_TIME: std::time::Duration = std::time::Duration::from_secs(4);
+
 /// The display name for a user who does not send one.
 fn name_of(user: &User) -> String {
     user.name.as_deref().unwrap_or_else(|| user.id.as_str()).chars().take(MAX_NAME_LENGTH).collect()
@@ -99,6 +103,7 @@ impl JoinRequest {
     /// Joins the meeting if its rules allow it. The caller joins as the user or, with `separate`, as an extra
     /// participant.
     pub(crate) async fn join(self, app: &App, id: MeetingId, user: Option<User>) -> Result<RoomToken, Problem> {
+        self.await_turn(app, id, user.as_ref()).await?;
         // Reserve capacity first, so that a full cluster responds immediately and does no other work.
         let reservation = self.reserve_capacity(app, id, user.as_ref())?;
         let user = self.resolve_user(app, id, user).await?;
@@ -144,6 +149,19 @@ impl JoinRequest {
             waits,
         })?;
         Ok(joined.participant_of(id, &user.id).is_some_and(|one| one.status == ParticipantStatus::Waiting))
+    }
+
+    /// Waits in this node's queue. The place is not kept, because the join may still wait for a password's hash.
+    async fn await_turn(&self, app: &App, id: MeetingId, user: Option<&User>) -> Result<(), Problem> {
+        let lane = {
+            let state = app.directory().read_local();
+            let Some(meeting) = state.meeting(id) else { return Ok(()) };
+            let is_creator = user.is_some_and(|user| user.tenant == meeting.tenant && user.id == meeting.creator);
+            let is_host = is_creator || self.record(&state, meeting, user).is_some_and(|one| one.role.can_moderate());
+            if is_host { Lane::Host } else { Lane::Token(id) }
+        };
+        let mut place = app.joins.enter(lane).ok_or_else(|| cluster_full(app))?;
+        if place.turn_within(MAX_QUEUE_TIME).await { Ok(()) } else { Err(cluster_full(app)) }
     }
 
     /// Reserves capacity on the node that should serve the new session, unless the user already has a session. Fails if
@@ -341,7 +359,7 @@ fn node_full() -> Problem {
     Problem::new(Code::NodeFull, "this node is full: try again after the time in `Retry-After`")
 }
 
-fn cluster_full(app: &App) -> Problem {
+pub(crate) fn cluster_full(app: &App) -> Problem {
     metrics::counter!("plenary_joins_refused_total").increment(1);
     let problem = Problem::new(Code::NodeFull, "the server is full: try again after the time in `Retry-After`");
     Problem { retry_after: Some(app.services.loads.retry_after()), ..problem }

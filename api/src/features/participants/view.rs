@@ -185,6 +185,11 @@ pub(crate) fn member_of(entry: &RosterEntry, is_unverified: impl Fn(ParticipantI
     }
 }
 
+/// [`member_of`] for the hub, which knows no feature.
+pub(crate) fn describe_member(entry: &RosterEntry, is_unverified: bool) -> Member {
+    member_of(entry, |_| is_unverified)
+}
+
 /// One track for each type of source, which is muted if all tracks of the type are. Clients expect no more than one.
 pub(crate) fn tracks(published: &[PublishedTrack]) -> Vec<TrackInfo> {
     let mut tracks: Vec<TrackInfo> = Vec::with_capacity(published.len());

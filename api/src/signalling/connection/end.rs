@@ -17,6 +17,7 @@ use crate::app::App;
 use crate::auth::Grant;
 use crate::balance::clients::Presence;
 use crate::features::participants::audience::Viewer;
+use crate::hub::Interest;
 use crate::ports::media::MediaCommand;
 use crate::signalling::admission::{Decision, WaitingClient};
 use crate::signalling::session::Admission;
@@ -131,7 +132,10 @@ impl Cleanup {
                     self.viewer = opened.viewer;
                 }
                 Completed::Admission(Ok(Decision::Waiting(waiting))) => self.waiting = Some(waiting),
-                Completed::Admission(Err(_)) | Completed::Resumed(_) | Completed::Proposed(_) => {}
+                Completed::Queued(..)
+                | Completed::Admission(Err(_))
+                | Completed::Resumed(_)
+                | Completed::Proposed(_) => {}
             }
         }
         let Some((meeting, participant, session)) = self.opened else {
@@ -184,7 +188,7 @@ impl Cleanup {
 
 /// Waits for the participant to open another session. Returns whether that happened in time.
 async fn has_successor(app: &App, meeting: MeetingId, participant: ParticipantId, session: SessionId) -> bool {
-    let mut subscription = app.hub.subscribe(meeting);
+    let mut subscription = app.hub.subscribe(meeting, Interest::AnyChange);
     let replaced = async {
         loop {
             let state = app.directory().read_local();

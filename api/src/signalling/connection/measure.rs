@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::balance::MediaFailures;
+use crate::client_address::ClientAddress;
 use crate::ports::media::{MediaClose, MediaCommand, MediaEvent};
 
 /// A client that leaves after it has waited this long for its media connection counts as a failure. A working network
@@ -11,8 +13,10 @@ use crate::ports::media::{MediaClose, MediaCommand, MediaEvent};
 const GIVE_UP_AFTER: Duration = Duration::from_secs(5);
 
 /// The progress of a media connection. Renegotiations are not measured.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct MediaSetup {
+    failures: MediaFailures,
+    client: ClientAddress,
     phase: Phase,
     /// The client connects before its join, and so without TURN. A failure does not count, because the client then
     /// tries again. A success counts only with the join, so that previews don't hide the failures of real joins.
@@ -31,6 +35,10 @@ enum Phase {
 }
 
 impl MediaSetup {
+    pub(super) const fn new(failures: MediaFailures, client: ClientAddress) -> Self {
+        Self { failures, client, phase: Phase::Idle, is_optional: false }
+    }
+
     /// The client has sent `join`, so its connection counts from now on.
     pub(super) fn observe_join(&mut self) {
         if std::mem::take(&mut self.is_optional) && self.phase == Phase::Connected {
@@ -70,6 +78,7 @@ impl MediaSetup {
 
     fn count(&self, outcome: &'static str) {
         if !self.is_optional {
+            self.failures.record(self.client, outcome == "connected");
             metrics::counter!("plenary_media_connections_total", "outcome" => outcome).increment(1);
         }
     }
@@ -122,7 +131,8 @@ mod tests {
     fn counted(steps: &[fn(&mut MediaSetup)]) -> Vec<String> {
         let recorder = Counted::default();
         metrics::with_local_recorder(&recorder, || {
-            let mut setup = MediaSetup { phase: Phase::Connecting(now()), is_optional: true };
+            let (failures, client) = Default::default();
+            let mut setup = MediaSetup { failures, client, phase: Phase::Connecting(now()), is_optional: true };
             for step in steps {
                 step(&mut setup);
             }

@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::{Connection, JOIN_TIMEOUT, now};
 use crate::balance::clients::{Order, Presence};
+use crate::hub::Interest;
 use crate::signalling::ForwardedId;
 use crate::signalling::admission::{node_full, node_stopping, verify_ticket};
 use crate::signalling::resume::{SUPERSEDED_TIMEOUT, must_move, resumption, standby, standbys, standbys_of_meeting};
@@ -29,6 +30,10 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         self.register_presence();
         if let Some(presence) = self.presence.as_ref().filter(|_| self.app.services.loads.keeps_rooms_together()) {
             presence.enter(admission.meeting, admission.participant);
+        }
+        // LiveKit's clients drive their own media, and can't move without a gap.
+        if let Some(presence) = self.presence.as_ref().filter(|_| self.media_owner.is_none()) {
+            presence.set_session(admission.session);
         }
         admission.joined.resume = admission.joined.resume.take().map(|resumption| self.announce(resumption));
     }
@@ -130,7 +135,8 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             if let Some(permits) = &mut self.permits {
                 permits.set_standing_by(&self.app.connections, self.address).map_err(|_| node_full())?;
             }
-            self.subscription = Some(self.app.hub.subscribe(ticket.grant.meeting));
+            self.subscription =
+                Some(self.app.hub.subscribe(ticket.grant.meeting, Interest::Participant(ticket.grant.participant)));
             match &mut self.prepared {
                 Some(prepared) if self.stands_by.is_some() && prepared.belongs_to(&ticket.grant) => {
                     prepared.renew(now())
@@ -147,6 +153,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             if !ice_servers.is_empty() {
                 self.session.handle_ice_servers(ice_servers);
             }
+            self.node_exit = self.app.services.peers.exit_of(ticket.node);
             self.stands_by = Some(ticket);
             Ok(self.app.media().node().0.number())
         });
@@ -158,11 +165,15 @@ impl<Tx, Rx> Connection<Tx, Rx> {
     pub(super) fn check_standby(&mut self) {
         let Some(ticket) = &self.stands_by else { return };
         if let Some(reason) = must_move(&self.app.directory().read_local(), ticket) {
-            // Ask only once: the client will either continue on this connection or send another ticket.
-            (self.stands_by, self.subscription) = (None, None);
-            self.join_by = now() + JOIN_TIMEOUT;
-            self.session.handle_move(reason, None);
+            self.call_client(reason);
         }
+    }
+
+    /// Asks only once: the client will either continue on this connection or send another ticket.
+    pub(super) fn call_client(&mut self, reason: MoveReason) {
+        (self.stands_by, self.node_exit, self.subscription) = (None, None, None);
+        self.join_by = now() + JOIN_TIMEOUT;
+        self.session.handle_move(reason, None);
     }
 
     /// Sends the list of standby nodes to the client if it has changed.

@@ -8,7 +8,7 @@ use axum::extract::ws::{CloseFrame, Message, close_code};
 use futures_util::{Sink, SinkExt, Stream};
 use plenary_directory::model::{ParticipantId, Permission};
 use plenary_directory::state::Command;
-use plenary_protocol::{ErrorCode, ProtocolError};
+use plenary_protocol::{ErrorCode, ProtocolError, Reply, ReplyFrame, ServerFrame};
 use tokio::time::timeout;
 
 use super::end::Disconnect;
@@ -19,8 +19,8 @@ use crate::hub::push_frame;
 use crate::ports::media::MediaCommand;
 use crate::room_bus::{KeyMessage, NoticeContent, RoomNotice};
 use crate::signalling::activities;
-use crate::signalling::admission::{admit, node_full, verify};
-use crate::signalling::pace::{CHANGE, CHOICE, KEY_DELIVERY, OFFER};
+use crate::signalling::admission::{node_full, verify};
+use crate::signalling::pace::{CHANGE, CHOICE, JOIN, KEY_DELIVERY, OFFER};
 use crate::signalling::prepared::PreparedSession;
 use crate::signalling::session::Output;
 use crate::signalling::wire::{error, lists_of, propose_error, rejected};
@@ -48,15 +48,23 @@ where
     async fn carry_out_all(&mut self) -> ControlFlow<Disconnect> {
         while let Some(output) = self.session.poll_output() {
             match output {
+                Output::Send(frame @ ServerFrame::Reply(ReplyFrame { reply: Reply::Joined(_), .. }))
+                    if !self.joined_roster.is_empty() =>
+                {
+                    let members = std::mem::take(&mut self.joined_roster);
+                    self.send(with_roster(&frame, &members)).await?;
+                }
                 Output::Send(frame) => self.send(text(&frame)).await?,
                 Output::SendShared { seq, push } => self.send(Message::Text(push_frame(seq, &push).into())).await?,
                 Output::StandBy { ticket } => self.stand_by(&ticket),
                 Output::Prepare { meeting } => self.prepare(&meeting).await,
                 Output::EarlyOffer(offer) => self.connect_early(offer),
+                Output::RosterLimited => self.pace.charge(OFFER, now()),
                 Output::Superseded => self.superseded(),
                 Output::Join { token, meeting, resume, redirect, e2ee } => {
                     let (app, address) = (self.app.clone(), self.address);
                     self.media_setup.observe_join();
+                    self.node_exit = None;
                     // If the client can't join with its prepared media session, that session is closed.
                     let prepared = self.prepared.take().zip(self.events.take());
                     let verified = verify(&app, &token, &meeting, resume).and_then(|mut entry| {
@@ -67,14 +75,14 @@ where
                             permits.set_joined(&app.connections, address).map_err(|_| node_full())?;
                         }
                         (entry.redirect, entry.e2ee, entry.prepared) = (redirect, e2ee, prepared);
+                        if let Some(site) = self.site.as_mut().filter(|_| !self.session.waits_in_queue) {
+                            let is_final = !redirect && entry.continues.is_none();
+                            site.avoids_node_urls = app.redirects.fail(is_final.then_some(entry.grant.participant));
+                        }
+                        self.pace.charge(JOIN, now());
                         Ok(entry)
                     });
-                    self.operations.push_back(Box::pin(async move {
-                        Completed::Admission(match verified {
-                            Ok(entry) => admit(&app, entry, address).await,
-                            Err(fault) => Err(fault),
-                        })
-                    }));
+                    self.enqueue(verified);
                 }
                 Output::Propose(command) => self.propose(command),
                 Output::React(emoji) => {
@@ -138,6 +146,14 @@ where
             }
         }
     }
+}
+
+/// A `joined` reply with members that are already serialised. No text can contain the key, since quotes are escaped.
+fn with_roster(frame: &ServerFrame, members: &str) -> Message {
+    const KEY: &str = r#""roster":["#;
+    let text = serde_json::to_string(frame).expect("frames are plain data");
+    let (before, after) = text.split_once(KEY).expect("`joined` has a roster");
+    Message::Text([before, KEY, members, after].concat().into())
 }
 
 impl<Tx, Rx> Connection<Tx, Rx> {

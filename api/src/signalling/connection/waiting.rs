@@ -1,15 +1,16 @@
 //! Clients that wait for a host or for the start of the meeting.
 
-use super::{Completed, Connection};
+use super::Connection;
 use crate::features::moderation::view::message_in;
-use crate::signalling::admission::{WaitingClient, admit};
+use crate::hub::Interest;
+use crate::signalling::admission::WaitingClient;
 use crate::signalling::waiting::describe;
 
 impl<Tx, Rx> Connection<Tx, Rx> {
     /// Puts the client into the waiting state, and tells it why.
     pub(super) fn wait(&mut self, waiting: WaitingClient) {
         // Subscribe before reading the state, so that no change is missed.
-        self.subscription = Some(self.app.hub.subscribe(waiting.grant.meeting));
+        self.subscription = Some(self.app.hub.subscribe(waiting.grant.meeting, Interest::AnyChange));
         self.waiting = Some(waiting);
         if self.still_waits() {
             self.tell_waiting();
@@ -31,13 +32,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             return true;
         }
         self.subscription = None;
-        let (app, entry, address) = (self.app.clone(), waiting.entry(), self.address);
-        self.operations.push_back(Box::pin(async move {
-            Completed::Admission(match outcome {
-                Ok(_) => admit(&app, entry, address).await,
-                Err(fault) => Err(fault),
-            })
-        }));
+        self.enqueue(outcome.map(|_| waiting.entry()));
         false
     }
 

@@ -38,6 +38,7 @@ pub(super) enum Wake {
     Ordered(Order),
     JoinDeadline,
     NodesChanged,
+    NodeExited,
     KeysChanged,
     SupersededDeadline,
     Shutdown,

@@ -109,10 +109,11 @@ impl Session {
             session_end = None;
             self.handle_superseded();
         }
-        if !changes.is_empty() && session_end.is_none() {
-            self.push(Push::Roster { revision, reset: false, changes });
+        if !changes.is_empty() && session_end.is_none() && self.roster.is_none() {
+            self.push(Push::Roster { revision, reset: false, total: None, changes });
         }
         if session_end.is_none() {
+            self.push_large_roster();
             pushes.into_iter().for_each(|push| self.push(push));
             chat.into_pushes().for_each(|push| self.push_shared(push));
         }
@@ -132,6 +133,12 @@ impl Session {
         }
         if let Some(end) = session_end {
             self.end(end);
+        }
+    }
+
+    pub(super) fn push_large_roster(&mut self) {
+        if let Some(push) = self.roster.as_mut().and_then(|roster| roster.push(self.roster_limit, self.revision)) {
+            self.push_shared(push);
         }
     }
 
@@ -182,9 +189,19 @@ impl Session {
     /// the session that the current one replaced.
     fn is_continued(&self, predecessor: Option<SessionId>) -> bool {
         match predecessor {
-            Some(before) => self.identity().is_some_and(|(.., mine)| before == mine),
+            Some(before) => self.identity().is_some_and(|(.., mine)| before == mine || before.succeeds(mine)),
             // While the cluster has a Plenary 0.1 node, the directory does not record predecessors.
             None => self.is_asked_to_move,
+        }
+    }
+
+    /// Handles a resume that came too late. The client's own next resume may have been committed first.
+    pub(super) fn handle_overtaken(&mut self, state: &State) {
+        let record = self.identity().and_then(|(meeting, me, _)| state.participant(meeting, me));
+        if record.and_then(|record| record.predecessor).is_some_and(|before| self.is_continued(Some(before))) {
+            self.handle_superseded();
+        } else {
+            self.handle_replaced();
         }
     }
 
@@ -197,10 +214,13 @@ impl Session {
     /// Handles missed events by sending the complete state of the meeting.
     pub(crate) fn handle_reset(&mut self, state: &State) {
         let Some((meeting, me, _)) = self.identity().filter(|_| self.check_record(state)) else { return };
-        let members = state.roster(meeting).map(|entry| member_of(&entry, |id| state.is_unverified(meeting, id)));
-        let changes = members.map(|member| RosterChange::Set { member }).collect();
         self.revision = state.revision();
-        self.push(Push::Roster { revision: self.revision, reset: true, changes });
+        if self.roster.is_none() {
+            let members = state.roster(meeting).map(|entry| member_of(&entry, |id| state.is_unverified(meeting, id)));
+            let changes = members.map(|member| RosterChange::Set { member }).collect();
+            self.push(Push::Roster { revision: self.revision, reset: true, changes, total: None });
+        }
+        self.push_large_roster();
         self.push(Push::Audience { size: state.audience(meeting) });
         let record = state.participant(meeting, me);
         self.is_host = record.is_some_and(|me| me.role.can_moderate());

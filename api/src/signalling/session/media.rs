@@ -22,6 +22,7 @@ impl Session {
                 self.resolve_id(request, Awaits::Answer, reply);
             }
             MediaEvent::Connected => self.push(Push::MediaConnected),
+            MediaEvent::Busy(busy) => self.push(Push::Busy { busy }),
             MediaEvent::Silent => self.push(Push::MediaSilent),
             MediaEvent::Slots(slots) => self.push(Push::Slots { slots }),
             MediaEvent::Switching(mids) => self.push(Push::Switching { mids }),

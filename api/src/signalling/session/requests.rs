@@ -40,7 +40,8 @@ impl Session {
     #[expect(clippy::wildcard_enum_match_arm, reason = "all other requests need a session")]
     fn handle_first(&mut self, id: u64, request: Request) {
         match request {
-            Request::Join { token, meeting, client: _, resume, redirect, e2ee } => {
+            Request::Join { token, meeting, client: _, resume, redirect, e2ee, queue, roster_limit } => {
+                (self.waits_in_queue, self.roster_limit) = (queue, roster_limit);
                 (self.phase, self.preparation) = (Phase::Joining, Preparation::Over);
                 // Plenary 0.1 clients send neither field, and expect replies in request order.
                 self.expects_order = resume.is_none() && !redirect;
@@ -95,6 +96,12 @@ impl Session {
                 Ok(()) => self.media(id, MediaCommand::Interest(interest)),
                 Err(fault) => self.reply_now(id, Reply::Error(fault)),
             },
+            Request::LimitRoster { limit } => {
+                self.roster_limit = limit;
+                self.outputs.push_back(Output::RosterLimited);
+                self.push_large_roster();
+                self.reply_now(id, Reply::Ok);
+            }
             Request::Keyframe { mid } => self.media(id, MediaCommand::Keyframe { mid }),
             Request::Hand { raised } => {
                 let change = |meeting, me, _| Command::SetHands { meeting, participants: Some(vec![me]), raised };

@@ -166,7 +166,18 @@ pub(super) async fn run(
     let (mut signalling, events) = InternalClient::connect_without_media(&app, entry.access.address, permits, rest);
     let (meeting, client) =
         (entry.meeting.to_string(), ClientInfo { name: "livekit".to_owned(), version: String::new() });
-    signalling.send(Request::Join { token, meeting, client, resume: None, redirect: false, e2ee: false }).await;
+    signalling
+        .send(Request::Join {
+            token,
+            meeting,
+            client,
+            resume: None,
+            redirect: false,
+            e2ee: false,
+            queue: false,
+            roster_limit: None,
+        })
+        .await;
     let mut early = Vec::new();
     let admitted = tokio::select! {
         admitted = admission(&mut signalling, &mut early) => Some(admitted),

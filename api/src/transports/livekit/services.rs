@@ -142,7 +142,7 @@ impl Call {
 
     /// Waits until a change of a meeting fulfils a condition.
     async fn until(&self, meeting: MeetingId, holds: impl Fn(&State) -> bool) {
-        let mut subscription = self.app.hub.subscribe(meeting);
+        let mut subscription = self.app.hub.subscribe(meeting, crate::hub::Interest::AnyChange);
         while !holds(&self.app.directory().read_local()) && subscription.updates.recv().await.is_some() {}
     }
 

@@ -75,6 +75,7 @@ impl State {
                 self.register_node(*node, registration, addresses, *workers, zone, version)
             }
             Command::NameNode { node, host, url } => self.name_node(*node, host, url),
+            Command::ReportHealth { node, seen, fault } => self.report_health(*node, *seen, *fault),
             Command::ReportDisk { node, disk } => self.report_disk(*node, *disk),
             Command::ReportSettings { node, settings } => self.report_settings(*node, settings),
             Command::RecordKeyReplacement => Ok(Applied::Done),

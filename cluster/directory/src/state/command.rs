@@ -20,8 +20,8 @@ use super::{
 use crate::format::enum_layout;
 use crate::model::{
     ApiKey, ChatScope, Device, DiskStatus, FileId, KeyId, MailId, MailPause, MailQuota, MailStatus, MeetingId,
-    Mentions, MessageId, NodeAddresses, NodeId, NodeNames, ParticipantId, Person, Pseudonym, PublishedTrack, Role,
-    RoomId, SessionId, SharedSettings, Source, TenantId, Timestamp, UserId,
+    Mentions, MessageId, NodeAddresses, NodeFault, NodeHealth, NodeId, NodeNames, ParticipantId, Person, Pseudonym,
+    PublishedTrack, Role, RoomId, SessionId, SharedSettings, Source, TenantId, Timestamp, UserId,
 };
 
 /// A change to the replicated state.
@@ -57,6 +57,13 @@ pub enum Command {
     ReportDisk {
         node: NodeId,
         disk: DiskStatus,
+    },
+    /// Records a node's fault. Without one, it clears the fault or else the failures, unless the health has changed.
+    ReportHealth {
+        node: NodeId,
+        /// The health that the node knows of.
+        seen: NodeHealth,
+        fault: Option<NodeFault>,
     },
     /// Records the digests of a node's shared settings.
     ReportSettings {
@@ -624,4 +631,5 @@ enum_layout!(Command {
     271 since 4: MuteTrack { meeting, participant, session, source, muted },
     300 since 4: Policy(command),
     360 since 4: Stream(command),
+    400 since 5: ReportHealth { node, seen, fault },
 });

@@ -30,7 +30,7 @@ pub(crate) struct Proposer {
 /// The result of a proposal. All retries get the same result.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Outcome {
-    /// Log index of the entry that took effect. Retries add further log entries, which have no effect.
+    /// Log index of the entry that took effect. A retry at a new leader can add another one, which has no effect.
     pub revision: u64,
     pub applied: Applied,
 }
@@ -52,6 +52,13 @@ impl State {
             return Some(Applied::Rejected(Rejection::ProposalExpired));
         }
         self.outcomes.get(&(proposer, sequence)).map(|outcome| outcome.applied.clone())
+    }
+
+    /// The outcome of a proposal that was applied lately.
+    #[must_use]
+    pub fn stored_outcome(&self, id: ProposalId) -> Option<&Outcome> {
+        let outcome = self.outcomes.get(&(id.proposer, id.sequence))?;
+        (self.proposers.get(&id.proposer)?.epoch == id.epoch).then_some(outcome)
     }
 
     /// The outcome of a proposal that was just applied. For a retry, this is the outcome of the first attempt.

@@ -112,8 +112,8 @@ pub(crate) struct Index {
     pub(crate) waiting_guests: Set<(MeetingId, ParticipantId)>,
     /// Removed participants who are blocked from rejoining.
     pub(crate) blocked: Set<(MeetingId, ParticipantId)>,
-    /// The number of sessions by meeting.
-    pub(crate) connected: Table<MeetingId, u32>,
+    /// The number of sessions by meeting and node.
+    pub(crate) connected: Table<MeetingId, participants::SessionCounts>,
     /// The participants who are visible in their meeting. This avoids scanning the records of everyone who ever
     /// attended a recurring meeting.
     pub(crate) visible: Table<(MeetingId, ParticipantId), Arc<Participant>>,

@@ -74,6 +74,10 @@ impl Mesh {
         self.0.responses_to_lose.store(count, Ordering::SeqCst);
     }
 
+    pub(super) fn responses_to_lose(&self) -> u32 {
+        self.0.responses_to_lose.load(Ordering::SeqCst)
+    }
+
     fn connected_node(&self, from: NodeId, target: NodeId) -> Option<Arc<RaftNode>> {
         let isolated = self.0.isolated.lock();
         if isolated.contains(&from) || isolated.contains(&target) || self.0.unreachable.lock().contains(&target) {

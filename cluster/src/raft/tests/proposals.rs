@@ -78,7 +78,8 @@ async fn proposal_with_lost_responses_is_applied_once() {
     assert_eq!(written.applied, Applied::Done, "a second application would have said that the id is taken");
     let state = cluster.node(leader).read_linearizable().await.expect("reads");
     assert_eq!(state.meeting(meeting(1)).expect("there").revision, written.revision, "when it took effect");
-    assert!(state.revision() > written.revision, "it was sent more than once");
+    assert_eq!(cluster.mesh.responses_to_lose(), 0, "it was sent more than once");
+    assert_eq!(state.revision(), written.revision, "the retries have added no entry");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::AppendEntriesRequest;
 use parking_lot::Mutex;
 use plenary_directory::model::NodeId;
 use tokio::sync::{RwLock, watch};
@@ -184,7 +184,7 @@ impl Puller {
         // be able to vote, so it appends only news.
         if last.is_some() || (lease >= MIN_LEASE && self.announced != Some((vote, committed))) {
             let request = AppendEntriesRequest { vote, prev_log_id: self.last, entries, leader_commit: committed };
-            if !matches!(node.raft.append_entries(request).await, Ok(AppendEntriesResponse::Success)) {
+            if !node.append_committed(request).await {
                 return Err("its leader is outdated");
             }
             (self.last, self.announced) = (self.last.max(last), Some((vote, committed)));

@@ -27,7 +27,7 @@ pub struct PathCapacity {
 }
 
 /// A client's subscription to a video track.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub struct Subscription<'a> {
     /// The displayed size.
     pub wanted: Size,
@@ -39,6 +39,8 @@ pub struct Subscription<'a> {
     pub is_new: bool,
     /// Whether the track is paused for lack of bandwidth, or any track has only just resumed.
     pub paused: bool,
+    /// Whether the worker can afford only the cheapest layer.
+    pub is_reduced: bool,
 }
 
 /// The result of [`allocate`].
@@ -83,7 +85,7 @@ impl Ladder {
             (0..).zip(subscription.shapes).filter(|(_, shape)| shape.bitrate > 0).collect();
         flowing.sort_by_key(|(_, shape)| shape.bitrate);
         let mut rungs: Vec<Rung> = Vec::new();
-        let mut enough = None;
+        let mut enough = subscription.is_reduced.then_some(0);
         for (layer, shape) in flowing {
             let below = rungs.last().map(|rung| rung.rate);
             let mut slower: Vec<u8> = (0..temporal::ALL)
@@ -242,6 +244,12 @@ fn pause(
     paused
 }
 
+/// The bitrates of a track's cheapest layer and of the one for its displayed size, in bit/s.
+pub(crate) fn bitrate_range(subscription: &Subscription<'_>) -> (f64, f64) {
+    let ladder = Ladder::new(subscription);
+    (ladder.rate(0), ladder.rate(ladder.enough))
+}
+
 /// The bandwidth, in bit/s, needed to send all tracks at their displayed size, with room for any one track to switch to
 /// its largest layer, since a tile may grow. Returns 0 when no layer is active.
 #[must_use]
@@ -284,7 +292,14 @@ mod tests {
             Some(layer) => Some(LayerSelection::whole(layer)),
             None => None,
         };
-        Subscription { wanted: Size { width, height }, shapes: &CAMERA, current, is_new, paused: false }
+        Subscription {
+            wanted: Size { width, height },
+            shapes: &CAMERA,
+            current,
+            is_new,
+            paused: false,
+            is_reduced: false,
+        }
     }
 
     #[test]

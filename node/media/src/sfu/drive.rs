@@ -7,6 +7,7 @@ use plenary_model::{RoomId, SessionId, TrackId};
 
 use super::Sfu;
 use super::binding;
+use super::video_queue::Arrival;
 use crate::io::{CloseReason, Output, Path, SessionEvent, Train};
 use crate::layer::LayerId;
 use crate::session::{Session, SessionKey, SessionOutput};
@@ -118,7 +119,7 @@ impl Sfu {
                 self.effects.stats.packets_received += 1;
                 self.effects.stats.payload_received += bytes as u64;
                 let layer = LayerId { track: TrackId { session: id, source }, layer };
-                self.with_shard(room, |shard, context| shard.handle_published(context, layer, &packet));
+                self.handle_arrival(Arrival { room, layer, relay: None, packet });
             }
             SessionOutput::Channel(event) => {
                 self.with_shard(room, |shard, context| shard.handle_channel(context, key, event))

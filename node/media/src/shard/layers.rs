@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 use plenary_codec::packet::Packet;
 use plenary_model::{MediaKind, TrackId};
 
+use super::shedding::Level;
 use super::track::Downstream;
 use super::{Shard, ShardContext};
 use crate::bandwidth::allocation::{Allocation, Subscription, allocate, useful_bitrate};
@@ -167,12 +168,23 @@ impl Shard {
         let Some(session) = context.sessions.get_mut(key) else { return };
         let mut slot_indices = Vec::new();
         let mut subscriptions = Vec::new();
-        for (id, wanted) in &session.wanted_video {
+        let (mut shed, mut is_busy) = (Vec::new(), false);
+        for (tile, (id, wanted)) in session.wanted_video.iter().enumerate() {
             let Some(track) = self.tracks.get(id) else { continue };
             let slot = session.table.slot_of(*id).and_then(|slot| session.slot_index(slot.kind, slot.index));
             let Some(index) = slot.filter(|index| slot_indices.iter().all(|(taken, _)| taken != index)) else {
                 continue;
             };
+            let [is_reduced, is_shed] = if context.shedding == Level::NONE {
+                [false; 2]
+            } else {
+                self.steps_of(session, tile, *id).map(|step| step < context.shedding)
+            };
+            is_busy |= is_reduced;
+            if is_shed {
+                shed.push((index, *id));
+                continue;
+            }
             let forwarder = &session.slots[index].forwarder;
             let current = forwarder.target().filter(|current| current.track == *id);
             slot_indices.push((index, *id));
@@ -183,6 +195,7 @@ impl Shard {
                     .map(|LayerId { layer, .. }| LayerSelection { layer, max_temporal: forwarder.max_temporal() }),
                 is_new: forwarder.current().is_none_or(|shown| shown.track != *id),
                 paused: session.was_paused(context.now, *id),
+                is_reduced,
             });
         }
         let path_capacity = session.path_capacity(context.now);
@@ -199,14 +212,15 @@ impl Shard {
         let budgets = slot_indices.iter().zip(budgets).map(|((_, track), (layer, bits))| (*track, layer, bits));
         session.budgets = budgets.collect();
         let mut paused = Vec::new();
-        for ((index, track), selection) in slot_indices.into_iter().zip(selections) {
+        let reductions = subscriptions.iter().map(|subscription| subscription.is_reduced);
+        for (((index, track), selection), is_reduced) in slot_indices.into_iter().zip(selections).zip(reductions) {
             let to = selection.map(|LayerSelection { layer, .. }| LayerId { track, layer });
             if to.is_none() {
                 paused.push(track);
             }
             if session.slots[index].forwarder.target() != to {
                 session.switch(context.now, index, to);
-                if congested {
+                if congested || is_reduced {
                     session.slots[index].forwarder.pause_current();
                 }
                 awaited.extend(session.slots[index].awaits_keyframe());
@@ -216,7 +230,19 @@ impl Shard {
                 session.slots[index].forwarder.limit_temporal(max_temporal);
             }
         }
-        if session.set_paused(context.now, paused.clone()) {
+        for (index, _) in &shed {
+            if session.slots[*index].forwarder.target().is_some() {
+                session.switch(context.now, *index, None);
+                context.effects.mark_dirty(key, session);
+            }
+        }
+        if std::mem::replace(&mut session.is_busy, is_busy) != is_busy {
+            context.effects.notify(session.id, SessionEvent::Busy(is_busy));
+        }
+        let shed: Vec<TrackId> = shed.into_iter().map(|(_, track)| track).collect();
+        if session.set_paused(context.now, paused.clone()) || session.shed != shed {
+            paused.extend(&shed);
+            session.shed = shed;
             let whose = |track: TrackId| Some((self.tracks.get(&track)?.participant, track.source));
             let event = SessionEvent::Paused(paused.into_iter().filter_map(whose).collect());
             context.effects.notify(session.id, event);
@@ -238,7 +264,7 @@ mod tests {
                 withhold_above(max_height, LayerShape { size, bitrate, temporal_savings: [0, 0], active: true })
             });
             let wanted = Size { width: 3_840, height: 2_160 };
-            let subscription = Subscription { wanted, shapes: &shapes, current: None, is_new: false, paused: false };
+            let subscription = Subscription { wanted, shapes: &shapes, ..Default::default() };
             allocate(None, &[subscription]).selections[0].map(|selection| selection.layer)
         };
         let camera = [(480, 270), (1_280, 720), (3_840, 2_160)];

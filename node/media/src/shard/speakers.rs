@@ -148,7 +148,7 @@ impl Speakers {
         spoke.is_some_and(|spoke| now.saturating_duration_since(spoke) < RECENTLY_SPOKE)
     }
 
-    fn ranking(&self) -> impl Iterator<Item = TrackId> {
+    pub(super) fn ranking(&self) -> impl Iterator<Item = TrackId> {
         self.ranked.iter().chain(&self.quiet).copied()
     }
 

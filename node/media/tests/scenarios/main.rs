@@ -36,6 +36,8 @@ mod repair;
 #[cfg(test)]
 mod robustness;
 #[cfg(test)]
+mod shedding;
+#[cfg(test)]
 mod sources;
 #[cfg(test)]
 mod switching;

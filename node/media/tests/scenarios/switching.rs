@@ -90,6 +90,7 @@ fn a_slot_change_is_announced_before_its_first_packet() {
             | SessionEvent::Answer { .. }
             | SessionEvent::Layers { .. }
             | SessionEvent::Paused(_)
+            | SessionEvent::Busy(_)
             | SessionEvent::Connected
             | SessionEvent::Silent
             | SessionEvent::Pool { .. }

@@ -1,8 +1,8 @@
 //! The signalling part of a peer: requests, replies, push messages and offers.
 
 use plenary_protocol::{
-    ClientInfo, Joined, OfferedTrack, PoolSize, ProtocolError, Push, Reply, ReplyFrame, Request, RequestFrame,
-    RosterChange, ServerFrame, SlotAnnouncement, SourceName, TrackInfo, VERSION,
+    ClientInfo, Joined, MoveReason, OfferedTrack, PoolSize, ProtocolError, Push, Reply, ReplyFrame, Request,
+    RequestFrame, RosterChange, ServerFrame, SlotAnnouncement, SourceName, TrackInfo, VERSION,
 };
 use str0m::change::SdpAnswer;
 use str0m::media::{Direction, MediaKind};
@@ -38,7 +38,10 @@ impl Peer {
         // A resumed session declares its tracks in the join request.
         let is_new = resume.is_none();
         let redirect = self.options.redirect;
-        self.request(RequestKind::Join, Request::Join { token, meeting, client, resume, redirect, e2ee: false });
+        self.request(
+            RequestKind::Join,
+            Request::Join { token, meeting, client, resume, redirect, e2ee: false, queue: false, roster_limit: None },
+        );
         self.offer();
         if is_new && self.publications.iter().any(|publication| publication.published.active) {
             self.send_published_tracks();
@@ -188,6 +191,7 @@ impl Peer {
             Push::Slots { slots } => slots.into_iter().for_each(|slot| self.handle_announcement(slot)),
             Push::Paused { pictures } => self.report.paused = pictures,
             Push::Layers { source, rids, bitrates } => self.send_layers(source, &rids, &bitrates),
+            Push::Busy { busy } => self.report.is_node_busy = busy,
             Push::Pool(pool) => self.grow_pool(pool.size),
             Push::Speakers { speakers } => self.report.speakers = speakers,
             Push::Audience { size } => self.report.audience = size,
@@ -196,6 +200,8 @@ impl Peer {
             Push::Meeting { state } => self.report.meeting = Some(state),
             Push::Token { access_token } => self.room_token = access_token,
             Push::Standbys(resumption) => self.resumption = Some(resumption),
+            // A standby's call can cross the join that already follows it.
+            Push::Move { reason: MoveReason::NodeDown, .. } if self.report.joined.is_none() => {}
             Push::Move { reason, to } => self.requested_move = Some((reason, to)),
             Push::Closed(close) => self.end(Ended::Closed(close)),
             _ => {}

@@ -286,9 +286,14 @@ fn a_clip_is_played_in_place_of_synthetic_content() {
 fn the_roster_slots_and_speakers_are_stored() {
     let mut world = World::new(|_| ());
     let set = |id| RosterChange::Set { member: member(id) };
-    world.say(Push::Roster { revision: 2, reset: false, changes: vec![set("participant_2"), set("participant_3")] });
+    world.say(Push::Roster {
+        revision: 2,
+        reset: false,
+        total: None,
+        changes: vec![set("participant_2"), set("participant_3")],
+    });
     let left = RosterChange::Left { id: "participant_2".to_owned() };
-    world.say(Push::Roster { revision: 3, reset: false, changes: vec![left] });
+    world.say(Push::Roster { revision: 3, reset: false, total: None, changes: vec![left] });
     let speakers = vec!["participant_3".to_owned()];
     world.say(Push::Speakers { speakers: speakers.clone() });
     let mid = world.report().slots[3].mid.clone();

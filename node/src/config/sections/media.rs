@@ -32,6 +32,8 @@ pub struct Media {
     pub soft_limit: u32,
     /// The load in percent at which new participants must use other nodes; 0: no limit.
     pub hard_limit: u32,
+    /// What the node's network can send, in Mbit/s; 0: unknown.
+    pub bandwidth_mbps: u32,
     /// How many of the loudest speakers are forwarded.
     pub loudest: u16,
     /// The largest video that clients may send, as the length of its shorter side in pixels.
@@ -53,6 +55,7 @@ impl Default for Media {
             placement: PlacementPolicy::Room,
             soft_limit: 70,
             hard_limit: 90,
+            bandwidth_mbps: 0,
             loudest: 3,
             max_video_height: 2_160,
             linger_ms: 500,

@@ -67,8 +67,9 @@ impl Rating {
         let known = known.into_iter().filter_map(|(is_known, problem)| is_known.then_some(problem)).collect();
         let found = problems(Some(&first), &now, load_percent, &known);
         if found.contains(&QualityProblem::Overload) {
-            // The worker drops and delays packets itself, so these readings say nothing about the client.
-            self.readings = [now; 2];
+            // The worker drops and delays packets itself, so these readings say nothing about the client. Those just
+            // before may be its fault too, since the load is measured afterwards.
+            *self = Self::new(now);
             return;
         }
         self.readings = [middle, now];

@@ -91,9 +91,9 @@ fn assign(recording: &Recording, node: NodeId) -> RecordingCommand {
 /// Assigns composite videos (oldest first) to nodes that are not composing (least loaded first). A node that is about
 /// to stop hands its composite over if another node is free.
 fn compositions(state: &State) -> Vec<RecordingCommand> {
-    let is_available = |node: NodeId| state.node(node).is_some_and(Node::is_available);
+    let is_in_service = |node: NodeId| state.node(node).is_some_and(Node::is_in_service);
     let waiting = || state.recordings_to_compose();
-    let needs_node = |one: &&Recording| one.recorder.is_none_or(|recorder| !is_available(recorder.node));
+    let needs_node = |one: &&Recording| one.recorder.is_none_or(|recorder| !is_in_service(recorder.node));
     if !waiting().any(|one| needs_node(&one)) {
         return Vec::new();
     }

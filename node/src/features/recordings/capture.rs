@@ -150,7 +150,7 @@ impl Capture {
         if !recording.status.is_running() {
             return Err(End::Over);
         }
-        let is_leaving = state.node(node).is_none_or(|node| !node.is_available());
+        let is_leaving = state.node(node).is_none_or(|node| !node.is_in_service());
         if is_leaving && successor(state, recording, node).is_some() {
             return Err(End::Leaving);
         }

@@ -139,5 +139,5 @@ const fn has_failed(stream: &Stream) -> bool {
 }
 
 fn needs_node(state: &State, stream: &Stream) -> bool {
-    has_failed(stream) || !state.node(stream.encoder.node).is_some_and(Node::is_available)
+    has_failed(stream) || !state.node(stream.encoder.node).is_some_and(Node::is_in_service)
 }

@@ -146,7 +146,7 @@ impl Server {
         connection.set_max_concurrent_bi_streams(MAX_STREAMS);
         while let Ok((send, recv)) = connection.accept_bi().await {
             let server = Arc::clone(&self);
-            self.scope.spawn_work(async move {
+            self.scope.spawn_work_on(&self.handler_runtime, async move {
                 server.handler.serve_stream(kind, Box::new(tokio::io::join(recv, send))).await;
             });
         }

@@ -1,6 +1,6 @@
 //! A worker's metrics.
 
-use metrics::{Counter, Histogram, counter, gauge, histogram};
+use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use plenary_media::Stats;
 use plenary_media::io::Transport;
 use plenary_media::stats::PathStats;
@@ -11,6 +11,7 @@ pub(super) struct Counters {
     pub(super) ring_drops: Counter,
     pub(super) send_drops: Counter,
     pub(super) stalls: Counter,
+    pub(super) shedding: Gauge,
     pub(super) handshake_drops: Counter,
     pub(super) tap_drops: Counter,
     /// Each pair has the summary of this worker, and the histogram that all workers share.
@@ -28,6 +29,7 @@ impl Counters {
             ring_drops: counter!("plenary_relay_ring_dropped_total", "worker" => index.clone()),
             send_drops: counter!("plenary_media_send_dropped_total", "worker" => index.clone()),
             stalls: counter!("plenary_media_worker_stalls_total", "worker" => index.clone()),
+            shedding: gauge!("plenary_media_worker_overloaded", "worker" => index.clone()),
             handshake_drops: counter!("plenary_media_handshake_dropped_total", "worker" => index.clone()),
             tap_drops: counter!("plenary_media_tap_dropped_total", "worker" => index.clone()),
             round_trips: [

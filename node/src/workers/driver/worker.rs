@@ -2,6 +2,7 @@
 //! One iteration of its loop is called a turn.
 
 mod input;
+mod overload;
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::net::SocketAddr;
@@ -18,6 +19,7 @@ use tokio::sync::mpsc;
 
 use super::counters::Counters;
 use super::fence::Fence;
+use super::governor::{Governor, Turn};
 use super::mailbox::{Inbox, Mailbox, Message};
 use super::reachability::Reachability;
 use super::relay_outbox::RelayOutbox;
@@ -51,9 +53,16 @@ pub struct WorkerGauges {
     /// Share of one core used over the last second, 0 to 100.
     pub load_percent: AtomicU8,
     /// Like `load_percent`, but without offers and handshakes. They yield to media, so they can't overload a worker.
+    /// It is 100 while the worker holds back video.
     pub media_percent: AtomicU8,
     /// The total duration of all turns in microseconds.
     pub busy_micros: AtomicU64,
+    /// What the worker sends to clients.
+    pub(crate) sent_bytes_per_second: AtomicU64,
+    /// How often the gauges were updated. It stands still while the worker hangs.
+    pub(crate) updates: AtomicU64,
+    /// The percentages of its CPU quota and bandwidth that the node uses. It sets them for the worker.
+    pub(crate) shared_use: [AtomicU32; 2],
 }
 
 /// Everything that a worker owns or uses.
@@ -68,6 +77,8 @@ pub(super) struct Parts {
     pub(super) reachability: Arc<Reachability>,
     pub(super) gauges: Arc<WorkerGauges>,
     pub(super) fence: Arc<Fence>,
+    /// `None` without load limits.
+    pub(super) governor: Option<Governor>,
 }
 
 pub(super) struct Worker {
@@ -98,6 +109,11 @@ pub(super) struct Worker {
     /// The part of `busy` that was spent on deferred tasks.
     busy_with_deferred: Duration,
     gauged_at: Instant,
+    gauged_bytes: u64,
+    /// The age of the oldest video that waits for another turn.
+    video_delay: Option<Duration>,
+    /// When the thread's runnable time was last read, and its value.
+    runnable: Option<(Instant, Duration)>,
     counters: Counters,
 }
 
@@ -146,6 +162,9 @@ impl Worker {
             paused: Duration::ZERO,
             busy_with_deferred: Duration::ZERO,
             gauged_at: clock(),
+            gauged_bytes: 0,
+            video_delay: None,
+            runnable: None,
             counters,
         }
     }
@@ -161,22 +180,29 @@ impl Worker {
         while !self.stopping {
             let has_messages = self.wait();
             let woken = self.now;
-            if has_messages {
-                self.messages();
-            }
+            let mut is_behind = has_messages && self.messages();
             if !self.parts.fence.is_closed() {
-                self.sockets();
+                is_behind |= self.sockets();
             }
+            self.release_video();
             self.timer();
             self.drain();
-            self.run_deferred();
+            let deferred = self.run_deferred();
             self.close_lagging();
             self.flush();
             let now = clock();
             let turn = now.duration_since(woken);
             // Detects a suspension during the turn, as opposed to during the wait.
             self.parts.fence.check(woken, now);
-            self.busy += turn.saturating_sub(std::mem::take(&mut self.paused));
+            let busy = turn.saturating_sub(std::mem::take(&mut self.paused));
+            self.busy += busy;
+            self.busy_with_deferred += deferred;
+            self.govern(Turn {
+                end: now,
+                busy: busy.saturating_sub(deferred),
+                is_behind,
+                video_delay: self.video_delay,
+            });
             if turn > STALL {
                 self.counters.stalls.increment(1);
             }
@@ -184,10 +210,10 @@ impl Worker {
         }
     }
 
-    /// Handles deferred tasks, oldest first, within the time budget.
-    fn run_deferred(&mut self) {
+    /// Handles deferred tasks, oldest first, within the time budget. Returns how long that took.
+    fn run_deferred(&mut self) -> Duration {
         if self.deferred.is_empty() {
-            return;
+            return Duration::ZERO;
         }
         self.flush();
         let started = clock();
@@ -208,7 +234,7 @@ impl Worker {
             }
         }
         self.drain();
-        self.busy_with_deferred += clock().duration_since(started);
+        clock().duration_since(started)
     }
 
     /// Defers a datagram that is part of a handshake. Returns false for any other datagram.
@@ -447,7 +473,14 @@ impl Worker {
         let stats = self.parts.sfu.stats();
         let gauges = &self.parts.gauges;
         gauges.load_percent.store(all, Ordering::Relaxed);
-        gauges.media_percent.store(media, Ordering::Relaxed);
+        let sheds = self.parts.sfu.sheds_video();
+        gauges.media_percent.store(if sheds { 100 } else { media }, Ordering::Relaxed);
+        self.counters.shedding.set(u8::from(sheds));
+        let sent = u128::from(stats.bytes_sent - std::mem::replace(&mut self.gauged_bytes, stats.bytes_sent));
+        gauges
+            .sent_bytes_per_second
+            .store(u64::try_from(sent * 1000 / elapsed.as_millis()).unwrap_or(0), Ordering::Relaxed);
+        gauges.updates.fetch_add(1, Ordering::Relaxed);
         gauges.busy_micros.fetch_add(u64::try_from(self.busy.as_micros()).unwrap_or(0), Ordering::Relaxed);
         gauges.sessions.store(u32::try_from(stats.sessions).unwrap_or(u32::MAX), Ordering::Relaxed);
         gauges.rooms.store(u32::try_from(stats.rooms).unwrap_or(u32::MAX), Ordering::Relaxed);

@@ -14,6 +14,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::fence::Fence;
+use super::governor::Governor;
 use super::mailbox::{Mailbox, Message, mailbox};
 use super::reachability::Reachability;
 use super::relay_outbox::{NodeLinks, RelayOutbox};
@@ -126,6 +127,7 @@ impl Workers {
                 reachability: Arc::clone(&reachability),
                 gauges: Arc::clone(&gauges[usize::from(index)]),
                 fence: Arc::clone(&fence),
+                governor: (config.hard_limit > 0).then(Governor::default),
             };
             let thread = std::thread::Builder::new().name(format!("media-{index}"));
             let reporter = PanicReporter { worker: index, panicked: panicked.clone() };

@@ -137,6 +137,7 @@ fn joined_reply(client: u64, meeting: &str) -> Joined {
         node: 1,
         meeting: MeetingInfo { id: meeting.to_owned(), name: meeting.to_owned(), e2ee: false },
         roster: Vec::new(),
+        total: None,
         revision: 1,
         ice_servers: Vec::new(),
         pool: PoolSize { audio: 0, video: 0 },

@@ -12,12 +12,12 @@ use futures_util::future::{join_all, try_join_all};
 use plenary_participant::Video;
 use plenary_participant::load::{Crowd, Plan, Summary};
 use plenary_tests::Cluster;
+use plenary_tests::cgroup::Group;
 use serde::Serialize;
 use tokio::time::sleep;
 
 use super::quality::Quality;
 use super::setup::{PARTICIPANTS, on_servers_cpu, stoppable, use_cpu};
-use crate::cgroup::Group;
 use crate::clock::{now, seconds};
 use crate::host::{cpu_nanos, lock_machine};
 use crate::journal::Journal;
@@ -26,7 +26,6 @@ use crate::report::{median, print_progress, say};
 const NODES: usize = 3;
 /// The default settings, which test clusters would otherwise override.
 const BY_ROOM: &str = "placement = \"room\"\nsoft_limit = 70\nhard_limit = 90\n";
-/// A node takes three seconds to notice its load. With load limits, the capacity would show how many joined meanwhile.
 const ADMIT_ALL: &str = "placement = \"room\"\nsoft_limit = 0\nhard_limit = 0\n";
 const BY_ARRIVAL: &str = "placement = \"arrival\"\n";
 /// The number of rooms and their size, for the comparison of CPU time.
@@ -62,6 +61,9 @@ pub(crate) struct Placement {
     /// Keeps an idle media connection to a second node, as the web client does. It counts as a session there.
     #[arg(long)]
     warm: bool,
+    /// Turns off the load limits for `capacity`, so that nobody is refused and no video is paused.
+    #[arg(long)]
+    unlimited: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -120,7 +122,7 @@ impl Placement {
         use_cpu(PARTICIPANTS)?;
         plenary::prepare_process();
         let _lock = lock_machine()?;
-        crate::cgroup::remove_stale();
+        plenary_tests::cgroup::remove_stale();
         let mut journal = Journal::new(&self.folder, &format!("placement-{}.jsonl", seconds()))?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         runtime.block_on(stoppable(async {
@@ -174,7 +176,7 @@ impl Placement {
 
     /// The trial with the most rooms at good quality. The search steps up or down from `rooms`.
     async fn capacity(&self, nodes: usize, mut rooms: usize, journal: &mut Journal) -> Result<Outcome> {
-        let (limit, arrival) = (Some(self.limit), Arrival::Unlimited);
+        let (limit, arrival) = (Some(self.limit), if self.unlimited { Arrival::Unlimited } else { Arrival::Placed });
         let (mut best, mut has_failed) = (None, false);
         while rooms > 0 && !(has_failed && best.is_some()) {
             let trial = Trial { nodes, limit, arrival, rooms, publishers: SMALL_ROOM, subscribers: 0 };

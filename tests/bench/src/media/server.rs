@@ -7,6 +7,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use plenary_tests::cgroup::Group;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -20,7 +21,6 @@ use super::janus::Janus;
 use super::network::{Network, Path};
 use super::pion::Pion;
 use super::window::ServerProcesses;
-use crate::cgroup::Group;
 use crate::directory::system::until_serving;
 
 /// How long a server may take to start and to end.

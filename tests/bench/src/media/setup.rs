@@ -34,7 +34,7 @@ impl Setup {
         plenary::prepare_process();
         plenary::raise_open_file_limit(FILES);
         let lock = lock_machine()?;
-        crate::cgroup::remove_stale();
+        plenary_tests::cgroup::remove_stale();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         Ok(Self { network, runtime, _lock: lock })
     }

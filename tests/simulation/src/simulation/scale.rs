@@ -111,7 +111,7 @@ impl Simulation {
         }
     }
 
-    fn wait(&mut self, time: Duration) {
+    pub(super) fn wait(&mut self, time: Duration) {
         self.drive(self.handle.now() + time, |_| false);
     }
 

@@ -334,7 +334,7 @@ impl Client {
             }
             MediaEvent::Speakers(speakers) => self.tell_speakers(speakers),
             MediaEvent::Closed(_) => return Err(self.end_of_media().await),
-            MediaEvent::Connected | MediaEvent::Silent => {}
+            MediaEvent::Connected | MediaEvent::Silent | MediaEvent::Busy(_) => {}
             MediaEvent::Slots(_) | MediaEvent::Switching(_) | MediaEvent::Pool { .. } => {}
         }
         Ok(())

@@ -12,6 +12,7 @@ const QUIET_MS = 3 * 60_000;
 export function noticeWeakConnection(meeting: Meeting, notices: Notices, showDetails: () => void): void {
   let wasWeak = false;
   let shownAt = -Infinity;
+  meeting.on('busy', ({ busy }) => busy && notices.dismiss(KEY));
   meeting.on('weakConnections', (weak) => {
     const own = weak.get(meeting.participantId ?? '');
     if (own === undefined) {

@@ -146,6 +146,7 @@ impl Command {
             | Self::RegisterNode { .. }
             | Self::MoveNode { .. }
             | Self::ReportDisk { .. }
+            | Self::ReportHealth { .. }
             | Self::ReportSettings { .. }
             | Self::NodeDown { .. }
             | Self::RemoveNode { .. }

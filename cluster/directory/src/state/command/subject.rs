@@ -73,6 +73,7 @@ impl Command {
             | Self::ConfirmTime { .. }
             | Self::SetBranding { .. }
             | Self::ReportDisk { .. }
+            | Self::ReportHealth { .. }
             | Self::ReportSettings { .. }
             | Self::RecordKeyReplacement => None,
         }

@@ -1,5 +1,6 @@
 //! Commands that admit, register and remove nodes, or mark them as down.
 
+mod health;
 pub(crate) mod index;
 pub(crate) mod settings;
 #[cfg(test)]
@@ -44,7 +45,7 @@ pub enum MembershipStatus {
 struct_layout!(NodeAddresses { http, control, media_link });
 struct_layout!(NodeNames { http, control, media_link });
 enum_layout!(NodeStatus { 0: Up, 1: Down });
-struct_layout!(Node { id, epoch, addresses, workers, zone, version, status, registered_at } since 2 { host, url, drain, names } since 3 { disk });
+struct_layout!(Node { id, epoch, addresses, workers, zone, version, status, registered_at } since 2 { host, url, drain, names } since 3 { disk } since 5 { health });
 enum_layout!(DiskStatus { 0: Normal, 1 since 3: NearlyFull, 2 since 3: Full });
 struct_layout!(Drain { since, until, rate });
 
@@ -73,6 +74,7 @@ impl State {
 
     fn put_node(&mut self, node: Node) {
         self.nodes.insert(node.id, node);
+        self.review_probation();
         self.index.nodes.summary = Summary::of(self);
     }
 
@@ -153,11 +155,11 @@ impl State {
             return Err(Rejection::TooLarge);
         }
         let epoch = self.revision;
-        // Keep the host, URL, names and disk status. The node announces them again if they have changed.
-        let (host, url, names, disk) = self
+        // Keep the host, URL, names, disk status and health. The node announces them again if they have changed.
+        let (host, url, names, disk, health) = self
             .nodes
             .get(&id)
-            .map(|node| (node.host.clone(), node.url.clone(), node.names.clone(), node.disk))
+            .map(|node| (node.host.clone(), node.url.clone(), node.names.clone(), node.disk, node.health))
             .unwrap_or_default();
         self.put_node(Node {
             id,
@@ -173,6 +175,7 @@ impl State {
             drain: None,
             names,
             disk,
+            health,
         });
         self.begin_epoch(id, epoch, registration);
         self.lose_sessions_on(id);
@@ -209,7 +212,7 @@ impl State {
         if node.status == NodeStatus::Down {
             return Err(Rejection::NodeNotCurrent);
         }
-        if !self.nodes.values().any(|other| other.id != id && other.is_available()) {
+        if !self.nodes.values().any(|other| other.id != id && other.is_in_service()) {
             return Err(Rejection::LastNode);
         }
         let until = self.now.millis().saturating_add(i64::try_from(time_ms).unwrap_or(i64::MAX));
@@ -255,7 +258,7 @@ impl State {
         if node.status == NodeStatus::Down {
             return Ok(Applied::Done);
         }
-        let node = Node { status: NodeStatus::Down, ..node.clone() };
+        let node = Node { status: NodeStatus::Down, health: self.health_after_down(node), ..node.clone() };
         self.put_node(node);
         self.lose_sessions_on(id);
         self.reassign_homes(Some(id));
@@ -274,6 +277,7 @@ impl State {
             return Err(Rejection::NodeUp);
         }
         self.nodes.remove(&id);
+        self.review_probation();
         self.index.nodes.summary = Summary::of(self);
         self.admitted.remove(&id);
         self.shared_settings.remove(&id);

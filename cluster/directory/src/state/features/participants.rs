@@ -87,7 +87,7 @@ impl State {
     /// The number of participants in a meeting who have a session. Takes logarithmic time.
     #[must_use]
     pub fn connected_count(&self, meeting: MeetingId) -> u32 {
-        self.index.connected.get(&meeting).copied().unwrap_or(0)
+        self.index.connected.get(&meeting).map_or(0, |counts| counts.total())
     }
 
     /// The number of sessions in all meetings.

@@ -66,9 +66,9 @@ impl State {
     pub fn people_by_node(&self, meeting: MeetingId) -> BTreeMap<NodeId, u32> {
         let viewers = |node| Some((node, *self.audiences.get(&(node, meeting))?));
         let mut people: BTreeMap<NodeId, u32> = self.audience_nodes(meeting).filter_map(viewers).collect();
-        for session in self.connected(meeting).filter_map(|one| one.session.as_ref()) {
-            let count = people.entry(session.node).or_default();
-            *count = count.saturating_add(1);
+        for (node, sessions) in self.index.connected.get(&meeting).into_iter().flat_map(|counts| counts.by_node()) {
+            let count = people.entry(node).or_default();
+            *count = count.saturating_add(sessions);
         }
         people
     }

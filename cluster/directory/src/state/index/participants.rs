@@ -1,10 +1,53 @@
 //! The index entries of a participant. A change of the record writes only the entries that differ.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Index, count};
-use crate::model::{Participant, ParticipantStatus, Source, Timestamp};
+use super::Index;
+use crate::model::{NodeId, Participant, ParticipantStatus, Source, Timestamp};
 use crate::state::features::participants::is_visible;
+
+/// The number of a meeting's sessions on each node that has any. Most meetings have one node, which needs no allocation.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub(crate) enum SessionCounts {
+    #[default]
+    None,
+    One(NodeId, u32),
+    Several(Arc<BTreeMap<NodeId, u32>>),
+}
+
+impl SessionCounts {
+    pub(crate) fn total(&self) -> u32 {
+        match self {
+            Self::None => 0,
+            Self::One(_, count) => *count,
+            Self::Several(counts) => counts.values().sum(),
+        }
+    }
+
+    pub(crate) fn by_node(&self) -> BTreeMap<NodeId, u32> {
+        match self {
+            Self::None => BTreeMap::new(),
+            Self::One(node, count) => BTreeMap::from([(*node, *count)]),
+            Self::Several(counts) => BTreeMap::clone(counts),
+        }
+    }
+
+    /// The counts after a session has opened, moved or closed; `None` if no session is left.
+    fn moved(self, [from, to]: [Option<NodeId>; 2]) -> Option<Self> {
+        match (&self, from, to) {
+            (Self::One(node, count), None, Some(to)) if *node == to => return Some(Self::One(to, count + 1)),
+            (Self::One(node, count), Some(_), None) => return (*count > 1).then(|| Self::One(*node, count - 1)),
+            _ => {}
+        }
+        let mut counts = self.by_node();
+        from.and_then(|node| counts.get_mut(&node)).into_iter().for_each(|count| *count -= 1);
+        to.into_iter().for_each(|node| *counts.entry(node).or_default() += 1);
+        counts.retain(|_, count| *count > 0);
+        let (node, count) = counts.first_key_value()?;
+        Some(if counts.len() == 1 { Self::One(*node, *count) } else { Self::Several(Arc::new(counts)) })
+    }
+}
 
 impl Index {
     pub(super) fn change_participant(&mut self, old: Option<&Participant>, new: Option<&Arc<Participant>>) {
@@ -19,11 +62,10 @@ impl Index {
         let nodes = records.map(|one| Some(one?.session.as_ref()?.node));
         if nodes[0] != nodes[1] {
             self.sessions.replace(nodes.map(|node| Some((node?, meeting, id))));
-            for (node, is_more) in nodes.into_iter().zip([false, true]) {
-                if node.is_some() {
-                    count(&mut self.connected, meeting, is_more);
-                }
-            }
+            match self.connected.get(&meeting).cloned().unwrap_or_default().moved(nodes) {
+                Some(counts) => self.connected.insert(meeting, counts),
+                None => self.connected.remove(&meeting),
+            };
         }
         self.waiting_clients.replace(records.map(|one| Some((one?.wait?.node, meeting, id))));
 

@@ -424,6 +424,7 @@ impl Client {
             | SessionEvent::Switching(_)
             | SessionEvent::Layers { .. }
             | SessionEvent::Paused(_)
+            | SessionEvent::Busy(_)
             | SessionEvent::Pool { .. }
             | SessionEvent::Speakers(_)
             | SessionEvent::Unsupported(_)

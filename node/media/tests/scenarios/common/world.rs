@@ -190,6 +190,10 @@ impl World {
         self.workers[worker].sfu.handle_input(self.now, Input::Command(command))
     }
 
+    pub(crate) fn sfu_mut(&mut self, worker: usize) -> &mut Sfu {
+        &mut self.workers[worker].sfu
+    }
+
     /// Runs the simulation for a time.
     pub(crate) fn run(&mut self, time: Duration) {
         let end = self.now + time;

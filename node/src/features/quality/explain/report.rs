@@ -145,8 +145,8 @@ fn overloads(state: &State, id: Option<MeetingId>, node: NodeId, survey: &Survey
         message.extend(list(meetings.collect()).map(|meetings| format!(" It serves {meetings}.")));
         let has_spare_worker = survey.workers.iter().any(|other| other.load_percent < load.load_percent / 2);
         let advice = if has_spare_worker {
-            "Other workers of the node have capacity. Lower `media.sessions_per_shard`, so that large meetings spread \
-             over more workers."
+            "Other workers of the node have capacity. Sessions move to them, unless their clients can't move or \
+             `media.hard_limit` is 0. In those cases, lower `media.sessions_per_shard`."
         } else {
             "Add a node, or give this one more CPU cores and stop other programs on it."
         };

@@ -54,6 +54,9 @@ pub(super) fn nodes(
             state.listeners(id).any(|(_, one)| one == node).then(|| "records it or recognises its speech".to_owned()),
             placement(state, id, node).map(str::to_owned),
             record.and_then(|one| one.drain).map(|_| "is being drained".to_owned()),
+            record
+                .and_then(|one| one.health.fault)
+                .map(|fault| format!("is unhealthy, because {}", fault.description())),
         ];
         ServingNode {
             node,

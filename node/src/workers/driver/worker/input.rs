@@ -44,7 +44,7 @@ impl Worker {
             tracing::trace!(?reason, "next timeout");
             (at + TIMER_SLACK).saturating_duration_since(now).min(most)
         });
-        let mut until = if self.deferred.is_empty() { timer } else { Duration::ZERO };
+        let mut until = if self.deferred.is_empty() && self.video_delay.is_none() { timer } else { Duration::ZERO };
         let mut fds: Vec<PollFd<'_>> = Vec::with_capacity(self.parts.sockets.len() + 1);
         if self.parts.fence.is_closed() {
             until = until.min(FENCE_INTERVAL);
@@ -65,13 +65,16 @@ impl Worker {
         has_messages
     }
 
-    pub(super) fn messages(&mut self) {
+    /// Returns whether any are left.
+    pub(super) fn messages(&mut self) -> bool {
         self.parts.inbox.acknowledge();
-        if !self.take_messages() {
+        let has_more = !self.take_messages();
+        if has_more {
             self.parts.inbox.rearm();
         }
         self.drain();
         self.now = clock();
+        has_more
     }
 
     /// Handles as many messages as a turn may. Returns whether those were all.
@@ -93,16 +96,19 @@ impl Worker {
         false
     }
 
-    pub(super) fn sockets(&mut self) {
+    /// Returns whether datagrams may be left.
+    pub(super) fn sockets(&mut self) -> bool {
+        let mut is_behind = false;
         let sockets = Arc::clone(&self.parts.sockets);
         let deadline = self.now + INPUT_BUDGET;
         for (number, socket) in sockets.iter().enumerate() {
             if self.readable.get(number) != Some(&true) {
                 continue;
             }
+            let mut has_more = false;
             for batch in 1..=MAX_BATCHES_PER_TURN {
                 let before = self.parts.sfu.backlog().packets;
-                let has_more = self.receive(socket);
+                has_more = self.receive(socket);
                 let backlog = self.parts.sfu.backlog();
                 let expects_more = backlog.unfinished_frames >= MIN_AUDIENCE && backlog.packets > before;
                 if !has_more && !expects_more {
@@ -116,7 +122,9 @@ impl Worker {
                     self.wait_for_frame();
                 }
             }
+            is_behind |= has_more;
         }
+        is_behind
     }
 
     #[expect(clippy::disallowed_methods, reason = "polling would wake the worker for each of the frame's packets")]

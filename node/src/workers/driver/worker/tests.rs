@@ -37,6 +37,7 @@ fn worker() -> Worker {
         sfu: Sfu::new(clock(), settings, generate_certificate()),
         sockets: Vec::<BoundSocket>::new().into(),
         inbox,
+        governor: None,
         siblings: vec![own],
         index: 0,
         relay: RelayOutbox::new(Arc::new(NoLinks)),

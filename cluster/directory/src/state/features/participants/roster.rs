@@ -1,6 +1,7 @@
 //! The roster: the participants as others in the meeting see them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::format::struct_layout;
 use crate::model::{
@@ -87,6 +88,17 @@ impl State {
     #[must_use]
     pub fn is_unverified(&self, meeting: MeetingId, id: ParticipantId) -> bool {
         self.participant(meeting, id).is_some_and(Participant::is_unverified)
+    }
+
+    /// One of the [`State::roster_records`].
+    #[must_use]
+    pub fn roster_record(&self, meeting: MeetingId, id: ParticipantId) -> Option<&Arc<Participant>> {
+        self.index.visible.get(&(meeting, id))
+    }
+
+    /// The records behind [`State::roster`]. States share a record's allocation until it changes.
+    pub fn roster_records(&self, meeting: MeetingId) -> impl Iterator<Item = &Arc<Participant>> {
+        self.index.visible.prefixed(&meeting, None).map(|(_, participant)| participant)
     }
 
     /// The visible participants of a meeting, oldest first.

@@ -58,6 +58,19 @@ impl State {
         Ok(Applied::Done)
     }
 
+    /// The id of a session that resumes `continues`. It also succeeds any attempt whose reply the client has missed.
+    #[must_use]
+    pub fn successor_of(
+        &self,
+        meeting: MeetingId,
+        id: ParticipantId,
+        continues: SessionId,
+        fresh: uuid::Uuid,
+    ) -> SessionId {
+        let last = self.participant(meeting, id).and_then(last_session);
+        last.filter(|last| last.succeeds(continues)).unwrap_or(continues).successor(fresh)
+    }
+
     pub(crate) fn resume_session(
         &mut self,
         meeting: MeetingId,
@@ -84,11 +97,13 @@ impl State {
         if open == Some(session.id) {
             return Ok(Applied::Done);
         }
-        let lost = || participant.lost.map(|lost| lost.id);
-        match open.or_else(lost).or(participant.ended) {
+        match last_session(participant) {
             Some(last) if last == continues => {}
             // Replace an earlier resume attempt that was committed but then abandoned. Newer sessions have larger ids.
             Some(last) if participant.predecessor == Some(continues) && session.id > last => {}
+            // The resumes in between may never have been committed.
+            Some(last)
+                if session.id.succeeds(last) && self.cluster_version() >= 5 && !planted!(ResumeWithoutLineage) => {}
             Some(_) => return Err(Rejection::SessionNotCurrent),
             None => return Err(Rejection::NotConnected),
         }
@@ -322,6 +337,11 @@ impl State {
         participant.status = ParticipantStatus::Reconnecting;
         self.put_and_notify(participant);
     }
+}
+
+fn last_session(participant: &Participant) -> Option<SessionId> {
+    let open = participant.session.as_ref().map(|open| open.id);
+    open.or_else(|| participant.lost.map(|lost| lost.id)).or(participant.ended)
 }
 
 /// Whether this is a participant's open session, their lost session or their waiting client.

@@ -13,6 +13,7 @@ const UNIFIED: (&str, &str) = ("/sys/fs/cgroup", "cgroup.controllers");
 /// The mount points of the cgroup v1 controllers that measure and that limit CPU time.
 const ACCOUNTING: &str = "/sys/fs/cgroup/cpuacct";
 const BANDWIDTH: &str = "/sys/fs/cgroup/cpu";
+const FREEZER: &str = "/sys/fs/cgroup/freezer";
 
 /// The prefix of all group names.
 const PREFIX: &str = "plenary-bench-";
@@ -35,7 +36,7 @@ fn create(parent: &Path) -> Result<PathBuf> {
 }
 
 /// Removes the groups left behind by a killed benchmark. Call this only when no other benchmark is running.
-pub(crate) fn remove_stale() {
+pub fn remove_stale() {
     for entry in [ACCOUNTING, BANDWIDTH].into_iter().flat_map(|of| fs::read_dir(parent(of))).flatten().flatten() {
         if entry.file_name().to_string_lossy().starts_with(PREFIX) {
             // A group that still has processes can't be removed.
@@ -44,19 +45,83 @@ pub(crate) fn remove_stale() {
     }
 }
 
+/// The ids of the threads of a process whose names begin like this.
+fn threads(pid: u32, name: &str) -> Result<Vec<u32>> {
+    let all = fs::read_dir(format!("/proc/{pid}/task"))?.flatten();
+    let found = all.filter(|one| fs::read_to_string(one.path().join("comm")).is_ok_and(|own| own.starts_with(name)));
+    found.map(|one| Ok(one.file_name().to_string_lossy().parse()?)).collect()
+}
+
+fn thread(pid: u32, name: &str) -> Result<u32> {
+    threads(pid, &format!("{name}\n"))?.pop().with_context(|| format!("no thread is named {name}"))
+}
+
+/// Lets a group take single threads of a process, and returns the name of its list of threads.
+fn accept_threads(folder: &Path, pid: u32) -> Result<&'static str> {
+    if !is_unified() {
+        return Ok("tasks");
+    }
+    fs::write(folder.join("cgroup.type"), "threaded")?;
+    // A thread can only move within its process's subtree.
+    let root = Path::new(UNIFIED.0).join("cgroup.procs");
+    if !fs::read_to_string(&root)?.lines().any(|member| member.parse() == Ok(pid)) {
+        fs::write(root, pid.to_string())?;
+    }
+    Ok("cgroup.threads")
+}
+
+/// Threads that stand still until this is dropped.
+#[derive(Debug)]
+pub struct Frozen(PathBuf, u32);
+
+impl Frozen {
+    /// Stops the threads of a process whose names begin like this.
+    pub fn threads(pid: u32, name: &str) -> Result<Self> {
+        let frozen = Self(create(parent(FREEZER))?, pid);
+        let list = frozen.0.join(accept_threads(&frozen.0, pid)?);
+        threads(pid, name)?.iter().try_for_each(|thread| fs::write(&list, thread.to_string()))?;
+        let (file, state) = if is_unified() { ("cgroup.freeze", "1") } else { ("freezer.state", "FROZEN") };
+        fs::write(frozen.0.join(file), state)?;
+        Ok(frozen)
+    }
+}
+
+impl Drop for Frozen {
+    fn drop(&mut self) {
+        let _ = fs::write(parent(FREEZER).join("cgroup.procs"), self.1.to_string());
+        let _ = fs::remove_dir(&self.0);
+    }
+}
+
+/// The CPU time that a thread of a process has used.
+pub fn thread_time(pid: u32, name: &str) -> Result<Duration> {
+    let text = fs::read_to_string(format!("/proc/{pid}/task/{}/schedstat", thread(pid, name)?))?;
+    Ok(Duration::from_nanos(text.split(' ').next().unwrap_or_default().parse()?))
+}
+
 /// A control group. Dropping it removes the group, so its processes must be reaped first.
-pub(crate) struct Group {
+#[derive(Debug)]
+pub struct Group {
     folder: PathBuf,
 }
 
 impl Group {
     /// Creates an empty group that measures CPU time.
-    pub(crate) fn new() -> Result<Self> {
+    pub fn new() -> Result<Self> {
         Ok(Self { folder: create(parent(ACCOUNTING))? })
     }
 
     /// Limits a process to `share` of a core in each `period`. The kernel refuses less than a millisecond per period.
-    pub(crate) fn limit(&self, pid: u32, share: f64, period: Duration) -> Result<()> {
+    pub fn limit(&self, pid: u32, share: f64, period: Duration) -> Result<()> {
+        self.limit_member("cgroup.procs", pid, share, period)
+    }
+
+    /// Limits only the thread of a process that has this name, as if it ran on a slow core.
+    pub fn limit_thread(&self, pid: u32, name: &str, share: f64, period: Duration) -> Result<()> {
+        self.limit_member(accept_threads(&self.folder, pid)?, thread(pid, name)?, share, period)
+    }
+
+    fn limit_member(&self, list: &str, pid: u32, share: f64, period: Duration) -> Result<()> {
         let folder = self.bandwidth_folder();
         fs::create_dir_all(&folder)?;
         let write = |name: &str, value: String| {
@@ -71,12 +136,8 @@ impl Group {
             write("cpu.cfs_quota_us", quota.to_string())?;
         }
         // Moving a process can take milliseconds even if it is already there, which would show as delay.
-        let members = fs::read_to_string(folder.join("cgroup.procs"))?;
-        if members.lines().any(|member| member.parse() == Ok(pid)) {
-            Ok(())
-        } else {
-            write("cgroup.procs", pid.to_string())
-        }
+        let members = fs::read_to_string(folder.join(list))?;
+        if members.lines().any(|member| member.parse() == Ok(pid)) { Ok(()) } else { write(list, pid.to_string()) }
     }
 
     /// The folder with the group's limit. With cgroup v1, it can be in another hierarchy.
@@ -85,12 +146,12 @@ impl Group {
     }
 
     /// The file to which a process writes its id to join the group.
-    pub(crate) fn processes(&self) -> PathBuf {
+    pub fn processes(&self) -> PathBuf {
         self.folder.join("cgroup.procs")
     }
 
     /// The CPU time so far in nanoseconds.
-    pub(crate) fn nanos(&self) -> Result<u64> {
+    pub fn nanos(&self) -> Result<u64> {
         if let Ok(usage) = fs::read_to_string(self.folder.join("cpuacct.usage")) {
             return Ok(usage.trim().parse()?);
         }

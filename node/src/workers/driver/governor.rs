@@ -1,0 +1,186 @@
+//! Decides how much video a worker can afford. It has no clock: the worker reports its turns.
+//!
+//! Speech waits for at most two turns, so the video of each turn is rationed. If the rest keeps waiting, subscribers
+//! get less video. Utilisation can't decide that: a worker without idle time sends larger batches, and so carries twice
+//! as much.
+
+use std::time::{Duration, Instant};
+
+use plenary_media::io::Input;
+
+/// A turn should take at most this long.
+const TURN: Duration = Duration::from_millis(20);
+
+/// The least and the most video packets that one turn sends.
+const RATION: (usize, usize) = (64, 4_000);
+
+/// A turn is late if it leaves input that has waited this long.
+const LATE: Duration = Duration::from_millis(150);
+
+/// Whenever turns have been late for this long without catching up, video is cut to this percentage. No turn counts for
+/// more than two `TURN`s, since a long one can be a stalled machine.
+const CUT: (Duration, u32) = (Duration::from_millis(150), 60);
+
+/// After this many cuts in a row, or periods above the bandwidth, speakers and shared screens are paused too.
+const URGENT_CUTS: u32 = 10;
+
+/// The interval at which video grows. It gives keyframes time to arrive.
+const PERIOD: Duration = Duration::from_secs(1);
+
+/// Video grows in proportion to the worker's idle time, to at least and at most this percentage.
+const GROWTH: (u32, u32) = (110, 300);
+
+/// After growth has caused a cut, video holds still for this many periods, unless the load falls by a third.
+const HOLD: u32 = 30;
+
+/// Video grows up to the first percentage of a shared limit, and shrinks above the second percentage of the bandwidth.
+const SHARED: (u32, u32) = (85, 92);
+
+/// Utilisations in percent. Those of the limits that all workers share are up to two periods old.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Utilisation {
+    pub(super) own: u32,
+    /// Of the process's CPU quota. Joins count too, so it only keeps video from growing.
+    pub(super) cpu: u32,
+    /// Of `media.bandwidth_mbps`.
+    pub(super) bandwidth: u32,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Turn {
+    pub(super) end: Instant,
+    /// The time spent on media.
+    pub(super) busy: Duration,
+    /// Whether input was left unread.
+    pub(super) is_behind: bool,
+    /// The age of the oldest video that still waits.
+    pub(super) video_delay: Option<Duration>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Governor {
+    /// By how much the ration is below the largest.
+    saved: usize,
+    /// The duration of the turns since the worker last read all input.
+    behind: Duration,
+    /// For how long turns have been late, and the lag at the first of them.
+    late: Option<(Duration, Duration)>,
+    cuts_in_a_row: u32,
+    /// When the period began, and its longest lag.
+    period: Option<(Instant, Duration)>,
+    /// The number of periods since video last changed, and until it may grow.
+    calm: u32,
+    hold: u32,
+    has_grown: bool,
+    /// The highest utilisation since the last cut has taken effect.
+    held_at: u32,
+}
+
+impl Governor {
+    /// How many video packets the next turn may send.
+    pub(super) const fn ration(&self) -> usize {
+        RATION.1 - self.saved
+    }
+
+    /// `sheds` says whether any video is held back.
+    pub(super) fn handle_turn(
+        &mut self,
+        turn: Turn,
+        sheds: bool,
+        used: impl FnOnce() -> Utilisation,
+    ) -> Option<Input<'static>> {
+        if turn.busy > TURN {
+            self.saved = RATION.1 - (self.ration() / 2).max(RATION.0);
+        } else if turn.video_delay.is_some() {
+            self.saved = self.saved.saturating_sub(self.ration() / 8);
+        }
+        let busy = turn.busy.min(2 * TURN);
+        self.behind = if turn.is_behind { self.behind + busy } else { Duration::ZERO };
+        let lag = self.behind.max(turn.video_delay.unwrap_or_default());
+        self.late = (lag >= LATE).then(|| self.late.map_or((busy, lag), |(time, first)| (time + busy, first)));
+        if self.late.take_if(|(time, _)| *time >= CUT.0).is_some_and(|(_, first)| lag >= first) {
+            (self.period, self.cuts_in_a_row) = (None, self.cuts_in_a_row + 1);
+            return Some(self.cut(CUT.1));
+        }
+        let (since, peak) = self.period.get_or_insert((turn.end, lag));
+        *peak = lag.max(*peak);
+        let is_over = turn.end.duration_since(*since) >= PERIOD;
+        let (_, peak) = self.period.take_if(|_| is_over)?;
+        self.saved = self.saved.saturating_sub(self.ration() / 4);
+        self.end_period(peak, sheds, used())
+    }
+
+    fn end_period(&mut self, lag: Duration, sheds: bool, used: Utilisation) -> Option<Input<'static>> {
+        (self.calm, self.hold) = (self.calm.saturating_add(1), self.hold.saturating_sub(1));
+        if used.bandwidth > SHARED.1 {
+            self.cuts_in_a_row += 1;
+            return (self.calm > 2).then(|| self.cut(100 * SHARED.0 / used.bandwidth));
+        }
+        (self.cuts_in_a_row, self.has_grown) = (0, self.has_grown && self.calm < HOLD);
+        let [own, shared] = [used.own, used.cpu.max(used.bandwidth)].map(|used| 100 * SHARED.0 / used.max(1));
+        let highest = used.own.max(used.cpu).max(used.bandwidth);
+        self.held_at = if self.calm > 1 { self.held_at.max(highest) } else { self.held_at };
+        if 3 * highest < 2 * self.held_at {
+            self.hold = 0;
+        }
+        let is_settled = self.calm > 1 || shared >= 200;
+        // Keyframes make video wait even on a worker with idle time.
+        let keeps_up = lag < LATE / 4 || own >= 150;
+        (sheds && self.hold == 0 && keeps_up && shared > 100 && is_settled).then(|| {
+            (self.calm, self.has_grown) = (0, true);
+            Input::ScaleVideo { percent: own.clamp(GROWTH.0, GROWTH.1).min(shared), is_urgent: false }
+        })
+    }
+
+    fn cut(&mut self, percent: u32) -> Input<'static> {
+        if std::mem::take(&mut self.has_grown) {
+            self.hold = HOLD;
+        }
+        // What should be left of a saturated worker's load.
+        (self.calm, self.held_at) = (0, CUT.1);
+        Input::ScaleVideo { percent, is_urgent: self.cuts_in_a_row > URGENT_CUTS }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::workers::driver::worker::clock;
+
+    /// Runs a worker whose full video needs these shares of its time, one per second. Returns the share of the video
+    /// that it sends after each.
+    fn course(needs: &[(f64, usize)]) -> Vec<f64> {
+        let (mut governor, mut end, mut sent, mut delay) = (Governor::default(), clock(), 1.0_f64, Duration::ZERO);
+        let second = |need: f64| {
+            for _ in 0..50 {
+                let work = TURN.mul_f64(need * sent);
+                (end, delay) = (end + TURN, (delay + work).saturating_sub(TURN));
+                let turn = Turn { end, busy: TURN.min(work + delay), is_behind: false, video_delay: Some(delay) };
+                let own = u32::try_from(100 * turn.busy.as_micros() / TURN.as_micros()).unwrap();
+                let input = governor.handle_turn(turn, sent < 1.0, || Utilisation { own, ..Utilisation::default() });
+                if let Some(Input::ScaleVideo { percent, is_urgent }) = input {
+                    assert!(!is_urgent);
+                    sent = (sent * f64::from(percent) / 100.0).min(1.0);
+                }
+            }
+            sent
+        };
+        needs.iter().flat_map(|(need, seconds)| std::iter::repeat_n(*need, *seconds)).map(second).collect()
+    }
+
+    #[test]
+    fn video_shrinks_at_once_rarely_again_and_returns_with_the_capacity() {
+        for (overload, seconds) in [(1.3, 5), (2.0, 20), (2.0, 90), (4.0, 45), (10.0, 60)] {
+            let sent = course(&[(overload, seconds), (0.5, 10)]);
+            assert!(sent[1..seconds].iter().all(|share| (0.3..1.2).contains(&(share * overload))), "{sent:.2?}");
+            assert!(sent[1..].windows(2).filter(|pair| pair[1] < pair[0]).count() <= 1 + seconds / 30, "{sent:.2?}");
+            assert!(sent[seconds + 9] >= 1.0, "{sent:.2?}");
+        }
+    }
+
+    #[test]
+    fn a_burst_leaves_no_trace_on_a_worker_that_is_nearly_full() {
+        let sent = course(&[(0.95, 5), (1.5, 1), (0.95, 10)]);
+        assert!(sent[4] >= 1.0 && sent[5] < 1.0 && sent[15] >= 1.0, "{sent:.2?}");
+    }
+}

@@ -1,0 +1,312 @@
+//! Signalling clients that are light enough to run by the thousand. Each has the timeouts of the client library, follows
+//! redirects and moves, keeps a standby connection, and publishes a muted microphone. They skip the roster unread.
+
+use std::future::pending;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail, ensure};
+use parking_lot::Mutex;
+use plenary_protocol::Resumption;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::bot::address;
+use crate::{Cluster, Meeting, Signalling, until_within};
+
+/// The number of loopback addresses that students come from.
+const ADDRESSES: u8 = 50;
+
+/// How long a join may get neither a reply nor `queued`.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A student pings after the first time without a message, and gives up its node after the second.
+const SILENCE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(5));
+
+const RETRY_DELAY: Duration = Duration::from_millis(500);
+
+/// What has happened to a group of students.
+#[derive(Debug, Clone, Default)]
+pub struct Tally {
+    /// The node of each student who has a session.
+    pub nodes: Vec<Option<u64>>,
+    /// How long the first joins took.
+    pub waits: Vec<Duration>,
+    /// How often students were told that they are queued, and that they should try later.
+    pub queued: usize,
+    pub refused: usize,
+    /// How often a session was lost, as opposed to moved.
+    pub failovers: usize,
+    /// Why calls have ended, other than with their meeting.
+    pub ended: Vec<String>,
+}
+
+impl Tally {
+    /// The number of students who have a session.
+    #[must_use]
+    pub fn present(&self) -> usize {
+        self.nodes.iter().flatten().count()
+    }
+}
+
+/// Students, who disconnect when this is dropped.
+#[derive(Debug)]
+pub struct Students {
+    entries: Vec<SocketAddr>,
+    clients: Vec<(IpAddr, reqwest::Client)>,
+    tally: Arc<Mutex<Tally>>,
+    tasks: JoinSet<()>,
+}
+
+impl Students {
+    /// They reach the cluster's nodes in turn, as through a load balancer.
+    pub fn new(cluster: &Cluster) -> Result<Self> {
+        let client = |host| {
+            let local = IpAddr::from(Ipv4Addr::new(127, 0, 1, host));
+            Ok((
+                local,
+                reqwest::Client::builder()
+                    .no_proxy()
+                    .tls_certs_only([])
+                    .local_address(local)
+                    .timeout(JOIN_TIMEOUT)
+                    .build()?,
+            ))
+        };
+        let entries = cluster.nodes().iter().map(|node| node.ports().http).collect();
+        Ok(Self {
+            entries,
+            clients: (1..=ADDRESSES).map(client).collect::<Result<_>>()?,
+            tally: Arc::default(),
+            tasks: JoinSet::new(),
+        })
+    }
+
+    /// Sends a student to a meeting after a delay. A released client knows no queue, and gets the whole roster.
+    pub fn send(&mut self, meeting: &Meeting, delay: Duration, is_released: bool) {
+        let number = self.tasks.len();
+        self.tally.lock().nodes.push(None);
+        let ((local, http), mut nodes) = (self.clients[number % self.clients.len()].clone(), self.entries.clone());
+        nodes.rotate_left(number % self.entries.len());
+        let mut join = json!({"v": 1, "id": 2, "type": "join", "meeting": meeting.id, "redirect": true});
+        if !is_released {
+            (join["queue"], join["roster_limit"]) = (true.into(), 100.into());
+        }
+        let student = Student { number, local, http, nodes, join, standby: None, tally: Arc::clone(&self.tally) };
+        self.tasks.spawn(student.run(delay));
+    }
+
+    /// What has happened so far.
+    #[must_use]
+    pub fn tally(&self) -> Tally {
+        self.tally.lock().clone()
+    }
+
+    /// Waits until all have a session on a node other than `dead`. Fails if a call has ended.
+    pub async fn until_present(&self, dead: Option<u64>, deadline: Duration) -> Result<Tally> {
+        let tally = until_within(deadline, "all students are in", async || {
+            let tally = self.tally();
+            let absent = tally.nodes.iter().filter(|node| node.is_none() || **node == dead).count();
+            ensure!(absent == 0 || !tally.ended.is_empty(), "{absent} are absent, after {} failovers", tally.failovers);
+            Ok(Some(tally))
+        });
+        let tally = tally.await?;
+        ensure!(tally.ended.is_empty(), "{} calls have ended: {}", tally.ended.len(), tally.ended[0]);
+        Ok(tally)
+    }
+}
+
+struct Student {
+    number: usize,
+    local: IpAddr,
+    http: reqwest::Client,
+    /// The nodes to try, the next one first.
+    nodes: Vec<SocketAddr>,
+    join: Value,
+    /// A connection to the first of `nodes`.
+    standby: Option<Signalling>,
+    tally: Arc<Mutex<Tally>>,
+}
+
+#[derive(Deserialize)]
+struct Joined {
+    node: u64,
+    session: String,
+    resume: Resumption,
+}
+
+/// The error that ends a student, with the node's message.
+#[derive(Debug)]
+struct Ended(String);
+
+impl std::fmt::Display for Ended {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// The type of a message. It precedes all nested objects.
+fn type_of(text: &str) -> &str {
+    text.split_once(r#""type":""#).and_then(|(_, rest)| rest.split('"').next()).unwrap_or_default()
+}
+
+impl Student {
+    async fn run(mut self, delay: Duration) {
+        sleep(delay).await;
+        let (mut arrived, mut _previous) = (Some(Instant::now()), None);
+        loop {
+            let error = match self.enter().await {
+                Ok((mut socket, joined)) => {
+                    self.tally.lock().waits.extend(arrived.take().map(|at| at.elapsed()));
+                    self.tally.lock().nodes[self.number] = Some(joined.node);
+                    _previous = None;
+                    let outcome = self.attend(&mut socket, joined).await;
+                    _previous = Some(socket);
+                    let Err(error) = outcome else { continue };
+                    let mut tally = self.tally.lock();
+                    tally.nodes[self.number] = None;
+                    tally.failovers += usize::from(!error.is::<Ended>());
+                    error
+                }
+                Err(error) => {
+                    self.nodes.rotate_left(1);
+                    sleep(RETRY_DELAY).await;
+                    error
+                }
+            };
+            if let Ok(Ended(why)) = error.downcast() {
+                return self
+                    .tally
+                    .lock()
+                    .ended
+                    .extend(Some(why).filter(|why| !why.to_lowercase().contains("meeting_ended")));
+            }
+        }
+    }
+
+    fn prefer(&mut self, url: Option<&str>) {
+        if let Some(at) = self.nodes.iter().position(|node| Some(*node) == url.and_then(address)).filter(|at| *at > 0) {
+            self.nodes.swap(0, at);
+            self.standby = None;
+        }
+    }
+
+    async fn request_token(&mut self) -> Result<()> {
+        let url =
+            format!("http://{}/api/meeting/{}/join", self.nodes[0], self.join["meeting"].as_str().unwrap_or_default());
+        let response =
+            self.http.post(url).json(&json!({"participant_name": format!("Student {}", self.number)})).send().await?;
+        let seconds = response.headers().get("retry-after").and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+        let mut body: Value = response.json().await?;
+        self.join["token"] = body["data"]["access_token"].take();
+        if self.join["token"].is_null() {
+            Err(self.refused(&body, seconds.map(|seconds| seconds * 1000)).await)
+        } else {
+            Ok(())
+        }
+    }
+
+    async fn refused(&mut self, error: &Value, retry_after_ms: Option<u64>) -> anyhow::Error {
+        if error["code"] != "NODE_FULL" && error["code"] != "NO_QUORUM" {
+            return anyhow::anyhow!(Ended(error.to_string()));
+        }
+        self.tally.lock().refused += 1;
+        sleep(Duration::from_millis(retry_after_ms.unwrap_or(0))).await;
+        anyhow::anyhow!("refused")
+    }
+
+    async fn send_join(&mut self) -> Result<Signalling> {
+        let mut socket = match self.standby.take() {
+            Some(socket) => socket,
+            None => timeout(JOIN_TIMEOUT, Signalling::open_from(self.local, self.nodes[0])).await??,
+        };
+        socket.send(&self.join.to_string()).await?;
+        Ok(socket)
+    }
+
+    async fn enter(&mut self) -> Result<(Signalling, Joined)> {
+        if self.join["token"].is_null() {
+            self.request_token().await?;
+        }
+        self.join["redirect"] = self.join["resume"].is_null().into();
+        let mut socket = self.send_join().await?;
+        loop {
+            let text = timeout(JOIN_TIMEOUT, socket.receive()).await?.context("closed")?;
+            match type_of(&text) {
+                "joined" => return Ok((socket, serde_json::from_str(&text)?)),
+                "queued" => self.tally.lock().queued += 1,
+                "error" => {
+                    let error: Value = serde_json::from_str(&text)?;
+                    if error["to"].is_null() || self.join["redirect"] == false {
+                        return Err(self.refused(&error, error["retry_after_ms"].as_u64()).await);
+                    }
+                    self.prefer(error["to"]["url"].as_str());
+                    self.join["redirect"] = false.into();
+                    socket = self.send_join().await?;
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Returns when the student is asked to move, and fails when its session is lost.
+    async fn attend(&mut self, socket: &mut Signalling, joined: Joined) -> Result<()> {
+        let tracks = json!([{"source": "microphone", "muted": true}]);
+        let was = std::mem::replace(&mut self.join["resume"], json!({"session": joined.session, "tracks": tracks}));
+        if was.is_null() {
+            socket.send(&json!({"v": 1, "id": 3, "type": "publish", "tracks": tracks}).to_string()).await?;
+        }
+        self.stand_by(joined.resume).await;
+        let mut has_pinged = false;
+        loop {
+            let of_standby = async {
+                match &mut self.standby {
+                    Some(standby) => standby.receive().await,
+                    None => pending().await,
+                }
+            };
+            let text = tokio::select! {
+                biased;
+                text = socket.receive() => text.context("the connection was lost")?,
+                text = of_standby => {
+                    ensure!(text.as_deref().map(type_of) != Some("move"), "the node was declared down");
+                    self.standby.take_if(|_| text.is_none());
+                    continue;
+                }
+                () = sleep(if has_pinged { SILENCE.1 } else { SILENCE.0 }) => {
+                    ensure!(!std::mem::replace(&mut has_pinged, true), "the node is silent");
+                    socket.send(r#"{"v":1,"id":4,"type":"ping"}"#).await?;
+                    continue;
+                }
+            };
+            has_pinged = false;
+            match type_of(&text) {
+                "standbys" => self.stand_by(serde_json::from_str(&text)?).await,
+                "move" => {
+                    self.prefer(serde_json::from_str::<Value>(&text)?["to"]["url"].as_str());
+                    return Ok(());
+                }
+                "closed" if text.contains(r#""rejoin":true"#) => bail!("{text}"),
+                "closed" => bail!(Ended(text)),
+                _ => {}
+            }
+        }
+    }
+
+    async fn stand_by(&mut self, Resumption { ticket, standbys, .. }: Resumption) {
+        let request = json!({"v": 1, "id": 1, "type": "stand_by", "ticket": ticket}).to_string();
+        self.join["token"] = ticket.into();
+        self.prefer(standbys.first().and_then(|node| node.url.as_deref()));
+        if self.standby.is_none() && !standbys.is_empty() {
+            self.standby =
+                timeout(SILENCE.1, Signalling::open_from(self.local, self.nodes[0])).await.ok().and_then(Result::ok);
+        }
+        if let Some(standby) = &mut self.standby {
+            // A failure shows at the next read.
+            let _ = standby.send(&request).await;
+        }
+    }
+}
