@@ -52,10 +52,16 @@ export async function startNode(configuration, environment = {}) {
   const node = await startProcess(['node', '--init', '--config', file], home, /^ready http=(\S+) .*media=(\S+)/u, { environment });
   const [, http, media] = node.found;
   const origin = `http://${http}`;
-  const { token } = await post(origin, '/api/auth/guest', { name: 'host' });
-  const { id } = await post(origin, '/api/meeting', { meeting_name: 'Doors', meeting_type: 'instant', guests_allowed: true }, token);
-  await post(origin, `/api/meeting/${id}/start`, {}, token);
-  return { ...node, origin, url: `${origin}/m/${id}`, media, token, data: `${home}/data`, end: () => post(origin, `/api/meeting/${id}/end`, {}, token) };
+  try {
+    const { token } = await post(origin, '/api/auth/guest', { name: 'host' });
+    const { id } = await post(origin, '/api/meeting', { meeting_name: 'Doors', meeting_type: 'instant', guests_allowed: true }, token);
+    await post(origin, `/api/meeting/${id}/start`, {}, token);
+    return { ...node, origin, url: `${origin}/m/${id}`, media, token, data: `${home}/data`, end: () => post(origin, `/api/meeting/${id}/end`, {}, token) };
+  } catch (error) {
+    // The caller gets no node to stop, and a running one would keep the test from ending.
+    await node.kill('SIGKILL');
+    throw error;
+  }
 }
 
 /** Runs a command of Plenary and returns its output. */
