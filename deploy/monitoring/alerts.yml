@@ -81,6 +81,25 @@ groups:
           summary: "Changes through {{ $labels.instance }} take {{ $value | humanizeDuration }}."
           runbook: docs/operators/alerts.md#plenaryslowcommits
 
+      - alert: PlenaryNodeOnProbation
+        # The ranges bridge the trials between two probations.
+        expr: |
+          max_over_time(plenary_node_fault[2m]) == 1
+          and on (job, instance) max_over_time(plenary_node_on_probation[2m]) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} gets no new meetings because of the fault {{ $labels.fault }}."
+          runbook: docs/operators/alerts.md#plenarynodeonprobation
+
+      - alert: PlenaryNodeUnhealthy
+        expr: plenary_node_fault == 1 and on (job, instance) plenary_node_on_probation == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has the fault {{ $labels.fault }}, and the cluster cannot avoid this node."
+          runbook: docs/operators/alerts.md#plenarynodeunhealthy
+
       - alert: PlenaryStateConflict
         expr: increase(plenary_directory_fingerprint_conflicts_total[1h]) > 0
         labels: { severity: critical }
@@ -160,11 +179,14 @@ groups:
           runbook: docs/operators/alerts.md#plenaryopenfiles
 
       - alert: PlenaryWorkerOverloaded
-        expr: rate(plenary_media_worker_busy_seconds_total[1m]) > 0.9
+        # A worker that sheds video has idle time again.
+        expr: |
+          rate(plenary_media_worker_busy_seconds_total[1m]) > 0.9
+          or avg_over_time(plenary_media_worker_overloaded[1m]) > 0.5
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Media worker {{ $labels.worker }} of {{ $labels.instance }} is overloaded. Its participants get choppy audio and video."
+          summary: "Media worker {{ $labels.worker }} of {{ $labels.instance }} is overloaded. Its participants get reduced video, or choppy audio."
           runbook: docs/operators/alerts.md#plenaryworkeroverloaded
 
       - alert: PlenaryWorkerStalling
@@ -183,11 +205,20 @@ groups:
           summary: "The load of the cluster {{ $labels.job }} is {{ $value | humanizePercentage }}."
           runbook: docs/operators/alerts.md#plenaryclusterbusy
 
+      - alert: PlenaryJoinsWaiting
+        expr: plenary_joins_waiting > 0
+        # Longer than a change of classes.
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "Joins have been queueing on {{ $labels.instance }} for minutes, and {{ $value }} are waiting."
+          runbook: docs/operators/alerts.md#plenaryjoinswaiting
+
       - alert: PlenaryJoinsRefused
         expr: sum by (job) (increase(plenary_joins_refused_total[5m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: "The cluster {{ $labels.job }} is full, and refuses new participants."
+          summary: "The cluster {{ $labels.job }} is full or too busy, and refuses new participants."
           runbook: docs/operators/alerts.md#plenaryjoinsrefused
 
       - alert: PlenaryQuotaNearlyUsed

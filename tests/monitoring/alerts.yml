@@ -100,6 +100,29 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenarySlowCommits"}', value: 1 }] }
 
+  - name: PlenaryNodeOnProbation
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_node_fault{job="plenary",instance="a",fault="media_unreachable"}', values: 0x12 1 1 0x4 1x6 0 1x2 }
+      - { series: 'plenary_node_fault{job="plenary",instance="a",fault="slow_disk"}', values: 0x30 }
+      - { series: 'plenary_node_on_probation{job="plenary",instance="a"}', values: 0x12 1 1 0x4 1x6 0 1x2 }
+      - { series: 'plenary_node_on_probation{job="plenary",instance="b"}', values: 0x30 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryNodeOnProbation"}', value: 1 }] }
+
+  - name: PlenaryNodeUnhealthy
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_node_fault{job="plenary",instance="a",fault="slow_disk"}', values: 0x13 1 1 0x3 1x10 }
+      - { series: 'plenary_node_fault{job="plenary",instance="a",fault="lagging"}', values: 0x30 }
+      - { series: 'plenary_node_on_probation{job="plenary",instance="a"}', values: 0x30 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryNodeUnhealthy"}', value: 1 }] }
+
   - name: PlenaryStateConflict
     interval: 1m
     input_series:
@@ -201,6 +224,16 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryWorkerOverloaded"}', value: 1 }] }
 
+  - name: PlenaryWorkerOverloaded while it sheds video
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_media_worker_busy_seconds_total{job="plenary",instance="a",worker="0"}', values: 0+42x30 }
+      - { series: 'plenary_media_worker_overloaded{job="plenary",instance="a",worker="0"}', values: 0x13 1 0x4 1x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryWorkerOverloaded"}', value: 1 }] }
+
   - name: PlenaryWorkerStalling
     interval: 1m
     input_series:
@@ -219,6 +252,15 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryClusterBusy"}', value: 1 }] }
+
+  - name: PlenaryJoinsWaiting
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_joins_waiting{job="plenary",instance="a"}', values: 0x12 2000 900 100 0x3 300x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryJoinsWaiting"}', value: 1 }] }
 
   - name: PlenaryJoinsRefused
     interval: 1m
