@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join, join_all};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{Node, NodeId};
 use tokio::time::Instant;
@@ -76,7 +76,7 @@ impl Doctor {
             Probe { id, address, is_tcp: matches!(kind, Kind::Tcp | Kind::Https), size }
         };
         let probes: Vec<Probe> = targets.iter().zip(expected.iter().map(|one| one.id)).map(probe).collect();
-        let (sender, unsent) = self.have_sent(&probes).await;
+        let (sender, unsent) = self.have_sent(&probes, 0).await;
         let untested: BTreeSet<IpAddr> =
             probes.iter().filter(|probe| unsent.contains(&probe.id)).map(|probe| probe.address.ip()).collect();
         let arrivals = join_all(expected.iter().map(|probe| probe.arrives_within(ARRIVAL_TIME))).await;
@@ -97,7 +97,8 @@ impl Doctor {
         self.ask(&other, &Request::ReceivesProbes, CHECK_TIMEOUT).await.unwrap_or(false)
     }
 
-    /// Whether a datagram from another node arrives at the port of each media worker.
+    /// Whether a datagram from another node arrives at the port of each media worker. Two nodes send, because the fault
+    /// may be one sender's. Probes that neither can send are no evidence of a fault.
     pub(super) async fn receives_probes(&self) -> bool {
         let expected: Vec<_> =
             self.udp_addresses.iter().map(|address| (*address, self.reachability.expect_probe())).collect();
@@ -107,7 +108,11 @@ impl Doctor {
             is_tcp: false,
             size: SMALLEST_PROBE,
         });
-        self.have_sent(&probes.collect::<Vec<_>>()).await;
+        let probes: Vec<Probe> = probes.collect();
+        let ((_, unsent), (_, also_unsent)) = join(self.have_sent(&probes, 0), self.have_sent(&probes, 1)).await;
+        if unsent.len().min(also_unsent.len()) == probes.len() {
+            return true;
+        }
         let arrivals = join_all(expected.iter().map(|(_, one)| one.arrives_within(ARRIVAL_TIME))).await;
         arrivals.chunks((arrivals.len() / self.media.gauges().len()).max(1)).all(|of_worker| of_worker.contains(&true))
     }
@@ -128,7 +133,8 @@ impl Doctor {
     }
 
     /// Has another node send the probes, or else sends them itself. Returns that node, and the ids of unsent probes.
-    async fn have_sent(&self, probes: &[Probe]) -> (Option<NodeId>, Vec<u64>) {
+    /// The first `skipped` candidates are asked last.
+    async fn have_sent(&self, probes: &[Probe], skipped: usize) -> (Option<NodeId>, Vec<u64>) {
         let silent = self.control.peers().into_iter().filter(|peer| peer.silence.is_some());
         let silent: Vec<NodeId> = silent.map(|peer| peer.node).collect();
         let mut others = self.others();
@@ -136,7 +142,7 @@ impl Doctor {
         // Each node asks its successor first, so that one node's firewall for outgoing packets can't taint all results.
         others.sort_by_key(|node| (node.id < self.id(), node.id));
         let request = Request::Send(probes.to_vec());
-        for node in &others {
+        for node in others.iter().cycle().skip(skipped).take(others.len()) {
             if let Ok(unsent) = self.ask(node, &request, 2 * SEND_TIMEOUT).await {
                 return (Some(node.id), unsent);
             }
