@@ -143,7 +143,7 @@ pub enum Input<'a> {
     PeerDown(Peer),
     /// Makes the forwarded video cost less because the worker falls behind, or lets it cost more again.
     ScaleVideo {
-        /// The new cost in percent of the current one.
+        /// The new cost in percent of the current one. 100 only ends a reduction that no longer affects anyone.
         percent: u32,
         /// Whether even active speakers and shared screens may be paused.
         is_urgent: bool,

@@ -232,7 +232,11 @@ impl Sfu {
         let mut steps = Vec::new();
         self.shards.values().for_each(|shard| shard.list_steps(&self.sessions, &mut steps));
         let has_effect = |level| steps.iter().any(|(step, saving)| *step < level && *saving > 0.0);
-        let level = self.shedding.scaled(f64::from(percent) / 100.0, steps.clone());
+        let level = if percent == 100 {
+            self.shedding
+        } else {
+            self.shedding.scaled(f64::from(percent) / 100.0, steps.clone())
+        };
         let level = if is_urgent { level } else { level.min(self.shedding.max(Level::ESSENTIALS)) };
         let level = if has_effect(level) { level } else { Level::NONE };
         if std::mem::replace(&mut self.shedding, level) != level {

@@ -50,6 +50,7 @@ fn the_active_speaker_is_paused_last_and_speech_never() {
     world.interest(LISTENER, Interest { video: VideoInterest::Speakers { max: 3 }, audio: true });
     assert_eq!(after(&mut world, 200, false), (vec![1, 2, 3], false));
     assert_eq!(after(&mut world, 50, false), (vec![SPEAKER], true));
+    assert_eq!(after(&mut world, 100, false), (vec![SPEAKER], true));
     assert_eq!(after(&mut world, 50, true), (vec![], true));
     assert_eq!(after(&mut world, 200, false), (vec![1, 2, 3], false));
     assert!(!world.sfu(0).sheds_video());

@@ -33,6 +33,9 @@ const GROWTH: (u32, u32) = (110, 300);
 /// After growth has caused a cut, video holds still for this many periods, unless the load falls by a third.
 const HOLD: u32 = 30;
 
+/// Once full video has kept up for this many periods, growth is not the cause of the next cut.
+const PROOF: u32 = 5;
+
 /// Video grows up to the first percentage of a shared limit, and shrinks above the second percentage of the bandwidth.
 const SHARED: (u32, u32) = (85, 92);
 
@@ -116,7 +119,8 @@ impl Governor {
             self.cuts_in_a_row += 1;
             return (self.calm > 2).then(|| self.cut(100 * SHARED.0 / used.bandwidth));
         }
-        (self.cuts_in_a_row, self.has_grown) = (0, self.has_grown && self.calm < HOLD);
+        let trial = if sheds || lag >= LATE / 4 { HOLD } else { PROOF };
+        (self.cuts_in_a_row, self.has_grown) = (0, self.has_grown && self.calm < trial);
         let [own, shared] = [used.own, used.cpu.max(used.bandwidth)].map(|used| 100 * SHARED.0 / used.max(1));
         let highest = used.own.max(used.cpu).max(used.bandwidth);
         self.held_at = if self.calm > 1 { self.held_at.max(highest) } else { self.held_at };
@@ -126,10 +130,12 @@ impl Governor {
         let is_settled = self.calm > 1 || shared >= 200;
         // Keyframes make video wait even on a worker with idle time.
         let keeps_up = lag < LATE / 4 || own >= 150;
-        (sheds && self.hold == 0 && keeps_up && shared > 100 && is_settled).then(|| {
+        if sheds && self.hold == 0 && keeps_up && shared > 100 && is_settled {
             (self.calm, self.has_grown) = (0, true);
-            Input::ScaleVideo { percent: own.clamp(GROWTH.0, GROWTH.1).min(shared), is_urgent: false }
-        })
+            return Some(Input::ScaleVideo { percent: own.clamp(GROWTH.0, GROWTH.1).min(shared), is_urgent: false });
+        }
+        // The meeting that overloaded this worker may have ended, while other workers use up a shared limit.
+        (sheds && own >= GROWTH.1).then_some(Input::ScaleVideo { percent: 100, is_urgent: false })
     }
 
     fn cut(&mut self, percent: u32) -> Input<'static> {
@@ -182,5 +188,7 @@ mod tests {
     fn a_burst_leaves_no_trace_on_a_worker_that_is_nearly_full() {
         let sent = course(&[(0.95, 5), (1.5, 1), (0.95, 10)]);
         assert!(sent[4] >= 1.0 && sent[5] < 1.0 && sent[15] >= 1.0, "{sent:.2?}");
+        let sent = course(&[(0.95, 5), (1.5, 1), (0.95, 15), (1.5, 1), (0.95, 10)]);
+        assert!(sent[21] < 1.0 && sent[31] >= 1.0, "{sent:.2?}");
     }
 }

@@ -335,6 +335,10 @@ impl Worker {
         let path = connection.path();
         self.tcp_connections.insert(path, connection.clone());
         self.handle_input(Input::Datagram { path, contents });
+        // Media stays in the backlog until the turn ends, so that it counts towards the ration of video.
+        if connection.is_owned_by(self.parts.index) {
+            return;
+        }
         self.drain();
         if !connection.is_owned_by(self.parts.index) {
             self.tcp_connections.remove(&path);
