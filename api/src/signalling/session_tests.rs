@@ -259,6 +259,20 @@ async fn a_resuming_session_ends_if_something_else_happened_before_the_directory
 }
 
 #[tokio::test]
+async fn a_resume_that_lost_to_another_attempt_of_its_join_is_not_taken_for_another_tab() {
+    let attempt = session_id(MINE).successor(Uuid::nil()).uuid().as_u128();
+    for (winner, end) in [(attempt, Output::Superseded), (200, closes(false, 1000, "session_replaced"))] {
+        let directory = resumed().await;
+        directory.propose(None, open(&directory, winner)).await.expect("possible");
+        let mut session = Session::default();
+        session.handle_text(r#"{"v":1,"id":1,"type":"join","token":"t","meeting":"m"}"#);
+        session.handle_admission(Ok(Admission { is_resuming: true, ..admission() }));
+        session.handle_overtaken(&directory.read_local());
+        assert_eq!(drain(&mut session).last(), Some(&end));
+    }
+}
+
+#[tokio::test]
 async fn a_resuming_session_ignores_the_end_of_the_one_that_it_continues() {
     let mut session = Session::default();
     session.handle_text(r#"{"v":1,"id":1,"type":"join","token":"t","meeting":"m"}"#);

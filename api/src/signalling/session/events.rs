@@ -195,10 +195,17 @@ impl Session {
         }
     }
 
-    /// Handles a resume that came too late. The client's own next resume may have been committed first.
+    /// Handles a resume that came too late. The client's own next resume, or an attempt that it gave up, may
+    /// have been committed first.
     pub(super) fn handle_overtaken(&mut self, state: &State) {
-        let record = self.identity().and_then(|(meeting, me, _)| state.participant(meeting, me));
-        if record.and_then(|record| record.predecessor).is_some_and(|before| self.is_continued(Some(before))) {
+        let is_own = self.identity().is_some_and(|(meeting, me, mine)| {
+            state.participant(meeting, me).is_some_and(|record| {
+                let last = record.session.as_ref().map(|open| open.id).or_else(|| record.lost.map(|lost| lost.id));
+                record.predecessor == Some(mine)
+                    || last.into_iter().chain(record.predecessor).any(|id| id.succeeds(mine))
+            })
+        });
+        if is_own {
             self.handle_superseded();
         } else {
             self.handle_replaced();
