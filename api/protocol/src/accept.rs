@@ -145,7 +145,7 @@ fn is_same(given: &str, name: &str) -> bool {
     fn letters(text: &str) -> impl Iterator<Item = char> {
         text.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase)
     }
-    given.len() <= MAX_NAME_BYTES && letters(given).eq(letters(name))
+    given == name || given.len() <= MAX_NAME_BYTES && letters(given).eq(letters(name))
 }
 
 fn scalar(value: &Value, wanted: &str) -> Option<Value> {

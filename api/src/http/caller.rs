@@ -317,7 +317,9 @@ pub(crate) fn token_required() -> Problem {
 pub(crate) fn bearer_token(parts: &Parts) -> Result<Option<&str>, Problem> {
     let Some(value) = parts.headers.get(AUTHORIZATION) else { return Ok(None) };
     let is_scheme = |word: &&str| word.eq_ignore_ascii_case("bearer");
-    let mut words = value.to_str().unwrap_or("?").split_ascii_whitespace().skip_while(is_scheme);
+    // Tokens are long, and searching for one character is much quicker than testing each for white space.
+    let words = value.to_str().unwrap_or("?").split(' ').flat_map(|word| word.split('\t'));
+    let mut words = words.filter(|word| !word.is_empty()).skip_while(is_scheme);
     match (words.next(), words.next()) {
         (Some(token), None) if token.starts_with(['"', '\'']) => {
             let message = "the token is in quotation marks: send `Authorization: Bearer <token>` without them";
