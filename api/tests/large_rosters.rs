@@ -57,7 +57,8 @@ impl Follower {
 #[tokio::test]
 async fn a_client_follows_the_whole_roster_or_its_most_relevant_part() {
     let server = LiveServer::with(World::with(Settings { limits: Limits::NONE, ..World::new().settings })).await;
-    let settings = json!({"meeting_name": "Lecture", "guests_allowed": true, "max_participants": 500});
+    let settings = json!({"meeting_name": "Lecture", "guests_allowed": true, "max_participants": 500,
+        "features": {"breakout_rooms_enabled": true}});
     let meeting = server.world.meeting(&server.world.token("host"), &settings).await;
     let mut whole = Follower::join(&server, &meeting, "host", None).await;
     let mut early = Follower::join(&server, &meeting, "early", Some(3)).await;
@@ -86,4 +87,19 @@ async fn a_client_follows_the_whole_roster_or_its_most_relevant_part() {
     whole.until(|it| it.roster == again.roster).await;
     again.client.close(1000).await;
     whole.until(|it| it.roster.len() == 122).await;
+
+    // In a breakout room, the part has that room and the hosts.
+    let mut last = Follower::join(&server, &meeting, "last", Some(3)).await;
+    let mate = Follower::join(&server, &meeting, "mate", Some(3)).await;
+    let ask = async |method, path: &str, body: Value| {
+        let path = format!("/api/meeting/{meeting}/breakout-rooms{path}");
+        let response = server.world.ask(method, &path, Some(&server.world.token("host")), Some(&body)).await;
+        assert!(response.status.is_success(), "{}", response.text);
+        response.json()
+    };
+    let room = ask("POST", "", json!({"count": 1})).await["data"]["rooms"][0]["id"].take();
+    ask("POST", "/assign", json!({"participant_ids": [last.id, mate.id], "room_id": room})).await;
+    ask("PATCH", "", json!({"open": true})).await;
+    last.until(|it| it.total == Some(2)).await;
+    assert_eq!(last.roster.keys().collect::<Vec<_>>(), [&whole.id, &last.id, &mate.id]);
 }

@@ -181,7 +181,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     return this.#roster.total !== undefined;
   }
 
-  /** The number of people in our room or, while the roster is partial, in the whole meeting. */
+  /** The number of people in our room, including those whom a partial roster leaves out. */
   get participantCount(): number {
     return this.#roster.total ?? this.participants.size;
   }

@@ -45,7 +45,7 @@ pub enum Push {
         reset: bool,
         /// The changes, in order.
         changes: Vec<RosterChange>,
-        /// The number of participants, if `limit_roster` leaves some out.
+        /// The number of participants in the client's room, if `limit_roster` leaves out anyone in the meeting.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         total: Option<u32>,
     },

@@ -77,7 +77,7 @@ pub struct Joined {
     pub meeting: MeetingInfo,
     /// All connected participants, including the client, as of `revision`.
     pub roster: Vec<Member>,
-    /// The number of participants, if `limit_roster` leaves some out.
+    /// The number of participants in the client's room, if `limit_roster` leaves out anyone in the meeting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total: Option<u32>,
     /// The directory revision that `roster` reflects. `roster` pushes have later revisions.

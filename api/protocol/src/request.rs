@@ -56,9 +56,9 @@ pub enum Request {
         roster_limit: Option<u32>,
     },
     /// Asks for only a part of the roster once the meeting has more than 100 participants. The part has the client
-    /// itself and the first `limit` participants in this order: hosts, co-hosts, presenters, shared screens and
-    /// spotlights; open microphones; raised hands; cameras; all others, oldest first. A participant who drops out of it
-    /// is reported as `left`.
+    /// itself and the first `limit` participants of its room in this order: hosts, co-hosts, presenters, shared screens
+    /// and spotlights; open microphones; raised hands; cameras; all others, oldest first. It also has the first `limit`
+    /// raised hands, and as many hosts of any room. A participant who drops out of it is reported as `left`.
     LimitRoster {
         /// Omit it to get the whole roster, which is the default.
         #[serde(default, skip_serializing_if = "Option::is_none")]

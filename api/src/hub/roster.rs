@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
-use plenary_directory::model::{MeetingId, Participant, ParticipantId, Role, SourceType, Timestamp};
+use plenary_directory::model::{MeetingId, Participant, ParticipantId, Role, RoomId, SourceType, Timestamp};
 use plenary_directory::state::{RosterEntry, State};
 use plenary_protocol::Member;
 
@@ -30,10 +30,33 @@ type List = Arc<[Arc<Listed>]>;
 pub(crate) struct Roster {
     pub(crate) revision: u64,
     all: List,
-    /// Indices into `all`, the most relevant first.
-    ranking: OnceLock<Vec<usize>>,
+    ranking: OnceLock<Ranking>,
     /// The changes since earlier rosters, by their revision.
     changes: Mutex<BTreeMap<u64, Arc<str>>>,
+}
+
+/// Indices into a roster.
+#[derive(Debug, Default)]
+struct Ranking {
+    /// The people of each breakout room and of the main room, the most relevant first.
+    people: BTreeMap<Option<RoomId>, Vec<usize>>,
+    /// The raised hands of each room, in order. Clients count them to show a hand's place.
+    hands: BTreeMap<Option<RoomId>, Vec<usize>>,
+    hosts: Vec<usize>,
+}
+
+impl Ranking {
+    fn new(all: &[Arc<Listed>]) -> Self {
+        let mut ranking = Self::default();
+        for (index, Listed { record, .. }) in all.iter().map(Arc::as_ref).enumerate() {
+            ranking.people.entry(record.room).or_default().push(index);
+            ranking.hands.entry(record.room).or_default().extend(record.hand_raised_at.map(|_| index));
+            ranking.hosts.extend(record.role.can_moderate().then_some(index));
+        }
+        ranking.people.values_mut().for_each(|people| people.sort_by_cached_key(|index| all[*index].rank()));
+        ranking.hands.values_mut().for_each(|hands| hands.sort_by_key(|index| all[*index].record.hand_raised_at));
+        ranking
+    }
 }
 
 impl Listed {
@@ -74,15 +97,28 @@ impl Roster {
         self.all.get(self.all.binary_search_by_key(&id, |one| one.record.id).ok()?)
     }
 
-    /// The most relevant participants, and `own`.
+    fn ranking(&self) -> &Ranking {
+        self.ranking.get_or_init(|| Ranking::new(&self.all))
+    }
+
+    /// The number of participants in the room of `own`, which may be newer than this roster.
+    fn room_size(&self, own: Option<&Participant>) -> usize {
+        let room = own.and_then(|own| own.room);
+        let is_new = own.is_some_and(|own| self.find(own.id).is_none_or(|known| known.record.room != room));
+        self.ranking().people.get(&room).map_or(0, Vec::len) + usize::from(is_new)
+    }
+
+    /// `own`, and the participants who are most relevant to them.
     fn part(&self, limit: usize, own: Option<&Arc<Listed>>) -> List {
-        let ranking = self.ranking.get_or_init(|| {
-            let mut ranking: Vec<usize> = (0..self.all.len()).collect();
-            ranking.sort_by_cached_key(|index| self.all[*index].rank());
-            ranking
-        });
-        let mut indices = ranking[..limit.min(ranking.len())].to_vec();
+        let mut indices: Vec<usize> = if limit < self.all.len() {
+            let (Ranking { people, hands, hosts }, room) = (self.ranking(), own.and_then(|own| own.record.room));
+            let lists = [people.get(&room), hands.get(&room), Some(hosts)];
+            lists.into_iter().flatten().flat_map(|list| list.iter().take(limit)).copied().collect()
+        } else {
+            (0..self.all.len()).collect()
+        };
         indices.sort_unstable();
+        indices.dedup();
         let mut part: Vec<_> = indices.into_iter().map(|index| Arc::clone(&self.all[index])).collect();
         if let Some(own) = own {
             match part.binary_search_by_key(&own.record.id, |one| one.record.id) {
@@ -155,7 +191,8 @@ impl RosterView {
         let is_whole = limit >= roster.all.len() && *own_revision <= roster.revision;
         let list = if is_whole { Arc::clone(&roster.all) } else { roster.part(limit, own.as_ref()) };
         let total = roster.all.len() + usize::from(own.is_some() && roster.find(self.me).is_none());
-        self.sent_total = u32::try_from(total).ok().filter(|_| total > list.len());
+        let room_size = (total > list.len()).then(|| roster.room_size(own.as_ref().map(|own| &*own.record)));
+        self.sent_total = room_size.and_then(|size| size.try_into().ok());
         self.sent = Some((Arc::clone(&list), is_whole.then_some(roster.revision)));
         list
     }

@@ -273,7 +273,7 @@ export interface Joined {
   session: string;
   /** The node's current time, as an RFC 3339 time in UTC. Use it as the reference for other times, such as the closing time of breakout rooms, because the client's clock can be wrong. */
   time?: string;
-  /** The number of participants, if `limit_roster` leaves some out. */
+  /** The number of participants in the client's room, if `limit_roster` leaves out anyone in the meeting. */
   total?: number;
 }
 

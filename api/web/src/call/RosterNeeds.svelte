@@ -10,12 +10,11 @@
   /** The current page and the next one. */
   const PAGES_AHEAD = 2;
 
-  const { breakouts, chat, roster, view } = $derived(call);
+  const { chat, roster, view } = $derived(call);
   /** Hosts, co-hosts, shared screens and the user are always listed. */
   const mayDropOut = (id: string): boolean => id !== roster.selfId && !canModerate(roster.participants.get(id));
   const needsAll = $derived(
     canModerate(roster.self) ||
-      breakouts.isOpen ||
       call.openPanel === 'breakouts' ||
       (chat.to !== undefined && mayDropOut(chat.to)) ||
       call.tiles.some(

@@ -115,6 +115,11 @@ export class Call {
     this.roster = new Roster(this.meeting, () => [
       // Reserve "Everyone", so that a participant with that name isn't mistaken for the chat's public recipient.
       { id: EVERYONE, name: chatText.everyone },
+      // Senders may be missing from a partial roster. They come first, so that current names win.
+      ...(this.roster.isPartial ? this.chat.messages : []).map((one) => ({
+        id: one.participant_id,
+        name: one.participant_name,
+      })),
       ...this.breakouts.everyone.values(),
       ...this.moderation.waitingRoom,
       ...this.moderation.blocked,

@@ -23,8 +23,10 @@ async function joinLecture(): Promise<Call> {
   return call;
 }
 
-it('follows a part of the roster, also with a pinned host, and more for later pages', async () => {
-  const { view } = await joinLecture();
+it('follows a part of the roster, also with a pinned host or breakout rooms, and more for later pages', async () => {
+  const { view, breakouts, roster } = await joinLecture();
+  expect(['host', 'zoe'].map((id) => roster.nameById(id))).toEqual(['Host', 'Someone']);
+  breakouts.isOpen = true;
   expect(joins()).toMatchObject([{ roster_limit: 100 }]);
   view.togglePin('host/camera');
   view.page = 3;
@@ -36,7 +38,7 @@ it.each<[string, (call: Call) => unknown]>([
   ['a search', () => fill({ 'search-people': 'Zoe' })],
   ['scrolling', () => fireEvent.scroll(document.documentElement)],
   ['a pinned attendee', ({ view }) => view.togglePin('ada/camera')],
-  ['breakout rooms', ({ breakouts }) => (breakouts.isOpen = true)],
+  ['the list of breakout rooms', (call) => (call.openPanel = 'breakouts')],
   ['a private chat', ({ chat }) => chat.writeTo('zoe')],
 ])('asks for everyone for %s', async (_, act) => {
   const call = await joinLecture();

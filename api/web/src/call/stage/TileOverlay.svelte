@@ -96,7 +96,7 @@
   style:--inset="{inset}px"
 >
   {@render layer?.()}
-  {#if videoNotice}<span class="notice centred fill-parent over-video">{videoNotice}</span>{/if}
+  {#if videoNotice}<span class="notice centred fill-parent over-video"><span>{videoNotice}</span></span>{/if}
   {#if audioNotice}<span class="notice audio centred fill-parent over-video">{audioNotice}</span>{/if}
   {#if away}<span class="away flex-row">
       <Icon name="clock" size={18} /><span class="truncate">{text.tiles.away}</span>
@@ -251,6 +251,13 @@
     padding: 0.5rem;
     border-radius: inherit;
     text-align: center;
+  }
+
+  /* Opaque, or the avatar's initial would show through the text. */
+  .notice span {
+    padding: 0.5rem;
+    border-radius: inherit;
+    background: #242932;
   }
 
   /* Keep the audio notice at the top of the tile, so that the video stays visible. */

@@ -51,9 +51,7 @@
   const entries = $derived(chat.messages.slice(-shown));
   const rows = $derived(rowsOf(entries, firstUnread));
   const hasOlder = $derived(chat.hasOlder || chat.messages.length > shown);
-  const typing = $derived(
-    chat.typing.flatMap((id) => roster.participants.get(id) ?? []).map((member) => roster.nameOf(member)),
-  );
+  const typing = $derived(chat.typing.flatMap((id) => roster.nameById(id) ?? []));
 
   $effect(() => {
     const [first] = chat.unread;

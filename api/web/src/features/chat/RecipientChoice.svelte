@@ -35,7 +35,7 @@
   // The roster is untracked: if people joining or leaving reordered the rows, a click could hit the wrong person.
   const found = $derived.by(() => {
     const wanted = search;
-    void roster.isPartial; // Search again when the rest of the roster arrives.
+    if (roster.isPartial) return [];
     return untrack(() =>
       findPeople(
         [...roster.participants.values()].filter((member) => member.id !== roster.selfId && isAllowed(member)),

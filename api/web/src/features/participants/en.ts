@@ -23,6 +23,7 @@ export const peopleText = translated('people', {
   blocked: (people: number) => `Blocked (${number(people)})`,
   unblock: 'Unblock',
   unblockOf: (name: string) => `Unblock ${name}`,
+  someone: 'Someone',
   roles: { host: 'Host', co_host: 'Co-host', presenter: 'Presenter' } as Partial<Record<string, string>>,
 });
 

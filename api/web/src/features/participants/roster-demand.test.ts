@@ -39,6 +39,15 @@ it('waits for a roster that lags behind the speakers', async () => {
   expect(limits()).toEqual([]);
 });
 
+it('asks a node that does not answer only once', async () => {
+  await join();
+  for (const speaker of ['bob', 'zoe', 'eve']) {
+    speak(speaker);
+    await pass(1_500);
+  }
+  expect(limits()).toEqual([200]);
+});
+
 it('doubles its part until it has the speaker, and keeps it while they speak', async () => {
   await join();
   speak('zoe');

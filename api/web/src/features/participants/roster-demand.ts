@@ -11,6 +11,8 @@ const SPEAKER_GRACE_MS = 1_500;
 export class RosterDemand {
   readonly #needs = new Set<{ count: number }>();
   #limit = ROSTER_LIMIT;
+  /** The limit when the node last sent a roster. A node that lags is not asked for ever more. */
+  #answered = ROSTER_LIMIT;
   #speakers: readonly string[] = [];
   /** The speakers for whom the part was enlarged. */
   #sought: { ids: string[]; count: number; release: (() => void) | undefined } | undefined;
@@ -20,7 +22,10 @@ export class RosterDemand {
   constructor(private readonly meeting: Meeting) {
     meeting.on('speakers', ({ speakers }) => this.#follow(speakers));
     meeting.on('joined', () => this.#follow([]));
-    meeting.on('participants', () => this.#follow(this.#speakers));
+    meeting.on('participants', () => {
+      this.#answered = this.#limit;
+      this.#follow(this.#speakers);
+    });
   }
 
   /** Asks for at least `count` participants, or for all, until the returned function is called. */
@@ -53,7 +58,7 @@ export class RosterDemand {
     this.#graceTimer = setTimeout(() => {
       this.#graceTimer = undefined;
       const ids = this.#unknownSpeakers().filter((id) => unknown.includes(id));
-      if (ids.length > 0) this.#seek(ids, this.#limit * 2);
+      if (ids.length > 0) this.#seek(ids, this.#answered * 2);
       // After a doubling, wait for the node's answer instead.
       else this.#follow(this.#speakers);
     }, SPEAKER_GRACE_MS);

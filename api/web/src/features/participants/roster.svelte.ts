@@ -65,6 +65,12 @@ export class Roster {
     return markedName(this.unmarkedNameOf(person), person.unverified);
   }
 
+  /** The name of someone in the room. Those whom a partial roster leaves out get a placeholder. */
+  nameById(id = ''): string | undefined {
+    const member = this.participants.get(id);
+    return member ? this.nameOf(member) : this.isPartial ? peopleText.someone : undefined;
+  }
+
   /** A person's name, with a number if another person has the same name. Show a `GuestMark` beside it. */
   unmarkedNameOf({ id, name }: Named): string {
     const known = this.#numbers.get(id);

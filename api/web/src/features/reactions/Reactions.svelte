@@ -5,18 +5,15 @@
   import type { ReactionState } from './reactions.svelte';
 
   let { reactions, roster }: { reactions: ReactionState; roster: Roster } = $props();
-
-  function name(participant: string | undefined): string {
-    const member = roster.participants.get(participant ?? '');
-    return member === undefined ? '' : roster.nameOf(member);
-  }
 </script>
 
 <div class="reactions fill-parent" role="status" data-testid="reactions">
   {#each reactions.list as shown (shown.key)}
     <span style:left="{shown.left}%">
       {shown.reaction}
-      <small class="over-video">{shown.count > 1 ? reactionsText.times(shown.count) : name(shown.participant)}</small>
+      <small class="over-video">
+        {shown.count > 1 ? reactionsText.times(shown.count) : roster.nameById(shown.participant)}
+      </small>
     </span>
   {/each}
 </div>

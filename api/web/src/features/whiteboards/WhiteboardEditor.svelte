@@ -98,7 +98,7 @@
           target,
           opened,
           {
-            nameOf,
+            nameOf: (id) => roster.nameById(id),
             loadImage: (image) => client.image(image),
             uploadImage: (image) => client.addImage(opening, image),
             imageRefused,
@@ -123,11 +123,6 @@
     };
   });
   $effect(() => editor?.update(settings));
-
-  function nameOf(participant: string): string | undefined {
-    const member = roster.participants.get(participant);
-    return member && roster.nameOf(member);
-  }
 
   function reasonOf(error: PlenaryError): string {
     const isTooLarge = error instanceof SignalError && error.body.errors?.[0]?.code === 'too_large';

@@ -523,6 +523,7 @@ export const call: CallTexts = {
     blocked: (people) => `المحظورون (${number(people)})`,
     unblock: 'إلغاء الحظر',
     unblockOf: (name) => `إلغاء حظر ${isolate(name)}`,
+    someone: 'شخص ما',
     roles: { host: 'مضيف', co_host: 'مضيف مشارك', presenter: 'مقدّم عرض' },
   },
   menu: {

@@ -513,6 +513,7 @@ export const call: CallTexts = {
     blocked: (count) => `Blockiert (${number(count)})`,
     unblock: 'Blockierung aufheben',
     unblockOf: (name) => `Blockierung aufheben: ${name}`,
+    someone: 'Jemand',
     roles: { host: 'Host', co_host: 'Co-Host', presenter: 'Referent' },
   },
   menu: {

@@ -494,6 +494,7 @@ export const call: CallTexts = {
     blocked: (count) => `Personas bloqueadas (${number(count)})`,
     unblock: 'Desbloquear',
     unblockOf: (name) => `Desbloquear a ${name}`,
+    someone: 'Alguien',
     roles: { host: 'Anfitrión', co_host: 'Coanfitrión', presenter: 'Presentador' },
   },
   menu: {

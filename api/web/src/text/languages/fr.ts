@@ -539,6 +539,7 @@ export const call: CallTexts = {
     blocked: (count) => `Personnes bloquées (${number(count)})`,
     unblock: 'Débloquer',
     unblockOf: (name) => `Débloquer ${name}`,
+    someone: 'Quelqu’un',
     roles: { host: 'Hôte', co_host: 'Co-hôte', presenter: 'Présentateur' },
   },
   menu: {

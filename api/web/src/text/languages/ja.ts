@@ -468,6 +468,7 @@ export const call: CallTexts = {
     blocked: (count) => `ブロック中（${number(count)}）`,
     unblock: 'ブロックを解除',
     unblockOf: (name) => `${name}さんのブロックを解除`,
+    someone: '参加者',
     roles: { host: 'ホスト', co_host: '共同ホスト', presenter: '発表者' },
   },
   menu: {

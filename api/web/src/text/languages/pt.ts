@@ -489,6 +489,7 @@ export const call: CallTexts = {
     blocked: (count) => `Bloqueados (${number(count)})`,
     unblock: 'Desbloquear',
     unblockOf: (name) => `Desbloquear ${name}`,
+    someone: 'Alguém',
     roles: { host: 'Anfitrião', co_host: 'Coanfitrião', presenter: 'Apresentador' },
   },
   menu: {

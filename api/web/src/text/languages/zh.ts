@@ -462,6 +462,7 @@ export const call: CallTexts = {
     blocked: (count) => `已屏蔽（${number(count)}）`,
     unblock: '解除屏蔽',
     unblockOf: (name) => `解除对${name}的屏蔽`,
+    someone: '某人',
     roles: { host: '主持人', co_host: '联席主持人', presenter: '演示者' },
   },
   menu: {
