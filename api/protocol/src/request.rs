@@ -51,6 +51,10 @@ pub enum Request {
         /// node's queue.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         queue: bool,
+        /// The client joins again when its page is reloaded. Closing the page then counts as a lost connection, and the
+        /// participant keeps their place for 30 seconds.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        rejoins: bool,
         /// As `limit` of the request `limit_roster`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         roster_limit: Option<u32>,

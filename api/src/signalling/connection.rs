@@ -361,7 +361,12 @@ where
                 }
             }
             Message::Ping(_) | Message::Pong(_) => {}
-            // Treat a Close frame as leaving: the user has closed the page. A client that returns must join again.
+            // Browsers send this code for a reload as well as for a closed tab.
+            Message::Close(Some(frame))
+                if self.session.rejoins && frame.code == axum::extract::ws::close_code::AWAY =>
+            {
+                return ControlFlow::Break(Disconnect::LOST);
+            }
             Message::Close(_) => return ControlFlow::Break(Disconnect::BY_CLIENT),
         }
         ControlFlow::Continue(())

@@ -189,6 +189,8 @@ pub(crate) struct Session {
     pub(super) roster_limit: Option<u32>,
     /// The client waits for as long as its join is queued.
     pub(super) waits_in_queue: bool,
+    /// The client joins again after its page is reloaded.
+    pub(super) rejoins: bool,
     /// The client is a viewer.
     is_viewer: bool,
     /// The participant is host or co-host, and so receives waiting room updates.

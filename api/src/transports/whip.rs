@@ -256,6 +256,7 @@ async fn negotiate(
         redirect: false,
         e2ee: false,
         queue: false,
+        rejoins: false,
         roster_limit: Some(0),
     };
     let Reply::Joined(joined) = client.request(join).await.map_err(to_problem)? else {

@@ -668,7 +668,7 @@ export type Reply =
 
 /** A request of a client. */
 export type Request =
-  | { client?: ClientInfo; e2ee?: boolean; meeting?: string; queue?: boolean; redirect?: boolean; resume?: ResumedSession; roster_limit?: number; token?: string; type: 'join' }
+  | { client?: ClientInfo; e2ee?: boolean; meeting?: string; queue?: boolean; redirect?: boolean; rejoins?: boolean; resume?: ResumedSession; roster_limit?: number; token?: string; type: 'join' }
   | { limit?: number; type: 'limit_roster' }
   | { meeting: string; type: 'prepare' }
   | { ticket: string; type: 'stand_by' }

@@ -91,8 +91,9 @@ where
         disconnected.cancel();
         let stays = presence.as_ref().is_none_or(Presence::stays);
         let moves = session.is_asked_to_move() && !stays && !is_sent_away;
+        let is_expected_back = is_sent_away || session.rejoins && !left;
         let mut cleanup =
-            Cleanup { app, operations, is_in_doubt, responses, opened, viewer, waiting, moves, is_sent_away };
+            Cleanup { app, operations, is_in_doubt, responses, opened, viewer, waiting, moves, is_expected_back };
         let ((), lost) = tokio::join!(close_handshake(sink, stream, close), cleanup.run(left));
         drop(presence);
         if let Some(leave) = lost
@@ -114,7 +115,8 @@ struct Cleanup {
     waiting: Option<WaitingClient>,
     /// The client was asked to move.
     moves: bool,
-    is_sent_away: bool,
+    /// The client was sent to another node, or may be reloading its page.
+    is_expected_back: bool,
 }
 
 impl Cleanup {
@@ -180,9 +182,9 @@ impl Cleanup {
         }
     }
 
-    /// Whether the client is expected to reconnect, because it was sent away or this node is shutting down.
+    /// Whether the client is expected to reconnect, so that the leader's longer timeout applies.
     fn returns(&self) -> bool {
-        self.is_sent_away || self.app.shutdown.is_cancelled()
+        self.is_expected_back || self.app.shutdown.is_cancelled()
     }
 }
 

@@ -40,8 +40,8 @@ impl Session {
     #[expect(clippy::wildcard_enum_match_arm, reason = "all other requests need a session")]
     fn handle_first(&mut self, id: u64, request: Request) {
         match request {
-            Request::Join { token, meeting, client: _, resume, redirect, e2ee, queue, roster_limit } => {
-                (self.waits_in_queue, self.roster_limit) = (queue, roster_limit);
+            Request::Join { token, meeting, client: _, resume, redirect, e2ee, queue, rejoins, roster_limit } => {
+                (self.waits_in_queue, self.rejoins, self.roster_limit) = (queue, rejoins, roster_limit);
                 (self.phase, self.preparation) = (Phase::Joining, Preparation::Over);
                 // Plenary 0.1 clients send neither field, and expect replies in request order.
                 self.expects_order = resume.is_none() && !redirect;

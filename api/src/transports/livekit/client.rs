@@ -175,6 +175,7 @@ pub(super) async fn run(
             redirect: false,
             e2ee: false,
             queue: false,
+            rejoins: false,
             roster_limit: None,
         })
         .await;

@@ -40,7 +40,17 @@ impl Peer {
         let redirect = self.options.redirect;
         self.request(
             RequestKind::Join,
-            Request::Join { token, meeting, client, resume, redirect, e2ee: false, queue: false, roster_limit: None },
+            Request::Join {
+                token,
+                meeting,
+                client,
+                resume,
+                redirect,
+                e2ee: false,
+                queue: false,
+                rejoins: false,
+                roster_limit: None,
+            },
         );
         self.offer();
         if is_new && self.publications.iter().any(|publication| publication.published.active) {
