@@ -17,7 +17,7 @@ pub(crate) mod codes;
 pub(crate) mod files;
 pub(crate) mod livekit;
 pub mod mail;
-pub(crate) mod meetings;
+pub mod meetings;
 pub(crate) mod moderation;
 pub(crate) mod nodes;
 pub(crate) mod participants;

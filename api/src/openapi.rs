@@ -183,7 +183,7 @@ fn required_access(access: Access) -> String {
         Access::Anyone => "No authentication required.".to_owned(),
         Access::User => "Requires a user token.".to_owned(),
         Access::Admin => "Requires the token of an administrator.".to_owned(),
-        Access::Member(action) => {
+        Access::Member(action) | Access::MemberOrAdmin(action) | Access::Custom(action) => {
             let roles = [Role::Host, Role::CoHost, Role::Presenter, Role::Attendee];
             let allowed: Vec<&str> = roles
                 .into_iter()

@@ -7,6 +7,7 @@ pub(crate) mod audit;
 pub(crate) mod captions;
 pub(crate) mod ldap;
 pub(crate) mod mail;
+pub(crate) mod meetings;
 pub(crate) mod model_status;
 pub(crate) mod privacy;
 pub(crate) mod quality;

@@ -1,8 +1,7 @@
 //! Pseudonyms: keyed hashes that let the cluster recognise IP addresses and people without storing who they are.
 
 use aws_lc_rs::hmac;
-use plenary_directory::model::{Meeting, MeetingId, Pseudonym, TenantId, UserId};
-use plenary_directory::state::State;
+use plenary_directory::model::{MeetingId, Pseudonym, TenantId, UserId};
 
 use super::User;
 use crate::client_address::ClientAddress;
@@ -43,11 +42,10 @@ impl Pseudonyms {
         self.hash(&format!("session\0{provider}\0{label}"))
     }
 
-    /// Whether a host blocked this user before their data was erased.
-    pub(crate) fn is_blocked(&self, state: &State, meeting: &Meeting, user: &User) -> bool {
+    /// The pseudonyms under which a user may have been blocked before their data was erased.
+    pub(crate) fn of_person(&self, user: &User) -> Vec<Pseudonym> {
         let by_mail = user.email.as_ref().and_then(|email| UserId::of_address(&email.to_lowercase()));
-        let own: Vec<Pseudonym> = by_mail.iter().chain([&user.id]).map(|id| self.of_user(&user.tenant, id)).collect();
-        state.blocked(meeting.id).flat_map(|one| &one.blocked_as).any(|blocked| own.contains(blocked))
+        by_mail.iter().chain([&user.id]).map(|id| self.of_user(&user.tenant, id)).collect()
     }
 
     fn hash(&self, text: &str) -> Pseudonym {

@@ -1,8 +1,6 @@
 //! Access rules for recordings.
 
-use plenary_directory::model::{
-    MeetingId, Participant, ParticipantId, ParticipantStatus, Recording, RecordingAccess, RecordingStatus,
-};
+use plenary_directory::model::{MeetingId, Participant, ParticipantId, Recording, RecordingAccess, RecordingStatus};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
@@ -116,10 +114,8 @@ pub(crate) fn withheld_transcripts(state: &State, meeting: MeetingId) -> Vec<&Re
 
 /// Looks up a participant, unless a host has removed them or they still need to be admitted.
 fn member(state: &State, meeting: MeetingId, id: ParticipantId) -> Option<&Participant> {
-    let is_out = |one: &Participant| {
-        one.was_removed || matches!(one.status, ParticipantStatus::Removed | ParticipantStatus::Waiting)
-    };
-    state.participant(meeting, id).filter(|one| !is_out(one) && !state.has_participant_lost_access(one))
+    let record = state.participant(meeting, id)?;
+    state.standing_of(state.meeting(meeting)?, record).role_for_links().map(|_| record)
 }
 
 /// Whether a participant was in the room during a part of a recording, and may see all of its time.

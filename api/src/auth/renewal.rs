@@ -31,7 +31,7 @@ impl Grant {
         let first = || Renewal {
             until,
             password_revision: self.credential_revision(state),
-            removals: state.participant(self.meeting, self.participant).map_or(0, |record| record.removals),
+            removals: self.record(state).map_or(0, |record| record.removals),
         };
         let renewal = self.renewal.map_or_else(first, |renewal| Renewal { until, ..renewal });
         Self { renewal: Some(renewal), ..self }
@@ -77,7 +77,15 @@ impl Grant {
         }
     }
 
-    fn predates_removal_of(&self, record: &Participant) -> bool {
+    /// The record of the participant or, for a viewer, of their user.
+    fn record<'s>(&'s self, state: &'s State) -> Option<&'s Participant> {
+        if self.audience {
+            return self.standing(state, state.meeting(self.meeting)?).record();
+        }
+        state.participant(self.meeting, self.participant)
+    }
+
+    pub(super) fn predates_removal_of(&self, record: &Participant) -> bool {
         self.renewal.is_some_and(|renewal| renewal.removals < record.removals)
     }
 

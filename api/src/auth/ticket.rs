@@ -72,6 +72,7 @@ mod tests {
             inside: true,
             owner: None,
             occurrence: None,
+            password: None,
             renewal: None,
         };
         let ticket =

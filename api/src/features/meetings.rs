@@ -2,6 +2,7 @@
 
 pub(crate) mod calendar;
 pub(crate) mod create;
+pub mod deserted;
 pub(crate) mod draft;
 pub(crate) mod events;
 mod invitation_link;

@@ -1,5 +1,6 @@
 //! The definition of an endpoint: its handler together with its documentation.
 
+use std::any::TypeId;
 use std::collections::BTreeSet;
 
 use axum::handler::Handler;
@@ -8,7 +9,10 @@ use axum::{Extension, Router};
 use schemars::SchemaGenerator;
 use serde_json::Value;
 
+use super::access::{MeetingRequest, Member};
+use super::caller::{Admin, Caller, ClusterAdmin};
 use super::fields::Fields;
+use super::participation::ParticipantRequest;
 use super::response::{Documented, Success};
 use crate::app::App;
 use crate::auth::Action;
@@ -25,6 +29,34 @@ pub(crate) enum Access {
     Admin,
     /// Participants whose role allows the action.
     Member(Action),
+    /// The same, and the administrators of the meeting's tenant.
+    MemberOrAdmin(Action),
+    /// The same as `Member`, but only the handler can check it, for example because it also accepts links.
+    Custom(Action),
+}
+
+impl Access {
+    /// Whether one of a handler's extractors refuses the callers who lack this access.
+    fn is_enforced_by(self, extractors: &[TypeId]) -> bool {
+        let guards: &[TypeId] = match self {
+            Self::Anyone | Self::Custom(_) => return true,
+            Self::User => &[TypeId::of::<Caller>()],
+            Self::Admin => &[TypeId::of::<Admin>(), TypeId::of::<ClusterAdmin>()],
+            Self::Member(_) | Self::MemberOrAdmin(_) => {
+                &[TypeId::of::<ParticipantRequest>(), TypeId::of::<MeetingRequest>(), TypeId::of::<Member>()]
+            }
+        };
+        guards.iter().any(|guard| extractors.contains(guard))
+    }
+
+    /// Passes the access to the extractors.
+    ///
+    /// # Panics
+    /// If none of them enforces it, so that a node with such a route does not start.
+    fn guard(self, path: &str, extractors: &[TypeId], service: MethodRouter<App>) -> MethodRouter<App> {
+        assert!(self.is_enforced_by(extractors), "the handler of {path} has no extractor that enforces {self:?}");
+        if matches!(self, Self::Member(_) | Self::MemberOrAdmin(_)) { service.layer(Extension(self)) } else { service }
+    }
 }
 
 /// An action with its own rate limit, in addition to the limit for all requests.
@@ -80,17 +112,23 @@ pub(crate) struct Endpoint {
 /// A handler whose return type is documented. As in axum, `Arguments` allows one implementation per arity.
 pub(crate) trait Returns<Arguments> {
     type Output: Documented;
+
+    fn extractors() -> Vec<TypeId>;
 }
 
 macro_rules! returns {
     () => {};
     ($first:ident $($other:ident)*) => {
-        impl<H, Fut, $first, $($other),*> Returns<($first, $($other),*)> for H
+        impl<H, Fut, $first: 'static, $($other: 'static),*> Returns<($first, $($other),*)> for H
         where
             H: FnOnce($first, $($other),*) -> Fut,
             Fut: Future<Output: Documented>,
         {
             type Output = Fut::Output;
+
+            fn extractors() -> Vec<TypeId> {
+                vec![TypeId::of::<$first>(), $(TypeId::of::<$other>()),*]
+            }
         }
         returns! { $($other)* }
     };
@@ -105,7 +143,7 @@ macro_rules! methods {
             H: Handler<T, App> + Returns<A>,
             T: 'static,
         {
-            let (method, service) = (stringify!($method), $method(handler));
+            let (method, service) = (stringify!($method), access.guard(path, &H::extractors(), $method(handler)));
             Self {
                 method,
                 path,
@@ -192,4 +230,17 @@ pub(crate) fn serve(all: Vec<Endpoint>) -> Router<App> {
     let router = all.into_iter().fold(Router::new(), |router, endpoint| router.route(endpoint.path, endpoint.service));
     // The OPTIONS handler is empty, because the CORS layer creates the response.
     paths.into_iter().fold(router, |router, path| router.route(path, options(async || ())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::http::response::MessageResponse;
+
+    #[test]
+    #[should_panic(expected = "no extractor that enforces Member(UseChat)")]
+    fn a_route_whose_handler_ignores_its_access_does_not_start() {
+        let handler = async |_: Caller| MessageResponse::new(0, "Hello");
+        Endpoint::get("/api/meeting/{meeting_id}/new", "New", Access::Member(Action::UseChat), handler);
+    }
 }

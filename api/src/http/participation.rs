@@ -1,8 +1,8 @@
 //! Requests that every participant can make. They accept a user token or a room token; guests have only the latter. A
-//! room token allows only the actions that every participant can perform (`auth/permissions.rs`).
+//! room token allows only the actions that every participant can perform.
 //!
 //! Hosts and co-hosts are the exception: while they are in the meeting, their room token counts as their user token for
-//! that meeting ([`Member`]). This is needed because browsers send the user token cookie only to the node that set it,
+//! that meeting ([`user_in_meeting`]). This is needed because browsers send the user token cookie only to the node that set it,
 //! and that node can fail. A guest who was made co-host has no other token at all.
 
 use std::sync::Arc;
@@ -10,13 +10,10 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_directory::directory::Written;
-use plenary_directory::model::{Meeting, MeetingId, Participant, ParticipantStatus, Timestamp};
-use plenary_directory::state::{Command, Periods, Rejection, State};
+use plenary_directory::model::{Meeting, MeetingId, Participant, Timestamp};
+use plenary_directory::state::{Command, Denial, Periods, Rejection, Standing, State};
 
-use super::access::{
-    awaits_new_admission, check_approval, check_assigned_role, check_attendance, check_permission, check_viewer,
-    find_state, is_earlier, is_invited, must_rejoin,
-};
+use super::access::{check_permission, find_state, guard, is_earlier};
 use super::caller::{Caller, MeetingPath, Requester, SignedInUser, bearer_token, count_request};
 use super::problem::{Code, Problem};
 use super::revision::{Consistency, write};
@@ -25,7 +22,7 @@ use crate::app::App;
 use crate::auth::audit::Actor;
 use crate::auth::recordings::Watcher;
 use crate::auth::viewer::Viewer;
-use crate::auth::{Action, Grant, Rejoin, User, allows, allows_room_token};
+use crate::auth::{Action, Grant, Rejoin, User, allows_room_token};
 use crate::client_address::ClientAddress;
 
 /// A request of a participant with a user token or a room token.
@@ -46,72 +43,39 @@ enum ParticipantToken {
     Room(Box<Grant>),
 }
 
-/// Extracts the user who makes a request about a meeting, from a user token or from the room token of a host.
-#[derive(Debug)]
-pub(crate) struct Member(pub(crate) SignedInUser);
-
-impl FromRequestParts<App> for Member {
-    type Rejection = Problem;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
-        let MeetingPath(id) = MeetingPath::from_request_parts(parts, app).await?;
-        let grant = bearer_token(parts)?.and_then(|token| app.tokens.verify_room(token).ok());
-        match grant.and_then(|grant| host_of(&app.directory().read_local(), id, &grant)) {
-            Some(host) => SignedInUser::by_room_token(app, host, parts).await.map(Self),
-            None => match Caller::from_request_parts(parts, app).await {
-                Ok(Caller(user)) => Ok(Self(user)),
-                Err(problem) if problem.code == Code::InvalidToken => {
-                    Box::pin(application::reader(app, id, parts)).await?.map(Self).ok_or(problem)
-                }
-                Err(problem) => Err(problem),
-            },
-        }
+/// The user who makes a request about a meeting, from a user token or from the room token of a host.
+pub(super) async fn user_in_meeting(app: &App, id: MeetingId, parts: &mut Parts) -> Result<SignedInUser, Problem> {
+    let grant = bearer_token(parts)?.and_then(|token| app.tokens.verify_room(token).ok());
+    match grant.and_then(|grant| host_of(&app.directory().read_local(), id, &grant)) {
+        Some(host) => SignedInUser::by_room_token(app, host, parts).await,
+        None => match Caller::from_request_parts(parts, app).await {
+            Ok(Caller(user)) => Ok(user),
+            Err(problem) if problem.code == Code::InvalidToken => {
+                Box::pin(application::reader(app, id, parts)).await?.ok_or(problem)
+            }
+            Err(problem) => Err(problem),
+        },
     }
 }
 
-/// The user behind a room token, if they are in the meeting as host or co-host. Guests have no user: see
-/// [`moderates_as_guest`].
+/// The user behind a room token, if they are in the meeting as host or co-host.
 fn host_of(state: &State, id: MeetingId, grant: &Grant) -> Option<User> {
     let meeting = state.meeting(id).filter(|_| grant.meeting == id)?;
     let record = state.participant(id, grant.participant)?;
-    let user = record.account().filter(|_| moderates(record) && !grant.is_revoked(state))?;
+    let user =
+        record.account().filter(|_| state.standing_of(meeting, record).moderates_call() && !grant.is_revoked(state))?;
     let (user, tenant, name) = (user.clone(), meeting.tenant.clone(), Some(record.name.clone()));
     let user_type = grant.user_type(state, &tenant, &user);
     Some(User { id: user, tenant, name, email: None, user_type, picture: None })
-}
-
-/// Whether a participant is in the meeting as host or co-host.
-fn moderates(record: &Participant) -> bool {
-    let is_here = match record.status {
-        ParticipantStatus::Joining | ParticipantStatus::Connected | ParticipantStatus::Reconnecting => true,
-        ParticipantStatus::Invited
-        | ParticipantStatus::Left
-        | ParticipantStatus::Removed
-        | ParticipantStatus::Waiting => false,
-    };
-    is_here && record.role.can_moderate()
 }
 
 impl FromRequestParts<App> for ParticipantRequest {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
-        let MeetingPath(id) = MeetingPath::from_request_parts(parts, app).await?;
-        if let Some(rejoin) = rejoin_token::token_for_recordings(app, parts)? {
-            return Self::by_rejoin_token(app, id, rejoin, parts).await;
-        }
-        let grant = bearer_token(parts)?.and_then(|token| app.tokens.verify_room(token).ok());
-        let is_host = |grant: &Grant| host_of(&app.directory().read_local(), id, grant).is_some();
-        let Some(grant) = grant.filter(|grant| !is_host(grant)) else {
-            let Member(user) = Member::from_request_parts(parts, app).await?;
-            let (user, requester) = user.into_parts();
-            let token = ParticipantToken::User(user);
-            return Ok(Self { app: app.clone(), id, requester, token, has_rejoin_token: false });
-        };
-        let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
-        let requester = requester_of_grant(app, id, &grant, address, parts).await?;
-        let token = ParticipantToken::Room(Box::new(grant));
-        Ok(Self { app: app.clone(), id, requester, token, has_rejoin_token: false })
+        let request = Self::identify(app, parts).await?;
+        guard(app, parts, (request.id, request.user()), |state, action| request.check_in(state, action)).await?;
+        Ok(request)
     }
 }
 
@@ -144,6 +108,24 @@ async fn requester_of_grant(
 }
 
 impl ParticipantRequest {
+    async fn identify(app: &App, parts: &mut Parts) -> Result<Self, Problem> {
+        let MeetingPath(id) = MeetingPath::from_request_parts(parts, app).await?;
+        if let Some(rejoin) = rejoin_token::token_for_recordings(app, parts)? {
+            return Self::by_rejoin_token(app, id, rejoin, parts).await;
+        }
+        let grant = bearer_token(parts)?.and_then(|token| app.tokens.verify_room(token).ok());
+        let is_host = |grant: &Grant| host_of(&app.directory().read_local(), id, grant).is_some();
+        let Some(grant) = grant.filter(|grant| !is_host(grant)) else {
+            let (user, requester) = user_in_meeting(app, id, parts).await?.into_parts();
+            let token = ParticipantToken::User(user);
+            return Ok(Self { app: app.clone(), id, requester, token, has_rejoin_token: false });
+        };
+        let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
+        let requester = requester_of_grant(app, id, &grant, address, parts).await?;
+        let token = ParticipantToken::Room(Box::new(grant));
+        Ok(Self { app: app.clone(), id, requester, token, has_rejoin_token: false })
+    }
+
     /// Treats a rejoin token as its owner's user token or, for a guest, as a room token.
     async fn by_rejoin_token(app: &App, id: MeetingId, rejoin: Rejoin, parts: &mut Parts) -> Result<Self, Problem> {
         let state = rejoin_token::check(app, id, &rejoin).await?;
@@ -164,6 +146,7 @@ impl ParticipantRequest {
                 inside: false,
                 owner: None,
                 occurrence: None,
+                password: None,
                 renewal: None,
             };
             let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
@@ -185,10 +168,28 @@ impl ParticipantRequest {
 
     /// Checks that the caller may perform `action`.
     pub(crate) fn check_in(&self, state: &State, action: Action) -> Result<(), Problem> {
-        match &self.token {
+        if action == Action::ManageRecordings {
+            self.check_in(state, Action::ViewRecordings)?;
+        }
+        let checked = match &self.token {
             ParticipantToken::User(user) => check_permission(state, self.id, user, action),
             ParticipantToken::Room(grant) => check_grant(state, grant, action),
-        }
+        };
+        // Recordings have an error code of their own.
+        checked.map_err(|problem| match (problem.code, action) {
+            (Code::AccessDenied, Action::Record | Action::ManageRecordings) => {
+                Problem { code: Code::UnauthorizedRecording, ..problem }
+            }
+            _ => problem,
+        })
+    }
+
+    pub(crate) fn standing<'s>(&'s self, state: &'s State) -> Option<Standing<'s>> {
+        let meeting = state.meeting(self.id)?;
+        Some(match &self.token {
+            ParticipantToken::User(user) => user.standing(state, meeting),
+            ParticipantToken::Room(grant) => grant.standing(state, meeting),
+        })
     }
 
     /// Whether the caller may perform `action`.
@@ -228,21 +229,11 @@ impl ParticipantRequest {
         if self.may(state, Action::ManageStoredData) {
             return Viewer::host(self.id, participant);
         }
-        let user = match &self.token {
-            ParticipantToken::User(user) => Some(user),
-            ParticipantToken::Room(grant) => grant.owner.as_ref().map(|owner| &owner.user),
-        };
-        // Invited people need no participant record.
-        let follows_all = state.meeting(self.id).zip(user).is_some_and(|(meeting, user)| {
-            meeting.creator == user.id || is_invited(meeting, user) && !state.is_personal(meeting)
-        });
-        match (follows_all, participant, &self.token) {
-            (true, ..) => Viewer { meeting: self.id, participant, is_host: false, periods: Periods::all() },
-            (false, None, ParticipantToken::User(_)) => {
-                Viewer { meeting: self.id, participant, is_host: false, periods: Periods::default() }
-            }
-            (false, ..) => Viewer::attendee(state, self.id, participant),
+        let periods = self.standing(state).map(|standing| standing.periods()).unwrap_or_default();
+        if matches!(&self.token, ParticipantToken::Room(grant) if grant.audience) && periods != Periods::all() {
+            return Viewer::attendee(state, self.id, None);
         }
+        Viewer { meeting: self.id, participant, is_host: false, periods }
     }
 
     /// Returns a state of the requested consistency in which the caller may see recordings, and the caller as a
@@ -319,15 +310,17 @@ impl ParticipantRequest {
         }
     }
 
-    /// Whether the caller has a user token. Callers with a room token can't see the email addresses and user ids of
-    /// others.
-    pub(crate) fn is_user(&self) -> bool {
-        matches!(self.token, ParticipantToken::User(_))
+    /// Whether the caller may see other people's user ids and email addresses. A room token is not enough for that.
+    pub(crate) fn sees_addresses(&self, state: &State) -> bool {
+        self.user().is_some() && self.standing(state).is_some_and(|standing| standing.sees_addresses())
     }
 
-    /// Whether the caller may see a participant's user id and email address. A room token reveals only its owner's.
-    pub(crate) fn may_identify(&self, one: &Participant) -> bool {
-        !matches!(&self.token, ParticipantToken::Room(grant) if grant.participant != one.id)
+    /// Whether this is the caller's own record.
+    pub(crate) fn owns(&self, one: &Participant) -> bool {
+        match &self.token {
+            ParticipantToken::User(user) => one.user.as_ref() == Some(&user.id),
+            ParticipantToken::Room(grant) => one.id == grant.participant,
+        }
     }
 
     /// The display name of the caller, who must be a host or co-host.
@@ -366,39 +359,13 @@ impl ParticipantRequest {
 /// Checks that a room token is still valid and allows `action`.
 fn check_grant(state: &State, grant: &Grant, action: Action) -> Result<(), Problem> {
     let meeting = state.meeting(grant.meeting).ok_or_else(Problem::meeting_not_found)?;
-    let record = state.participant(grant.meeting, grant.participant).filter(|_| !grant.audience);
     if grant.is_revoked(state) {
         return Err(Problem::new(Code::InvalidToken, grant.revocation(state)));
     }
-    if !allows_room_token(action) && !record.is_some_and(|record| moderates_as_guest(record, action)) {
-        let message = format!("a room token does not allow you to {}: send a user token", action.description());
-        return Err(Problem::new(Code::AccessDenied, message));
+    if !grant.audience {
+        grant.standing(state, meeting).check_room_token(action)?;
+    } else if !allows_room_token(action) {
+        return Err(Denial::RoomToken(action).into());
     }
-    if grant.audience {
-        return check_viewer(state, meeting, grant).map_err(Into::into);
-    }
-    if record.is_some_and(must_rejoin) {
-        return Err(Rejection::ParticipantNotFound.into());
-    }
-    if record.is_some_and(|record| awaits_new_admission(state, meeting, record)) {
-        return Err(Rejection::NotAdmitted.into());
-    }
-    let record = record.ok_or(Rejection::ParticipantNotFound)?;
-    match record.status {
-        ParticipantStatus::Joining
-        | ParticipantStatus::Connected
-        | ParticipantStatus::Reconnecting
-        | ParticipantStatus::Left => {}
-        ParticipantStatus::Removed => return Err(Rejection::ParticipantRemoved.into()),
-        ParticipantStatus::Waiting => return Err(Rejection::NotAdmitted.into()),
-        ParticipantStatus::Invited => return Err(Rejection::ParticipantNotFound.into()),
-    }
-    check_approval(state, meeting, Some(record), action)?;
-    check_attendance(state, record, action)?;
-    check_assigned_role(record, action)
-}
-
-/// Whether a guest may perform an action because a host has made them co-host.
-fn moderates_as_guest(record: &Participant, action: Action) -> bool {
-    record.account().is_none() && moderates(record) && allows(record.role, action)
+    Ok(grant.check_person(state, meeting)?)
 }

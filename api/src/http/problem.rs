@@ -2,6 +2,7 @@
 
 mod code;
 mod convert;
+mod denial;
 mod quotas;
 mod rejection;
 

@@ -8,7 +8,7 @@ use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
     Meeting, MeetingId, MeetingStatus, NodeId, ParticipantId, ParticipantStatus, PublishedTrack, SessionId, Source,
 };
-use plenary_directory::state::{Command, Event, EventKind, Need, Rejection, State};
+use plenary_directory::state::{Command, Event, EventKind, Need, Place, Rejection, State};
 use plenary_protocol::{ErrorCode, Joined, MeetingInfo, PoolSize, ProtocolError, WaitingFor};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
@@ -26,7 +26,6 @@ use crate::balance::join_queue::Lane;
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER, Viewer};
 use crate::features::participants::view::member_of;
-use crate::http::access::check_viewer;
 use crate::hub::{Interest, RosterView, Subscription};
 use crate::input;
 use crate::ports::media::{MediaCommand, MediaError, MediaEvent, SessionHandle, SessionRequest};
@@ -124,22 +123,12 @@ fn waits_for(state: &State, grant: &Grant) -> Result<Option<WaitingFor>, Protoco
     if meeting.status == MeetingStatus::Ended {
         return Err(rejected(Rejection::MeetingEnded));
     }
-    if !grant.audience {
-        let record = state.participant(grant.meeting, grant.participant).map(|record| record.status);
-        match record {
-            None | Some(ParticipantStatus::Invited) => return Err(rejected(Rejection::ParticipantNotFound)),
-            Some(ParticipantStatus::Removed) => return Err(rejected(Rejection::ParticipantRemoved)),
-            Some(_) if grant.is_revoked(state) => return Err(error(ErrorCode::InvalidToken, grant.revocation(state))),
-            Some(ParticipantStatus::Waiting) => return Ok(Some(WaitingFor::Host)),
-            Some(
-                ParticipantStatus::Joining
-                | ParticipantStatus::Connected
-                | ParticipantStatus::Reconnecting
-                | ParticipantStatus::Left,
-            ) => {}
-        }
-    } else {
-        check_viewer(state, meeting, grant).map_err(rejected)?;
+    grant.check_person(state, meeting).map_err(rejected)?;
+    // `OpenSession` refuses those who must join again.
+    if !grant.audience
+        && place_of(state, grant)?.ok_or_else(|| rejected(Rejection::ParticipantNotFound))? == Place::Waiting
+    {
+        return Ok(Some(WaitingFor::Host));
     }
     Ok((meeting.status == MeetingStatus::Scheduled).then_some(WaitingFor::Start))
 }
@@ -182,7 +171,9 @@ async fn decide(app: &App, entry: Entry, address: ClientAddress) -> Result<Decis
     let state = find_state(app, &entry).await?;
     check_encryption(&state, &entry)?;
     if entry.has_ticket && !entry.grant.audience {
-        let entry = Entry { has_ticket: is_admitted(&state, &entry.grant)?, ..entry };
+        // Others get no media and no roster before the directory has confirmed their session.
+        let is_admitted = place_of(&state, &entry.grant)?.is_some_and(|place| place.check_connection().is_ok());
+        let entry = Entry { has_ticket: is_admitted, ..entry };
         return open(app, entry, address, &state).await.map(|opened| Decision::Opened(Box::new(opened)));
     }
     let Some(what) = waits_for(&state, &entry.grant)? else {
@@ -250,16 +241,13 @@ async fn propose_registered(
     }
 }
 
-/// Whether a ticket holder may get media and the roster before the directory has confirmed the session. False if a host
-/// may have to admit the participant again, or if this node has not seen their join yet.
-fn is_admitted(state: &State, grant: &Grant) -> Result<bool, ProtocolError> {
-    let Some(record) = state.participant(grant.meeting, grant.participant) else { return Ok(false) };
-    match record.status {
-        ParticipantStatus::Removed => Err(rejected(Rejection::ParticipantRemoved)),
-        ParticipantStatus::Invited => Err(rejected(Rejection::NotConnected)),
-        ParticipantStatus::Connected | ParticipantStatus::Reconnecting | ParticipantStatus::Joining => Ok(true),
-        ParticipantStatus::Left => Ok(state.was_admitted(record)),
-        ParticipantStatus::Waiting => Ok(false),
+/// Where the holder of a room token or ticket is. `None` if they have not joined, as far as this node knows.
+fn place_of(state: &State, grant: &Grant) -> Result<Option<Place>, ProtocolError> {
+    let record = state.participant(grant.meeting, grant.participant);
+    match record.filter(|record| record.status != ParticipantStatus::Invited).map(|record| state.place_of(record)) {
+        Some(Place::Blocked) => Err(rejected(Rejection::ParticipantRemoved)),
+        Some(_) if grant.is_revoked(state) => Err(error(ErrorCode::InvalidToken, grant.revocation(state))),
+        place => Ok(place),
     }
 }
 

@@ -314,13 +314,13 @@ where
                 self.session.handle_media_gone();
             }
             Wake::Updates(updates) => {
+                self.check_person();
                 let room = self.session.room();
                 self.updates(&updates);
                 if self.session.room() != room {
                     self.tell_weak_connections();
                 }
                 self.notices.iter_mut().for_each(|notices| notices.enter(self.session.room()));
-                self.check_owner();
             }
             Wake::Notice(notice) => notice.iter().for_each(|notice| self.session.handle_notice(notice)),
             Wake::WeakConnections => self.tell_weak_connections(),
@@ -410,7 +410,7 @@ where
                 }
                 self.session.handle_admission(Ok(admission));
                 self.refresh_token(grant);
-                self.check_owner();
+                self.check_person();
             }
             Completed::Admission(Err(mut fault)) => {
                 fault.to = fault.to.map(|to| self.reachable(to));
@@ -477,7 +477,7 @@ where
             self.session.handle_expiry();
         }
         // Check periodically, because removing a person who has no participant record emits no event.
-        self.check_owner();
+        self.check_person();
         if now().duration_since(self.last_received) > IDLE_TIMEOUT {
             self.session.handle_silence();
         }

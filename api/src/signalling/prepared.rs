@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{MeetingId, MeetingStatus, ParticipantStatus, RoomId, SessionId};
-use plenary_directory::state::{Rejection, State};
+use plenary_directory::model::{MeetingId, MeetingStatus, RoomId, SessionId};
+use plenary_directory::state::{Place, Rejection, State};
 use plenary_protocol::{ErrorCode, ProtocolError};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -15,7 +15,6 @@ use super::wire::{error, rejected};
 use crate::app::App;
 use crate::auth::{Grant, Ticket};
 use crate::balance::load::Placement;
-use crate::http::access::check_viewer;
 use crate::limits::concurrency;
 use crate::ports::media::{MediaCommand, MediaError, MediaEvent, NOBODY, SessionHandle, SessionRequest};
 
@@ -139,11 +138,9 @@ fn room_to_continue(state: &State, grant: &Grant) -> Result<RoomId, ProtocolErro
     if meeting.status == MeetingStatus::Ended {
         return Err(rejected(Rejection::MeetingEnded));
     }
-    if grant.audience {
-        check_viewer(state, &meeting, grant).map_err(rejected)?;
-    }
+    grant.check_person(state, &meeting).map_err(rejected)?;
     let record = state.participant(grant.meeting, grant.participant);
-    if record.is_some_and(|record| record.status == ParticipantStatus::Removed) {
+    if record.is_some_and(|record| state.place_of(record) == Place::Blocked) {
         return Err(rejected(Rejection::ParticipantRemoved));
     }
     Ok(record.and_then(|record| record.room).unwrap_or(meeting.room))

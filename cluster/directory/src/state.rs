@@ -6,6 +6,7 @@
 //! Each module in `features` implements the commands and queries of one feature. `deduplication` detects retried
 //! proposals, `idempotency` detects repeated client requests, and `invariant` checks the consistency of the state.
 
+mod access;
 mod apply;
 mod archives;
 mod batch;
@@ -36,9 +37,11 @@ pub(crate) mod tests;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+pub use access::actions::{Action, allows, allows_room_token};
+pub use access::decisions::Denial;
+pub use access::{Place, Principal, Standing};
 pub use archives::content::Content;
 pub use archives::participation::Participation;
-pub use archives::people::Standing;
 pub use archives::segments::needs::Need;
 pub use archives::segments::{ContentKind, is_archive_file};
 pub use archives::{ARCHIVE_FILE, Archive, ArchiveCommand, ArchiveObject};
@@ -48,7 +51,7 @@ pub use command::applied::Applied;
 pub use command::metadata::Properties;
 pub use command::proposal::{Proposal, ProposalId};
 pub use deduplication::Outcome;
-pub use difference::{MeetingCursor, RecordingCursor, Topic};
+pub use difference::{MeetingCursor, RecordingCursor, Topic, VacancyCursor};
 pub use due::DueCommands;
 pub use event::{Ballot, Event, EventKind, MeetingList};
 pub use event_log::OUTBOX_CAP;
@@ -348,6 +351,8 @@ macro_rules! for_each_table {
             240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
             /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.
             250 since 4: node_choices: Table<(MeetingId, NodeId), crate::state::NodeChoice> => kept,
+            /// The live meetings without people or without a host.
+            241 since 5: vacancies: Table<MeetingId, crate::state::features::meetings::vacancies::Vacancy> => kept,
         }
     };
 }

@@ -88,6 +88,29 @@ fn serialize_negated<S: Serializer>(off: &bool, to: S) -> Result<S::Ok, S::Error
     to.serialize_bool(!off)
 }
 
+impl Features {
+    /// Whether these enable anything that `other` does not.
+    #[must_use]
+    pub fn exceed(self, other: Self) -> bool {
+        self.switches().into_iter().zip(other.switches()).any(|(own, other)| own && !other)
+    }
+
+    const fn switches(self) -> [bool; 9] {
+        let Self {
+            video_enabled: video,
+            audio_enabled: audio,
+            screen_sharing_enabled: screens,
+            chat_enabled: chat,
+            recording_enabled: recording,
+            breakout_rooms_enabled: breakouts,
+            whiteboard_enabled: whiteboard,
+            hand_raise_enabled: hands,
+            questions_disabled,
+        } = self;
+        [video, audio, screens, chat, recording, breakouts, whiteboard, hands, !questions_disabled]
+    }
+}
+
 impl Default for Features {
     fn default() -> Self {
         Self {

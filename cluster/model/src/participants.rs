@@ -10,7 +10,7 @@ use super::{
     UserId, UserKind,
 };
 
-/// A participant's role. `plenary-api` defines the permissions of each.
+/// A participant's role. `plenary-directory` defines the permissions of each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -240,8 +240,11 @@ pub struct Participant {
     pub muted: BTreeSet<Source>,
     /// Whether a host removed the participant without blocking them. If so, any waiting room applies to them again.
     pub was_removed: bool,
-    /// The occurrence in which a host moved them to the waiting room. Cleared when they connect again.
+    /// The occurrence to which only a host can admit them: they were moved to the waiting room, or were about to enter
+    /// when the password changed. Cleared when they connect.
     pub sent_to_wait_in: Option<u32>,
+    /// When their admission lapsed, because everybody had left. Cleared when they connect again.
+    pub lapsed_at: Option<Timestamp>,
     /// How many times the participant was removed from the meeting. Each removal invalidates their rejoin tokens.
     pub removals: u32,
     /// The invitations (user ids or email addresses) that were revoked when they were blocked. Unblocking restores

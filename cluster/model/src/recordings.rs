@@ -204,6 +204,8 @@ pub struct Consent {
     pub given_by: ConsentSource,
     /// The [`occurrence`](super::Meeting::occurrence) of the meeting in which the answer is valid.
     pub occurrence: u32,
+    /// Whether it ended before its occurrence did, because everybody had left.
+    pub has_lapsed: bool,
 }
 
 /// A participant's answers for one recording. The proof is retained as long as the recording.

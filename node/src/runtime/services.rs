@@ -312,6 +312,9 @@ impl Parts {
         let secrets = self.signing_secrets();
         tasks.spawn("signing secrets", |cancelled| signing_secrets::migrate(self.directory(), secrets, cancelled));
         tasks.spawn("time jumps", |cancelled| time_jump::log(self.directory(), self.raft.agreed_clock(), cancelled));
+        tasks.spawn("deserted meetings", |cancelled| {
+            crate::features::meetings::run(self.directory(), self.raft.agreed_clock(), cancelled)
+        });
         // These also run without the operator's periods, because a tenant's policy can have its own.
         let (clock, period) = (self.raft.agreed_clock(), self.config.retention.meeting_period());
         tasks.spawn("retention", |cancelled| retention::run(Arc::clone(archives), clock, period, cancelled));

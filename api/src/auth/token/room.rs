@@ -23,14 +23,15 @@ pub struct Grant {
     pub audience: bool,
     /// The participant joined without a token or with the token of a guest. False in tokens issued by earlier versions.
     pub guest: bool,
-    /// Whether the participant is a host or has been in the meeting before. If so, they are exempt from the meeting
-    /// lock and from host approval.
+    /// Whether the client has connected with this token or an earlier one. The lock does not apply to such a viewer.
     pub inside: bool,
     /// The signed-in user, for participants whose directory record does not name a user.
     pub owner: Option<Box<Owner>>,
     /// The occurrence of the meeting that a viewer may watch ([`plenary_directory::model::Meeting::occurrence`]).
     /// Participants have `None`, since the directory knows when they were admitted.
     pub occurrence: Option<u32>,
+    /// The version of the meeting's password when a viewer joined. Absent in tokens issued by earlier versions.
+    pub password: Option<u32>,
     /// The limits for renewing the token. Absent in tokens issued by earlier versions.
     pub renewal: Option<Renewal>,
 }
@@ -66,6 +67,8 @@ pub(crate) struct RoomClaims {
     /// The occurrence that a viewer may watch. Absent for participants, and in tokens issued by version 0.1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     occurrence: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    password: Option<u32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     renewal: Option<Renewal>,
     aud: String,
@@ -104,6 +107,7 @@ impl RoomClaims {
             inside: grant.inside,
             owner: grant.owner.clone(),
             occurrence: grant.occurrence,
+            password: grant.password,
             renewal: grant.renewal,
             aud: audience.to_owned(),
             exp: expiry(now, ROOM_LIFETIME),
@@ -124,10 +128,11 @@ impl From<RoomClaims> for Grant {
             inside,
             owner,
             occurrence,
+            password,
             renewal,
             aud: _,
             exp: _,
         } = claims;
-        Self { meeting, room, participant, role, name, audience, guest, inside, owner, occurrence, renewal }
+        Self { meeting, room, participant, role, name, audience, guest, inside, owner, occurrence, password, renewal }
     }
 }

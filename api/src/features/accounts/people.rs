@@ -9,7 +9,7 @@ use plenary_directory::state::{Command, State};
 use super::view::{UserSearchResult, UserView};
 use crate::app::App;
 use crate::auth::{ADMIN, Action, User};
-use crate::http::access::check_read;
+use crate::http::access::{Member, check_read};
 use crate::http::body::JsonObject;
 use crate::http::caller::{Caller, MeetingPath};
 use crate::http::fields::Fields;
@@ -25,7 +25,7 @@ use crate::input::text;
 pub(crate) async fn search(
     app: App,
     MeetingPath(id): MeetingPath,
-    Caller(user): Caller,
+    Member(user): Member,
     consistency: Consistency,
     body: JsonObject,
 ) -> Result<ApiResponse<UserSearchResult>, Problem> {

@@ -6,7 +6,7 @@ use super::listing::part_in;
 use super::view::AgendaMeeting;
 use crate::app::App;
 use crate::features::accounts::people;
-use crate::http::access::{find_state, has_role_in};
+use crate::http::access::find_state;
 use crate::http::caller::{Caller, MeetingPath};
 use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, MessageResponse};
@@ -20,7 +20,7 @@ pub(super) async fn list(
     let (state, (user, _)) = (consistency.state(&app).await?, user.into_parts());
     let list = move || {
         let hidden = state.hidden_meetings(&user.tenant, &user.id).into_iter().rev();
-        let known = hidden.filter_map(|id| state.listed_meeting(id)).filter(|one| has_role_in(&state, one, &user));
+        let known = hidden.filter_map(|id| state.listed_meeting(id)).filter(|one| user.standing(&state, one).belongs());
         let views = known.map(|one| AgendaMeeting::new(&state, &one, part_in(&state, &one, &user).is_host));
         ApiResponse::new(state.revision(), views.collect::<Vec<_>>())
     };
@@ -36,7 +36,7 @@ pub(super) async fn hide(
         return Err(Problem::new(Code::AccessDenied, "guests can't change their agenda: sign in with an account"));
     }
     let is_listed = |state: &State| {
-        let listed = state.listed_meeting(meeting).filter(|one| has_role_in(state, one, &user));
+        let listed = state.listed_meeting(meeting).filter(|one| user.standing(state, one).belongs());
         listed.map(drop).ok_or_else(Problem::meeting_not_found)
     };
     let hidden = find_state(&app, Consistency::Local, is_listed).await?.hidden_meetings(&user.tenant, &user.id);

@@ -10,7 +10,6 @@ use uuid::Uuid;
 use crate::auth::User;
 use crate::features::accounts::names::display_name;
 use crate::features::recordings::shares::admits;
-use crate::http::access::is_invited;
 use crate::http::fields::Fields;
 
 /// The default number of entries on a page.
@@ -58,7 +57,8 @@ impl Words {
 
 /// The part of a user in one of their meetings, with the recordings that they may see without sharing.
 pub(super) fn part_in<'s>(state: &'s State, meeting: &Meeting, user: &User) -> Participation<'s> {
-    let mut part = state.participation(meeting, &user.id, user.email.as_deref(), is_invited(meeting, user));
+    let mut part =
+        state.participation(meeting, &user.id, user.email.as_deref(), user.standing(state, meeting).is_invited());
     if user.is_admin() {
         part.recordings = state.recordings(meeting.id).collect();
     } else if part.is_outsider && (meeting.waiting_room_enabled || meeting.require_host_approval) {

@@ -12,7 +12,7 @@ use crate::auth::{CodeKey, User};
 use crate::features::recordings::shares::admits;
 use crate::features::recordings::summary::{recorded_millis, status_name};
 use crate::features::recordings::view::RecordingType;
-use crate::http::access::{has_role_in, meetings_of};
+use crate::http::access::meetings_of;
 use crate::http::caller::Caller;
 use crate::http::fields::Fields;
 use crate::http::page::Page;
@@ -101,7 +101,7 @@ impl Query {
 impl Visible<'_> {
     fn view(&self, state: &State, key: &CodeKey, meeting: &Meeting, user: &User, now: Timestamp) -> ListedRecording {
         let one = self.recording;
-        let is_member = has_role_in(state, meeting, user);
+        let is_member = user.standing(state, meeting).belongs();
         let mut listed = AgendaMeeting::new(state, meeting, is_member && part_in(state, meeting, user).is_host);
         // Nodes of cluster version 3 don't know the ids of shares.
         let hides_meeting = self.is_shared_with_me && !is_member && state.cluster_version() >= 4;

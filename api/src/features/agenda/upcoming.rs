@@ -15,7 +15,7 @@ use super::listing::{DEFAULT_LIMIT, Position, part_in};
 use super::view::{AgendaEntry, AgendaMeeting, AgendaStatus, LiveMeeting};
 use crate::app::App;
 use crate::auth::{Action, User};
-use crate::http::access::{check_permission, has_role_in};
+use crate::http::access::check_permission;
 use crate::http::caller::Caller;
 use crate::http::envelope::RequestContext;
 use crate::http::fields::Fields;
@@ -88,7 +88,7 @@ fn live_meetings(state: &State, user: &User) -> Vec<LiveMeeting> {
             participant_count: may_view.then(|| state.connected_count(meeting.id)),
         })
     };
-    let mut live: Vec<LiveMeeting> = all.filter(|one| has_role_in(state, one, user)).filter_map(view).collect();
+    let mut live: Vec<LiveMeeting> = all.filter(|one| user.standing(state, one).belongs()).filter_map(view).collect();
     live.sort_by_key(|one| Reverse(one.started_at));
     live.truncate(MAX_LIVE);
     live

@@ -61,7 +61,7 @@ fn find_held(state: &State, request: &ParticipantRequest) -> Result<ApiResponse<
     let periods = request.viewer(state).periods;
     let occurrences = state.held_occurrences(request.id).into_iter().filter_map(|held| {
         let own = own.get(&held.started_at);
-        let follows = request.is_user() && periods.overlap(held.started_at, Some(held.ended_at));
+        let follows = request.user().is_some() && periods.overlap(held.started_at, Some(held.ended_at));
         (follows || own.is_some()).then(|| HeldOccurrenceView::new(&held, own, shows_totals))
     });
     let data = HeldOccurrenceList {
@@ -80,10 +80,18 @@ async fn attendance(
 ) -> Result<(u64, AttendanceList), Problem> {
     let state = request.check_read(consistency, Action::ViewAnalytics).await?;
     let (id, uses_directory) = (request.id, !request.user.is_guest());
+    let sees_addresses =
+        state.meeting(id).is_some_and(|meeting| request.user.standing(&state, meeting).sees_addresses());
     let find = move || {
         let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
         let held = occurrence::find(&state, id, at)?;
-        Ok::<_, Problem>((state.revision(), Roll { state: &state, meeting, uses_directory }.list(&held)))
+        let mut list = Roll { state: &state, meeting, uses_directory }.list(&held);
+        if !sees_addresses {
+            // Absent invitees may have no name but their address.
+            list.people.retain(|one| !one.attendance.visits.is_empty());
+            list.people.iter_mut().for_each(|one| (one.email, one.user_id) = (None, None));
+        }
+        Ok::<_, Problem>((state.revision(), list))
     };
     request.app.exports.run_for(id.to_string(), find).await?
 }

@@ -7,7 +7,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, StatusCode};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use plenary_directory::model::{File, FileId, ParticipantStatus, StoredObject};
+use plenary_directory::model::{File, FileId, Role, StoredObject};
 use plenary_directory::state::{FileRejection, State};
 
 use super::names::{self, disposition};
@@ -86,19 +86,15 @@ impl Reader {
 
 /// Whether the link's owner still has access to the file.
 fn is_valid(state: &State, link: &FileLink, file: &File) -> bool {
-    let record = link.participant.map(|id| state.participant(link.meeting, id));
-    let is_member = record.is_none_or(|record| {
-        record.is_some_and(|record| {
-            !matches!(record.status, ParticipantStatus::Removed | ParticipantStatus::Waiting)
-                && !record.was_removed
-                && !state.has_participant_lost_access(record)
-        })
+    let role = link.participant.map(|id| {
+        state.standing_of(state.meeting(link.meeting)?, state.participant(link.meeting, id)?).role_for_links()
     });
+    let is_member = role != Some(None);
     let has_account = |revision| {
         let mut accounts = state.meeting(link.meeting).into_iter().flat_map(|meeting| state.accounts(&meeting.tenant));
         accounts.any(|account| account.password_revision == revision)
     };
-    let is_host = link.is_host && record.flatten().is_none_or(|record| record.assigned_role().can_moderate());
+    let is_host = link.is_host && role.flatten().is_none_or(Role::can_moderate);
     is_member && link.account.is_none_or(has_account) && state.is_file_visible_to(file, link.participant, is_host)
 }
 

@@ -45,7 +45,8 @@ pub(crate) fn endpoints() -> [Endpoint; 5] {
             .takes_file()
             .limited_as(LimitedAction::Message)
             .description(UPLOAD_DESCRIPTION),
-        Endpoint::get(FILE, "Get the content of a file", use_chat, super::download::read).description(READ_DESCRIPTION),
+        Endpoint::get(FILE, "Get the content of a file", Access::Custom(Action::UseChat), super::download::read)
+            .description(READ_DESCRIPTION),
         Endpoint::delete(FILE, "Delete a file", use_chat, delete).description(
             "Hosts and co-hosts can delete every file that is not private, other participants only their own. \
                 The file is also removed from its message.",

@@ -11,8 +11,8 @@ use super::changes::changes;
 use super::language::{Language, fill_plain};
 use super::page::{Page, one_line};
 use super::recurrence::describe;
+use crate::auth::User;
 use crate::auth::{CodeKey, MeetingCode, ResetLink, Tokens};
-use crate::http::access::invited_by_email;
 
 /// The content of an email.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -114,7 +114,7 @@ impl Writer<'_> {
         let plain = link(self.address, meeting.id);
         let can_sign_in =
             state.users_at(&meeting.tenant, &mail.address).any(|user| state.signs_in_here(&meeting.tenant, user));
-        let by_mail = !can_sign_in && invited_by_email(state, meeting, &mail.address).is_some();
+        let by_mail = !can_sign_in && User::invited_at(state, meeting, &mail.address).is_some();
         match self.tokens.issue_invited(meeting.id, &mail.address).filter(|_| by_mail) {
             Some(token) => (format!("{plain}#invitation={token}"), true),
             None => (plain, false),

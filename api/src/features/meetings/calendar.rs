@@ -7,8 +7,8 @@ use plenary_calendar::ical::{MEDIA_TYPE, calendar};
 use crate::app::App;
 use crate::auth::Action;
 use crate::features::mail::content;
-use crate::http::access::check_read;
-use crate::http::caller::{Caller, MeetingPath};
+use crate::http::access::{Member, check_read};
+use crate::http::caller::MeetingPath;
 use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::FileResponse;
@@ -19,7 +19,7 @@ use crate::limits::background::evaluate_recurrence;
 pub(crate) async fn read(
     app: App,
     MeetingPath(id): MeetingPath,
-    Caller(user): Caller,
+    Member(user): Member,
     consistency: Consistency,
     site: Site,
 ) -> Result<FileResponse, Problem> {

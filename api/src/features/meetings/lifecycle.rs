@@ -2,7 +2,6 @@
 //!
 //! An administrator can end and delete any meeting of their tenant, but learns nothing about its content that way.
 
-use plenary_directory::model::ParticipantStatus;
 use plenary_directory::state::{Command, Rejection, ScheduleCommand, State};
 
 use super::view::{
@@ -79,19 +78,7 @@ async fn set_paused(request: &ParticipantRequest, paused: bool) -> Result<ApiRes
 pub(crate) async fn leave(request: ParticipantRequest) -> Result<ApiResponse<Departure>, Problem> {
     let ParticipantRequest { app, id, requester, .. } = &request;
     let id = *id;
-    let waits = |state: &State| request.participant(state).is_some_and(|own| own.status == ParticipantStatus::Waiting);
-    let before = match request.check(Action::TakePart).await {
-        Ok(state) => state,
-        // A caller in the waiting room fails the check but may still leave. Use a linearizable read, because the local
-        // state may not show yet that the caller is waiting.
-        Err(refusal) => {
-            let agreed = app.directory().read_linearizable().await?;
-            if !waits(&agreed) {
-                return Err(refusal);
-            }
-            agreed
-        }
-    };
+    let before = request.check(Action::Leave).await?;
     let participant = request.participant(&before).ok_or(Rejection::ParticipantNotFound)?.id;
     let (state, written) =
         write(app, requester, &before, id, Command::LeaveMeeting { meeting: id, participant }).await?;
@@ -107,11 +94,7 @@ pub(crate) async fn end(
     query: Parameters,
 ) -> Result<ApiResponse<EndedMeeting>, Problem> {
     let ParticipantRequest { app, id, requester, .. } = &request;
-    let may_end = |state: &State| match state.meeting(*id) {
-        Some(meeting) if request.is_admin_of(meeting) => Ok(()),
-        Some(_) | None => request.check_in(state, Action::EndMeeting),
-    };
-    let before = find_state(app, Consistency::Local, may_end).await?;
+    let before = app.directory().read_local();
     let command = if keeps_scheduled(app, query)? {
         Command::Schedule(ScheduleCommand::End { meeting: *id })
     } else {

@@ -14,7 +14,7 @@ use crate::app::App;
 use crate::auth::{CodeKey, User};
 use crate::features::accounts::names::display_name;
 use crate::features::agenda::listing::awaits_admission;
-use crate::http::access::{has_role_in, meetings_of};
+use crate::http::access::meetings_of;
 use crate::http::caller::Caller;
 use crate::http::fields::Fields;
 use crate::http::page::Page;
@@ -55,9 +55,10 @@ pub(crate) struct ListedMeeting {
 }
 
 impl ListedMeeting {
-    fn new(state: &State, codes: &CodeKey, meeting: &Meeting, shows_activity: bool) -> Self {
+    fn new(state: &State, codes: &CodeKey, meeting: &Meeting, user: &User, shows_activity: bool) -> Self {
+        let summary = MeetingSummary::new(meeting).with_code(codes);
         Self {
-            summary: MeetingSummary::new(meeting).with_code(codes),
+            summary: if user.standing(state, meeting).sees_addresses() { summary } else { summary.without_invitees() },
             creator_id: meeting.creator.clone(),
             creator_name: display_name(state, &meeting.tenant, &meeting.creator),
             started_at: meeting.started_at.filter(|_| shows_activity),
@@ -128,7 +129,7 @@ impl Filter {
     /// The page with only this meeting, or an empty page if the meeting is not in scope.
     fn one(&self, state: &State, codes: &CodeKey, user: &User, id: MeetingId) -> Paged<Vec<ListedMeeting>> {
         let meeting = state.listed_meeting(id).filter(|meeting| meeting.tenant == user.tenant);
-        let meeting = meeting.filter(|meeting| self.scope == Scope::All || has_role_in(state, meeting, user));
+        let meeting = meeting.filter(|meeting| self.scope == Scope::All || user.standing(state, meeting).belongs());
         self.page_of(state, codes, user, meeting.into_iter())
     }
 
@@ -156,7 +157,7 @@ impl Filter {
         match self.scope {
             Scope::All => self.page_of(state, codes, user, newest()),
             Scope::Mine if found.len() <= MAX_CANDIDATES => {
-                self.page_of(state, codes, user, newest().filter(|meeting| has_role_in(state, meeting, user)))
+                self.page_of(state, codes, user, newest().filter(|meeting| user.standing(state, meeting).belongs()))
             }
             Scope::Mine => self.page_of(
                 state,
@@ -182,7 +183,7 @@ impl Filter {
         let matching = meetings.filter(|meeting| self.matches(meeting));
         let (page, next) = self.page.take_from(matching, |meeting| meeting.id);
         let shows_activity = |meeting: &Meeting| self.scope == Scope::All || !awaits_admission(state, meeting, user);
-        let listed = |meeting: &Meeting| ListedMeeting::new(state, codes, meeting, shows_activity(meeting));
+        let listed = |meeting: &Meeting| ListedMeeting::new(state, codes, meeting, user, shows_activity(meeting));
         let data: Vec<_> = page.iter().map(Cow::as_ref).map(listed).collect();
         ApiResponse::new(state.revision(), data).with_next_cursor(next)
     }

@@ -12,9 +12,9 @@ use serde_json::Value;
 use super::view::{Occurrence, OccurrenceList};
 use crate::app::App;
 use crate::auth::Action;
-use crate::http::access::{check, check_read};
+use crate::http::access::{Member, check, check_read};
 use crate::http::body::JsonObject;
-use crate::http::caller::{Caller, MeetingPath, SignedInUser};
+use crate::http::caller::{MeetingPath, SignedInUser};
 use crate::http::fields::Fields;
 use crate::http::path::Path;
 use crate::http::problem::{Code, Problem};
@@ -34,7 +34,7 @@ type TimeRange = (Option<Timestamp>, Option<Timestamp>, usize);
 pub(crate) async fn list(
     app: App,
     MeetingPath(id): MeetingPath,
-    Caller(user): Caller,
+    Member(user): Member,
     consistency: Consistency,
     query: Parameters,
 ) -> Result<ApiResponse<OccurrenceList>, Problem> {
@@ -111,7 +111,7 @@ fn supported(state: &State, mut recurrence: Recurrence) -> Recurrence {
 pub(crate) async fn cancel(
     app: App,
     Path((meeting, occurrence)): Path<(String, String)>,
-    Caller(user): Caller,
+    Member(user): Member,
 ) -> Result<MessageResponse, Problem> {
     let (revision, _) = change(&app, &meeting, occurrence, &user, None).await?;
     Ok(MessageResponse::new(revision, "Occurrence cancelled"))
@@ -121,7 +121,7 @@ pub(crate) async fn cancel(
 pub(crate) async fn reschedule(
     app: App,
     Path((meeting, occurrence)): Path<(String, String)>,
-    Caller(user): Caller,
+    Member(user): Member,
     body: JsonObject,
 ) -> Result<ApiResponse<Occurrence>, Problem> {
     let to = body.read(read_new_time)?;

@@ -17,13 +17,13 @@ use crate::auth::Action;
 use crate::client_address::ClientAddress;
 use crate::features::quality::rating::Quality;
 use crate::features::scheduling::co_hosts;
-use crate::http::access::check_read;
+use crate::http::access::{MeetingRequest, check_read};
 use crate::http::body::JsonObject;
-use crate::http::caller::MeetingPath;
 use crate::http::endpoint::{Access, Endpoint, LimitedAction};
 use crate::http::entity_tag::Condition;
 use crate::http::fields::Fields;
-use crate::http::participation::{Member, ParticipantRequest};
+use crate::http::participation::ParticipantRequest;
+use crate::http::password_attempts;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, Conditional};
 use crate::http::revision::{Consistency, IfMatch, tag, write};
@@ -36,6 +36,9 @@ const CREATE_DESCRIPTION: &str = "A recurring meeting has a `recurrence`: `rrule
     and `also` list occurrences to remove and to add. `meeting_start_time` is the earliest possible occurrence and \
     sets the time of day. When the start time or the rule changes, the exceptions are adapted, unless the request \
     contains new ones. Unknown fields are ignored and listed in `warnings`.";
+
+const UPDATE_DESCRIPTION: &str = "An acting host can only lock and unlock the meeting, turn on its waiting room, limit \
+    the chat, turn off features and attendee permissions, and turn on again what acting hosts have turned off.";
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     const MEETINGS: &str = "/api/meeting";
@@ -52,9 +55,13 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             .limited_as(LimitedAction::Meeting),
         Endpoint::get(MEETINGS, "List meetings", Access::User, list::list).query(list::Filter::read),
         Endpoint::get(MEETING, "Get a meeting", Access::Member(Action::ViewMeeting), read),
-        Endpoint::put(MEETING, "Update a meeting", Access::Member(Action::UpdateMeeting), update).body(draft),
-        Endpoint::patch(MEETING, "Update a meeting", Access::Member(Action::UpdateMeeting), update).body(draft),
-        Endpoint::delete(MEETING, "Delete a meeting", Access::Member(Action::DeleteMeeting), lifecycle::delete)
+        Endpoint::put(MEETING, "Update a meeting", Access::Member(Action::ControlMeeting), update)
+            .body(draft)
+            .description(UPDATE_DESCRIPTION),
+        Endpoint::patch(MEETING, "Update a meeting", Access::Member(Action::ControlMeeting), update)
+            .body(draft)
+            .description(UPDATE_DESCRIPTION),
+        Endpoint::delete(MEETING, "Delete a meeting", Access::Custom(Action::DeleteMeeting), lifecycle::delete)
             .description(
                 "Administrators can delete any meeting of their tenant, unless one of its recordings is on hold.",
             ),
@@ -69,14 +76,14 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::post(
             "/api/meeting/{meeting_id}/end",
             "End a meeting",
-            Access::Member(Action::EndMeeting),
+            Access::MemberOrAdmin(Action::EndMeeting),
             lifecycle::end,
         )
         .query(lifecycle::read_keep_scheduled)
         .description(
             "Administrators can end any meeting of their tenant. Unless they are its host or co-host, their \
             `final_stats` are empty: all numbers are 0, and there is no `recording_url`. With `keep_scheduled`, a \
-            meeting that ends before its start time stays `scheduled`.",
+            meeting that ends before its start time stays `scheduled`. An acting host can end it after ten minutes.",
         ),
         Endpoint::post(
             "/api/meeting/{meeting_id}/reopen",
@@ -101,7 +108,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::post(
             "/api/meeting/{meeting_id}/leave",
             "Leave a meeting",
-            Access::Member(Action::TakePart),
+            Access::Member(Action::Leave),
             lifecycle::leave,
         ),
         Endpoint::get(LINK, "Get the invitation link", Access::Member(Action::InvitePeople), invitation_link::read)
@@ -160,9 +167,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
 
 /// `GET`: returns the meeting and its live statistics, or 304 if nothing has changed (RFC 9110 §13.1.2).
 async fn read(
-    app: App,
-    MeetingPath(id): MeetingPath,
-    Member(user): Member,
+    MeetingRequest { app, id, user }: MeetingRequest,
     consistency: Consistency,
     headers: HeaderMap,
 ) -> Result<Conditional<Tagged>, Problem> {
@@ -175,7 +180,8 @@ async fn read(
             return Ok(Conditional::NotModified(tag(meeting.revision)));
         }
     }
-    respond(&app, &state, state.revision(), id, true).await.map(Conditional::Modified)
+    let sees_addresses = state.meeting(id).is_some_and(|meeting| user.standing(&state, meeting).sees_addresses());
+    respond(&app, &state, state.revision(), id, sees_addresses).await.map(Conditional::Modified)
 }
 
 /// The maximum number of retries when an update conflicts with a concurrent one.
@@ -251,17 +257,22 @@ async fn try_update(
         expected = expected.or(Some(meeting.revision));
     }
     let password_hash = match draft.password.clone() {
+        Some(Some(password)) if is_current_password(request, address, &state, &password).await? => None,
         Some(Some(password)) => Some(Some(app.passwords.hash(&address.to_string(), password).await?)),
         Some(None) => Some(None),
         None => None,
     };
     let named = draft.co_hosts.take();
-    let patch = Arc::new(patch(draft, meeting, password_hash));
+    let mut patch = patch(draft, meeting, password_hash);
     if !is_moderation(&patch) || named.is_some() {
         request.check(Action::UpdateMeeting).await?;
+    } else if !request.may(&state, Action::UpdateMeeting) {
+        // `apply` checks this too, but only from cluster version 5.
+        state.check_change_by_acting_host(meeting, &patch)?;
+        patch.is_by_acting_host = state.cluster_version() >= 5;
     }
     let named = named.filter(|named| co_hosts::would_change(&state, meeting, named));
-    let command = Command::UpdateMeeting { meeting: id, patch, expected };
+    let command = Command::UpdateMeeting { meeting: id, patch: Arc::new(patch), expected };
     if let Some(named) = &named {
         request.check(Action::AssignRoles).await?;
         // A request that the policy rejects must not change any role either.
@@ -283,17 +294,29 @@ async fn try_update(
     })?;
     let after = co_hosts::appoint(app, requester, after, id, named.as_deref().unwrap_or_default()).await?;
     let revision = if named.is_some() { after.revision() } else { written.revision };
-    let (tag, response) = respond(app, &after, revision, id, request.is_user()).await?;
+    let (tag, response) = respond(app, &after, revision, id, request.sees_addresses(&after)).await?;
     Ok((tag, response.with_message("Meeting updated successfully")))
 }
 
-/// Responds with the meeting and its live statistics. Only callers with a user token see the invited people.
+/// Applications send all fields with each update. A new hash of the same password would shut out those who gave it.
+async fn is_current_password(
+    request: &ParticipantRequest,
+    address: &ClientAddress,
+    state: &plenary_directory::state::State,
+    password: &str,
+) -> Result<bool, Problem> {
+    let hash = state.meeting(request.id).and_then(|meeting| meeting.password_hash.as_ref());
+    let Some(hash) = hash.filter(|_| request.may(state, Action::UpdateMeeting)) else { return Ok(false) };
+    password_attempts::check_password(&request.app, *address, &[], password, hash).await
+}
+
+/// Responds with the meeting and its live statistics.
 async fn respond(
     app: &App,
     state: &plenary_directory::state::State,
     revision: u64,
     id: MeetingId,
-    is_user: bool,
+    sees_addresses: bool,
 ) -> Result<Tagged, Problem> {
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
     let quality = match state.connected_count(id) {
@@ -303,7 +326,7 @@ async fn respond(
     let activity = MeetingActivity::new(state, meeting, app.services.clock.now());
     let view = MeetingView::new(meeting).with_code(&app.codes);
     let data = MeetingDetails {
-        meeting: if is_user { view } else { view.without_invitees() },
+        meeting: if sees_addresses { view } else { view.without_invitees() },
         live_stats: RatedMeetingActivity { activity, quality_score: quality },
     };
     Ok((tag(meeting.revision), ApiResponse::new(revision, data)))
@@ -355,6 +378,7 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         recurrence: draft.recurrence.flatten(),
         removed: removed.into_iter().filter(|(is_removed, _)| *is_removed).map(|(_, field)| field).collect(),
         revokes_link: false,
+        is_by_acting_host: false,
         long: false,
     }
     .measured()

@@ -64,6 +64,10 @@ impl MeetingSummary {
         }
     }
 
+    pub(super) fn without_invitees(self) -> Self {
+        Self { participants: Vec::new(), ..self }
+    }
+
     pub(crate) fn with_code(self, key: &CodeKey) -> Self {
         Self { code: Some(key.of_meeting(self.id)), ..self }
     }
@@ -145,9 +149,8 @@ impl MeetingView {
         Self { summary: self.summary.with_code(key), ..self }
     }
 
-    pub(super) fn without_invitees(mut self) -> Self {
-        self.summary.participants.clear();
-        self
+    pub(super) fn without_invitees(self) -> Self {
+        Self { summary: self.summary.without_invitees(), ..self }
     }
 }
 

@@ -30,7 +30,8 @@ pub(crate) fn endpoints() -> [Endpoint; 2] {
 
 async fn list(request: ParticipantRequest, consistency: Consistency) -> Result<ApiResponse<BlockedList>, Problem> {
     let state = request.check_read(consistency, Action::ManagePeople).await?;
-    let blocked: Vec<_> = state.blocked(request.id).map(|one| ParticipantView::for_caller(&request, one)).collect();
+    let blocked: Vec<_> =
+        state.blocked(request.id).map(|one| ParticipantView::for_caller(&request, &state, one)).collect();
     Ok(ApiResponse::new(state.revision(), BlockedList { total_count: blocked.len(), participants: blocked }))
 }
 

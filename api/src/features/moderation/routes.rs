@@ -94,7 +94,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
 async fn waiting(request: ParticipantRequest, consistency: Consistency) -> Result<ApiResponse<WaitingRoom>, Problem> {
     let state = request.check_read(consistency, Action::AdmitPeople).await?;
     let participants: Vec<_> =
-        state.waiting(request.id).map(|one| ParticipantView::for_caller(&request, one)).collect();
+        state.waiting(request.id).map(|one| ParticipantView::for_caller(&request, &state, one)).collect();
     let notice = WaitingRoomNotice::new(&state, request.id);
     let data = WaitingRoom { total_count: participants.len(), participants, notice };
     Ok(ApiResponse::new(state.revision(), data))
@@ -178,8 +178,8 @@ async fn rename(
     let by_themselves = is_own && state.cluster_version() >= 2;
     let command = Command::RenameParticipant { meeting: id, participant, name, by_themselves };
     let written = app.propose(requester.audit_context(), Some(id), command).await?;
-    let record =
-        app.directory().read_local().participant(id, participant).map(|one| ParticipantView::for_caller(&request, one));
+    let after = app.directory().read_local();
+    let record = after.participant(id, participant).map(|one| ParticipantView::for_caller(&request, &after, one));
     Ok(ApiResponse::new(written.revision, record).with_message("Participant renamed"))
 }
 

@@ -16,7 +16,7 @@ use uuid::Uuid;
 use self::admission::{JoinDecision, check_join, check_join_in};
 use self::view::MeetingAccess;
 use super::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER};
-use super::rejoin::{Joiner, own_record};
+use super::rejoin::Joiner;
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::password_link::is_password_link;
@@ -27,7 +27,6 @@ use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
 use crate::features::recordings::consent::give_consent;
 use crate::features::streams::commands::program_consent;
-use crate::http::access::{invited_by_email, role_in};
 use crate::http::body::JsonObject;
 use crate::http::caller::{GuestKey, MeetingPath};
 use crate::http::problem::{Code, Problem};
@@ -110,7 +109,7 @@ impl JoinRequest {
         let decision = check_join(app, id, user.as_ref(), &self).await?;
         let waits = decision.waits;
         let joined = if self.audience {
-            self.join_as_viewer(app, id, user.as_ref())?
+            self.join_as_viewer(app, id, user.as_ref(), decision.password)?
         } else {
             let person = user.as_ref().filter(|user| user.id.address().is_none());
             let guest = if person.is_none() { self.count_guest(app, id)? } else { None };
@@ -188,8 +187,11 @@ impl JoinRequest {
     }
 
     /// The caller's existing participant record.
-    fn record<'s>(&self, state: &'s State, meeting: &Meeting, user: Option<&User>) -> Option<&'s Participant> {
-        own_record(state, meeting, user, self.rejoin.as_ref())
+    fn record<'s>(&self, state: &'s State, meeting: &'s Meeting, user: Option<&'s User>) -> Option<&'s Participant> {
+        match user {
+            Some(user) => user.standing(state, meeting).record(),
+            None => state.participant(meeting.id, self.rejoin.as_ref()?.participant),
+        }
     }
 
     async fn join_as_participant(
@@ -197,7 +199,7 @@ impl JoinRequest {
         app: &App,
         id: MeetingId,
         user: Option<User>,
-        JoinDecision { waits, starts_meeting, tenant }: JoinDecision,
+        JoinDecision { waits, starts_meeting, tenant, email, .. }: JoinDecision,
     ) -> Result<RoomToken, Problem> {
         let guest = || Actor { name: Some(self.name.clone()), ..Actor::anonymous(self.address) };
         let actor = user.as_ref().map_or_else(guest, |user| Actor::user(user, self.address));
@@ -219,7 +221,7 @@ impl JoinRequest {
             None => Command::JoinMeeting {
                 meeting: id,
                 participant: ParticipantId::from_uuid(Uuid::now_v7()),
-                email: user.as_ref().filter(|_| !self.separate).and_then(|user| user.email.clone()),
+                email: email.filter(|_| !self.separate),
                 user: user.filter(|_| !self.separate).map(|user| user.id),
                 name,
                 role: Role::Attendee,
@@ -252,6 +254,7 @@ impl JoinRequest {
                 inside: false,
                 owner,
                 occurrence: None,
+                password: None,
                 renewal: None,
             },
         )
@@ -264,9 +267,9 @@ impl JoinRequest {
         let address = app.tokens.verify_invited(token, id);
         let known_in = |state: &State| {
             let meeting = state.meeting(id)?;
-            let own = user.clone().filter(|user| role_in(state, meeting, user).is_some());
+            let own = user.clone().filter(|user| user.standing(state, meeting).belongs());
             let invited =
-                || Some(User { name: Some(self.name.clone()), ..invited_by_email(state, meeting, address.as_ref()?)? });
+                || Some(User { name: Some(self.name.clone()), ..User::invited_at(state, meeting, address.as_ref()?)? });
             own.or_else(invited)
         };
         if let Some(known) = known_in(&app.directory().read_local()) {
@@ -317,7 +320,13 @@ impl JoinRequest {
     }
 
     /// Issues a token for a viewer. The directory stores only the number of viewers.
-    fn join_as_viewer(self, app: &App, id: MeetingId, user: Option<&User>) -> Result<RoomToken, Problem> {
+    fn join_as_viewer(
+        self,
+        app: &App,
+        id: MeetingId,
+        user: Option<&User>,
+        password: Option<u32>,
+    ) -> Result<RoomToken, Problem> {
         if app.feature::<Audience>().check_limit(id, self.address).is_err() {
             let problem = Problem::new(Code::RateLimitExceeded, TOO_MANY_VIEWERS);
             return Err(Problem { retry_after: Some(VIEWER_RETRY_AFTER), ..problem });
@@ -325,16 +334,7 @@ impl JoinRequest {
         let state = app.directory().read_local();
         let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
         let guest = user.is_none_or(User::is_guest);
-        if guest {
-            state.check_guest_viewer(
-                meeting,
-                user.map(|user| &user.id),
-                user.and_then(|user| user.email.as_deref()),
-            )?;
-        }
         let room = meeting.room;
-        let role_here = user.and_then(|user| role_in(&state, meeting, user));
-        let inside = role_here.is_some_and(Role::can_moderate);
         let (participant, role) = (ParticipantId::from_uuid(Uuid::now_v7()), Role::Attendee);
         let owner = self.owner(app, user);
         let occurrence = Some(meeting.occurrence);
@@ -346,9 +346,10 @@ impl JoinRequest {
             name: self.name,
             audience: true,
             guest,
-            inside,
+            inside: false,
             owner,
             occurrence,
+            password,
             renewal: None,
         };
         RoomToken::new(app, state.revision(), grant)

@@ -11,19 +11,17 @@
 
 use axum::http::HeaderMap;
 use plenary_calendar::occurrences::next_start;
-use plenary_directory::model::{
-    Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Timestamp,
-};
-use plenary_directory::state::State;
+use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, ParticipantId, Timestamp};
+use plenary_directory::state::{Standing, State};
 use plenary_protocol::ConsentName;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::rejoin::{Joiner, own_record};
+use super::rejoin::{Joiner, standing_of_joiner};
 use crate::app::App;
 use crate::auth::{MeetingCode, User};
 use crate::features::recordings::summary::consent_name;
-use crate::http::access::{find_state, invited_by_email, is_invited, needs_livekit_token, role_in};
+use crate::http::access::find_state;
 use crate::http::caller::MeetingPath;
 use crate::http::envelope::INVITATION;
 use crate::http::problem::{Code, Problem};
@@ -65,6 +63,9 @@ pub(crate) struct MeetingPreview {
     host_name: Option<String>,
     /// The meeting is in progress, as far as the caller may know.
     is_live: bool,
+    /// Present, and `true`, while the meeting is streamed. Only those who agree are in the stream.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    streaming: bool,
     /// The planned start; for a series, that of the current or the next occurrence.
     start_time: Option<Timestamp>,
     end_time: Option<Timestamp>,
@@ -96,11 +97,13 @@ pub(super) async fn read(
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
     // Users of other tenants can still join as guests, with the link from an invitation email.
     let joiner = if joiner.user().is_some_and(|user| user.tenant != meeting.tenant) { Joiner::Guest } else { joiner };
-    let record = own_record(&state, meeting, joiner.user(), joiner.rejoin());
+    let own = standing_of_joiner(&app, &state, meeting, joiner.user(), joiner.rejoin());
+    let record = own.record();
     let invitation = headers.get(INVITATION).and_then(|token| token.to_str().ok());
     let address = invitation.and_then(|token| app.tokens.verify_invited(token, id));
-    let invitee = address.and_then(|address| invited_by_email(&state, meeting, &address));
-    let mut visitor = Visitor::new(&state, meeting, &joiner, record, invitee.as_ref());
+    let invitee = address.and_then(|address| User::invited_at(&state, meeting, &address));
+    let by_link = invitee.as_ref().filter(|_| !own.belongs()).map(|guest| guest.standing(&state, meeting));
+    let mut visitor = Visitor::new(meeting, &joiner, &by_link.unwrap_or(own));
     if visitor.needs_password && invitation.is_some_and(|secret| app.tokens.passes_password(meeting, secret)) {
         (visitor.needs_password, visitor.sees_name) = (false, visitor.sees_time);
     }
@@ -124,6 +127,7 @@ pub(super) async fn read(
         meeting_name: visitor.sees_name.then(|| meeting.name.clone()),
         host_name: host_name(&state, meeting).filter(|_| visitor.sees_name),
         is_live: is_live && visitor.sees_time,
+        streaming: state.stream(id).is_some() && visitor.sees_time,
         start_time,
         end_time,
         last_ended_at: meeting.ended_at.filter(|_| visitor.sees_time),
@@ -151,28 +155,17 @@ struct Visitor {
 }
 
 impl Visitor {
-    fn new(
-        state: &State,
-        meeting: &Meeting,
-        joiner: &Joiner,
-        own: Option<&Participant>,
-        invitee: Option<&User>,
-    ) -> Self {
-        let roles = [joiner.user(), invitee].into_iter().flatten();
-        let member = roles.filter_map(|user| Some((user, role_in(state, meeting, user)?))).next();
-        let is_back = joiner.rejoin().is_some() && own.is_some_and(|record| state.was_admitted(record));
-        let is_expected =
-            is_back || member.is_some_and(|(user, role)| role.can_moderate() || is_invited(meeting, user));
-        let has_account = joiner.user().is_some_and(|user| !user.is_cluster_guest() || meeting.creator == user.id);
-        let needs_account = !is_expected && !has_account && !meeting.guests_allowed;
-        let needs_password = !is_expected && !needs_account && meeting.password_hash.is_some();
-
-        let is_blocked = own.is_some_and(|record| record.status == ParticipantStatus::Removed);
-        let belongs = member.is_some() || !is_blocked && own.is_some_and(|record| record.joined_at.is_some());
-        let is_shut_out = is_blocked || needs_livekit_token(meeting, joiner.user());
+    fn new(meeting: &Meeting, joiner: &Joiner, standing: &Standing<'_>) -> Self {
+        let is_back = joiner.rejoin().is_some() && standing.was_admitted();
+        let needs_account = !is_back && standing.needs_account();
+        let needs_password = !is_back && !needs_account && standing.needs_password();
+        let has_attended = standing.record().is_some_and(|record| record.joined_at.is_some());
+        let belongs = standing.belongs() || has_attended && !standing.is_blocked();
+        let is_shut_out =
+            standing.is_blocked() || standing.needs_application_token() && !joiner.user().is_some_and(User::is_admin);
         let can_join = !needs_account && !is_shut_out && meeting.status != MeetingStatus::Ended;
         let (sees_time, sees_name) = (belongs || can_join, belongs || can_join && !needs_password);
-        let is_host = member.is_some_and(|(_, role)| role.can_moderate());
+        let is_host = standing.is_moderator();
         Self { is_host, needs_account, needs_password, sees_time, sees_name }
     }
 }

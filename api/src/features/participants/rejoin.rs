@@ -4,12 +4,11 @@ use std::time::Duration;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use plenary_directory::model::{Meeting, Participant, ParticipantStatus, Timestamp};
-use plenary_directory::state::State;
+use plenary_directory::model::{Meeting, Participant, Timestamp};
+use plenary_directory::state::{Place, Standing, State};
 
 use crate::app::App;
 use crate::auth::{Rejoin, User, parse_key};
-use crate::http::access::{invited_by_email, must_rejoin, record_of};
 use crate::http::caller::{MaybeCaller, bearer_token, count_request};
 use crate::http::problem::Problem;
 use crate::http::rejoin_token;
@@ -76,12 +75,12 @@ impl Joiner {
     /// The rejoin token for the participant `record`. Using a token does not extend its lifetime.
     pub(crate) fn rejoin_token(&self, app: &App, state: &State, record: &Participant) -> Option<String> {
         // Issue no token after a removal: a join repeated with its `Idempotency-Key` succeeds even then.
-        let is_removed = record.status == ParticipantStatus::Removed || must_rejoin(record);
+        let is_removed = matches!(state.place_of(record), Place::Blocked | Place::Dismissed);
         if is_removed || state.cluster_version() < SINCE_CLUSTER_VERSION {
             return None;
         }
         let user = match record.user.as_ref().and_then(|user| user.address()) {
-            Some(address) => Some(invited_by_email(state, state.meeting(record.meeting)?, address)?),
+            Some(address) => Some(User::invited_at(state, state.meeting(record.meeting)?, address)?),
             None => self.user().cloned(),
         };
         let has_account = record.account().is_some() && !user.as_ref().is_some_and(User::is_cluster_guest);
@@ -95,15 +94,17 @@ impl Joiner {
     }
 }
 
-/// The participant record of a user, or of a guest with a rejoin token.
-pub(crate) fn own_record<'s>(
+/// The standing of a user, of a guest with a rejoin token, or of a new guest.
+pub(super) fn standing_of_joiner<'s>(
+    app: &App,
     state: &'s State,
-    meeting: &Meeting,
-    user: Option<&User>,
+    meeting: &'s Meeting,
+    user: Option<&'s User>,
     rejoin: Option<&Rejoin>,
-) -> Option<&'s Participant> {
-    match user {
-        Some(user) => record_of(state, meeting, user),
-        None => state.participant(meeting.id, rejoin?.participant),
+) -> Standing<'s> {
+    if let Some(user) = user {
+        return user.standing(state, meeting).with_pseudonyms(|| app.pseudonyms.of_person(user));
     }
+    let record = rejoin.and_then(|rejoin| state.participant(meeting.id, rejoin.participant));
+    record.map_or_else(|| state.anonymous_standing(meeting), |record| state.standing_of(meeting, record))
 }

@@ -14,9 +14,9 @@ use super::{attributes, preview, webrtc};
 use crate::app::App;
 use crate::auth::Action;
 use crate::features::accounts::people;
-use crate::http::access::{check, is_beyond_occurrence};
+use crate::http::access::{Member, check, is_beyond_occurrence};
 use crate::http::body::JsonObject;
-use crate::http::caller::{Caller, MeetingPath, ParticipantPath};
+use crate::http::caller::{MeetingPath, ParticipantPath};
 use crate::http::endpoint::{Access, Endpoint, LimitedAction};
 use crate::http::fields::Fields;
 use crate::http::page::Page;
@@ -132,12 +132,12 @@ fn find_page(
     request: &ParticipantRequest,
     page: &Page<ParticipantId>,
 ) -> Option<Paged<ParticipantList>> {
-    let (id, is_user) = (request.id, request.is_user());
+    let (id, sees_addresses) = (request.id, request.sees_addresses(state));
     let meeting = state.meeting(id)?;
     let shown = |one: &Participant| match one.status {
         ParticipantStatus::Removed => false,
-        // Hide these from room tokens: invited people may have only an email address, which must stay private.
-        ParticipantStatus::Invited | ParticipantStatus::Waiting => is_user,
+        // Invited people may have only an email address, which must stay private.
+        ParticipantStatus::Invited | ParticipantStatus::Waiting => sees_addresses,
         ParticipantStatus::Joining
         | ParticipantStatus::Connected
         | ParticipantStatus::Reconnecting
@@ -147,7 +147,7 @@ fn find_page(
     let members =
         |after| state.participants_after(id, after).filter(|one| shown(one) && viewer.sees_person(state, one));
     let (participants, next) = page.take_from(members(page.after().copied()), |one| one.id);
-    let participants = participants.into_iter().map(|one| ParticipantView::for_caller(request, one)).collect();
+    let participants = participants.into_iter().map(|one| ParticipantView::for_caller(request, state, one)).collect();
     let data = ParticipantList {
         total_count: members(None).count(),
         connected_count: state.connected_count(id),
@@ -162,7 +162,7 @@ fn find_page(
 async fn add(
     app: App,
     MeetingPath(id): MeetingPath,
-    Caller(user): Caller,
+    Member(user): Member,
     body: JsonObject,
 ) -> Result<ApiResponse<ParticipantAddition>, Problem> {
     let NewParticipants { people, notify, message } = body.read(read_added)?;

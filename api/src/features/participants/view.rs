@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use plenary_directory::model::{
     Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role, Source, Timestamp,
 };
-use plenary_directory::state::RosterEntry;
+use plenary_directory::state::{RosterEntry, State};
 use plenary_protocol::{Member, TrackInfo};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,7 +13,7 @@ use serde::Serialize;
 use crate::http::participation::ParticipantRequest;
 use crate::ports::media::source_name;
 
-/// A member of a meeting. Callers with a room token do not see the user ids and email addresses of others.
+/// A member of a meeting. Guests and callers with a room token do not see the user ids and email addresses of others.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Participant")]
 pub(crate) struct ParticipantView {
@@ -21,6 +21,9 @@ pub(crate) struct ParticipantView {
     /// The user id; empty for guests. For people invited by email, this holds their address until they join.
     user_id: String,
     email: Option<String>,
+    /// Present for an encoder or a player: the user whose token it has joined with.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    owner_id: Option<String>,
     name: String,
     /// Present, and `true`, for a guest: neither the organisation nor an application vouches for the name.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -81,6 +84,7 @@ impl ParticipantView {
             id: one.id,
             user_id: one.account().map(ToString::to_string).or_else(|| one.email.clone()).unwrap_or_default(),
             email: one.email.clone(),
+            owner_id: one.device.owner.as_ref().map(ToString::to_string),
             name: one.name.clone(),
             unverified: one.is_unverified(),
             role: one.role.into(),
@@ -105,10 +109,14 @@ impl ParticipantView {
         }
     }
 
-    /// The participant as the caller may see them: room tokens give no access to others' user ids and addresses.
-    pub(crate) fn for_caller(request: &ParticipantRequest, one: &Participant) -> Self {
+    /// The participant as the caller may see them: room tokens and guests get no user ids and addresses of others.
+    pub(crate) fn for_caller(request: &ParticipantRequest, state: &State, one: &Participant) -> Self {
         let view = Self::new(one);
-        if request.may_identify(one) { view } else { Self { user_id: String::new(), email: None, ..view } }
+        if request.owns(one) || request.sees_addresses(state) {
+            view
+        } else {
+            Self { user_id: String::new(), email: None, owner_id: None, ..view }
+        }
     }
 }
 

@@ -30,7 +30,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(
             "/api/meeting/{meeting_id}/quality",
             "List the call quality of all participants",
-            Access::Member(Action::ViewAnalytics),
+            Access::MemberOrAdmin(Action::ViewAnalytics),
             list,
         )
         .query(read_list)
@@ -38,7 +38,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(
             "/api/meeting/{meeting_id}/participants/{participant_id}/quality",
             "Get the quality history of a participant",
-            Access::Member(Action::TakePart),
+            Access::MemberOrAdmin(Action::TakePart),
             history,
         )
         .query(read_selection)

@@ -3,7 +3,7 @@
 use plenary_directory::model::{ConsentAnswer, ConsentSource, MeetingId, ParticipantId, RecordingId};
 use plenary_directory::state::{Command, ConsentCommand, State};
 
-use super::routes::{check, check_manager, find, read_choice};
+use super::routes::{check_manager, find, read_choice};
 use super::shares::AudienceName;
 use super::summary::{consent_name, is_recorded};
 use super::view::{ConsentView, GivenConsent, MeetingConsents, RecordingNotice};
@@ -80,11 +80,12 @@ pub(crate) async fn list(request: ParticipantRequest, query: Parameters) -> Resu
     if let Some(recording) = recording {
         return list_proofs(&request, recording, &page).await;
     }
-    let state = check(&request).await?;
+    let state = request.check(Action::Record).await?;
     let people = state.participants_after(request.id, page.after().copied());
     let answers = people.filter_map(|one| {
         let consent = state.last_consent(request.id, one.id);
         let consent = consent.filter(|consent| state.is_of_latest_occurrence(request.id, consent.occurrence));
+        let consent = consent.filter(|consent| !consent.has_lapsed || one.session.is_none());
         (consent.is_some() || one.session.is_some()).then(|| (one.id, ConsentView::new(one, consent)))
     });
     let (answers, next) = page.take_from(answers, |(id, _)| *id);

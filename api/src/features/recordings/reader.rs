@@ -10,10 +10,10 @@ use plenary_directory::state::{RecordingRejection, State};
 
 use super::shares::{LINK_PREFIX, admits, link_token};
 use crate::app::App;
-use crate::auth::Action;
 use crate::auth::recordings::Watcher;
+use crate::auth::{Action, User};
 use crate::client_address::ClientAddress;
-use crate::http::access::{find_state, invited_by_email};
+use crate::http::access::find_state;
 use crate::http::caller::{MeetingPath, bearer_token, count_anonymous};
 use crate::http::participation::ParticipantRequest;
 use crate::http::problem::Problem;
@@ -142,14 +142,16 @@ impl Reader {
         match &self.credential {
             Credential::Participant(request) => {
                 let is_invited_guest = || {
-                    let record = request.participant(state).filter(|_| request.may(state, Action::ViewRecordings));
-                    let is_invited = record.is_some_and(|one| meeting.invites(one.user.as_ref(), one.email.as_deref()));
+                    let is_admitted =
+                        request.participant(state).is_some() && request.may(state, Action::ViewRecordings);
+                    let is_invited =
+                        is_admitted && request.standing(state).is_some_and(|standing| standing.is_invited());
                     is_invited && share.audience != ShareAudience::Organisation
                 };
                 request.user().map_or_else(is_invited_guest, |user| admits(state, meeting, share, user))
             }
             Credential::Invitation(address) => {
-                invited_by_email(state, meeting, address).is_some_and(|guest| admits(state, meeting, share, &guest))
+                User::invited_at(state, meeting, address).is_some_and(|guest| admits(state, meeting, share, &guest))
             }
             Credential::Share(token) => {
                 link_token(share).is_some_and(|own| verify_slices_are_equal(own.as_bytes(), token.as_bytes()).is_ok())

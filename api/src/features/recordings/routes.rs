@@ -1,6 +1,5 @@
 //! `/api/meeting/:meeting_id/recordings`: recordings, their files, and consent.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_directory::model::{Recording, RecordingId, RoomId, Timestamp};
@@ -50,8 +49,8 @@ pub(crate) fn endpoints() -> [Endpoint; 15] {
     const RECORDINGS: &str = "/api/meeting/{meeting_id}/recordings";
     const RECORDING: &str = "/api/meeting/{meeting_id}/recordings/{recording_id}";
     const CONSENT: &str = "/api/meeting/{meeting_id}/recordings/consent";
-    let (view, record) = (Access::Member(Action::ViewRecordings), Access::Member(Action::Record));
-    let manage = Access::Member(Action::ManageStoredData);
+    let (view, record) = (Access::Custom(Action::ViewRecordings), Access::Member(Action::Record));
+    let manage = Access::MemberOrAdmin(Action::ManageRecordings);
     [
         Endpoint::get(RECORDINGS, "List recordings", view, list).query(read_list).description(LIST_DESCRIPTION),
         Endpoint::post("/api/meeting/{meeting_id}/recordings/start", "Start a recording", record, start)
@@ -96,7 +95,7 @@ pub(crate) fn endpoints() -> [Endpoint; 15] {
         Endpoint::get(
             "/api/meeting/{meeting_id}/recordings/consents",
             "List consents to be recorded",
-            record,
+            Access::Custom(Action::Record),
             super::consent::list,
         )
         .query(super::consent::read_query)
@@ -138,7 +137,7 @@ pub(crate) fn endpoints() -> [Endpoint; 15] {
         Endpoint::delete(
             "/api/meeting/{meeting_id}/participants/{participant_id}/recordings",
             "Erase a participant from recordings",
-            view,
+            Access::Member(Action::ViewRecordings),
             erase,
         )
         .description(
@@ -220,7 +219,7 @@ async fn start(
     body: JsonObject,
 ) -> Result<ApiResponse<Option<RecordingView>>, Problem> {
     let room = body.read(|fields| Some(read_room(fields)))?;
-    let state = check(&request).await?;
+    let state = request.check(Action::Record).await?;
     let participant = request.participant(&state).map(|me| me.id);
     let (meeting, recording) = (request.id, RecordingId::from_uuid(Uuid::now_v7()));
     let command = RecordingCommand::Start { meeting, recording, room, participant };
@@ -267,7 +266,7 @@ async fn change_running(
     change: impl Fn(RecordingId) -> RecordingCommand,
 ) -> Result<ApiResponse<MeetingRecordings>, Problem> {
     let chosen = body.read(|fields| Some(read_choice(fields)))?;
-    check(request).await?;
+    request.check(Action::Record).await?;
     // Use a linearizable read, because another node may have just started a recording.
     let before = request.app.directory().read_linearizable().await?;
     let running = before.running_recordings_of(request.id).map(|one| one.id);
@@ -334,23 +333,10 @@ async fn erase(path: ParticipantPath, request: ParticipantRequest) -> Result<Mes
     let ParticipantPath(meeting, participant) = path;
     let state = request.check(Action::ViewRecordings).await?;
     if request.participant(&state).is_none_or(|me| me.id != participant) {
-        check_action(&request, Action::ManageStoredData).await?;
+        request.check(Action::ManageRecordings).await?;
     }
     let revision = propose(&request, 0, RecordingCommand::Erase { meeting, participant }).await?;
     Ok(MessageResponse::new(revision, "Participant erased from the recordings"))
-}
-
-/// Checks that the caller may record the meeting.
-pub(crate) async fn check(request: &ParticipantRequest) -> Result<Arc<State>, Problem> {
-    check_action(request, Action::Record).await
-}
-
-/// Checks that the caller may perform an action. A denial is reported as `Code::UnauthorizedRecording`.
-async fn check_action(request: &ParticipantRequest, action: Action) -> Result<Arc<State>, Problem> {
-    request.check(action).await.map_err(|problem| {
-        let is_denied = problem.code == Code::AccessDenied;
-        Problem { code: if is_denied { Code::UnauthorizedRecording } else { problem.code }, ..problem }
-    })
 }
 
 /// Checks that the caller may change and delete recordings. This is allowed for administrators, and for assigned hosts
@@ -358,7 +344,7 @@ async fn check_action(request: &ParticipantRequest, action: Action) -> Result<Ar
 pub(crate) async fn check_manager(request: &ParticipantRequest) -> Result<Watcher, Problem> {
     let (_, watcher) = request.watcher(Consistency::Local).await?;
     if !is_administrator(watcher) {
-        check_action(request, Action::ManageStoredData).await?;
+        request.check(Action::ManageRecordings).await?;
     }
     Ok(watcher)
 }

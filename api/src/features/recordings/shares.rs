@@ -14,7 +14,6 @@ use super::routes::check_manager;
 use super::view::{if_limited, page_url};
 use crate::app::App;
 use crate::auth::{Action, User};
-use crate::http::access::{has_role_in, is_invited};
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
 use crate::http::endpoint::{Access, Endpoint};
@@ -112,7 +111,8 @@ pub(crate) fn admits(state: &State, meeting: &Meeting, share: &RecordingShare, u
     match share.audience {
         ShareAudience::Organisation => user.tenant == share.tenant && !user.is_guest(),
         ShareAudience::Invitees | ShareAudience::Anyone => {
-            is_invited(meeting, user) && has_role_in(state, meeting, user)
+            let standing = user.standing(state, meeting);
+            standing.is_invited() && standing.belongs()
         }
     }
 }
@@ -120,7 +120,7 @@ pub(crate) fn admits(state: &State, meeting: &Meeting, share: &RecordingShare, u
 pub(crate) fn endpoints() -> [Endpoint; 3] {
     const ACCESS: &str = "/api/meeting/{meeting_id}/recordings/{recording_id}/access";
     const SHARE: &str = "/api/meeting/{meeting_id}/recordings/{recording_id}/share";
-    let manage = Access::Member(Action::ManageStoredData);
+    let manage = Access::MemberOrAdmin(Action::ManageRecordings);
     [
         Endpoint::put(SHARE, "Share a recording", manage, share).body(read_share).description(SHARE_DESCRIPTION),
         Endpoint::delete(SHARE, "Stop sharing a recording", manage, withdraw).description(

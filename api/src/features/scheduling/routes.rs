@@ -2,14 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use plenary_directory::model::Participant;
-
 use super::invitees;
 use super::view::{AddressList, InviteeList, NamedAddress};
 use crate::app::App;
 use crate::auth::Action;
 use crate::features::participants::join::MAX_NAME_LENGTH;
-use crate::http::access::{check_read, record_of, role_in};
+use crate::http::access::{Member, check_read};
 use crate::http::body::JsonObject;
 use crate::http::caller::{Caller, MeetingPath};
 use crate::http::endpoint::{Access, Endpoint};
@@ -68,19 +66,19 @@ fn read_text(fields: &mut Fields<'_>) -> Option<String> {
 async fn list_invitees(
     app: App,
     MeetingPath(id): MeetingPath,
-    Caller(user): Caller,
+    Member(user): Member,
     consistency: Consistency,
 ) -> Result<ApiResponse<InviteeList>, Problem> {
     let state = check_read(&app, consistency, id, &user, Action::ViewMeeting).await?;
     let (user, _) = user.into_parts();
     let list = move || {
         let meeting = state.meeting(id)?;
-        // An acting host can't change the meeting, so the assigned role is the one that matters here.
-        let acting = record_of(&state, meeting, &user).filter(|record| record.assigned_role() != record.role);
+        let standing = user.standing(&state, meeting);
         let data = InviteeList {
-            role: acting.map(Participant::assigned_role).or_else(|| role_in(&state, meeting, &user))?.into(),
+            // An acting host can't change the meeting, so the assigned role is the one that matters here.
+            role: standing.assigned_role()?.into(),
             organizer: invitees::view(&state, meeting, meeting.creator.as_str(), &user),
-            invitees: invitees::list(&state, meeting, &user),
+            invitees: if standing.sees_addresses() { invitees::list(&state, meeting, &user) } else { Vec::new() },
         };
         Some(ApiResponse::new(state.revision(), data))
     };

@@ -58,6 +58,9 @@ impl From<Rejection> for Problem {
                 Code::AccessDenied,
                 "only the creator of a meeting can remove themselves or give up the host role",
             ),
+            Rejection::TurnedOffByHost => {
+                Self::new(Code::AccessDenied, "an acting host can't turn on what a host has left off: ask a host")
+            }
             Rejection::HostNeedsAccount => {
                 let message = "a guest without an account can't be host: make them `co_host`, or ask them to sign in and join \
                     again";

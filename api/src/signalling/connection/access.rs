@@ -10,7 +10,7 @@ use crate::app::App;
 use crate::auth::Grant;
 use crate::auth::turn::RENEW_AFTER;
 use crate::auth::viewer::Viewer;
-use crate::http::access::{is_excluded, is_member};
+use crate::signalling::admission::running_meeting;
 
 /// False for changes to a message from a time that the participant may not see.
 pub(super) fn may_receive(app: &App, meeting: MeetingId, me: ParticipantId, event: &EventKind) -> bool {
@@ -32,13 +32,15 @@ pub(super) fn may_receive(app: &App, meeting: MeetingId, me: ParticipantId, even
 }
 
 impl<Tx, Rx> Connection<Tx, Rx> {
-    /// Closes the session if its owner has lost access to the meeting. The directory can't, as it doesn't link them.
-    pub(super) fn check_owner(&mut self) {
-        let Some((Grant { meeting, owner: Some(owner), .. }, _)) = &self.granted else { return };
+    /// Closes the session of a viewer, an encoder or a player whose person has lost access. No event says so.
+    pub(super) fn check_person(&mut self) {
+        let Some((grant, _)) = self.granted.as_ref().filter(|(grant, _)| grant.is_indirect()) else { return };
         let state = self.app.directory().read_local();
-        let Some(record) = state.meeting(*meeting) else { return };
-        let is_member = is_member(&state, *meeting, &owner.user);
-        if std::mem::replace(&mut self.is_member, is_member) && !is_member || is_excluded(&state, record, owner) {
+        // The end of a meeting closes the session with its own reason.
+        let Ok(meeting) = running_meeting(&state, grant.meeting) else { return };
+        let belongs = grant.owner.as_ref().is_some_and(|owner| owner.user.standing(&state, meeting).belongs());
+        let was_uninvited = std::mem::replace(&mut self.is_member, belongs) && !belongs;
+        if was_uninvited || grant.check_person(&state, meeting).is_err() {
             self.session.handle_removed();
         }
     }

@@ -117,10 +117,12 @@ impl Session {
             pushes.into_iter().for_each(|push| self.push(push));
             chat.into_pushes().for_each(|push| self.push_shared(push));
         }
-        if lists {
+        // These are read from the latest state, which may have content from after the removal.
+        let is_removed = matches!(session_end, Some(SessionEnd::Removed(_)));
+        if lists && !is_removed {
             self.outputs.push_back(Output::Lists);
         }
-        if !activities.is_empty() {
+        if !activities.is_empty() && !is_removed {
             self.outputs.push_back(Output::Activities(Some(activities)));
         }
         if let (Some(size), None) = (audience, session_end) {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use livekit_protocol::DisconnectReason;
 use parking_lot::Mutex;
-use plenary_directory::model::{MeetingStatus, ParticipantStatus, Session, SessionId, UserId};
-use plenary_directory::state::State;
+use plenary_directory::model::{MeetingStatus, Session, SessionId, UserId};
+use plenary_directory::state::{Place, State};
 use tokio::sync::mpsc;
 
 use super::access::Access;
@@ -72,7 +72,7 @@ pub(super) async fn reason_to_stay_out(
             return Some(DisconnectReason::RoomDeleted);
         }
         let record = state.participant_of(meeting, &user)?;
-        if record.status == ParticipantStatus::Removed || record.was_removed {
+        if state.place_of(record) == Place::Blocked || record.was_removed {
             return Some(DisconnectReason::ParticipantRemoved);
         }
         // The sid is empty if the session has ended before the client was told about it.

@@ -12,6 +12,10 @@ pub struct Examples {
     last: u64,
     /// The index of the variant to choose for the first enum that is encountered.
     variant: Option<usize>,
+    /// The same for the second enum.
+    inner: Option<usize>,
+    /// The number of variants of the last enum for which one was chosen this way.
+    choices: usize,
     /// The number of the variant to choose for the next enum, which is nested in another.
     nested: Option<u32>,
     /// The enums that were encountered and that [`add`] lists on its own.
@@ -44,7 +48,9 @@ impl Examples {
             self.found.push((std::any::type_name::<T>().rsplit("::").next().unwrap_or_default(), add::<T, M>));
         }
         known.retain(|(_, since)| *since <= self.version);
-        let place = self.variant.take().unwrap_or_else(|| usize::try_from(self.number()).expect("small"));
+        let chosen = std::mem::replace(&mut self.variant, self.inner.take());
+        self.choices = chosen.map_or(self.choices, |_| known.len());
+        let place = chosen.unwrap_or_else(|| usize::try_from(self.number()).expect("small"));
         known[place % known.len()].0
     }
 
@@ -53,6 +59,17 @@ impl Examples {
         self.nested = T::variants().into_iter().map(|(own, _)| own).find(|own| *own == number);
         self.nested.is_some().then(|| T::example(self))
     }
+}
+
+/// Examples of each variant of `T`, and of each variant of the first enum inside it. Some can repeat.
+pub(crate) fn of_each_variant<T: Layout>() -> Vec<T> {
+    let example = |outer, inner| {
+        let (variant, inner) = (Some(outer), Some(inner));
+        let mut examples = Examples { version: crate::model::versions::FORMAT, variant, inner, ..Examples::default() };
+        (T::example(&mut examples), if examples.variant.is_some() { 1 } else { examples.choices })
+    };
+    let of_variant = |outer| (0..example(outer, 0).1).map(move |inner| example(outer, inner).0);
+    (0..T::variants().len()).flat_map(of_variant).collect()
 }
 
 /// Encoded examples as hexadecimal text, by name.

@@ -94,3 +94,15 @@ impl RecordingCursor {
         state.recordings.changes(&old).filter_map(|(_, _, now)| now.cloned()).collect()
     }
 }
+
+/// A cursor over changes to [`State::deserted_at`].
+#[derive(Debug, Default)]
+pub struct VacancyCursor(Table<MeetingId, super::features::meetings::vacancies::Vacancy>);
+
+impl VacancyCursor {
+    /// The meetings that may have become empty or occupied since the last call; at first, all empty ones.
+    pub fn advance(&mut self, state: &State) -> Vec<MeetingId> {
+        let old = std::mem::replace(&mut self.0, state.vacancies.clone());
+        state.vacancies.changes(&old).map(|(id, ..)| *id).collect()
+    }
+}

@@ -136,6 +136,8 @@ pub enum Rejection {
     /// `max_participants` exceeds the limit for encrypted meetings.
     #[error("meeting is too large for end-to-end encryption")]
     TooManyToEncrypt,
+    #[error("an acting host can't turn on what a regular host has turned off")]
+    TurnedOffByHost,
     #[error(transparent)]
     Feature(FeatureRejection),
 }
@@ -192,4 +194,5 @@ enum_layout!(Rejection {
     147 since 3: TooManyGuests { limit },
     230 since 3: MeetingEncrypted,
     231 since 3: TooManyToEncrypt,
+    440 since 5: TurnedOffByHost,
 } nested { Feature(FeatureRejection) });

@@ -21,6 +21,7 @@ impl State {
         self.correct_certificates(to);
         self.correct_policies(to);
         self.correct_streams(to);
+        self.correct_vacancies(to);
         Applied::Done
     }
 

@@ -7,7 +7,7 @@ use plenary_directory::state::{HeldOccurrence, State};
 
 use super::periods::Periods;
 use crate::auth::User;
-use crate::http::access::{is_invited, meetings_of};
+use crate::http::access::meetings_of;
 
 /// Sums over occurrences and recordings. Times are in milliseconds.
 #[derive(Debug, Clone, Copy, Default)]
@@ -51,7 +51,12 @@ impl<'p> Count<'p> {
     pub(super) fn of_user(state: &State, user: &User, periods: &'p Periods) -> Self {
         let mut count = Self::new(periods);
         for meeting in meetings_of(state, user, None) {
-            let part = state.participation(&meeting, &user.id, user.email.as_deref(), is_invited(&meeting, user));
+            let part = state.participation(
+                &meeting,
+                &user.id,
+                user.email.as_deref(),
+                user.standing(state, &meeting).is_invited(),
+            );
             if part.is_host {
                 count.add(meeting.creator.clone(), &part.occurrences, &part.recordings);
             }

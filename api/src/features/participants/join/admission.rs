@@ -1,13 +1,14 @@
-//! The admission policy: who may join a meeting, and who must wait for a host.
+//! Checks that a join brings what the person's standing asks for.
 
-use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Participant, Role, TenantId};
-use plenary_directory::state::{Rejection, State};
+use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Participant, TenantId};
+use plenary_directory::state::{Rejection, Standing, State};
 
 use super::JoinRequest;
 use crate::app::App;
 use crate::auth::User;
 use crate::auth::password_link::is_password_link;
-use crate::http::access::{is_invited, is_removed, needs_livekit_token, record_of, role_in};
+use crate::auth::standing::password_version;
+use crate::features::participants::rejoin::standing_of_joiner;
 use crate::http::caller::token_required;
 use crate::http::password_attempts;
 use crate::http::problem::{Code, Problem};
@@ -20,6 +21,10 @@ pub(super) struct JoinDecision {
     pub(super) starts_meeting: bool,
     /// The tenant of the meeting.
     pub(super) tenant: TenantId,
+    /// The caller's address, as the invitations spell it.
+    pub(super) email: Option<String>,
+    /// The version of the password that a viewer has passed.
+    pub(super) password: Option<u32>,
 }
 
 /// Checks the rules of the meeting. The local state can lag behind, so most rejections are confirmed with a
@@ -53,21 +58,23 @@ pub(super) async fn check_join_in(
     request: &JoinRequest,
 ) -> Result<JoinDecision, Problem> {
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
-    let record = request.record(state, meeting, user);
-    // A participant who was already admitted to this occurrence skips the guest and password checks.
-    let is_back = request.rejoin.is_some() && record.is_some_and(|record| state.was_admitted(record));
-    let membership = Membership::of(state, meeting, user, meeting.guests_allowed || is_back)?;
-    if needs_livekit_token(meeting, user) && !request.is_vouched_for && !is_back {
-        let message = "this room belongs to a LiveKit application: join it through that application";
-        return Err(Problem::new(Code::AccessDenied, message));
+    if user.is_some_and(|user| user.tenant != meeting.tenant) {
+        return Err(Problem::meeting_not_found());
     }
-    // A new invitation lifts a block.
-    if !membership.invited && user.is_some_and(|user| app.pseudonyms.is_blocked(state, meeting, user)) {
+    let standing = standing_of_joiner(app, state, meeting, user, request.rejoin.as_ref());
+    if standing.is_blocked() {
         return Err(Rejection::ParticipantRemoved.into());
     }
+    // A participant who was already admitted to this occurrence skips the guest and password checks.
+    let is_known = request.is_vouched_for || request.rejoin.is_some() && standing.was_admitted();
+    if !is_known {
+        check_credentials(&standing, user)?;
+    }
+    let skips_password = is_known || !standing.needs_password();
+    // The password comes first, so that those without it learn nothing else.
+    let decision = decide(state, meeting, &standing, request);
     let has_link = request.invitation.as_ref().is_some_and(|secret| app.tokens.passes_password(meeting, secret));
-    let skips_password = membership.invited || is_back || request.is_vouched_for || has_link;
-    if let (Some(hash), false) = (&meeting.password_hash, skips_password) {
+    if let (Some(hash), false) = (&meeting.password_hash, skips_password || has_link) {
         let given = request.password.as_deref().filter(|given| !given.is_empty());
         // After too many wrong passwords, the IP address is locked out for a while, and its passwords are not
         // verified.
@@ -80,14 +87,60 @@ pub(super) async fn check_join_in(
             return Err(password_error(given.is_some(), request.invitation.as_deref()));
         }
     }
-    let waits = membership.check_rules(meeting, request)?;
-    let fits = waits || request.audience || has_capacity(state, meeting, record);
-    let starts_meeting = membership.starts_meeting(meeting, request);
-    if fits {
-        Ok(JoinDecision { waits, starts_meeting, tenant: meeting.tenant.clone() })
-    } else {
-        Err(Rejection::MeetingFull.into())
+    decision
+}
+
+fn check_credentials(standing: &Standing<'_>, user: Option<&User>) -> Result<(), Problem> {
+    if standing.needs_account() {
+        let message = "this meeting does not admit guests: sign in with an account, or ask a host for an invitation";
+        return Err(user.map_or_else(token_required, |_| Problem::new(Code::AuthenticationRequired, message)));
     }
+    // Administrators could create a key anyway.
+    if standing.needs_application_token() && !user.is_some_and(User::is_admin) {
+        let message = "this room belongs to a LiveKit application: join it through that application";
+        return Err(Problem::new(Code::AccessDenied, message));
+    }
+    Ok(())
+}
+
+/// Checks that the meeting can take this kind of client now.
+fn decide(
+    state: &State,
+    meeting: &Meeting,
+    standing: &Standing<'_>,
+    request: &JoinRequest,
+) -> Result<JoinDecision, Problem> {
+    if meeting.status == MeetingStatus::Ended {
+        return Err(Rejection::MeetingEnded.into());
+    }
+    let (waits, is_indirect) = (standing.needs_admission(), request.audience || request.separate);
+    if meeting.e2ee && is_indirect {
+        return Err(Problem::e2ee_required());
+    }
+    // Reject rather than wait: hosts can't see viewers in the waiting room, and WHIP and WHEP clients can't wait.
+    if waits && is_indirect {
+        let message = "a host must admit you to this meeting, but viewers, WHIP and WHEP clients can't wait for \
+            that: join as a regular participant, or ask a host for an invitation";
+        return Err(Problem::new(Code::AdmissionRequired, message));
+    }
+    // A host's WHIP or WHEP client starts an instant meeting, just as the host would by joining.
+    let starts_meeting = request.separate && meeting.status == MeetingStatus::Scheduled;
+    if starts_meeting && !(standing.is_moderator() && meeting.meeting_type == MeetingType::Instant) {
+        return Err(Rejection::MeetingNotLive.into());
+    }
+    if request.audience {
+        standing.check_viewer(false, true)?;
+    } else if !waits && !has_capacity(state, meeting, standing.record()) {
+        return Err(Rejection::MeetingFull.into());
+    }
+    let password = request.audience.then(|| password_version(meeting));
+    Ok(JoinDecision {
+        waits,
+        starts_meeting,
+        tenant: meeting.tenant.clone(),
+        email: standing.email().map(str::to_owned),
+        password,
+    })
 }
 
 /// Whether another participant can connect. Participants with a session can always join again.
@@ -105,75 +158,4 @@ fn password_error(given: bool, invitation: Option<&str>) -> Problem {
         ("required", "this meeting requires a password: send it as `meeting_password`")
     };
     Problem::of_field(Code::InvalidMeetingPassword, "meeting_password", fault, message)
-}
-
-/// The caller's relationship to the meeting.
-#[derive(Debug, Clone, Copy)]
-struct Membership {
-    /// The caller is host or co-host.
-    host: bool,
-    /// The caller is invited or already belongs to the meeting, and has signed in or used the invitation link.
-    invited: bool,
-    /// A host has removed the caller. If there is a waiting room, the caller must be admitted again, even if invited.
-    was_removed: bool,
-}
-
-impl Membership {
-    fn of(state: &State, meeting: &Meeting, user: Option<&User>, admits_guest: bool) -> Result<Self, Problem> {
-        let Some(user) = user else {
-            if !admits_guest {
-                return Err(token_required());
-            }
-            return Ok(Self { host: false, invited: false, was_removed: false });
-        };
-        if user.tenant != meeting.tenant {
-            return Err(Problem::meeting_not_found());
-        }
-        if is_removed(state, meeting, user) {
-            return Err(Rejection::ParticipantRemoved.into());
-        }
-        let role = role_in(state, meeting, user);
-        let host = role.is_some_and(Role::can_moderate);
-        let invited = host || is_invited(meeting, user);
-        if user.is_cluster_guest() && !admits_guest && !invited && meeting.creator != user.id {
-            let message =
-                "this meeting does not admit guests: sign in with an account, or ask a host for an invitation";
-            return Err(Problem::new(Code::AuthenticationRequired, message));
-        }
-        let was_removed = record_of(state, meeting, user).is_some_and(|record| record.was_removed);
-        Ok(Self { host, invited, was_removed })
-    }
-
-    /// Checks whether the meeting has ended, is encrypted, is locked or has not started; the password is checked elsewhere. Returns
-    /// whether the caller must wait for a host.
-    fn check_rules(self, meeting: &Meeting, request: &JoinRequest) -> Result<bool, Problem> {
-        if meeting.status == MeetingStatus::Ended {
-            return Err(Rejection::MeetingEnded.into());
-        }
-        if meeting.e2ee && (request.audience || request.separate) {
-            return Err(Problem::e2ee_required());
-        }
-        let is_expected = self.invited && !self.was_removed;
-        let waits = !self.host && (meeting.require_host_approval || meeting.waiting_room_enabled && !is_expected);
-        // Reject rather than wait: hosts can't see viewers in the waiting room, and WHIP and WHEP clients can't wait.
-        if waits && (request.audience || request.separate) {
-            let message = "a host must admit you to this meeting, but viewers, WHIP and WHEP clients can't wait for \
-                that: join as a regular participant, or ask a host for an invitation";
-            return Err(Problem::new(Code::AdmissionRequired, message));
-        }
-        if meeting.locked && request.audience && !self.host {
-            return Err(Rejection::MeetingLocked.into());
-        }
-        if meeting.status == MeetingStatus::Scheduled && request.separate && !self.starts_meeting(meeting, request) {
-            return Err(Rejection::MeetingNotLive.into());
-        }
-        Ok(waits)
-    }
-
-    /// Whether a host's WHIP or WHEP client starts the meeting, just as the host would by joining.
-    fn starts_meeting(self, meeting: &Meeting, request: &JoinRequest) -> bool {
-        let is_pending_instant =
-            meeting.status == MeetingStatus::Scheduled && meeting.meeting_type == MeetingType::Instant;
-        self.host && request.separate && is_pending_instant
-    }
 }

@@ -23,7 +23,7 @@ pub(super) const INLINE_PEOPLE: usize = if cfg!(test) { 2 } else { 100 };
 /// The bits of an entry that hold its relation.
 const RELATION: u64 = 0b111;
 
-/// The first relation of entries for a user id. [`Standing`] is added to it.
+/// The first relation of entries for a user id. [`Membership`] is added to it.
 const USER: u64 = 0;
 
 /// The first relation of entries for the email address of a participant without an account.
@@ -37,16 +37,16 @@ const HOST: u64 = 7;
 
 /// What a participant record means for access to the meeting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Standing {
+pub(crate) enum Membership {
     Member = 0,
     /// The participant waits for admission, or must rejoin after a removal. Only an invitation gives access.
     Unadmitted = 1,
     Removed = 2,
 }
 
-impl Standing {
+impl Membership {
     #[must_use]
-    pub fn of(record: &Participant) -> Self {
+    fn of(record: &Participant) -> Self {
         let must_rejoin = record.was_removed && record.status == ParticipantStatus::Left;
         if record.status == ParticipantStatus::Removed {
             Self::Removed
@@ -80,13 +80,13 @@ fn entry(meeting: &Meeting, name: &str) -> u64 {
 
 /// The entry of a participant's user id.
 pub(super) fn entry_of_user(meeting: &Meeting, one: &Participant) -> Option<u64> {
-    Some(entry(meeting, one.user.as_ref()?.as_str()) | (USER + Standing::of(one) as u64))
+    Some(entry(meeting, one.user.as_ref()?.as_str()) | (USER + Membership::of(one) as u64))
 }
 
 /// The entry of the email address of a participant without an account.
 pub(super) fn entry_of_address(meeting: &Meeting, one: &Participant) -> Option<u64> {
     let address = one.email.as_ref().filter(|_| one.account().is_none())?;
-    Some(entry(meeting, &address.to_lowercase()) | (ADDRESS + Standing::of(one) as u64))
+    Some(entry(meeting, &address.to_lowercase()) | (ADDRESS + Membership::of(one) as u64))
 }
 
 /// What the entries of an archived meeting say about a user id or an email address.
@@ -126,9 +126,9 @@ impl State {
         let mut entries = BTreeSet::new();
         let mut add = |name: &str, relation: u64| entries.insert(entry(meeting, name) | relation);
         for one in self.participants(meeting.id) {
-            let standing = Standing::of(one) as u64;
+            let membership = Membership::of(one) as u64;
             if let Some(user) = one.user.as_ref().map(UserId::as_str) {
-                add(user, USER + standing);
+                add(user, USER + membership);
                 if is_host(one) {
                     add(user, HOST);
                 }
@@ -138,7 +138,7 @@ impl State {
                 }
             }
             if let (Some(address), None) = (&one.email, one.account()) {
-                add(&address.to_lowercase(), ADDRESS + standing);
+                add(&address.to_lowercase(), ADDRESS + membership);
                 if is_host(one) {
                     add(&address.to_lowercase(), HOST);
                 }
@@ -161,7 +161,7 @@ impl State {
 
     /// Whether anyone was removed from an archived meeting.
     pub(super) fn has_archived_removals(&self, id: MeetingId, archive: &Archive) -> bool {
-        let removed = [USER, ADDRESS].map(|first| first + Standing::Removed as u64);
+        let removed = [USER, ADDRESS].map(|first| first + Membership::Removed as u64);
         self.archived_people(id, archive).any(|entry| removed.contains(&(entry & RELATION)))
     }
 
@@ -177,18 +177,23 @@ impl State {
         self.relations(meeting, name).next().is_some()
     }
 
-    /// The standing of a user in an archived meeting, and that of their email address. `None` means no record.
+    /// The membership of a user in an archived meeting, and that of their email address. `None` means no record.
     #[must_use]
-    pub fn archived_standings(&self, meeting: &Meeting, user: &UserId, email: Option<&str>) -> [Option<Standing>; 2] {
-        let standing = |name: &str, first: u64| {
-            let all = [Standing::Member, Standing::Unadmitted, Standing::Removed];
-            let of = |relation| all.into_iter().find(|standing| first + *standing as u64 == relation);
+    pub(crate) fn archived_memberships(
+        &self,
+        meeting: &Meeting,
+        user: &UserId,
+        email: Option<&str>,
+    ) -> [Option<Membership>; 2] {
+        let membership = |name: &str, first: u64| {
+            let all = [Membership::Member, Membership::Unadmitted, Membership::Removed];
+            let of = |relation| all.into_iter().find(|membership| first + *membership as u64 == relation);
             self.relations(meeting, name).find_map(of)
         };
-        let own = standing(user.as_str(), USER);
-        let by_address = email.and_then(|email| standing(&email.to_lowercase(), ADDRESS));
+        let own = membership(user.as_str(), USER);
+        let by_address = email.and_then(|email| membership(&email.to_lowercase(), ADDRESS));
         if self.is_leaving_archive(meeting, user) {
-            return [own, by_address].map(|standing| standing.map(|_| Standing::Removed));
+            return [own, by_address].map(|membership| membership.map(|_| Membership::Removed));
         }
         [own, by_address]
     }

@@ -5,6 +5,7 @@ pub(crate) mod invitations;
 mod layouts;
 pub(crate) mod schedule;
 pub(crate) mod settings;
+pub(crate) mod vacancies;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -121,6 +122,9 @@ impl State {
         if expected.is_some_and(|expected| expected != old.revision) {
             return Err(Rejection::RecordChanged);
         }
+        if patch.is_by_acting_host {
+            self.check_change_by_acting_host(old, patch)?;
+        }
         let mut meeting = self.with_checked_size(patched(Meeting::clone(old), patch.clone()))?;
         // A rule turns a single meeting into a series. Earlier cluster versions never change the type this way.
         if patch.recurrence.is_some() && old.can_become_series() && self.cluster_version() >= 3 {
@@ -137,8 +141,7 @@ impl State {
         let before = Arc::clone(old);
         let narrowed = meeting.features != old.features;
         let is_permission_changed = meeting.denied != old.denied;
-        let closed = |record: &Meeting| [record.locked, record.require_host_approval, record.waiting_room_enabled];
-        let is_stricter = closed(&meeting).into_iter().zip(closed(old)).any(|(now, before)| now && !before);
+        self.note_host_settings(&before, patch);
         self.put_meeting(meeting);
         // Cluster version 1 keeps the participant records of people who were dropped from the invitation list.
         if self.cluster_version() >= 2 {
@@ -163,9 +166,7 @@ impl State {
         if self.is_encrypted(id) {
             self.end_live_captions(id);
         }
-        if is_stricter {
-            self.apply_admission_rules(id);
-        }
+        self.review_admissions(&before);
         Ok(Applied::Done)
     }
 
@@ -216,6 +217,7 @@ impl State {
         self.put_room(Room { id: room, meeting: id, home, home_epoch: self.revision }, true);
         self.conform_meeting(id);
         self.start_automatic_recording(id);
+        self.note_if_empty(id);
         Ok(Applied::Done)
     }
 
@@ -250,6 +252,7 @@ impl State {
         self.close_breakouts(id);
         self.close_livekit_room(id, &meeting.tenant);
         self.rehearsals.remove(&id);
+        self.vacancies.remove(&id);
         self.delete_node_choices(id);
         self.put_meeting(meeting.clone());
         self.put_room(Room { id: room, meeting: id, home: None, home_epoch: self.revision }, false);
@@ -305,6 +308,7 @@ impl State {
             format!("{id} has connected participants only while it is live")
         })?;
         ensure(is_live(meeting) || !self.rehearsals.contains_key(&id), || format!("{id} is live during a rehearsal"))?;
+        self.check_vacancy(meeting)?;
         ensure(meeting.updated_at <= self.now, || format!("{id} has a modification time in the past"))?;
         ensure(meeting.revision <= self.revision, || format!("{id} has the revision of an applied entry"))
     }

@@ -1,6 +1,8 @@
 //! Moderation by hosts: the waiting room, muting and renaming.
 
+mod admission;
 pub(crate) mod hosts;
+mod people;
 mod permissions;
 mod removal;
 pub(crate) mod spotlight;
@@ -18,7 +20,7 @@ use crate::model::{
     Author, Departure, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, Permission, SessionId, Source,
     WaitingClient,
 };
-use crate::state::features::participants::departing;
+use crate::state::features::participants::{departing, is_present, is_visible};
 use crate::state::{Applied, Command, EventKind, Hooks, Rejection, State};
 
 /// The maximum number of participants without an account in one waiting room. Without a limit, one person could join
@@ -106,46 +108,31 @@ impl State {
         Ok(Applied::Participants(ids))
     }
 
-    /// Disconnects participants until a host admits them again. Skips those who never need admission.
+    /// Disconnects people until a host admits them again. Skips those who never need admission.
     pub(crate) fn move_to_waiting_room(
         &mut self,
         meeting: MeetingId,
         whom: &[ParticipantId],
     ) -> Result<Applied, Rejection> {
-        let record = self.unless_ended(meeting)?;
-        let is_selected = |one: &&Participant| {
-            whom.contains(&one.id) && !one.role.can_moderate() && one.user.as_ref() != Some(&record.creator)
-        };
-        let moved: Vec<Participant> = self.visible(meeting).filter(is_selected).cloned().collect();
+        let record = self.unless_ended(meeting)?.clone();
+        let can_wait = |one: &&Participant| !one.role.can_moderate() && one.user.as_ref() != Some(&record.creator);
+        let named = self.visible(meeting).filter(|one| whom.contains(&one.id)).filter(can_wait);
+        let mut named: Vec<ParticipantId> = named.map(|one| one.id).collect();
+        self.attribute_devices(&record, &named);
+        let others = if self.cluster_version() >= 5 { self.other_records(&record, &named) } else { Vec::new() };
         let sent_to_wait_in = Some(record.occurrence);
-        let ids = moved.iter().map(|one| one.id).take(LISTED_PARTICIPANTS_MAX).collect();
-        for participant in moved {
-            let id = participant.id;
-            self.leave(departing(participant, Departure::Removed));
-            if let Some(left) = self.participant(meeting, id).cloned() {
-                self.put_participant(Participant { status: ParticipantStatus::Waiting, sent_to_wait_in, ..left });
+        for id in named.iter().chain(&others) {
+            let Some(before) = self.participant(meeting, *id).filter(can_wait).cloned() else { continue };
+            let status = if is_present(&before) { ParticipantStatus::Waiting } else { before.status };
+            if is_visible(&before) {
+                self.leave(departing(before, Departure::Removed));
+            }
+            if let Some(left) = self.participant(meeting, *id).cloned() {
+                self.put_participant(Participant { status, sent_to_wait_in, ..left });
             }
         }
-        Ok(Applied::Participants(ids))
-    }
-
-    /// Applies tightened admission rules by moving participants who have joined but not connected to the waiting room.
-    pub(crate) fn apply_admission_rules(&mut self, meeting: MeetingId) {
-        let Some(record) = self.meeting(meeting) else { return };
-        let everyone = record.require_host_approval || record.locked;
-        // The creator never needs admission, even after giving up the host role.
-        let creator = Some(&record.creator).filter(|_| self.cluster_version() >= 2);
-        let waits = |one: &&Participant| {
-            one.status == ParticipantStatus::Joining
-                && !one.role.can_moderate()
-                && (creator.is_none() || one.user.as_ref() != creator)
-                && !self.was_admitted(one)
-                && (everyone || !record.invites(one.user.as_ref(), one.email.as_deref()))
-        };
-        let held: Vec<Participant> = self.participants(meeting).filter(waits).cloned().collect();
-        for participant in held {
-            self.put_participant(Participant { status: ParticipantStatus::Waiting, ..participant });
-        }
+        named.truncate(LISTED_PARTICIPANTS_MAX);
+        Ok(Applied::Participants(named))
     }
 
     /// Emits a waiting room event, at most once per log entry.

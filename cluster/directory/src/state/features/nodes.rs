@@ -291,7 +291,11 @@ impl State {
     }
 
     pub(crate) fn set_cluster_version(&mut self, version: u8) -> Applied {
+        let tracked_vacancies = self.cluster_version() >= 5;
         self.cluster_version = self.cluster_version.max(version);
+        if !tracked_vacancies {
+            self.note_empty_meetings();
+        }
         self.withhold_audio();
         Applied::Done
     }

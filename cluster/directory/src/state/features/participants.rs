@@ -21,7 +21,9 @@ use crate::model::{
 use crate::state::features::participants::sessions::allows;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
-use crate::state::{AccountRejection, Applied, EventKind, Hooks, Rejection, RosterEntry, State, WebhookEvent};
+use crate::state::{
+    AccountRejection, Applied, EventKind, Hooks, Principal, Rejection, RosterEntry, Standing, State, WebhookEvent,
+};
 
 /// The maximum size of all texts in a participant record, in bytes.
 pub(crate) const PARTICIPANT_TEXT_MAX: usize = 4 * 1024;
@@ -165,7 +167,7 @@ impl State {
                 }
             }
         };
-        self.enter(Participant { user: user.cloned(), ..participant }, request, replaced)
+        self.enter(Participant { user: user.cloned(), ..participant }, email, request, replaced)
     }
 
     pub(crate) fn rejoin_as_guest(
@@ -181,28 +183,23 @@ impl State {
         if guest.was_removed || guest.status == ParticipantStatus::Removed {
             return Err(Rejection::ParticipantRemoved);
         }
-        self.enter(guest.clone(), request, None)
+        self.enter(guest.clone(), None, request, None)
     }
 
     /// Lets a participant connect, or makes them wait for a host. `replaced` is their unused invitation record, if any.
     fn enter(
         &mut self,
         mut participant: Participant,
+        email: Option<&str>,
         JoinRequest { name, device, waits }: JoinRequest<'_>,
         replaced: Option<ParticipantId>,
     ) -> Result<Applied, Rejection> {
         let meeting = participant.meeting;
         let record = self.unless_ended(meeting)?;
-        let host = participant.user.as_ref() == Some(&record.creator);
         let instant = record.meeting_type == MeetingType::Instant && !is_live(record);
         let locked = record.locked;
         let waited = participant.status == ParticipantStatus::Waiting;
         let keeps_name = record.keeps_name_of(&participant);
-        let waits = waits || participant.was_removed && (record.waiting_room_enabled || record.require_host_approval);
-        // The proposer may not have seen the removal that made admission necessary.
-        let waits = waits || record.e2ee && record.require_host_approval;
-        let waits = waits || is_sent_to_wait(record, &participant);
-        let waits = waits || record.waiting_room_enabled && self.has_left_visit(record, &participant);
         if participant.account().is_none() {
             // Only people with an account can be hosts. In cluster version 1, co-hosts need an account too.
             let highest = if self.cluster_version() >= 2 { Role::CoHost } else { Role::Presenter };
@@ -220,9 +217,17 @@ impl State {
             participant.muted.clear();
         }
         let leads = participant.role.can_moderate();
-        // The meeting's creator can always join, even after giving up the host role.
-        let is_welcome = leads || host && self.cluster_version() >= 2;
-        let is_new = !is_welcome && !self.was_admitted(&participant);
+        let who = Principal { tenant: &record.tenant, user: participant.user.as_ref(), email, is_guest: false };
+        let standing = Standing::new(self, record, who, Some(&participant));
+        let is_new = !standing.is_welcome();
+        // The proposer may not have seen the change that makes admission necessary.
+        let waits = match &device.owner {
+            _ if self.cluster_version() < 5 => waits || standing.needs_admission_in_v4(),
+            Some(owner) => {
+                self.standing(record, Principal { user: Some(owner), ..who }).check_device().map(|()| waits)?
+            }
+            None => waits || standing.needs_admission(),
+        };
         // Cluster version 1 deletes the invitation even if the meeting is locked, so the person can never join.
         if let Some(id) = replaced.filter(|_| !locked || !is_new || self.cluster_version() < 2) {
             self.remove_participant(meeting, id);
@@ -298,22 +303,6 @@ impl State {
         self.end_temporary_roles(meeting);
     }
 
-    /// Whether a participant has been admitted to the current live occurrence and not removed since. False if the
-    /// meeting is not live. In an encrypted meeting, a removal also ends the admission of everyone who has left. In a
-    /// personal room, leaving ends it.
-    #[must_use]
-    pub fn was_admitted(&self, participant: &Participant) -> bool {
-        if participant.was_removed {
-            return false;
-        }
-        let live = self.meeting(participant.meeting).filter(|record| is_live(record));
-        if live.is_some_and(|record| is_sent_to_wait(record, participant) || self.has_left_visit(record, participant)) {
-            return false;
-        }
-        let Some(began) = live.and_then(|record| record.started_at.max(record.last_removal_at)) else { return false };
-        participant.joined_at.is_some() && participant.left_at.is_none_or(|left| left >= began)
-    }
-
     /// Whether a participant attended the meeting's latest occurrence, even if that occurrence has ended.
     #[must_use]
     pub fn attended_latest(&self, participant: &Participant) -> bool {
@@ -374,6 +363,7 @@ impl State {
             self.delete_unsent_files_of(meeting, id);
         }
         if is_visible {
+            self.note_if_empty(meeting);
             self.clear_stage_after_visitors(meeting);
             let (kind, event) = match reason {
                 Some(reason) => (
@@ -481,6 +471,7 @@ impl State {
                 added_at: participant.added_at.min(to),
                 joined_at: limit(participant.joined_at),
                 left_at: limit(participant.left_at),
+                lapsed_at: limit(participant.lapsed_at),
                 session,
                 lost: participant.lost.map(|lost| LostSession { at: lost.at.min(to), ..lost }),
                 hand_raised_at: limit(participant.hand_raised_at),
@@ -500,11 +491,6 @@ pub(crate) fn departing(mut participant: Participant, why: Departure) -> Partici
         participant.departure = Some(why);
     }
     participant
-}
-
-/// Whether a host has moved the participant to the waiting room in this occurrence, and they have not been back since.
-fn is_sent_to_wait(meeting: &Meeting, participant: &Participant) -> bool {
-    participant.sent_to_wait_in == Some(meeting.occurrence)
 }
 
 fn check_size(JoinRequest { name, device, .. }: JoinRequest<'_>, email: Option<&str>) -> Result<(), Rejection> {
@@ -557,6 +543,7 @@ pub(crate) fn new_participant(
         assigned_room: None,
         asked_for_help_at: None,
         sent_to_wait_in: None,
+        lapsed_at: None,
         revision: 0,
     }
 }
@@ -592,6 +579,7 @@ fn latest(participant: &Participant) -> Timestamp {
         Some(participant.activity.counted),
         participant.joined_at,
         participant.left_at,
+        participant.lapsed_at,
         session,
         participant.lost.map(|lost| lost.at),
         participant.hand_raised_at,

@@ -322,6 +322,7 @@ impl State {
             access: None,
             marks_guests: self.cluster_version() >= 4,
         };
+        self.note_if_empty(meeting);
         self.copy_consents(&recording);
         self.totals.recordings += 1;
         if is_paused {

@@ -102,6 +102,7 @@ impl State {
             self.put_stream_consent(meeting, starter, true, ConsentSource::Person);
         }
         self.put_stream(stream);
+        self.note_if_empty(meeting);
         self.notify(WebhookEvent::StreamStarted, meeting, &EventContent::Stream { stream: new.id, failure: None });
         Ok(())
     }

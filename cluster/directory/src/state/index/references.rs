@@ -218,6 +218,15 @@ impl State {
         entries
     }
 
+    /// The records of a user's encoders and players in a meeting.
+    pub(crate) fn devices_of(&self, meeting: &Meeting, user: &UserId) -> impl Iterator<Item = &Participant> {
+        let found =
+            self.index.references.participants(Term::Owner(user.as_str()).hash(&meeting.tenant), Some(meeting.id));
+        found
+            .filter_map(|(meeting, id)| self.participant(meeting, id))
+            .filter(move |one| one.device.owner.as_ref() == Some(user))
+    }
+
     /// The meetings older than `before` that may involve a person, newest first. A meeting matches if its creator, an
     /// invitee or a participant has one of `names` (user id and email address).
     pub fn meetings_of<'s>(

@@ -48,6 +48,7 @@ impl State {
         }
         if self.meeting(meeting) != Some(&record) {
             self.put_meeting(record);
+            self.release_waiting(meeting);
         }
         Ok(added)
     }

@@ -22,6 +22,9 @@ pub enum ScheduleCommand {
     EndAbandoned { meeting: MeetingId },
     /// Lets an ended meeting start again. Succeeds without effect if it has not ended.
     Reopen { meeting: MeetingId },
+    /// Stops what runs in a deserted meeting. The leader decides whether the occurrence `ends`, because that takes time
+    /// zone rules.
+    ClearDeserted { meeting: MeetingId, ends: bool },
 }
 
 enum_layout!(ScheduleCommand {
@@ -29,6 +32,7 @@ enum_layout!(ScheduleCommand {
     1 since 4: End { meeting },
     2 since 4: EndAbandoned { meeting },
     3 since 4: Reopen { meeting },
+    4 since 5: ClearDeserted { meeting, ends },
 });
 
 impl ScheduleCommand {
@@ -36,6 +40,7 @@ impl ScheduleCommand {
         let (Self::Start { meeting }
         | Self::End { meeting }
         | Self::EndAbandoned { meeting }
+        | Self::ClearDeserted { meeting, .. }
         | Self::Reopen { meeting }) = self;
         *meeting
     }
@@ -51,6 +56,9 @@ impl FeatureCommand for ScheduleCommand {
             Self::Start { meeting } => Properties::audited_in("meeting.start", *meeting),
             Self::End { meeting } => Properties::audited_in("meeting.end", *meeting).frees_space(),
             Self::EndAbandoned { .. } => Properties::default().frees_space(),
+            Self::ClearDeserted { meeting, .. } => {
+                Properties::audited_in("meeting.end_deserted", *meeting).frees_space()
+            }
             Self::Reopen { meeting } => Properties::audited_in("meeting.reopen", *meeting),
         }
     }
@@ -76,6 +84,7 @@ impl FeatureCommand for ScheduleCommand {
                 }
                 Ok(Applied::Done)
             }
+            Self::ClearDeserted { ends, .. } => state.clear_deserted(id, *ends),
             Self::Reopen { .. } => state.reopen(meeting.clone()),
         }
     }

@@ -130,6 +130,8 @@ pub struct MeetingPatch {
     pub recurrence: Option<Recurrence>,
     /// Revokes the invitation link that bypasses the password.
     pub revokes_link: bool,
+    /// See [`State::check_change_by_acting_host`].
+    pub is_by_acting_host: bool,
     /// The optional fields to clear.
     pub removed: BTreeSet<OptionalField>,
     /// See [`Self::measured`].
@@ -201,7 +203,7 @@ struct_layout!(MeetingPatch {
     chat_history,
     recording_access,
     revokes_link,
-});
+} since 5 { is_by_acting_host });
 enum_layout!(OptionalField { 0: StartTime, 1: EndTime, 2: Recurrence });
 
 pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
@@ -229,6 +231,7 @@ pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
         recurrence,
         revokes_link,
         removed,
+        is_by_acting_host: _,
         long: _,
     } = patch;
     set(&mut meeting.name, name);

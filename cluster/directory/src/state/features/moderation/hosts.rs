@@ -11,7 +11,7 @@ use crate::model::{
     Meeting, MeetingId, MeetingType, Participant, ParticipantId, ParticipantStatus, Right, Role, Succession, Timestamp,
     UserId, UserKind,
 };
-use crate::state::{Applied, Rejection, State};
+use crate::state::{Applied, MeetingPatch, Rejection, State};
 
 /// How long a successor has only co-host rights before being promoted to host, in milliseconds.
 const SUCCESSION_MS: i64 = 10 * 60 * 1000;
@@ -61,7 +61,11 @@ impl State {
         // Clear `succession`, so that an explicitly set role is not reverted when another host returns.
         if before != role || participant.succession.is_some() || participant.reverts_to != reverts_to {
             let is_host = role == Role::Host && crate::state::features::participants::is_visible(&participant);
+            let waits = participant.status == ParticipantStatus::Waiting;
             self.put_and_notify(Participant { role, succession: None, reverts_to, ..participant });
+            if waits {
+                self.release_waiting(meeting);
+            }
             if is_host && self.cluster_version() >= 2 {
                 self.end_succession(meeting);
             }
@@ -87,19 +91,28 @@ impl State {
         hosts > 0 || self.participant_of(meeting.id, &meeting.creator).is_none()
     }
 
-    /// Appoints a successor if no host is connected: a co-host, or else the participant who joined first. Only
-    /// participants with an account are eligible, since others can't use the permissions of a host, and only if the
-    /// tenant's policy lets them host.
+    /// Whether a participant can be acting host. That takes an account, and the right to host in the tenant's policy.
+    pub(crate) fn can_take_over(&self, one: &Participant) -> bool {
+        let is_allowed = |meeting: &Meeting| self.has_right(&meeting.tenant, one.user.as_ref(), Right::Host);
+        can_host(one) && self.meeting(one.meeting).is_none_or(is_allowed)
+    }
+
+    /// Appoints a successor if no host is connected: a co-host, or else the participant who joined first. If nobody can
+    /// take over, the next such person who arrives does.
     pub(crate) fn ensure_host(&mut self, meeting: MeetingId) {
-        let tenant = self.meeting(meeting).map(|record| &record.tenant);
-        let is_allowed =
-            |one: &Participant| tenant.is_none_or(|tenant| self.has_right(tenant, one.user.as_ref(), Right::Host));
-        let here = || self.visible(meeting).filter(|one| can_host(one) && is_allowed(one));
+        let here = || self.visible(meeting).filter(|one| self.can_take_over(one));
         // A visitor of a personal room must not admit the next ones.
         if here().any(leads) || self.keeps_visitors_apart(meeting) {
-            return;
+            return self.change_vacancy(meeting, |one| one.needs_host = false);
         }
         let next = here().min_by_key(|one| (one.role != Role::CoHost, one.joined_at, one.id)).cloned();
+        // Those who arrive before any host has been in the call wait for one.
+        let has_hosted = |one: &Participant| {
+            let is_creator = self.meeting(meeting).is_some_and(|record| one.user.as_ref() == Some(&record.creator));
+            (one.role == Role::Host || is_creator) && one.lapsed_at.is_none() && self.attended_latest(one)
+        };
+        let needs_host = next.is_none() && self.participants(meeting).any(has_hosted);
+        self.change_vacancy(meeting, |one| one.needs_host = needs_host);
         let Some(next) = next else { return };
         // Version 1 promotes the successor immediately.
         if self.cluster_version() >= 2 && self.has_absent_host(meeting) {
@@ -107,6 +120,29 @@ impl State {
             self.put_and_notify(Participant { role: Role::CoHost, succession, ..next });
         } else {
             self.promote(next);
+        }
+    }
+
+    /// Checks that an acting host's change turns on no feature or permission that the regular hosts have turned off.
+    ///
+    /// # Errors
+    /// [`Rejection::TurnedOffByHost`] if it does.
+    pub fn check_change_by_acting_host(&self, meeting: &Meeting, patch: &MeetingPatch) -> Result<(), Rejection> {
+        let earlier = self.vacancies.get(&meeting.id).and_then(|one| one.host_settings.as_ref());
+        let (features, denied) = earlier.map_or((meeting.features, &meeting.denied), |(one, other)| (*one, other));
+        let grants =
+            patch.permissions.iter().any(|(permission, is_granted)| *is_granted && denied.contains(permission));
+        let enables = patch.features.is_some_and(|wanted| wanted.exceed(features));
+        if grants || enables { Err(Rejection::TurnedOffByHost) } else { Ok(()) }
+    }
+
+    /// Remembers the settings before an acting host's first change, so that they can undo their own changes.
+    pub(crate) fn note_host_settings(&mut self, before: &Meeting, patch: &MeetingPatch) {
+        if patch.features.is_some() || !patch.permissions.is_empty() {
+            self.change_vacancy(before.id, |one| {
+                let earlier = one.host_settings.take().unwrap_or_else(|| (before.features, before.denied.clone()));
+                one.host_settings = patch.is_by_acting_host.then_some(earlier);
+            });
         }
     }
 

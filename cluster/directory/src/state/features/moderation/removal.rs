@@ -1,7 +1,5 @@
 //! Removing, blocking and unblocking participants.
 
-use std::collections::BTreeSet;
-
 use super::all_of;
 use crate::model::{Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus, Role, UserId, is_same_address};
 use crate::state::{Applied, Rejection, State};
@@ -36,6 +34,8 @@ impl State {
         if !self.keeps_host_without(&record, &removed) {
             return Err(Rejection::LastHost);
         }
+        self.attribute_devices(&record, participants);
+        removed.retain(|id| self.participant(meeting, *id).is_some());
         let host = removed.iter().any(|id| self.participant(meeting, *id).is_some_and(super::hosts::leads));
         let mut names = invited.to_vec();
         // Refusing someone in the waiting room changes no setting, because that person never had a media key.
@@ -80,28 +80,6 @@ impl State {
             self.ensure_host(meeting);
         }
         Ok(Applied::Participants(removed))
-    }
-
-    /// Finds other records of the same people, who may have joined both with an account and through an email link.
-    /// Hosts and co-hosts are removed only if they are named explicitly.
-    fn other_records(&self, meeting: &Meeting, named: &[ParticipantId]) -> Vec<ParticipantId> {
-        let records = named.iter().filter_map(|id| self.participant(meeting.id, *id));
-        let (accounts, linked): (Vec<_>, Vec<_>) = records.partition(|one| one.account().is_some());
-        let by_mail = accounts.into_iter().filter_map(|one| {
-            let address = self.address_of_account(meeting, one)?;
-            self.participant_at(meeting.id, &address).filter(|one| one.account().is_none())
-        });
-        let mut others: Vec<ParticipantId> = by_mail.map(|one| one.id).collect();
-        let addresses: BTreeSet<String> =
-            linked.iter().filter_map(|one| Some(one.email.as_ref()?.to_lowercase())).collect();
-        if !addresses.is_empty() {
-            let is_theirs = |one: &&Participant| {
-                let address = self.address_of_account(meeting, one);
-                !one.role.can_moderate() && address.is_some_and(|address| addresses.contains(&address.to_lowercase()))
-            };
-            others.extend(self.participants(meeting.id).filter(is_theirs).map(|one| one.id));
-        }
-        others
     }
 
     /// Lets a removed person join again, as an attendee unless they are the creator.

@@ -39,6 +39,14 @@ impl Periods {
         Self(vec![(EVER, NOT_YET)])
     }
 
+    /// Without anything after `end`.
+    pub(crate) fn until(mut self, end: Option<Timestamp>) -> Self {
+        let Some(end) = end else { return self };
+        self.0.retain(|(from, _)| *from <= end);
+        self.0.iter_mut().for_each(|(_, to)| *to = end.min(*to));
+        self
+    }
+
     fn merged(periods: Vec<(Timestamp, Timestamp)>) -> Self {
         Self::bridged(periods, 0)
     }
@@ -88,10 +96,11 @@ impl State {
     /// The periods that a participant may see.
     #[must_use]
     pub fn periods_of(&self, who: &Participant) -> Periods {
-        let Some(meeting) = self.meeting(who.meeting) else { return Periods::default() };
-        if sees_everything(meeting, who) {
-            return Periods::all();
-        }
+        self.meeting(who.meeting).map(|meeting| self.standing_of(meeting, who).periods()).unwrap_or_default()
+    }
+
+    /// The periods that a participant has because they took part.
+    pub(crate) fn attended_periods(&self, meeting: &Meeting, who: &Participant) -> Periods {
         let stays = self.stays_of(who);
         let mut periods: Vec<_> = stays.iter().map(bounds).collect();
         if self.is_personal(meeting) {
@@ -99,10 +108,6 @@ impl State {
         }
         // The user directory has everyone who has joined, except guests.
         let person = who.account().and_then(|user| self.person(&meeting.tenant, user));
-        let email = who.email.as_deref().or_else(|| person?.email.as_deref());
-        if meeting.invites(who.user.as_ref(), email) {
-            return Periods::all();
-        }
         for (start, end) in self.occurrences_since_arrival(meeting, who) {
             let left = stays_between(&stays, start, end).map(|(_, to)| to).max();
             periods.extend(left.map(|left| (start, if person.is_some() { end } else { left })));
@@ -159,7 +164,7 @@ impl State {
     }
 }
 
-fn sees_everything(meeting: &Meeting, who: &Participant) -> bool {
+pub(crate) fn sees_everything(meeting: &Meeting, who: &Participant) -> bool {
     let is_host = who.assigned_role().can_moderate() && (who.user.is_some() || is_present(who));
     is_host || who.user.as_ref() == Some(&meeting.creator)
 }

@@ -27,18 +27,7 @@ impl State {
         }
         let full = self.connected_count(meeting) >= record.max_participants;
         let participant = self.participants.get(&(meeting, id)).ok_or(Rejection::ParticipantNotFound)?;
-        match participant.status {
-            ParticipantStatus::Removed => return Err(Rejection::ParticipantRemoved),
-            ParticipantStatus::Waiting => return Err(Rejection::NotAdmitted),
-            // The participant was invited but has not joined, or left the waiting room before being admitted.
-            ParticipantStatus::Invited => return Err(Rejection::ParticipantNotFound),
-            // The participant only attended an earlier occurrence of the meeting.
-            ParticipantStatus::Left if !self.was_admitted(participant) => return Err(Rejection::ParticipantNotFound),
-            ParticipantStatus::Joining
-            | ParticipantStatus::Connected
-            | ParticipantStatus::Reconnecting
-            | ParticipantStatus::Left => {}
-        }
+        self.place_of(participant).check_connection()?;
         if !self.is_current(node, node_epoch) {
             return Err(Rejection::NodeNotCurrent);
         }
@@ -84,14 +73,12 @@ impl State {
         }
         let (features, most) = (record.features, record.max_participants);
         let participant = self.participants.get(&(meeting, id)).ok_or(Rejection::ParticipantNotFound)?;
-        match participant.status {
-            ParticipantStatus::Removed => return Err(Rejection::ParticipantRemoved),
-            // The participant has left, and must join or be admitted again.
-            ParticipantStatus::Invited | ParticipantStatus::Waiting => return Err(Rejection::NotConnected),
-            ParticipantStatus::Joining
-            | ParticipantStatus::Connected
-            | ParticipantStatus::Reconnecting
-            | ParticipantStatus::Left => {}
+        let admission = self.place_of(participant).check_connection().map_err(|rejection| {
+            if rejection == Rejection::ParticipantRemoved { rejection } else { Rejection::NotConnected }
+        });
+        // A participant who has left first learns whether another client of theirs has taken over.
+        if participant.status != ParticipantStatus::Left {
+            admission?;
         }
         let open = participant.session.as_ref().map(|open| open.id);
         if open == Some(session.id) {
@@ -107,9 +94,7 @@ impl State {
             Some(_) => return Err(Rejection::SessionNotCurrent),
             None => return Err(Rejection::NotConnected),
         }
-        if participant.status == ParticipantStatus::Left && !self.was_admitted(participant) {
-            return Err(Rejection::NotConnected);
-        }
+        admission?;
         if !self.is_current(session.node, session.node_epoch) {
             return Err(Rejection::NodeNotCurrent);
         }
@@ -139,7 +124,7 @@ impl State {
         (participant.lost, participant.ended, participant.predecessor) = (None, None, predecessor);
         (participant.left_at, participant.departure) = (None, None);
         participant.was_removed = false;
-        participant.sent_to_wait_in = None;
+        (participant.sent_to_wait_in, participant.lapsed_at) = (None, None);
         participant.joined_at.get_or_insert(self.now);
         if arrives {
             self.place_arrival(&mut participant);
@@ -153,6 +138,12 @@ impl State {
         }
         if host {
             self.end_succession(meeting);
+        }
+        if arrives
+            && self.note_arrival(meeting)
+            && self.participant(meeting, id).is_some_and(|one| self.can_take_over(one))
+        {
+            self.ensure_host(meeting);
         }
         self.raise_peak(meeting);
     }

@@ -1,16 +1,16 @@
 //! Rejects the commands that a policy forbids.
 //!
-//! An action needs the right of the command's author. A setting also needs the right of the meeting's creator, because
+//! An action needs the [rights](Command::rights) of the command's author. A setting also needs the right of the meeting's creator, because
 //! it stays in force when the author has gone.
 
 use crate::model::{
     APPLICATION_ROLE, Author, GUEST_ROLE, LockableSetting, Meeting, MeetingDefaults, Policy, RecordingAccess, Right,
-    ShareAudience, TenantId, UserId,
+    TenantId, UserId,
 };
 use crate::state::index::is_live;
 use crate::state::{
-    ClientChange, Command, Invitee, LiveKitCommand, MeetingPatch, NewMeeting, PersonalRoomCommand, PolicyRejection,
-    Proposal, RecordingCommand, ScheduleCommand, ShareCommand, State, StreamCommand,
+    Command, Invitee, LiveKitCommand, MeetingPatch, NewMeeting, PersonalRoomCommand, PolicyRejection, Proposal,
+    ScheduleCommand, ShareCommand, State,
 };
 
 type Checked = Result<(), PolicyRejection>;
@@ -41,13 +41,13 @@ impl State {
                 return Checks::new(self, tenant, user, author)
                     .map_or(Ok(()), |checks| checks.both(Right::PersonalRoom));
             }
-            Command::LiveKit(
-                LiveKitCommand::SetRoomMetadata { .. }
-                | LiveKitCommand::SetRoomTimeouts { .. }
-                | LiveKitCommand::ChangeClient { change: ClientChange::Update { permissions: Some(_), .. }, .. },
-            ) => return self.check_author(author, Right::Host),
             command => {
-                let Some(meeting) = command.meeting().and_then(|id| self.meeting(id)) else { return Ok(()) };
+                let meeting = command.meeting().map(|id| self.meeting(id));
+                // A command about an unknown meeting is rejected for that reason, in all cluster versions.
+                if !matches!(meeting, Some(None)) || matches!(command, Command::LiveKit(_)) {
+                    command.rights().iter().try_for_each(|right| self.check_author(author, *right))?;
+                }
+                let Some(Some(meeting)) = meeting else { return Ok(()) };
                 let checks = Checks::new(self, &meeting.tenant, &meeting.creator, author);
                 return checks.map_or(Ok(()), |checks| checks.command(meeting, command));
             }
@@ -65,11 +65,8 @@ impl State {
         Checks::new(self, &meeting.tenant, &meeting.creator, None).map_or(Ok(()), |checks| checks.start(meeting))
     }
 
-    /// Checks a guest who joins as a viewer, which takes no command.
-    ///
-    /// # Errors
-    /// Why the policy would reject them as a participant.
-    pub fn check_guest_viewer(
+    /// Checks a guest who enters without a new command: as a viewer, or from the waiting room.
+    pub(crate) fn check_guest(
         &self,
         meeting: &Meeting,
         user: Option<&UserId>,
@@ -109,15 +106,12 @@ impl<'c> Checks<'c> {
         Some(Self { state, policy: state.policy(tenant)?, tenant, creator, author })
     }
 
-    /// Ending and deleting need no right, so that people can clear away what they made before the policy.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "most commands are no concern of a policy")]
+    /// Checks the settings and people that a command names.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "every command declares its author's rights separately")]
     fn command(&self, meeting: &Meeting, command: &Command) -> Checked {
         match command {
             Command::UpdateMeeting { patch, .. } => self.update(meeting, patch),
-            Command::StartMeeting { .. } | Command::Schedule(ScheduleCommand::Start { .. }) => {
-                self.of_author(Right::Host)?;
-                self.start(meeting)
-            }
+            Command::StartMeeting { .. } | Command::Schedule(ScheduleCommand::Start { .. }) => self.start(meeting),
             Command::JoinMeeting { user, email, device, .. } => {
                 self.join(meeting, user.as_ref().or(device.owner.as_ref()), email.as_deref())
             }
@@ -127,54 +121,23 @@ impl<'c> Checks<'c> {
                 if is_back { Ok(()) } else { self.join(meeting, None, None) }
             }
             Command::AddParticipants { people, .. } | Command::InviteByMail { people, .. } => {
-                self.of_author(Right::Host)?;
                 people.iter().try_for_each(|invitee| self.invitee(meeting, invitee))
             }
             Command::SetRole { participant, role, .. } => {
-                self.of_author(Right::Host)?;
                 let promoted = self.state.participant(meeting.id, *participant).filter(|_| role.can_moderate());
                 let is_fit = promoted.is_none_or(|one| self.state.may_host(self.tenant, one));
                 is_fit.then_some(()).ok_or(PolicyRejection::CannotHost)
             }
             Command::AdmitParticipants { participants, admitted, .. } => {
-                self.of_author(Right::Host)?;
                 let Err(lack) = self.of_author(Right::AdmitGuests) else { return Ok(()) };
                 // Admitting everyone skips the guests instead: see `State::may_admit`.
                 let mut named = participants.iter().flatten().filter_map(|id| self.state.participant(meeting.id, *id));
                 let has_guest = named.any(|one| self.is_guest(one.user.as_ref()));
                 if *admitted && has_guest { Err(lack) } else { Ok(()) }
             }
-            Command::Recording(RecordingCommand::Start { .. } | RecordingCommand::Resume { .. }) => {
-                self.of_author(Right::Host)?;
-                self.of_author(Right::Record)
-            }
-            Command::Stream(
-                StreamCommand::Start(_) | StreamCommand::AddTarget { .. } | StreamCommand::CreateLink { .. },
-            ) => {
-                self.of_author(Right::Host)?;
-                self.of_author(Right::Stream)
-            }
-            Command::Share(ShareCommand::Share { audience, access, .. }) => {
-                self.of_author(Right::Host)?;
-                if *audience == ShareAudience::Anyone {
-                    self.of_author(Right::SharePublicly)?;
-                }
-                access.map_or(Ok(()), |access| self.release(access))
-            }
-            Command::Share(ShareCommand::SetAccess { access: RecordingAccess::Hosts, .. }) => Ok(()),
-            Command::Share(ShareCommand::SetAccess { access, .. }) => {
-                self.of_author(Right::Host)?;
-                self.release(*access)
-            }
-            Command::PauseMeeting { .. }
-            | Command::RemoveParticipants { .. }
-            | Command::UnblockParticipants { .. }
-            | Command::MoveToWaitingRoom { .. }
-            | Command::WriteToWaitingRoom { .. }
-            | Command::MuteParticipants { .. }
-            | Command::RenameParticipant { by_themselves: false, .. }
-            | Command::SetSpotlight { .. }
-            | Command::Schedule(ScheduleCommand::Reopen { .. }) => self.of_author(Right::Host),
+            Command::Share(
+                ShareCommand::Share { access: Some(access), .. } | ShareCommand::SetAccess { access, .. },
+            ) => self.release(*access),
             _ => Ok(()),
         }
     }
@@ -188,7 +151,6 @@ impl<'c> Checks<'c> {
 
     /// Only changes are checked, since forms send all their fields.
     fn update(&self, meeting: &Meeting, patch: &MeetingPatch) -> Checked {
-        self.of_author(Right::Host)?;
         self.turned_on([
             patch.guests_allowed == Some(true) && !meeting.guests_allowed,
             patch.e2ee == Some(true) && !meeting.e2ee,

@@ -9,6 +9,7 @@ use crate::format::enum_layout;
 use crate::model::{
     Author, Consent, ConsentAnswer, ConsentSource, Meeting, MeetingId, ParticipantId, ParticipantStatus, Timestamp,
 };
+use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
 use crate::state::{Applied, EventKind, FeatureCommand, Hooks, MeetingList, Properties, Rejection, State};
 
@@ -47,7 +48,7 @@ impl FeatureCommand for ConsentCommand {
         }
         let is_new = state.consent(meeting, participant).is_none_or(|before| before.answer != answer);
         if is_new {
-            let consent = Consent { answer, at: state.now, given_by, occurrence };
+            let consent = Consent { answer, at: state.now, given_by, occurrence, has_lapsed: false };
             state.consents.insert((meeting, participant), consent);
             state.add_to_proofs(meeting, participant, consent);
             state.consents_changed(meeting);
@@ -71,7 +72,9 @@ impl State {
     #[must_use]
     pub fn consent(&self, meeting: MeetingId, participant: ParticipantId) -> Option<&Consent> {
         let occurrence = self.meeting(meeting)?.occurrence;
-        self.consents.get(&(meeting, participant)).filter(|consent| consent.occurrence == occurrence)
+        self.consents
+            .get(&(meeting, participant))
+            .filter(|consent| consent.occurrence == occurrence && !consent.has_lapsed)
     }
 
     /// A participant's last answer, from any occurrence.
@@ -83,7 +86,10 @@ impl State {
     /// The answers of all participants of a meeting, oldest first.
     pub fn consents(&self, meeting: MeetingId) -> impl Iterator<Item = (ParticipantId, &Consent)> {
         let occurrence = self.meeting(meeting).map(|record| record.occurrence);
-        let current = self.consents.prefixed(&meeting, None).filter(move |(_, one)| Some(one.occurrence) == occurrence);
+        let current = self
+            .consents
+            .prefixed(&meeting, None)
+            .filter(move |(_, one)| Some(one.occurrence) == occurrence && !one.has_lapsed);
         current.map(|((_, participant), consent)| (*participant, consent))
     }
 
@@ -98,6 +104,14 @@ impl State {
         self.running_recordings_of(meeting).next().is_some()
             || self.live_captions(meeting).is_some()
             || will_be_recorded()
+    }
+
+    /// Makes the answers of absent people invalid. They are kept, because erasure looks for them.
+    pub(crate) fn lapse_consents(&mut self, meeting: MeetingId) {
+        let absent = self.consents(meeting).filter(|(who, _)| !self.participant(meeting, *who).is_some_and(is_present));
+        for (who, consent) in absent.map(|(who, consent)| (who, *consent)).collect::<Vec<_>>() {
+            self.consents.insert((meeting, who), Consent { has_lapsed: true, ..consent });
+        }
     }
 
     /// Deletes the answer of a participant.

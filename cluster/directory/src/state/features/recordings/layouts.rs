@@ -46,5 +46,5 @@ struct_layout!(FormerComposition { file, index });
 struct_layout!(RecordedPart { file, start_ms, end_ms, size } since 3 { offset });
 enum_layout!(ConsentAnswer { 0 since 2: Agreed, 1 since 2: Declined });
 enum_layout!(ConsentSource { 0 since 2: Person, 1 since 2: Program });
-struct_layout!(Consent { answer, at, given_by, occurrence });
+struct_layout!(Consent { answer, at, given_by, occurrence } since 5 { has_lapsed });
 struct_layout!(ProofOfConsent { answers, is_erased });

@@ -1,6 +1,6 @@
 //! The permissions of each role, in one table.
 
-use plenary_directory::model::{Participant, Role};
+use crate::model::{Participant, Role};
 
 macro_rules! actions {
     ($($(#[$doc:meta])* $name:ident = $description:literal, $minimum:ident, $basis:ident;)*) => {
@@ -42,8 +42,10 @@ actions! {
     ViewParticipants = "list the participants", RoomToken, Current;
     /// Read and write chat messages.
     UseChat = "use the chat", RoomToken, Current;
-    /// Connect, set one's own name, and leave.
+    /// Connect, and set one's own name.
     TakePart = "take part in this meeting", RoomToken, Current;
+    /// Leave the call or the waiting room.
+    Leave = "leave this meeting", RoomToken, Current;
     /// Change the settings of the meeting.
     UpdateMeeting = "change this meeting", CoHost, Assigned;
     /// Lock the meeting, turn on its waiting room, and set its features and attendee permissions.
@@ -53,7 +55,7 @@ actions! {
     /// Start the meeting.
     StartMeeting = "start this meeting", CoHost, Current;
     /// End the meeting for everyone.
-    EndMeeting = "end this meeting", CoHost, Current;
+    EndMeeting = "end this meeting", CoHost, Promoted;
     /// Pause and resume the media of the meeting.
     PauseMeeting = "pause this meeting", CoHost, Current;
     /// Admit or deny people in the waiting room.
@@ -78,11 +80,13 @@ actions! {
     ViewRecordings = "see recordings", RoomToken, Current;
     /// Start and stop recordings, and see who has agreed to be recorded.
     Record = "record this meeting", CoHost, Current;
+    /// Change, share and delete recordings.
+    ManageRecordings = "manage the recordings of this meeting", CoHost, Assigned;
     /// Start live streams, add targets, and see and change the watch link, which also serves later occurrences.
     Stream = "stream this meeting", CoHost, Assigned;
     /// See the state of a live stream, stop it, and remove its targets.
     StopStream = "stop the stream of this meeting", CoHost, Current;
-    /// Read, change and delete stored data regardless of attendance: recordings, captions, named votes, breakout room
+    /// Read, change and delete stored data regardless of attendance: captions, named votes, breakout room
     /// chats, and all data of earlier occurrences.
     ManageStoredData = "manage the stored data of this meeting", CoHost, Assigned;
 }
@@ -94,6 +98,8 @@ enum Basis {
     Current,
     /// [`Participant::assigned_role`]: for actions whose effects outlast the occurrence.
     Assigned,
+    /// The assigned role until an acting host is promoted, since the host may be back in a moment.
+    Promoted,
 }
 
 impl Action {
@@ -104,9 +110,17 @@ impl Action {
     }
 
     /// The role (current or assigned) that decides whether the participant can perform the action.
-    #[must_use]
-    pub fn deciding_role(self, participant: &Participant) -> Role {
-        if self.needs_assigned_role() { participant.assigned_role() } else { participant.role }
+    pub(super) fn deciding_role(self, participant: &Participant) -> Role {
+        match self.basis() {
+            Basis::Current => participant.role,
+            Basis::Promoted if participant.role == Role::Host => Role::Host,
+            Basis::Assigned | Basis::Promoted => participant.assigned_role(),
+        }
+    }
+
+    /// The meeting's details and the recordings of attended times need no admission to the latest occurrence.
+    pub(super) const fn concerns_latest_occurrence(self) -> bool {
+        !matches!(self, Self::ViewMeeting | Self::ViewRecordings)
     }
 }
 
@@ -154,6 +168,7 @@ mod tests {
             (Action::ViewParticipants, [YES; 5], YES),
             (Action::UseChat, [YES; 5], YES),
             (Action::TakePart, [YES; 5], YES),
+            (Action::Leave, [YES; 5], YES),
             (Action::UpdateMeeting, [YES, YES, NO, NO, NO], NO),
             (Action::ControlMeeting, [YES, YES, NO, NO, NO], YES),
             (Action::DeleteMeeting, [YES, NO, NO, NO, NO], NO),
@@ -171,6 +186,7 @@ mod tests {
             (Action::ManageBreakoutRooms, [YES, YES, NO, NO, NO], YES),
             (Action::ViewRecordings, [YES; 5], YES),
             (Action::Record, [YES, YES, NO, NO, NO], YES),
+            (Action::ManageRecordings, [YES, YES, NO, NO, NO], NO),
             (Action::Stream, [YES, YES, NO, NO, NO], NO),
             (Action::StopStream, [YES, YES, NO, NO, NO], YES),
             (Action::ManageStoredData, [YES, YES, NO, NO, NO], NO),

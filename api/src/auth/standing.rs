@@ -1,0 +1,101 @@
+//! Finds the [`Standing`] of the person behind a token. The directory decides what follows from it.
+
+use aws_lc_rs::digest::{SHA256, digest};
+use plenary_directory::model::{Meeting, UserId};
+use plenary_directory::state::{Principal, Rejection, Standing, State};
+
+use super::{GUEST, Grant, Owner, User};
+use crate::input::address;
+
+impl User {
+    pub(crate) fn standing<'s>(&'s self, state: &'s State, meeting: &'s Meeting) -> Standing<'s> {
+        let (user, email) = (Some(&self.id), self.address_in(meeting));
+        state.standing(meeting, Principal { tenant: &self.tenant, user, email, is_guest: self.is_guest() })
+    }
+
+    /// Their address as the meeting's invitations spell it, since older versions did not normalise international domains.
+    fn address_in<'s>(&'s self, meeting: &'s Meeting) -> Option<&'s str> {
+        let email = self.email.as_deref()?;
+        if email.is_ascii() || meeting.invites(None, Some(email)) {
+            return Some(email);
+        }
+        let forms = address::forms(email);
+        let listed = meeting.invited.iter().find(|one| forms.iter().any(|form| form.eq_ignore_ascii_case(one)));
+        Some(listed.map_or(email, String::as_str))
+    }
+
+    /// The guest whom the link in an email stands for. `None` if the invitation was revoked, or if the person has an
+    /// account and must sign in, or is disabled.
+    pub(crate) fn invited_at(state: &State, meeting: &Meeting, address: &str) -> Option<Self> {
+        let user = Self {
+            id: UserId::of_address(address)?,
+            tenant: meeting.tenant.clone(),
+            name: None,
+            email: Some(address.to_owned()),
+            user_type: Some(GUEST.to_owned()),
+            picture: None,
+        };
+        let has_account = state.participant_at(meeting.id, address).is_some_and(|record| record.account().is_some());
+        let standing = user.standing(state, meeting);
+        let is_known = standing.belongs() || standing.is_blocked();
+        (is_known && !has_account && !state.has_lost_access(&user.tenant, &user.id)).then_some(user)
+    }
+}
+
+impl Owner {
+    fn standing<'s>(&'s self, state: &'s State, meeting: &'s Meeting) -> Standing<'s> {
+        self.user.standing(state, meeting).with_pseudonyms(|| self.pseudonym.into_iter().collect())
+    }
+
+    /// Whether the account or the emailed link with which they joined has ended since.
+    fn has_lost_credentials(&self, state: &State, meeting: &Meeting) -> bool {
+        let User { tenant, id, .. } = &self.user;
+        if id.address().is_some() {
+            return state.has_lost_access(tenant, id) || !self.standing(state, meeting).belongs();
+        }
+        self.account.is_some_and(|known_at| state.revision() >= known_at) && state.account(tenant, id).is_none()
+            || state.is_disabled(tenant, id)
+            || state.disabled_at(tenant, id) > self.disabled_at
+    }
+}
+
+impl Grant {
+    /// The standing of the token's participant or, for a viewer, of their user.
+    pub(crate) fn standing<'s>(&'s self, state: &'s State, meeting: &'s Meeting) -> Standing<'s> {
+        let known = if self.audience {
+            self.owner.as_ref().map(|owner| owner.standing(state, meeting))
+        } else {
+            state.participant(meeting.id, self.participant).map(|record| state.standing_of(meeting, record))
+        };
+        known.unwrap_or_else(|| state.anonymous_standing(meeting))
+    }
+
+    /// Whether the client is a viewer, an encoder or a player, whose person no participant record stands for.
+    pub(crate) const fn is_indirect(&self) -> bool {
+        self.audience || self.owner.is_some()
+    }
+
+    /// Checks that the person behind an [indirect](Self::is_indirect) client may still use it.
+    pub(crate) fn check_person(&self, state: &State, meeting: &Meeting) -> Result<(), Rejection> {
+        if self.owner.as_ref().is_some_and(|owner| owner.has_lost_credentials(state, meeting)) {
+            return Err(Rejection::ParticipantRemoved);
+        }
+        if !self.audience {
+            return self.owner.as_ref().map_or(Ok(()), |owner| owner.standing(state, meeting).check_device());
+        }
+        let standing = self.standing(state, meeting);
+        if standing.is_blocked() || standing.record().is_some_and(|record| self.predates_removal_of(record)) {
+            return Err(Rejection::ParticipantRemoved);
+        }
+        if self.occurrence.is_some_and(|occurrence| occurrence != meeting.occurrence) {
+            return Err(Rejection::ParticipantNotFound);
+        }
+        standing.check_viewer(self.inside, self.password.is_none_or(|given| given == password_version(meeting)))
+    }
+}
+
+/// A number that changes with the meeting's password. It reveals nothing, because the hash's salt is secret.
+pub(crate) fn password_version(meeting: &Meeting) -> u32 {
+    let Some(hash) = &meeting.password_hash else { return 0 };
+    digest(&SHA256, hash.as_bytes()).as_ref().first_chunk().copied().map_or(0, u32::from_be_bytes)
+}

@@ -1,0 +1,141 @@
+//! What a person needs in order to enter a meeting.
+
+use super::{Place, Standing, is_sent_to_wait};
+use crate::model::UserKind;
+use crate::state::Rejection;
+
+impl Place {
+    /// Checks that a participant may open a session.
+    ///
+    /// # Errors
+    /// Why they must join again, or be admitted, first.
+    pub const fn check_connection(self) -> Result<(), Rejection> {
+        match self {
+            Self::Inside | Self::Away => Ok(()),
+            Self::Waiting => Err(Rejection::NotAdmitted),
+            Self::Blocked => Err(Rejection::ParticipantRemoved),
+            Self::Outside | Self::Held | Self::Dismissed => Err(Rejection::ParticipantNotFound),
+        }
+    }
+}
+
+impl Standing<'_> {
+    /// Whether they have been in the live occurrence, and that admission still holds.
+    #[must_use]
+    pub fn was_admitted(&self) -> bool {
+        self.record.is_some_and(|record| self.state.was_admitted(record))
+    }
+
+    /// Whether they must sign in. The guests of an issuer need not, because it vouches for them.
+    #[must_use]
+    pub fn needs_account(&self) -> bool {
+        let has_none = self.who.user.is_none_or(|user| self.who.is_guest && user.kind() == UserKind::Guest);
+        !self.meeting.guests_allowed && has_none && !self.is_creator() && !self.is_expected_user()
+    }
+
+    #[must_use]
+    pub fn needs_password(&self) -> bool {
+        self.meeting.password_hash.is_some() && !self.is_expected_user()
+    }
+
+    /// Whether this is an application's room, which they can enter only with its token. Every client learns the id of
+    /// such a room, so the id admits nobody.
+    #[must_use]
+    pub fn needs_application_token(&self) -> bool {
+        let is_closed = !self.meeting.guests_allowed && self.meeting.creator.kind() == UserKind::Application;
+        is_closed && !self.is_invited()
+    }
+
+    /// Whether a new client of theirs has to wait for a host, unless it continues an [admission](Self::was_admitted).
+    #[must_use]
+    pub fn needs_admission(&self) -> bool {
+        (self.meeting.require_host_approval || self.is_stopped_by_waiting_room() || self.is_held_back())
+            && !self.is_moderator()
+    }
+
+    /// Whether neither the lock nor a waiting room applies to their own record.
+    pub(crate) fn is_welcome(&self) -> bool {
+        // The creator can always join, even after giving up the host role.
+        self.record.is_some_and(|one| one.role.can_moderate())
+            || self.is_creator() && self.state.cluster_version() >= 2
+            || self.was_admitted()
+    }
+
+    /// Whether a participant who has joined but not connected would get in if they joined now.
+    pub(crate) fn would_enter(&self) -> bool {
+        self.is_welcome()
+            || !self.meeting.locked && !self.needs_admission() && !self.needs_account() && self.check_policy().is_ok()
+    }
+
+    /// Checks that they may watch as a viewer. No host admits viewers, so the meeting's current rules apply for as long
+    /// as they watch. Only the lock, and approval for invited people, spare one who `is_watching` already.
+    ///
+    /// # Errors
+    /// What keeps them out.
+    pub fn check_viewer(&self, is_watching: bool, has_password: bool) -> Result<(), Rejection> {
+        if self.is_blocked() {
+            return Err(Rejection::ParticipantRemoved);
+        }
+        let needs_approval = self.meeting.require_host_approval && !(is_watching && self.is_invited());
+        if (self.meeting.locked && !is_watching || needs_approval) && !self.is_moderator() {
+            return Err(Rejection::MeetingLocked);
+        }
+        if (self.is_stopped_by_waiting_room() || self.is_held_back()) && !self.is_moderator() {
+            return Err(Rejection::NotAdmitted);
+        }
+        if self.needs_account() || !has_password && self.needs_password() {
+            return Err(Rejection::ParticipantNotFound);
+        }
+        self.check_policy()
+    }
+
+    /// Checks that no host has shut them out, which also holds for their encoders and players.
+    ///
+    /// # Errors
+    /// What a host has decided.
+    pub fn check_device(&self) -> Result<(), Rejection> {
+        if self.is_blocked() {
+            return Err(Rejection::ParticipantRemoved);
+        }
+        let was_removed = self.place != Place::Inside && self.record.is_some_and(|one| one.was_removed);
+        if (was_removed || self.is_held_back()) && self.needs_admission() {
+            Err(Rejection::NotAdmitted)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// The reasons to wait that `apply` adds to the proposer's verdict before cluster version 5.
+    pub(crate) fn needs_admission_in_v4(&self) -> bool {
+        let meeting = self.meeting;
+        meeting.e2ee && meeting.require_host_approval
+            || self.record.is_some_and(|one| {
+                one.was_removed && (meeting.waiting_room_enabled || meeting.require_host_approval)
+                    || is_sent_to_wait(meeting, one)
+                    || meeting.waiting_room_enabled && self.state.has_left_visit(meeting, one)
+            })
+    }
+
+    fn is_stopped_by_waiting_room(&self) -> bool {
+        let has_used_invitation =
+            || self.record.is_some_and(|one| one.was_removed || self.state.has_left_visit(self.meeting, one));
+        self.meeting.waiting_room_enabled && (has_used_invitation() || !self.is_invited())
+    }
+
+    fn is_held_back(&self) -> bool {
+        let is_sent = || self.record.is_some_and(|one| is_sent_to_wait(self.meeting, one));
+        self.place == Place::Held || self.place != Place::Inside && is_sent()
+    }
+
+    /// An anonymous co-host is not: only their rejoin token names them, and that outlasts their admission.
+    fn is_expected_user(&self) -> bool {
+        self.who.user.is_some() && self.is_expected()
+    }
+
+    fn check_policy(&self) -> Result<(), Rejection> {
+        if self.who.is_guest {
+            self.state.check_guest(self.meeting, self.who.user, self.who.email)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,122 @@
+//! Live meetings without people or without a host. Hosts rarely press End, so what they leave behind must stop by itself.
+//!
+//! A participant who is reconnecting has not left, and only a leader can time them out. A failover or a lost quorum
+//! therefore never empties a meeting. Viewers don't count, since there is nothing to watch.
+
+use std::collections::BTreeSet;
+
+use crate::format::struct_layout;
+use crate::model::{Features, Meeting, MeetingId, Participant, ParticipantStatus, Permission, Timestamp};
+use crate::state::index::is_live;
+use crate::state::invariant::ensure;
+use crate::state::{Applied, Rejection, State};
+
+/// A meeting is deserted when it has been empty for this many milliseconds. This outlasts the break in a lecture.
+const DESERTED_MS: i64 = 15 * 60_000;
+
+/// What a live meeting lacks. Most have no such row.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(crate) struct Vacancy {
+    /// When the last person left, or a recording or stream was started in the empty meeting.
+    empty_since: Option<Timestamp>,
+    /// Whether the meeting was cleared since then.
+    is_cleared: bool,
+    /// Whether the last host has left, and nobody could take over.
+    pub(crate) needs_host: bool,
+    /// The regular hosts' features and denied permissions, once an acting host has changed them.
+    pub(crate) host_settings: Option<(Features, BTreeSet<Permission>)>,
+}
+
+struct_layout!(Vacancy { empty_since, is_cleared, needs_host, host_settings });
+
+impl State {
+    /// When an empty meeting counts as deserted, and whether it has been cleared.
+    #[must_use]
+    pub fn deserted_at(&self, meeting: MeetingId) -> Option<(Timestamp, bool)> {
+        let vacancy = self.vacancies.get(&meeting)?;
+        Some((Timestamp::from_millis(vacancy.empty_since?.millis().saturating_add(DESERTED_MS)), vacancy.is_cleared))
+    }
+
+    pub(crate) fn change_vacancy(&mut self, meeting: MeetingId, change: impl FnOnce(&mut Vacancy)) {
+        if self.cluster_version() < 5 || !self.meeting(meeting).is_some_and(is_live) {
+            return;
+        }
+        let old = self.vacancies.get(&meeting).cloned().unwrap_or_default();
+        let mut new = old.clone();
+        change(&mut new);
+        if new == old {
+            return;
+        }
+        if new == Vacancy::default() {
+            self.vacancies.remove(&meeting);
+        } else {
+            self.vacancies.insert(meeting, new);
+        }
+    }
+
+    /// Starts or restarts the time after which the meeting is deserted, if it is empty.
+    pub(crate) fn note_if_empty(&mut self, meeting: MeetingId) {
+        let now = Some(self.now);
+        if self.visible(meeting).next().is_none() {
+            self.change_vacancy(meeting, |one| (one.empty_since, one.is_cleared) = (now, false));
+        }
+    }
+
+    /// Starts that time for the meetings that an earlier cluster version has left empty.
+    pub(crate) fn note_empty_meetings(&mut self) {
+        for meeting in self.meetings().filter(|one| is_live(one)).map(|one| one.id).collect::<Vec<_>>() {
+            self.note_if_empty(meeting);
+        }
+    }
+
+    /// Returns whether the meeting needs a host.
+    pub(crate) fn note_arrival(&mut self, meeting: MeetingId) -> bool {
+        // Every join asks, and this saves it the encoding of the key.
+        if self.vacancies.is_empty() {
+            return false;
+        }
+        let Some(&Vacancy { is_cleared, needs_host, .. }) = self.vacancies.get(&meeting) else { return false };
+        self.change_vacancy(meeting, |one| (one.empty_since, one.is_cleared) = (None, false));
+        if is_cleared {
+            self.start_automatic_recording(meeting);
+        }
+        needs_host
+    }
+
+    /// Ends a deserted occurrence, or else stops what runs in it and lets its admissions and consents lapse.
+    pub(super) fn clear_deserted(&mut self, meeting: MeetingId, ends: bool) -> Result<Applied, Rejection> {
+        // Somebody may have come back since the leader looked.
+        if self.deserted_at(meeting).is_none_or(|(at, is_cleared)| self.now < at || is_cleared && !ends) {
+            return Err(Rejection::RecordChanged);
+        }
+        if ends {
+            return self.end_meeting(meeting);
+        }
+        self.stop_recordings(meeting, |_| true);
+        self.end_live_captions(meeting);
+        self.end_streaming(meeting);
+        self.close_breakouts(meeting);
+        self.end_temporary_roles(meeting);
+        let gone = self.participants(meeting).filter(|one| one.status == ParticipantStatus::Left);
+        let gone = gone.filter(|one| one.lapsed_at.is_none() && self.attended_latest(one));
+        for participant in gone.cloned().collect::<Vec<_>>() {
+            self.put_participant(Participant { lapsed_at: Some(self.now), ..participant });
+        }
+        self.lapse_consents(meeting);
+        self.change_vacancy(meeting, |one| (one.is_cleared, one.needs_host) = (true, false));
+        Ok(Applied::Done)
+    }
+
+    pub(crate) fn correct_vacancies(&mut self, to: Timestamp) {
+        for meeting in self.vacancies.keys().copied().collect::<Vec<_>>() {
+            self.change_vacancy(meeting, |one| one.empty_since = one.empty_since.min(Some(to)));
+        }
+    }
+
+    pub(super) fn check_vacancy(&self, meeting: &Meeting) -> Result<(), String> {
+        let id = meeting.id;
+        ensure(is_live(meeting) || !self.vacancies.contains_key(&id), || format!("{id} is vacant only while live"))?;
+        let is_empty = self.cluster_version() >= 5 && is_live(meeting) && self.visible(id).next().is_none();
+        ensure(is_empty == self.deserted_at(id).is_some(), || format!("{id} has a deadline if and only if it is empty"))
+    }
+}
