@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 use uuid::Uuid;
 
 use crate::features::whiteboards::picture::{Part, Resources, draw};
+pub use crate::http::proxy_protocol::parse as read_proxy_header;
 use crate::input::time;
 use crate::room_bus::Element;
 pub use crate::transports::livekit::fuzz as read_livekit;

@@ -29,7 +29,7 @@ pub(crate) mod path;
 pub(crate) mod policy;
 pub(crate) mod problem;
 pub(crate) mod provider_ids;
-mod proxy_protocol;
+pub(crate) mod proxy_protocol;
 pub(crate) mod query;
 pub(crate) mod redirect;
 pub(crate) mod rejoin_token;

@@ -41,7 +41,7 @@ async fn read_header(stream: &mut TcpStream) -> io::Result<Option<SocketAddr>> {
 }
 
 /// Returns the client and the length of the header, or `None` if more bytes must arrive.
-fn parse(bytes: &[u8]) -> io::Result<Option<(Option<SocketAddr>, usize)>> {
+pub fn parse(bytes: &[u8]) -> io::Result<Option<(Option<SocketAddr>, usize)>> {
     let matches = |signature: &&[u8]| bytes.starts_with(signature) || signature.starts_with(bytes);
     if bytes.is_empty() || !SIGNATURES.iter().any(matches) {
         return Ok(Some((None, 0)));

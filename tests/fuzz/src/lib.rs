@@ -15,11 +15,13 @@ mod node;
 mod offer;
 mod payload;
 mod pieces;
+mod proxy;
 mod recording;
 mod recurrence;
 mod relay;
 mod rtcp;
 mod signalling;
+mod srtp;
 mod time;
 mod turn;
 mod upload;
@@ -32,11 +34,13 @@ pub use neighbour::neighbour;
 pub use offer::offer;
 pub use payload::payload;
 pub use plenary_api::fuzzing::read_livekit as livekit;
+pub use proxy::proxy;
 pub use recording::recording;
 pub use recurrence::recurrence;
 pub use relay::relay;
 pub use rtcp::rtcp;
 pub use signalling::signalling;
+pub use srtp::srtp;
 pub use time::time;
 pub use turn::turn;
 pub use upload::upload;
@@ -46,7 +50,7 @@ pub use whiteboard::whiteboard;
 pub type Target = fn(&[u8]);
 
 /// All fuzz targets by name.
-pub const TARGETS: [(&str, Target); 16] = [
+pub const TARGETS: [(&str, Target); 18] = [
     ("body", body),
     ("datagrams", datagrams),
     ("livekit", livekit),
@@ -54,11 +58,13 @@ pub const TARGETS: [(&str, Target); 16] = [
     ("neighbour", neighbour),
     ("offer", offer),
     ("payload", payload),
+    ("proxy", proxy),
     ("recording", recording),
     ("recurrence", recurrence),
     ("relay", relay),
     ("rtcp", rtcp),
     ("signalling", signalling),
+    ("srtp", srtp),
     ("time", time),
     ("turn", turn),
     ("upload", upload),
