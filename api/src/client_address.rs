@@ -18,6 +18,13 @@ const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct ClientAddress(pub(crate) Option<IpAddr>);
 
+impl ClientAddress {
+    /// The client for which this peer has sent a request.
+    pub(crate) fn behind(self, proxies: &impl AsRef<Proxies>, headers: &HeaderMap) -> Self {
+        Self(self.0.map(|peer| client(peer.to_canonical(), headers, &proxies.as_ref().trusted)))
+    }
+}
+
 impl std::fmt::Display for ClientAddress {
     /// All addresses of an IPv6 /64 prefix count as one client (RFC 6177 §2).
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

@@ -6,6 +6,7 @@ pub(crate) mod application;
 pub(crate) mod archives;
 pub(crate) mod assets;
 pub(crate) mod body;
+mod body_budget;
 pub(crate) mod caller;
 mod client_stream;
 pub(crate) mod compression;

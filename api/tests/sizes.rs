@@ -1,10 +1,12 @@
 //! Input that is cheap to send must be cheap to handle. `tests/bench/sizes.py` tries every field on a real node.
 
+use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
+use futures_util::{FutureExt, StreamExt, stream};
 use serde_json::{Map, Value, json};
 
 use crate::ALLOCATOR;
-use crate::support::World;
+use crate::support::{World, request};
 
 #[tokio::test]
 async fn large_requests_allocate_little_and_get_short_responses() {
@@ -54,4 +56,26 @@ async fn moved_occurrences_do_not_multiply_a_long_description() {
     let file = world.ask("GET", &path, Some(&host), None).await.text.replace("\r\n ", "");
     assert!(file.len() < 500_000 && file.contains(&description), "{} bytes", file.len());
     assert_eq!(file.matches("Join: ").count(), 367);
+}
+
+#[tokio::test]
+async fn large_bodies_share_a_budget_that_small_ones_do_not_need() {
+    let (world, spaces) = (World::new(), Bytes::from(vec![b' '; 500_000]));
+    let (mut unfinished, path) = (Vec::new(), "/api/auth/login");
+    let refusal = loop {
+        let chunks = stream::iter([std::io::Result::Ok(spaces.clone())]).chain(stream::pending());
+        let mut answer = Box::pin(world.send(request("POST", path, None, None).map(|_| Body::from_stream(chunks))));
+        match tokio::task::unconstrained(&mut answer).now_or_never() {
+            Some(refusal) => break refusal,
+            None => unfinished.push(answer),
+        }
+        assert!(unfinished.len() * spaces.len() <= 64 << 20);
+    };
+    assert!(refusal.text.contains("NODE_FULL") && refusal.headers.contains_key("retry-after"), "{refusal:?}");
+    // 14 kB of text become more than a megabyte.
+    let (small, expanding) = (json!({}), json!({"a": vec![json!({"": 0}); 2_000]}));
+    let status = async |body: &Value| world.ask("POST", path, None, Some(body)).await.status.as_u16();
+    assert_eq!([status(&small).await, status(&expanding).await], [400, 503]);
+    drop(unfinished);
+    assert_eq!(status(&expanding).await, 400);
 }

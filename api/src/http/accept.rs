@@ -31,6 +31,9 @@ use crate::input::path::tidy_uri;
 const REFUSAL: &[u8] =
     b"HTTP/1.1 429 Too Many Requests\r\nRetry-After: 10\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
 
+/// The buffer of an HTTP/1 connection, which limits a request's head: 64 KiB each for the URL and the headers.
+const MAX_BUFFER_BYTES: usize = 128 * 1024;
+
 /// Browsers use only HTTPS for this host name for a year (RFC 6797). Subdomains may belong to other services.
 const HTTPS_ONLY: HeaderValue = HeaderValue::from_static("max-age=31536000");
 
@@ -114,7 +117,10 @@ where
     S: Service<Request<Incoming>, Response = Response, Error = Infallible, Future: Send> + Clone + Send + 'static,
 {
     let mut builder = Builder::new();
-    builder.timer(TokioTimer::new()).header_read_timeout(app.settings.next_request_within);
+    builder
+        .timer(TokioTimer::new())
+        .header_read_timeout(app.settings.next_request_within)
+        .max_buf_size(MAX_BUFFER_BYTES);
     let service = TowerToHyperService::new(service);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(stream), service).with_upgrades());
     let served = tokio::select! {

@@ -7,10 +7,13 @@ use axum::response::IntoResponse;
 use plenary_input::json::{Document, parse};
 use serde_json::{Map, Value};
 
+use super::body_budget::{hold, memory_of};
 use super::envelope::{IDEMPOTENCY_KEY, RequestContext};
 use super::fields::Fields;
 use super::problem::{Code, Problem};
 use super::query::form;
+use crate::app::App;
+use crate::client_address::ClientAddress;
 use crate::input::encoding::{decode, media_type};
 
 /// The maximum size of a request body. It fits a thousand maximum-length email addresses in UTF-16.
@@ -21,6 +24,8 @@ pub(crate) const MAX_BODY_BYTES: usize = 544 * 1024;
 pub(crate) struct JsonObject {
     document: Document,
     context: RequestContext,
+    /// Whether the request has no body, not even `{}`.
+    pub(crate) is_absent: bool,
 }
 
 impl JsonObject {
@@ -57,20 +62,23 @@ impl JsonObject {
     }
 }
 
-impl<S: Send + Sync> FromRequest<S> for JsonObject {
+impl FromRequest<App> for JsonObject {
     type Rejection = Problem;
 
-    async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
+    async fn from_request(request: Request, app: &App) -> Result<Self, Problem> {
         let (headers, context) = (request.headers().clone(), request.extensions().get::<RequestContext>().cloned());
         let context = context.unwrap_or_default();
-        let bytes = Bytes::from_request(request, state).await;
+        let peer = request.extensions().get::<ClientAddress>().copied().unwrap_or_default();
+        let bytes = Bytes::from_request(request, app).await;
         let bytes = bytes.map_err(|rejection| read_error(rejection.into_response().status()))?;
         if headers.contains_key(IDEMPOTENCY_KEY) {
             context.hash_content(&bytes);
         }
         let text = decode(&bytes, &headers).map_err(|fault| malformed(&format!("the request body {fault}")))?;
         let document = read_document(media_type(&headers).as_deref(), &text)?;
-        Ok(Self { document, context })
+        let memory = memory_of(&document.value) + document.written.as_ref().map_or(0, memory_of);
+        hold(app, &context, || peer.behind(app, &headers), memory)?;
+        Ok(Self { document, context, is_absent: text.trim_start().is_empty() })
     }
 }
 

@@ -25,10 +25,11 @@ use serde_json::{Map, Value, json};
 use tower_http::timeout::{DeadlineBody, TimeoutBody};
 use uuid::Uuid;
 
-use super::assets;
 use super::endpoint::LimitedAction;
 use super::problem::{Code, Problem, TenantChoice};
+use super::{assets, body_budget};
 use crate::app::App;
+use crate::limits::concurrency::{Full, Permit};
 use crate::limits::rate::QuotaStatus;
 
 pub(crate) const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
@@ -68,11 +69,20 @@ struct RequestState {
     counted: Option<CountedAction>,
     /// A hash of the whole request.
     content_hash: u128,
+    /// The share of [`body_budget`] that a large body has got, or was refused.
+    body_permit: Option<Result<Permit, Full>>,
 }
 
 impl RequestContext {
     pub(crate) fn add_unknown_fields(&self, unknown: Vec<FieldError>) {
         self.0.lock().unknown.extend(unknown);
+    }
+
+    /// Releases the body's permit, and takes another. Returns whether there was one.
+    pub(super) fn replace_body_permit(&self, take: impl FnOnce() -> Result<Permit, Full>) -> bool {
+        let mut state = self.0.lock();
+        state.body_permit = None;
+        state.body_permit.insert(take()).is_ok()
     }
 
     /// A hash of the method, the path and the body.
@@ -154,10 +164,14 @@ pub(crate) async fn finish_response(app: App, request: Request, next: Next) -> R
     let within = app.settings.next_request_within.min(BODY_TIMEOUT);
     // An upload has no total timeout, only an idle timeout.
     let is_file = is_upload(&request);
+    let is_large = !is_file && body_budget::may_count(&request);
     let mut request = request.map(|body| {
         if is_file { Body::new(TimeoutBody::new(within, body)) } else { Body::new(DeadlineBody::new(within, body)) }
     });
     let context = RequestContext::default();
+    if is_large {
+        request = body_budget::counting(app.clone(), context.clone(), request);
+    }
     if request.headers().contains_key(IDEMPOTENCY_KEY) {
         context.hash_content(request.method().as_str().as_bytes());
         context.hash_content(request.uri().path_and_query().map_or("", PathAndQuery::as_str).as_bytes());
@@ -166,6 +180,10 @@ pub(crate) async fn finish_response(app: App, request: Request, next: Next) -> R
     let id = request_id(&request);
     let uri = request.uri().clone();
     let mut response = next.run(request).await;
+    // The handler has only seen that the body broke off.
+    if is_large && matches!(context.0.lock().body_permit, Some(Err(_))) {
+        response.extensions_mut().insert(body_budget::exhausted());
+    }
     if let Some(mut problem) = response.extensions_mut().remove::<Problem>() {
         if problem.code == Code::NoQuorum
             && let Some(reason) = (app.services.problem)()
@@ -320,5 +338,6 @@ pub(crate) fn method_not_allowed(request: &Request) -> Problem {
 
 /// Whether the body of a request is a file.
 fn is_upload(request: &Request) -> bool {
-    request.method() == Method::POST && request.uri().path().ends_with("/files")
+    let is_for_files = |path: &str| path.ends_with("/files") && path.contains("/api/meeting/");
+    request.method() == Method::POST && is_for_files(request.uri().path())
 }

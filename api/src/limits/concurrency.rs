@@ -24,6 +24,7 @@ struct Taken {
 pub(crate) struct Permit {
     limit: Arc<ConcurrencyLimit>,
     who: String,
+    amount: u32,
 }
 
 /// Why no permit is available.
@@ -41,21 +42,26 @@ impl ConcurrencyLimit {
     }
 
     pub(crate) fn take(self: &Arc<Self>, who: String) -> Result<Permit, Full> {
+        self.take_many(who, 1)
+    }
+
+    /// Takes several units of the resource, such as bytes, with one permit.
+    pub(crate) fn take_many(self: &Arc<Self>, who: String, amount: u32) -> Result<Permit, Full> {
         let mut taken = self.taken.lock();
-        self.check_in(&taken, &who)?;
-        taken.all += 1;
-        *taken.by.entry(who.clone()).or_default() += 1;
+        self.check_in(&taken, &who, amount)?;
+        taken.all += amount;
+        *taken.by.entry(who.clone()).or_default() += amount;
         drop(taken);
-        Ok(Permit { limit: Arc::clone(self), who })
+        Ok(Permit { limit: Arc::clone(self), who, amount })
     }
 
     /// Whether the caller could get a permit now.
     pub(crate) fn check(&self, who: &str) -> Result<(), Full> {
-        self.check_in(&self.taken.lock(), who)
+        self.check_in(&self.taken.lock(), who, 1)
     }
 
-    fn check_in(&self, taken: &Taken, who: &str) -> Result<(), Full> {
-        let is_reached = |limit: u32, count: u32| limit > 0 && count >= limit;
+    fn check_in(&self, taken: &Taken, who: &str, amount: u32) -> Result<(), Full> {
+        let is_reached = |limit: u32, count: u32| limit > 0 && count.saturating_add(amount) > limit;
         if is_reached(self.of_caller, taken.by.get(who).copied().unwrap_or(0)) {
             Err(Full::Caller)
         } else if is_reached(self.of_all, taken.all) {
@@ -69,9 +75,9 @@ impl ConcurrencyLimit {
 impl Drop for Permit {
     fn drop(&mut self) {
         let mut taken = self.limit.taken.lock();
-        taken.all -= 1;
+        taken.all -= self.amount;
         if let Some(count) = taken.by.get_mut(&self.who) {
-            *count -= 1;
+            *count -= self.amount;
             if *count == 0 {
                 taken.by.remove(&self.who);
             }
