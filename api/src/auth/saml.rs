@@ -9,6 +9,7 @@
 mod attributes;
 mod error;
 mod metadata;
+mod size;
 mod structure;
 
 use std::sync::Arc;
@@ -32,6 +33,8 @@ use uuid::Uuid;
 use super::provider::Challenge;
 use super::report::{Report, WarningLog};
 use super::user::User;
+use crate::client_address::ClientAddress;
+use crate::limits::fair_queue::FairQueue;
 use crate::ports::web::WebClient;
 pub use attributes::{SamlAttributes, SamlUsers};
 pub use error::SamlFailure;
@@ -49,6 +52,9 @@ pub(crate) const RESPONSE_MAX: usize = 300_000;
 
 /// The tolerated difference between the clocks of a provider and this cluster, as in Shibboleth's service provider.
 const CLOCK_TOLERANCE_MS: i64 = 180_000;
+
+/// How many of a provider's responses are verified simultaneously. The other CPU cores must stay free for media.
+const CHECKS_AT_ONCE: usize = 2;
 
 /// The operator's settings for a provider.
 #[derive(Debug, Clone)]
@@ -69,6 +75,8 @@ pub struct SamlProvider {
     service: Arc<Service>,
     users: SamlUsers,
     warnings: WarningLog,
+    /// It refuses nobody, because the budget for request bodies already limits the memory of those who wait.
+    checks: Arc<FairQueue>,
 }
 
 impl SamlProvider {
@@ -86,7 +94,8 @@ impl SamlProvider {
         let label = label.ok_or("with a file as `metadata`, set `label`, the provider's name on the sign-in page")?;
         let service = Service::new(site.trim_end_matches('/'))
             .map_err(|_| "SAML needs this cluster's public URL: set `http.url` or `tls.domain`")?;
-        Ok(Self { id, label, source, service: Arc::new(service), users, warnings: WarningLog::default() })
+        let checks = FairQueue::new(CHECKS_AT_ONCE, usize::MAX);
+        Ok(Self { id, label, source, service: Arc::new(service), users, warnings: WarningLog::default(), checks })
     }
 
     /// The name under which the provider owns its users' ids. Its entity id would be unknown whenever it is down.
@@ -126,15 +135,22 @@ impl SamlProvider {
     pub(crate) async fn finish(
         &self,
         challenge: &Challenge,
-        response: String,
+        response: &str,
+        client: ClientAddress,
         now: Timestamp,
         report: &mut Report,
     ) -> Result<User, SamlFailure> {
         let (service, metadata) = (Arc::clone(&self.service), self.metadata(now).await?);
-        let request = challenge.nonce.clone();
+        let interrupted = || SamlFailure::malformed("it could not be processed");
+        let turn = self.checks.take(&client.to_string()).await.map_err(|_| interrupted())?;
+        let (request, response) = (challenge.nonce.clone(), response.to_owned());
         // A large response takes too long for a thread that also serves calls.
-        let verified = spawn_blocking(move || service.verify(&metadata, &request, &response, now)).await;
-        let assertion = verified.map_err(|_| SamlFailure::malformed("it could not be processed"))??;
+        let verified = spawn_blocking(move || {
+            // Held until the work is done, even if the client has gone.
+            let _turn = turn;
+            service.verify(&metadata, &request, &response, now)
+        });
+        let assertion = verified.await.map_err(|_| interrupted())??;
         self.users.user(&assertion, report)
     }
 
@@ -191,6 +207,7 @@ impl Service {
         now: Timestamp,
     ) -> Result<Node, SamlFailure> {
         let xml = decode(response)?;
+        size::check(&xml)?;
         let assertion = structure::only_assertion(&xml)?;
         let pending = PendingAuthnRequest::try_new(
             MessageId::try_new(request)?,
@@ -211,7 +228,8 @@ impl Service {
 }
 
 fn decode(response: &str) -> Result<String, SamlFailure> {
-    let bytes = STANDARD.decode(response.split_whitespace().collect::<String>()).ok();
+    let bytes =
+        STANDARD.decode(response).or_else(|_| STANDARD.decode(response.split_whitespace().collect::<String>())).ok();
     bytes
         .and_then(|bytes| String::from_utf8(bytes).ok())
         .ok_or_else(|| SamlFailure::malformed("it is not Base64-encoded XML"))

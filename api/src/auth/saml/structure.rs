@@ -104,5 +104,5 @@ fn check_signature(signature: &Node, signed: &Node) -> Result<(), SamlFailure> {
 }
 
 fn count(node: &Node, name: &str) -> usize {
-    subtree(node).into_iter().filter(|node| node.local_name == name).count()
+    usize::from(node.local_name == name) + node.children.iter().map(|child| count(child, name)).sum::<usize>()
 }

@@ -8,6 +8,7 @@ use super::provider_users::admit;
 use crate::app::App;
 use crate::auth::saml::RESPONSE_MAX;
 use crate::auth::{Challenge, Provider, Report, SamlFailure, SamlProvider, SignInError, SignedIn, User};
+use crate::client_address::ClientAddress;
 use crate::http::fields::Fields;
 use crate::http::problem::{Code, Problem};
 
@@ -66,11 +67,11 @@ impl<'a> RedirectProvider<'a> {
     }
 
     /// What proves the sign-in: the authorization code, or the SAML response.
-    pub(super) fn proof_in(self, response: &ProviderResponse) -> Result<String, SignInError> {
+    pub(super) fn proof_in(self, response: &ProviderResponse) -> Result<&str, SignInError> {
         match self {
-            Self::OpenId(_) => response.code.clone(),
+            Self::OpenId(_) => response.code.as_deref().map_err(Clone::clone),
             Self::Saml(_) => {
-                response.saml.clone().ok_or_else(|| SignInError::Unusable("it has no `saml_response`".to_owned()))
+                response.saml.as_deref().ok_or_else(|| SignInError::Unusable("it has no `saml_response`".to_owned()))
             }
         }
     }
@@ -79,14 +80,15 @@ impl<'a> RedirectProvider<'a> {
         self,
         app: &App,
         challenge: &Challenge,
-        proof: String,
+        proof: &str,
+        client: ClientAddress,
         iss: Option<&str>,
         report: &mut Report,
     ) -> Result<SignedIn, SignInError> {
         match self {
-            Self::OpenId(provider) => provider.finish(challenge, &proof, iss, report).await,
+            Self::OpenId(provider) => provider.finish(challenge, proof, iss, report).await,
             Self::Saml(provider) => {
-                let user = provider.finish(challenge, proof, app.services.clock.now(), report).await;
+                let user = provider.finish(challenge, proof, client, app.services.clock.now(), report).await;
                 user.map(SignedIn::without_sign_out).map_err(SignInError::Saml)
             }
         }

@@ -62,6 +62,10 @@ async fn hand_over(app: App, form: JsonObject) -> Result<Response, Problem> {
 
 fn read_form(fields: &mut Fields<'_>) -> Option<(String, String)> {
     let response = fields.paragraphs("SAMLResponse", 1..=RESPONSE_MAX);
+    // Escaping these would make the page six times as large as the form.
+    if response.as_ref().is_some_and(|text| text.contains(['"', '\'', '<', '>', '&'])) {
+        fields.add_error("SAMLResponse", "malformed", "`SAMLResponse` must be in Base64");
+    }
     let state = fields.text("RelayState", 0..=2_000).unwrap_or_default();
     Some((fields.require("SAMLResponse", response)?, state))
 }

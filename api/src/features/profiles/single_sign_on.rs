@@ -101,6 +101,8 @@ pub(super) async fn finish(
     body: JsonObject,
 ) -> Result<WithCookies<FinishedSignIn>, Problem> {
     let response = body.read(|fields| Some(read_response(fields)))?;
+    // A SAML response may have to wait, and must not take its memory twice.
+    drop(body);
     check_origin(&site)?;
     // Each attempt costs a request to the provider or a signature check. Only failures count, since a whole school may
     // share an address.
@@ -116,7 +118,7 @@ pub(super) async fn finish(
     let proof = provider.proof_in(&response).map_err(|error| problem(&error))?;
     failures.peek(app.services.clock.now(), &who).transpose().map_err(Problem::rate_limited)?;
     let mut report = Report::default();
-    let finished = provider.finish(&app, &challenge, proof, response.iss.as_deref(), &mut report).await;
+    let finished = provider.finish(&app, &challenge, proof, client, response.iss.as_deref(), &mut report).await;
     let mut signed_in = finished.map_err(|error| {
         failures.take(app.services.clock.now(), &who);
         provider.log_warnings(&app, &report);

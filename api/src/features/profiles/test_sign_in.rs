@@ -5,6 +5,7 @@ use super::single_sign_on::{TEST_PREFIX, begin, problem, read_provider, session_
 use super::view::{SignInTest, StartedSignInTest};
 use crate::app::App;
 use crate::auth::{Challenge, Report, SignInError, SignInFlow, SignedIn, User};
+use crate::client_address::ClientAddress;
 use crate::http::body::JsonObject;
 use crate::http::caller::Admin;
 use crate::http::fields::Fields;
@@ -47,8 +48,18 @@ async fn try_sign_in(
     response: ProviderResponse,
     report: &mut Report,
 ) -> Result<Result<User, SignInError>, Problem> {
-    let finished =
-        async { provider.finish(app, challenge, provider.proof_in(&response)?, response.iss.as_deref(), report).await };
+    let finished = async {
+        provider
+            .finish(
+                app,
+                challenge,
+                provider.proof_in(&response)?,
+                ClientAddress::default(),
+                response.iss.as_deref(),
+                report,
+            )
+            .await
+    };
     let signed_in = match finished.await {
         Ok(signed_in) => signed_in,
         Err(error) => return Ok(Err(error)),

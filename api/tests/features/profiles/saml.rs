@@ -2,6 +2,7 @@
 
 mod provider;
 mod refusals;
+mod sizes;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};

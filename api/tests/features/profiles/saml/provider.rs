@@ -1,5 +1,6 @@
-//! A SAML identity provider in memory, with keys that it creates.
+//! A SAML identity provider in memory, with keys that it creates. The tests with real nodes use it too.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::sync::Arc;
 
@@ -18,8 +19,7 @@ use saml_rs::constants::signature_algorithm::RSA_SHA256;
 use saml_rs::crypto::construct_saml_signature;
 use saml_rs::crypto::keys::load_private_key;
 use serde_json::Value;
-
-use super::super::mock_provider::query_of;
+use url::Url;
 
 pub(super) const ENTITY: &str = "urn:example:school";
 pub(super) const SITE: &str = "https://example.org/video";
@@ -103,7 +103,8 @@ pub(super) struct Asked {
 
 impl Asked {
     pub(super) fn at(url: &Value) -> Self {
-        let (query, mut xml) = (query_of(url), String::new());
+        let url = Url::parse(url.as_str().unwrap()).unwrap();
+        let (query, mut xml) = (BTreeMap::from_iter(url.query_pairs().into_owned()), String::new());
         let compressed = STANDARD.decode(&query["SAMLRequest"]).unwrap();
         DeflateDecoder::new(&compressed[..]).read_to_string(&mut xml).unwrap();
         let id = between(&xml, " ID=\"", "\"").to_owned();
@@ -152,4 +153,38 @@ pub(super) fn between<'t>(text: &'t str, start: &str, end: &str) -> &'t str {
 pub(super) fn element(xml: &str, name: &str) -> String {
     let (start, end) = (format!("<{name} "), format!("</{name}>"));
     format!("{start}{}{end}", between(xml, &start, &end))
+}
+
+/// Adds this many groups to a response, each with its namespaces, as Okta and Keycloak write them.
+pub(super) fn with_groups(xml: &str, count: usize) -> String {
+    let group = "<s:AttributeValue xmlns:xs=\"http://www.w3.org/2001/XMLSchema\" \
+        xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\" xsi:type=\"xs:string\">Year 7 Mathematics</s:AttributeValue>";
+    padded(xml, "", &format!("<s:Attribute Name=\"classes\">{}</s:Attribute>", group.repeat(count)))
+}
+
+fn padded(xml: &str, attributes: &str, content: &str) -> String {
+    let tag = format!("s:AttributeStatement {attributes}");
+    xml.replace("<s:AttributeStatement>", &format!("<{}>{content}", tag.trim_end()))
+}
+
+/// The costliest alterations of a signed response, beyond the limits and just within them, each with the cause of its
+/// refusal.
+pub(super) fn costly(signed: &str) -> Vec<(&'static str, &'static str, String)> {
+    let namespace = |letter: &str, length| format!("xmlns:n='{}'", letter.repeat(length));
+    let (elements, attributes) = ("<n:a/>".repeat(4_800), "<a n:a='' n:b='' n:c='' n:d='' n:e='' n:f='' n:g=''/>");
+    let many: String = (0..60).map(|number| format!("xmlns:n{number}='n' ")).collect();
+    let list = format!("<InclusiveNamespaces PrefixList='{}'/>", "a&#9;".repeat(3_000));
+    [
+        ("a long namespace on elements", "too_large", namespace("x", 16_000), elements.clone()),
+        ("a long namespace on attributes", "too_large", namespace("x", 16_000), attributes.repeat(100)),
+        ("a namespace that needs escaping", "too_large", namespace("\"", 200), elements.clone()),
+        ("many namespaces", "too_large", many, "<a/>".repeat(4_800)),
+        ("many inclusive prefixes", "too_large", namespace("x", 1), list + &elements),
+        ("too many attributes", "too_large", namespace("x", 1), attributes.repeat(4_000)),
+        ("too many instructions", "too_large", String::new(), "<?a?>".repeat(40_000)),
+        ("the most elements", "invalid_signature", namespace("x", 200), elements + &"x".repeat(185_000)),
+        ("the most attributes", "invalid_signature", namespace("x", 190), attributes.repeat(950)),
+    ]
+    .map(|(name, cause, attributes, content)| (name, cause, padded(signed, &attributes, &content)))
+    .into()
 }
