@@ -11,6 +11,7 @@ mod load;
 mod network;
 mod quality;
 mod recordings;
+mod saml;
 mod turn;
 mod webhooks;
 mod whiteboards;

@@ -1,5 +1,5 @@
-//! Measures or limits the CPU time of a server with a control group of its own: this includes all threads and children,
-//! even those that have ended (Linux `cgroup-v1/cpuacct.rst`, `cgroup-v2.rst`).
+//! Measures or limits a server's CPU time and memory with a control group of its own: this includes all threads and
+//! children, even those that have ended (Linux `cgroup-v1/cpuacct.rst`, `cgroup-v2.rst`).
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,6 +14,7 @@ const UNIFIED: (&str, &str) = ("/sys/fs/cgroup", "cgroup.controllers");
 const ACCOUNTING: &str = "/sys/fs/cgroup/cpuacct";
 const BANDWIDTH: &str = "/sys/fs/cgroup/cpu";
 const FREEZER: &str = "/sys/fs/cgroup/freezer";
+const MEMORY: &str = "/sys/fs/cgroup/memory";
 
 /// The prefix of all group names.
 const PREFIX: &str = "plenary-bench-";
@@ -37,7 +38,8 @@ fn create(parent: &Path) -> Result<PathBuf> {
 
 /// Removes the groups left behind by a killed benchmark. Call this only when no other benchmark is running.
 pub fn remove_stale() {
-    for entry in [ACCOUNTING, BANDWIDTH].into_iter().flat_map(|of| fs::read_dir(parent(of))).flatten().flatten() {
+    for entry in [ACCOUNTING, BANDWIDTH, MEMORY].into_iter().flat_map(|of| fs::read_dir(parent(of))).flatten().flatten()
+    {
         if entry.file_name().to_string_lossy().starts_with(PREFIX) {
             // A group that still has processes can't be removed.
             let _ = fs::remove_dir(entry.path());
@@ -109,6 +111,14 @@ impl Group {
     /// Creates an empty group that measures CPU time.
     pub fn new() -> Result<Self> {
         Ok(Self { folder: create(parent(ACCOUNTING))? })
+    }
+
+    /// Creates an empty group whose processes are killed if they allocate more than this.
+    pub fn with_memory(bytes: u64) -> Result<Self> {
+        let group = Self { folder: create(parent(MEMORY))? };
+        let file = group.folder.join(if is_unified() { "memory.max" } else { "memory.limit_in_bytes" });
+        fs::write(&file, bytes.to_string()).with_context(|| format!("can't write to {}", file.display()))?;
+        Ok(group)
     }
 
     /// Limits a process to `share` of a core in each `period`. The kernel refuses less than a millisecond per period.
