@@ -40,6 +40,9 @@ const MAX_FILES: usize = 20;
 /// parser buffers headers until they are complete.
 const MAX_BESIDE_FILES: usize = 4_000_000;
 
+/// The maximum size of a header within a form. Its parameters take twenty times as much once they are parsed.
+const MAX_HEADER_BYTES: usize = 128 * 1024;
+
 /// The content exceeds the maximum file size.
 #[derive(Debug, thiserror::Error)]
 #[error("the file is too large")]
@@ -91,6 +94,11 @@ pub(crate) async fn upload(
         while let Some(field) =
             form.next_field().await.map_err(|error| malformed_form(&error, has_text || !uploads.files.is_empty()))?
         {
+            if field.headers().values().any(|value| value.len() > MAX_HEADER_BYTES) {
+                let message =
+                    format!("a header in the form has over {MAX_HEADER_BYTES} bytes: use a shorter file name");
+                return Err(Problem::of_field(Code::ValidationFailed, "file", "too_large", message));
+            }
             // Skip form fields without a file name, such as the submit button.
             let Some(name) = field.headers().get(CONTENT_DISPOSITION).and_then(names::name_in) else {
                 has_text = true;
