@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import NamedTuple, TextIO
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
-from large_input import livekit, rest, signalling
+from large_input import headers, livekit, rest, sign_on, signalling, uploads
 from large_input.clients import ANSWERED, MARGIN, Probe, Unclear
 from routes import Node
 
@@ -30,8 +30,12 @@ PARTS = {
     "websocket": signalling.websocket,
     "socket-io": signalling.socket_io,
     "livekit": livekit.probes,
+    "sign-on": sign_on.probes,
+    "uploads": uploads.probes,
+    "headers": headers.probes,
 }
 SETTINGS = {
+    "http.proxies": '["127.0.0.1"]',
     "limits.anonymous_requests": 0,
     "limits.codes": 0,
     "streaming.spare_cpu_percent": 0,
@@ -129,6 +133,9 @@ def main() -> None:
             # Memory that the allocator keeps from one request would hide the needs of the next.
             node.environment |= {"MIMALLOC_PURGE_DELAY": "0", "MIMALLOC_ALLOW_THP": "0"}
             node.settings = {**node.settings, **SETTINGS}
+            if part == "sign-on":
+                node.settings["http.url"] = "http://localhost"
+                node.config.write_text(node.config.read_text() + sign_on.configuration(folder))
             with node:
                 node.bootstrap()
                 failures += run(node, part, options, journal)

@@ -41,12 +41,17 @@ class Probe:
 
 
 def request(port: int, user: str, method: str, path: str, body: bytes, kind: str) -> tuple[int, bytes]:
+    return exchange(port, method, path, body, {"Authorization": f"Bearer {user}", "Content-Type": kind})[:2]
+
+
+def exchange(port: int, method: str, path: str, body: bytes, headers: dict[str, str]) -> tuple[int, bytes, str]:
+    """The status, the body and the first cookie of the response."""
     with contextlib.closing(HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_SECONDS)) as connection:
         # The node may refuse a request before it has read the body.
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-            connection.request(method.upper(), path, body, {"Authorization": f"Bearer {user}", "Content-Type": kind})
+            connection.request(method.upper(), path, body, {name: value.encode() for name, value in headers.items()})
         response = connection.getresponse()
-        return response.status, response.read()
+        return response.status, response.read(), response.getheader("Set-Cookie", "").partition(";")[0]
 
 
 def refusal(error: Json) -> str:
