@@ -64,7 +64,9 @@ impl RtmpAddress {
         Ok(Self { is_secure, host, port: port.unwrap_or(usual_port), app: app.to_owned(), key: key.to_owned() })
     }
 
-    fn origin(&self) -> String {
+    /// The scheme, the host and the port, which are not secret.
+    #[must_use]
+    pub fn origin(&self) -> String {
         let (scheme, host, port) = (if self.is_secure { "rtmps" } else { "rtmp" }, &self.host, self.port);
         if host.contains(':') { format!("{scheme}://[{host}]:{port}") } else { format!("{scheme}://{host}:{port}") }
     }

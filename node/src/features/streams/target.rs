@@ -1,7 +1,10 @@
 //! Sends a stream to one RTMP server.
 //!
 //! ffmpeg speaks RTMP, but only to a loopback port of this node. The node resolves and checks the server's address,
-//! verifies its certificate, and copies the bytes. ffmpeg reads the key from a file, so it is in no process list.
+//! verifies its certificate, and copies the bytes. ffmpeg gets no part of the address, only [`placeholders`].
+
+mod loopback;
+mod placeholders;
 
 use std::convert::Infallible;
 use std::io;
@@ -22,6 +25,7 @@ use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::broadcast;
 use tokio::time::{Instant, sleep, timeout};
 
+use self::placeholders::Placeholders;
 use super::encoder::Flv;
 use super::shortened;
 use super::workspace::{Process, Workspace};
@@ -81,25 +85,24 @@ impl Target {
         let (first, tags) = self.flv.subscribe().await;
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let (workspace, _scratch) = self.workspace.nested()?;
-        let preset_file = workspace.folder.join("preset");
-        tokio::fs::write(&preset_file, preset(&self.address)).await?;
+        let placeholders = Placeholders::new(&self.address);
         let Process { mut ffmpeg, input, output } = workspace.start(&format!(
-            "-progress pipe:1 -analyzeduration 200000 -fpsprobesize 0 -threads 1 -f flv -i pipe:0 -c copy -fpre preset \
+            "-progress pipe:1 -analyzeduration 200000 -fpsprobesize 0 -threads 1 -f flv -i pipe:0 -c copy {} \
              -flvflags no_duration_filesize -f flv rtmp://{}",
+            placeholders.options(),
             listener.local_addr()?
         ))?;
         let relay = async {
-            let (client, _) = listener.accept().await?;
-            drop(listener);
-            tokio::fs::remove_file(preset_file).await?;
+            let client = loopback::accept_own(listener).await.context("ffmpeg can't connect to its node")?;
             let ((mut from_client, mut to_client), (mut from_server, mut to_server)) = (split(client), split(server));
             tokio::select! {
-                copied = copy(&mut from_client, &mut to_server) => copied,
-                copied = copy(&mut from_server, &mut to_client) => copied,
+                _ = placeholders.copy(&mut from_client, &mut to_server) => {}
+                _ = copy(&mut from_server, &mut to_client) => {}
             }
+            anyhow::Ok(CLOSED)
         };
         let problem = tokio::select! {
-            _ = relay => CLOSED,
+            problem = relay => problem?,
             problem = feed(input, first, tags) => problem,
             () = watch_progress(output, on_live) => CLOSED,
         };
@@ -141,13 +144,6 @@ fn explained(error: io::Error) -> anyhow::Error {
         Some(_) => anyhow!("the TLS handshake failed: check that the server offers rtmps:// on this port"),
         None => anyhow!("the server can't be reached: {}", error.kind()),
     }
-}
-
-/// ffmpeg's options for the real address. None of its parts has a line break.
-fn preset(RtmpAddress { is_secure, host, port, app, key }: &RtmpAddress) -> String {
-    let scheme = if *is_secure { "rtmps" } else { "rtmp" };
-    let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
-    format!("rtmp_app={app}\nrtmp_playpath={key}\nrtmp_tcurl={scheme}://{host}:{port}/{app}\n")
 }
 
 /// Returns the problem that has ended the feed.
