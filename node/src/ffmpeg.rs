@@ -1,6 +1,7 @@
 //! Runs the system's ffmpeg with limits, so that it only uses what calls don't need.
 
 pub(crate) mod layout;
+mod protocols;
 mod scratch;
 pub(crate) mod texts;
 pub(crate) mod trial;
@@ -80,7 +81,7 @@ pub(crate) struct Ffmpeg {
 
 impl Ffmpeg {
     /// Starts the ffmpeg executable `program` in a folder, with the priority of this thread. Its errors go to the file
-    /// `log` there.
+    /// `log` there. The arguments end with the only output, and never contain a user's text.
     pub(crate) fn start<'a>(
         program: &str,
         folder: &Path,
@@ -90,7 +91,7 @@ impl Ffmpeg {
     ) -> io::Result<Self> {
         let log = folder.join(log);
         let mut command = Command::new(program);
-        command.args(GENERAL).args(arguments).current_dir(folder).kill_on_drop(true);
+        command.args(GENERAL).args(protocols::restricted(arguments)).current_dir(folder).kill_on_drop(true);
         command.stdin(input).stdout(Stdio::piped()).stderr(File::create(&log)?);
         let inputs = command.as_std().get_args().filter(|argument| *argument == "-i").count() as u64;
         Ok(Self { process: command.spawn()?, log, inputs })
