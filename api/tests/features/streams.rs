@@ -178,6 +178,26 @@ async fn captions_need_the_consent_of_their_speaker_and_expire() {
 }
 
 #[tokio::test]
+async fn captions_mark_guests() {
+    let scene = Scene::new().await;
+    let (_host, world) = (scene.join("host").await, &scene.open.world);
+    start(&scene).await;
+    let path = |rest: &str| format!("meeting/{}/{rest}", scene.meeting);
+    let place = succeed(world, "POST", &path("join"), None, json!({"participant_name": "Sam"})).await;
+    let (mut guest, token) = (scene.open.connect().await, place["access_token"].as_str());
+    guest.ask(json!({"type": "join", "token": token, "meeting": scene.meeting})).await;
+    succeed(world, "POST", &path("stream/consent"), token, json!({"consent": true})).await;
+    let mut feed =
+        CaptionFeed::new(&world.services.room_bus, &world.directory.read_local(), scene.meeting.parse().unwrap());
+    for interim in [true, false] {
+        let line = json!({"text": "Hello", "participant_id": place["participant_id"], "interim": interim});
+        scene.get("host", "POST", "captions", json!({"captions": [line]})).await;
+    }
+    let file = String::from_utf8(feed.poll(&world.directory.read_local(), Timestamp::from_millis(0)).unwrap()).unwrap();
+    assert_eq!(file.matches(r#""name":"(Guest) Sam""#).count(), 2, "{file}");
+}
+
+#[tokio::test]
 async fn captions_leave_out_words_that_may_have_been_spoken_without_consent() {
     let scene = Scene::new().await;
     let ([mut host, mut bob], world) = ([scene.join("host").await, scene.join("bob").await], &scene.open.world);

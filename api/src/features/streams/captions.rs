@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use plenary_directory::model::{MediaKind, MeetingId, MeetingStatus, Participant, ParticipantId, Timestamp};
+use plenary_directory::model::{
+    DuplicateNames, MediaKind, MeetingId, MeetingStatus, Participant, ParticipantId, Timestamp,
+};
 use plenary_directory::state::State;
 use plenary_protocol::Push;
 use serde::Serialize;
@@ -80,11 +82,15 @@ impl CaptionFeed {
             for one in captions {
                 let speaker = one.participant.and_then(|id| id.parse().ok());
                 let Ok(start) = serde_json::from_value(one.start.into()) else { continue };
-                self.add(start, Line { at, name: one.name, text: one.text, speaker });
+                self.add(state, start, Line { at, name: one.name, text: one.text, speaker });
             }
         }
         for (_, one) in state.captions_after(meeting, self.revision).filter(|(_, one)| one.room.is_none()) {
-            self.add(one.start, Line { at, name: one.name.clone(), text: one.text.clone(), speaker: one.participant });
+            self.add(
+                state,
+                one.start,
+                Line { at, name: one.name.clone(), text: one.text.clone(), speaker: one.participant },
+            );
         }
         self.revision = state.revision();
         let before = self.lines.len();
@@ -96,12 +102,15 @@ impl CaptionFeed {
         is_changed.then(|| json!({"lines": self.lines}).to_string().into_bytes())
     }
 
-    fn add(&mut self, start: Timestamp, line: Line) {
+    fn add(&mut self, state: &State, start: Timestamp, mut line: Line) {
         let had_agreed = |id| self.consents.get(&id).is_some_and(|since| *since <= start);
         let all_had_agreed = self.speaker_needed_until.is_some_and(|until| until <= line.at);
         if line.speaker.map_or(all_had_agreed, had_agreed) {
             if self.lines.len() == LINES_MAX {
                 self.lines.pop_front();
+            }
+            if line.speaker.is_some_and(|id| state.is_unverified(self.meeting, id)) {
+                line.name.insert_str(0, DuplicateNames::GUEST_MARK);
             }
             self.lines.push_back(line);
             self.is_changed = true;

@@ -1,6 +1,6 @@
 //! Decides who and what a stream shows.
 
-use plenary_directory::model::{MeetingId, MeetingStatus, Participant, ParticipantId, Source};
+use plenary_directory::model::{DuplicateNames, MeetingId, MeetingStatus, Participant, ParticipantId, Source};
 use plenary_directory::state::State;
 
 use super::CANVAS;
@@ -53,7 +53,13 @@ pub(super) fn people(state: &State, meeting: MeetingId) -> Vec<Person> {
             one.session.iter().filter(|session| session.livekit.as_ref().is_none_or(|client| !client.is_restricted()));
         let tracks = session.flat_map(|session| &session.tracks);
         let sources = tracks.filter(|track| !track.muted).map(|track| track.source).collect();
-        Person { id: one.id, name: one.name.clone(), sources, is_spotlighted: one.spotlighted_at.is_some() }
+        let mark = if one.is_unverified() { DuplicateNames::GUEST_MARK } else { "" };
+        Person {
+            id: one.id,
+            name: format!("{mark}{}", one.name),
+            sources,
+            is_spotlighted: one.spotlighted_at.is_some(),
+        }
     };
     state.connected(meeting).filter(|one| one.room.is_none() && state.may_stream(meeting, one.id)).map(person).collect()
 }
