@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_directory::model::{ObjectId, Timestamp};
 use serde::Serialize;
@@ -14,6 +14,11 @@ use super::progress::Progress;
 use super::repository::Repository;
 use crate::storage::Amount;
 
+pub(crate) const DAY_MS: i64 = 86_400_000;
+
+/// A pause between backups that exceeds all earlier ones by this much looks like a jump of the clock.
+const JUMP_MS: i64 = 7 * DAY_MS;
+
 /// Which backups to keep. A backup is kept if either rule applies to it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Keep {
@@ -21,6 +26,8 @@ pub(crate) struct Keep {
     pub(crate) last: usize,
     /// The backups from this time on.
     pub(crate) since: Option<Timestamp>,
+    /// The current time, which must fit the times of the backups. `None` if the operator has confirmed it.
+    pub(crate) now: Option<Timestamp>,
 }
 
 /// What a prune deletes.
@@ -60,7 +67,11 @@ pub(crate) async fn prune(repository: &Repository, keep: Keep, progress: &Progre
 async fn plan(repository: &Repository, keep: Keep) -> anyhow::Result<(Pruned, BTreeMap<ObjectId, u64>)> {
     let mut deleted = repository.names().await?;
     let recent = keep.since.map_or(0, |since| deleted.iter().filter(|name| name.0 >= since).count());
-    let kept = deleted.split_off(deleted.len().saturating_sub(keep.last.max(recent).max(1)));
+    let count = deleted.len().saturating_sub(keep.last.max(recent).max(1));
+    if let Some(now) = keep.now.filter(|_| count > 0) {
+        check_clock(&deleted, keep, now)?;
+    }
+    let kept = deleted.split_off(count);
     let mut unused = repository.objects().await?;
     for name in &kept {
         let manifest = repository.read_manifest(*name).await;
@@ -71,4 +82,49 @@ async fn plan(repository: &Repository, keep: Keep) -> anyhow::Result<(Pruned, BT
         }
     }
     Ok((Pruned { kept, deleted, freed: Amount::of(unused.values().copied()) }, unused))
+}
+
+/// Fails if a wrong clock may make recent backups look old. `names` begins with the oldest.
+fn check_clock(names: &[Name], keep: Keep, now: Timestamp) -> anyhow::Result<()> {
+    if let Some(newest) = names.last() {
+        ensure!(
+            newest.0.millis() <= now.millis() + DAY_MS,
+            "nothing was deleted, because backup {newest} is from the future: correct the clock, or delete its file"
+        );
+    }
+    // The backup just before a prune has the same wrong time, so a backup confirms the time only after a day.
+    let yesterday = now.millis() - DAY_MS;
+    let earlier = &names[..names.partition_point(|name| name.0.millis() <= yesterday)];
+    let usual = earlier.windows(2).map(|pair| pair[1].0.millis() - pair[0].0.millis()).max().unwrap_or(0);
+    if let Some(latest) = earlier.last().filter(|_| keep.since.is_some()) {
+        ensure!(
+            yesterday - latest.0.millis() <= usual + JUMP_MS,
+            "nothing was deleted, because the time has jumped since backup {latest}: correct the clock, or add \
+             --confirm-time if it is right"
+        );
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_jump_of_the_clock_differs_from_rare_backups() {
+        let day = |number: i64| Timestamp::from_millis(number * DAY_MS);
+        for (days, today, is_plausible) in [
+            (&[1, 2, 3][..], 3, true),
+            (&[1, 8], 8, true),
+            (&[1, 29, 60], 60, true),
+            (&[1, 2, 3], 400, false),
+            (&[1, 2, 400], 400, false),
+            (&[1, 2, 400, 401], 401, true),
+            (&[1, 2, 400], 3, false),
+        ] {
+            let names: Vec<Name> = days.iter().map(|number| Name(day(*number))).collect();
+            let keep = Keep { last: 1, since: Some(day(today - 1)), now: None };
+            assert_eq!(check_clock(&names, keep, day(today)).is_ok(), is_plausible, "{days:?} on day {today}");
+        }
+    }
 }

@@ -25,13 +25,13 @@ use super::create::{Created, create};
 use super::manifest::{Entry, Manifest, Name};
 use super::place::{Place, content_of};
 use super::progress::Progress;
-use super::prune::{Keep, prune};
+use super::prune::{DAY_MS, Keep, prune};
 use super::repository::Repository;
 use super::socket::{self, Request};
 use super::verify::verify;
 use crate::link::Identity;
 
-const NEWEST_ONLY: Keep = Keep { last: 1, since: None };
+const NEWEST_ONLY: Keep = Keep { last: 1, since: None, now: None };
 
 /// Object `n` consists of 100 bytes with the value `n`.
 fn entry(n: u8) -> Entry {
@@ -224,11 +224,13 @@ async fn a_prune_deletes_what_only_old_backups_need() {
     }
     let unfinished = setup.path(&format!("{}#1", object_file(1)));
     fs::write(&unfinished, "left by a killed backup").unwrap();
-    assert_eq!(setup.prune(Keep { last: 3, since: Some(names[2].0) }).await.unwrap(), []);
+    assert_eq!(setup.prune(Keep { last: 3, since: Some(names[2].0), now: None }).await.unwrap(), []);
     assert!(!unfinished.exists());
-    assert_eq!(setup.prune(Keep { last: 1, since: Some(names[1].0) }).await.unwrap(), [names[0]]);
+    let next_year = Some(Timestamp::from_millis(names[2].0.millis() + 365 * DAY_MS));
+    assert!(refusal(setup.prune(Keep { last: 1, since: next_year, now: next_year }).await).contains("--confirm-time"));
+    assert_eq!(setup.prune(Keep { last: 1, since: Some(names[1].0), now: None }).await.unwrap(), [names[0]]);
     assert_eq!([1, 2, 3, 4].map(|n| setup.has(n)), [true, false, true, true]);
-    assert_eq!(setup.prune(Keep { last: 0, since: None }).await.unwrap(), [names[1]]);
+    assert_eq!(setup.prune(Keep { last: 0, since: None, now: None }).await.unwrap(), [names[1]]);
     assert_eq!(setup.faults().await, "");
 
     fs::write(setup.path(&format!("backups/{}", names[2])), "damaged").unwrap();

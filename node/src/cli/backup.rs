@@ -14,14 +14,12 @@ use crate::backup::create::create;
 use crate::backup::last_success;
 use crate::backup::manifest::Name;
 use crate::backup::place::Place;
-use crate::backup::prune::{self, Keep};
+use crate::backup::prune::{self, DAY_MS, Keep};
 use crate::backup::verify::verify;
 use crate::clock::now;
 
 /// The exit code of a backup that was written, but lacks objects that the cluster could not read.
 const INCOMPLETE: u8 = 3;
-
-const DAY_MS: i64 = 86_400_000;
 
 /// Back up the cluster while meetings run.
 #[derive(Debug, Args)]
@@ -69,6 +67,9 @@ struct Prune {
     /// Keep this many of the newest backups, whatever their age.
     #[arg(long, value_name = "COUNT", group = "keep")]
     keep_last: Option<usize>,
+    /// Delete even if the times of the backups suggest that the clock is wrong.
+    #[arg(long)]
+    confirm_time: bool,
     /// Only show what would be deleted.
     #[arg(long)]
     dry_run: bool,
@@ -160,7 +161,7 @@ impl Prune {
         let options = &self.repository;
         let repository = options.open().await?;
         let since = self.keep_days.map(|days| Timestamp::from_millis(now().millis() - i64::from(days) * DAY_MS));
-        let keep = Keep { last: self.keep_last.unwrap_or(1), since };
+        let keep = Keep { last: self.keep_last.unwrap_or(1), since, now: (!self.confirm_time).then(now) };
         let (pruned, verb) = if self.dry_run {
             (prune::dry_run(&repository, keep).await?, "would delete")
         } else {
