@@ -26,6 +26,9 @@ async fn a_clear_name_is_applied_with_a_warning() {
     }
     let answer = create(&world, json!({"waiting_room_enabled": true, "allowGuests": false})).await;
     assert_eq!(answer.json()["data"]["guests_allowed"], false);
+    let answer = create(&world, json!({"features": {"audioEnabled": false}})).await.json();
+    assert_eq!(answer["data"]["features"]["audio_enabled"], false, "{answer}");
+    assert_eq!(answer["warnings"][0]["path"], "features.audioEnabled");
 
     let admin = world.token_with("root", "campus_123", Some("admin"));
     let key = json!({"name": "App", "expiresAt": "2090-01-01T00:00:00Z"});
@@ -48,6 +51,16 @@ async fn an_unclear_name_is_refused() {
         (json!({"waiting_room_disabled": false}), "waiting_room_disabled"),
         (json!({"noGuests": true}), "noGuests"),
         (json!({"end_to_end_encryption": true}), "end_to_end_encryption"),
+        (json!({"guest_access": 0}), "guest_access"),
+        (json!({"guests": false}), "guests"),
+        (json!({"approval": "manual"}), "approval"),
+        (json!({"features": {"encryption": true}}), "features.encryption"),
+        (json!({"privateChat": "hosts"}), "privateChat"),
+        (json!({"chat_histroy": "hidden"}), "chat_histroy"),
+        (json!({"settings": {"recording_access": "play"}}), "settings.recording_access"),
+        (json!({"attendeePermissions": {"chat": false}}), "attendeePermissions"),
+        (json!({"attendee_permissions": {"unmut": false}}), "attendee_permissions.unmut"),
+        (json!({"recording_config": {"retentionDays": 7}}), "recording_config.retentionDays"),
     ] {
         let answer = create(&world, fields).await;
         assert_eq!((answer.status, answer.paths()), (StatusCode::BAD_REQUEST, vec![path.to_owned()]));
@@ -63,6 +76,8 @@ async fn a_wrong_name_removes_no_protection_and_other_fields_are_still_ignored()
     for body in [
         json!({"meetingPassword": null, "password": "", "guestsAllowed": true, "lobby": false}),
         json!({"blocked": true, "guests": [], "waiting_room_message": "Hi", "meeting_meta_data": {"password": "b"}}),
+        json!({"is_guest": false, "guests": 0, "approval": "pending", "recording_config": {"encryption": true}}),
+        json!({"privateChat": "everyone", "features": {"chatEnabled": true}, "course": {"features": {"quiz": false}}}),
         meeting,
     ] {
         let answer = update(&body).await;
@@ -70,4 +85,31 @@ async fn a_wrong_name_removes_no_protection_and_other_fields_are_still_ignored()
         assert_eq!(flags, [true, false, false].map(Some), "{answer}");
     }
     assert_eq!(update(&json!({"isLocked": true})).await["data"]["locked"], true);
+}
+
+#[tokio::test]
+async fn a_mistake_does_not_open_a_policy() {
+    let world = World::new();
+    let admin = world.token_with("root", "campus_123", Some("admin"));
+    let ask = async |method: &str, body: Option<&Value>| world.ask(method, "/api/policy", Some(&admin), body).await;
+    let mut school = ask("GET", None).await.json()["data"]["presets"]["school"].take();
+    school["comment"] = "Agreed in May".into();
+    let saved = ask("PUT", Some(&school)).await.json();
+    assert_eq!(ask("PUT", None).await.paths(), ["body"]);
+    for (body, path) in [
+        (saved["data"].clone(), "body"),
+        (saved, "body"),
+        (json!({"preset": "school"}), "body"),
+        (json!({"preset": "school", "domains": ["school.example"]}), "body"),
+        (json!({"colour": "red", "confirm_deletion": true}), "body"),
+        (json!({"guests": [], "rolse": []}), "rolse"),
+        (json!({"guests": [], "otherRoles": []}), "otherRoles"),
+        (json!({"guests": [], "private_chat": "hosts"}), "private_chat"),
+        (json!({"meeting_defaults": {"lobby": true}}), "meeting_defaults.lobby"),
+        (json!({"retention": {"meetingDays": 30}}), "retention.meetingDays"),
+    ] {
+        assert_eq!(ask("PUT", Some(&body)).await.paths()[0], path, "{body}");
+    }
+    assert_eq!(ask("GET", None).await.json()["data"]["preset"], "school");
+    assert_eq!(ask("PUT", Some(&json!({}))).await.json()["data"]["preset"], "open");
 }

@@ -12,7 +12,7 @@ use crate::app::App;
 use crate::http::body::JsonObject;
 use crate::http::caller::Admin;
 use crate::http::endpoint::{Access, Endpoint};
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::path::Path;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, Created, MessageResponse};
@@ -107,7 +107,7 @@ fn read_key(fields: &mut Fields<'_>) -> Option<(String, bool)> {
     fields.about("name", "The name of the application.");
     fields.about("auto_create", "Whether a join creates its room. If not, that needs `roomCreate`. Default: `true`.");
     let name = fields.text("name", 1..=100);
-    let restricts_creation = fields.boolean("auto_create") == Some(false);
+    let restricts_creation = fields.protective(Protective::when("auto_create", false), Fields::boolean) == Some(false);
     Some((fields.require("name", name)?, restricts_creation))
 }
 

@@ -18,6 +18,8 @@ use plenary_input::text::shortened;
 use plenary_protocol::FieldError;
 use serde_json::{Map, Value};
 
+pub(crate) use protective::Protective;
+use protective::Sent;
 use schema::SchemaBuilder;
 pub(crate) use values::{as_integer, text_error};
 use values::{is_blank, text_schema};
@@ -44,6 +46,8 @@ pub(crate) struct Fields<'a> {
     unknown: Vec<FieldError>,
     /// The names under which misspelt [`protective`] fields were sent.
     aliases: BTreeMap<&'static str, &'a str>,
+    /// The fields that may be misspelt protective ones, once they have been collected.
+    candidates: Option<Vec<Sent<'a>>>,
     /// The fields that were sent and have a description, so their names are no misspellings.
     described: Vec<&'a str>,
     /// The number of at signs in the lists of people that were read.
@@ -64,6 +68,7 @@ impl<'a> Fields<'a> {
             known: RefCell::new(BTreeSet::new()),
             unknown: Vec::new(),
             aliases: BTreeMap::new(),
+            candidates: None,
             described: Vec::new(),
             at_signs: 0,
             builder: None,
@@ -115,6 +120,11 @@ impl<'a> Fields<'a> {
             let message = format!("`{written}` is not a known field: rename it to `{name}`, or leave it out");
             self.add_error(written, "unknown_field", message);
         }
+    }
+
+    /// Whether there are fields, but none of those that were described so far.
+    pub(crate) fn has_only_unknown(&self) -> bool {
+        self.described.is_empty() && !self.object.is_empty()
     }
 
     /// Returns all errors.

@@ -30,7 +30,7 @@ use crate::app::App;
 use crate::auth::audit::AuditContext;
 use crate::http::caller::Admin;
 use crate::http::endpoint::{Access, Endpoint};
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
 use crate::http::query::{Parameters, parameters};
@@ -259,12 +259,11 @@ fn errors(faults: Vec<Fault>) -> Vec<FieldError> {
 }
 
 fn read_options(fields: &mut Fields<'_>) -> Options {
-    fields.protect(&["dry_run"]);
     fields.about("dry_run", "Whether to only report what the import would do. Default: `false`.");
     fields
         .about("list_faults", "Whether a dry run lists faulty rows in `faults` instead of failing. Default: `false`.");
     Options {
-        is_dry_run: fields.boolean("dry_run").unwrap_or(false),
+        is_dry_run: fields.protective(Protective::when("dry_run", true).hints("dry"), Fields::boolean).unwrap_or(false),
         lists_faults: fields.boolean("list_faults").unwrap_or(false),
         sends_email: read_send_email(fields),
         encoding: read_encoding(fields),

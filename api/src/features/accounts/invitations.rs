@@ -14,7 +14,7 @@ use crate::auth::{self, AccountToken, User};
 use crate::client_address::ClientAddress;
 use crate::http::body::JsonObject;
 use crate::http::caller::{Admin, count_anonymous};
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::origin::Site;
 use crate::http::path::Path;
 use crate::http::problem::{Code, Problem};
@@ -162,13 +162,12 @@ fn email_of(invitation: &Invitation, given: Option<String>) -> Result<String, Pr
 
 pub(crate) fn read_body(fields: &mut Fields<'_>) -> Option<NewInvitation> {
     fields.about("email", "The email address of the invited person.");
-    fields.protect(&["expires_at"]);
     fields.about("expires_at", "When the invitation expires.");
     // The administrator must set the address, because the account gains access to every meeting that invites this
     // address.
     let email = fields.mailbox("email").map(|mailbox| mailbox.address);
     let email = fields.require("email", email);
-    let (user_type, expires_at) = (people::user_type(fields), fields.time("expires_at"));
+    let (user_type, expires_at) = (people::user_type(fields), fields.protective(Protective::EXPIRES_AT, Fields::time));
     fields.about("name", "The name of the invited person, who can change it when they accept.");
     let (name, sends_email) = (fields.text("name", 0..=100).filter(|name| !name.is_empty()), read_send_email(fields));
     email.map(|email| NewInvitation { email, name, user_type, expires_at, sends_email })

@@ -14,7 +14,7 @@ use super::view::{ApiKeyView, CreatedApiKey};
 use crate::app::App;
 use crate::http::body::JsonObject;
 use crate::http::caller::Admin;
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::page::Page;
 use crate::http::path::Path;
 use crate::http::problem::Problem;
@@ -115,11 +115,10 @@ pub(crate) async fn revoke(app: App, Admin(user): Admin, Path(id): Path<String>)
 pub(crate) fn read_body(fields: &mut Fields<'_>) -> Option<NewKey> {
     fields.about("name", "The name of the application.");
     fields.about("user_id", "The user that the key acts as. Default: a new user for this key.");
-    fields.protect(&["expires_at"]);
     fields.about("expires_at", "When the key expires.");
     let name = fields.text("name", 1..=100);
     let user = people::user_id(fields);
     let user_type = people::user_type(fields);
-    let expires_at = fields.time("expires_at");
+    let expires_at = fields.protective(Protective::EXPIRES_AT, Fields::time);
     fields.require("name", name).map(|name| NewKey { name, user, user_type, expires_at })
 }

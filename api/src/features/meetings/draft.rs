@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 
 use crate::features::recordings::shares::RECORDING_ACCESSES;
 use crate::features::scheduling::co_hosts;
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 
 /// The maximum length of `meeting_meta_data` in bytes of JSON.
 const MAX_META_BYTES: usize = 16 * 1024;
@@ -32,11 +32,23 @@ const MAX_OCCURRENCES: usize = 366;
 
 const TYPES: [(&str, MeetingType); 3] =
     [("instant", MeetingType::Instant), ("scheduled", MeetingType::Scheduled), ("recurring", MeetingType::Recurring)];
-pub(crate) const PRIVATE_CHATS: [(&str, PrivateChat); 2] =
-    [("everyone", PrivateChat::Everyone), ("hosts", PrivateChat::Hosts)];
-pub(crate) const CHAT_HISTORIES: [(&str, ChatHistory); 2] =
-    [("visible", ChatHistory::Visible), ("hidden", ChatHistory::Hidden)];
+const PRIVATE_CHATS: [(&str, PrivateChat); 2] = [("everyone", PrivateChat::Everyone), ("hosts", PrivateChat::Hosts)];
+const CHAT_HISTORIES: [(&str, ChatHistory); 2] = [("visible", ChatHistory::Visible), ("hidden", ChatHistory::Hidden)];
 const STORAGES: [(&str, &str); 2] = [("local", "local"), ("cloud", "cloud")];
+
+const PASSWORD: Protective = Protective::with_text("meeting_password")
+    .synonyms("password passcode meetingpasscode")
+    .hints("password passcode passwd pass pwd pw pin");
+pub(crate) const WAITING_ROOM: Protective = Protective::when("waiting_room_enabled", true)
+    .synonyms("waitingroom enablewaitingroom")
+    .hints("waiting waitingroom lobby");
+const HOST_APPROVAL: Protective =
+    Protective::when("require_host_approval", true).synonyms("hostapproval requireapproval").hints("approval approve");
+pub(crate) const GUESTS_ALLOWED: Protective =
+    Protective::when("guests_allowed", false).synonyms("allowguests").hints("guest guests");
+const LOCKED: Protective = Protective::when("locked", true).synonyms("islocked").hints("lock locked loked lockd");
+const E2EE: Protective =
+    Protective::when("e2ee", true).synonyms("e2eeenabled").hints("e2ee e2e ee2e encrypt encrypted encryption");
 
 /// The fields of the request. `None` if a field is absent.
 #[derive(Debug, Default)]
@@ -135,14 +147,6 @@ impl Draft {
         );
         fields.about("recording_config", "The recorded content and its retention period.");
         fields.about("recurrence", "The schedule of a recurring meeting; `null` for a single meeting.");
-        fields.protect(&[
-            "meeting_password",
-            "waiting_room_enabled",
-            "require_host_approval",
-            "guests_allowed",
-            "locked",
-            "e2ee",
-        ]);
         let draft = Self {
             name: fields.text("meeting_name", 1..=200),
             description: or_empty(fields, "meeting_description", |fields, name| fields.paragraphs(name, 0..=5000)),
@@ -157,18 +161,26 @@ impl Draft {
             max_participants: fields
                 .integer("max_participants", 1..=MAX_PARTICIPANTS.into())
                 .and_then(|number| u32::try_from(number).ok()),
-            password: password(fields),
-            waiting_room_enabled: fields.boolean("waiting_room_enabled"),
-            require_host_approval: fields.boolean("require_host_approval"),
-            guests_allowed: fields.boolean("guests_allowed"),
-            locked: fields.boolean("locked"),
-            e2ee: fields.boolean("e2ee"),
-            features: fields.object("features", |inner| features(inner, current.features)),
-            permissions: fields.object("attendee_permissions", permissions).unwrap_or_default(),
-            private_chat: fields.choice("private_chat", &PRIVATE_CHATS),
-            chat_history: fields.choice("chat_history", &CHAT_HISTORIES),
-            recording: fields.object("recording_config", |inner| recording(inner, &current.recording)),
-            recording_access: fields.choice("recording_access", &RECORDING_ACCESSES),
+            password: fields.protective(PASSWORD, password),
+            waiting_room_enabled: fields.protective(WAITING_ROOM, Fields::boolean),
+            require_host_approval: fields.protective(HOST_APPROVAL, Fields::boolean),
+            guests_allowed: fields.protective(GUESTS_ALLOWED, Fields::boolean),
+            locked: fields.protective(LOCKED, Fields::boolean),
+            e2ee: fields.protective(E2EE, Fields::boolean),
+            features: fields.protective(Protective::when("features", false), |fields, name| {
+                fields.object(name, |inner| features(inner, current.features))
+            }),
+            permissions: fields
+                .protective(Protective::when("attendee_permissions", false), |fields, name| {
+                    fields.object(name, permissions)
+                })
+                .unwrap_or_default(),
+            private_chat: read_private_chat(fields),
+            chat_history: read_chat_history(fields),
+            recording: fields.protective(Protective::when("recording_config", false), |fields, name| {
+                fields.object(name, |inner| recording(inner, &current.recording))
+            }),
+            recording_access: read_recording_access(fields),
             recurrence: fields.removable("recurrence", |fields| {
                 fields.object("recurrence", |inner| recurrence(inner, current.recurrence.as_ref())).flatten()
             }),
@@ -192,6 +204,27 @@ impl Draft {
         }
         draft
     }
+}
+
+pub(crate) fn read_private_chat(fields: &mut Fields<'_>) -> Option<PrivateChat> {
+    fields
+        .protective(Protective::unless("private_chat", "everyone"), |fields, name| fields.choice(name, &PRIVATE_CHATS))
+}
+
+pub(crate) fn read_chat_history(fields: &mut Fields<'_>) -> Option<ChatHistory> {
+    fields
+        .protective(Protective::unless("chat_history", "visible"), |fields, name| fields.choice(name, &CHAT_HISTORIES))
+}
+
+pub(crate) fn read_recording_access(fields: &mut Fields<'_>) -> Option<RecordingAccess> {
+    fields.protective(Protective::unless("recording_access", "tracks"), |fields, name| {
+        fields.choice(name, &RECORDING_ACCESSES)
+    })
+}
+
+/// Reads a boolean that forbids something if it is `false`.
+pub(crate) fn read_switch(fields: &mut Fields<'_>, name: &'static str) -> Option<bool> {
+    fields.protective(Protective::when(name, false), Fields::boolean)
 }
 
 /// Reads a field, and treats `null` as the type's empty value.
@@ -284,8 +317,8 @@ fn remove_server_key(mut object: Map<String, Value>) -> String {
     Value::Object(object).to_string()
 }
 
-fn password(fields: &mut Fields<'_>) -> Option<Option<String>> {
-    let password = fields.removable("meeting_password", |fields| fields.password("meeting_password", 0..=128));
+fn password(fields: &mut Fields<'_>, name: &str) -> Option<Option<String>> {
+    let password = fields.removable(name, |fields| fields.password(name, 0..=128));
     password.map(|password| password.filter(|text| !text.is_empty()))
 }
 
@@ -299,7 +332,7 @@ fn features(fields: &mut Fields<'_>, current: Features) -> Features {
     fields.about("whiteboard_enabled", "Participants can use whiteboards and annotate shared screens.");
     fields.about("hand_raise_enabled", "Stored with the meeting; has no effect yet.");
     fields.about("questions_enabled", "Participants can ask questions.");
-    let mut read = |name, old| fields.boolean(name).unwrap_or(old);
+    let mut read = |name, old| read_switch(fields, name).unwrap_or(old);
     Features {
         video_enabled: read("video_enabled", current.video_enabled),
         audio_enabled: read("audio_enabled", current.audio_enabled),
@@ -321,7 +354,7 @@ fn permissions(fields: &mut Fields<'_>) -> BTreeMap<Permission, bool> {
     fields.about("react", "Attendees can send reactions.");
     fields.about("share_files", "Attendees can send files in the chat.");
     fields.about("draw", "Attendees can draw on whiteboards and shared screens.");
-    let read = |permission: Permission| Some((permission, fields.boolean(permission_name(permission))?));
+    let read = |permission: Permission| Some((permission, read_switch(fields, permission_name(permission))?));
     Permission::ALL.into_iter().filter_map(read).collect()
 }
 
@@ -346,13 +379,15 @@ fn recording(fields: &mut Fields<'_>, current: &RecordingConfig) -> RecordingCon
     fields.about("record_chat", "Include the public chat messages in the recording.");
     fields.about("storage_location", "Has no effect: recordings always use the cluster's file storage.");
     fields.about("retention_days", "Days to keep a recording after its end. Default: the cluster's setting.");
-    let mut read = |name, old| fields.boolean(name).unwrap_or(old);
+    let mut read = |name, old| read_switch(fields, name).unwrap_or(old);
     let auto_record = read("auto_record", current.auto_record);
     let record_video = read("record_video", current.record_video);
     let record_audio = read("record_audio", current.record_audio);
     let record_chat = read("record_chat", current.record_chat);
     let storage = fields.choice("storage_location", &STORAGES).unwrap_or(&current.storage_location).to_owned();
-    let days = fields.removable("retention_days", |fields| fields.integer("retention_days", 1..=3650));
+    let days = fields.protective(Protective::always("retention_days"), |fields, name| {
+        fields.removable(name, |fields| fields.integer(name, 1..=3650))
+    });
     RecordingConfig {
         auto_record,
         record_video,

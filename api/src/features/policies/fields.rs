@@ -7,9 +7,10 @@ use plenary_directory::model::{
 };
 
 use super::view::RetentionLimits;
-use crate::features::meetings::draft::{CHAT_HISTORIES, PRIVATE_CHATS};
-use crate::features::recordings::shares::RECORDING_ACCESSES;
-use crate::http::fields::Fields;
+use crate::features::meetings::draft::{
+    GUESTS_ALLOWED, WAITING_ROOM, read_chat_history, read_private_chat, read_recording_access, read_switch,
+};
+use crate::http::fields::{Fields, Protective};
 use crate::input::{address, text};
 
 /// The maximum numbers of roles and domains, and the maximum length of their names in characters.
@@ -23,6 +24,9 @@ const _: () = assert!((ROLES_MAX + DOMAINS_MAX) * 4 * NAME_MAX <= 28 * 1024);
 /// The longest retention period, as in the preview.
 const DAYS_MAX: u64 = 36_500;
 
+pub(super) const NO_POLICY: &str = "the body is not a policy, and would allow everything: send the fields of `policy`, or of \
+    one of the `presets`, from GET /api/policy";
+
 /// Returns the policy, and whether the caller accepts that it deletes data.
 pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (Policy, bool) {
     fields.about("roles", "The rights of each role, which is a `user_type` in any letter case.");
@@ -34,9 +38,12 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
     fields.about("retention", "How many days data is kept, within the operator's limits.");
     fields.about("engagement_scores", "Whether attendance and analytics have engagement scores.");
     fields.about("idle_minutes", "The time without activity after which a sign-in expires. Default: never.");
+    check_shape(fields);
     fields.about("confirm_deletion", "Required if a shorter retention period makes data due for deletion.");
     let open = Preset::Open.policy();
-    let roles = fields.list("roles", ROLES_MAX, |fields, path, item| fields.nested(path, item, read_role).flatten());
+    let roles = fields.protective(Protective::always("roles"), |fields, name| {
+        fields.list(name, ROLES_MAX, |fields, path, item| fields.nested(path, item, read_role).flatten())
+    });
     let mut roles = roles.unwrap_or_default();
     roles.sort_by(|one, other| one.role.cmp(&other.role));
     if let Some([twice, _]) = roles.windows(2).find(|pair| pair[0].role == pair[1].role) {
@@ -44,19 +51,45 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
         fields.add_error("roles", "duplicate", message);
     }
     let settings = LockableSetting::ALL.map(|setting| (setting.name(), setting));
+    let locked = fields.protective(Protective::always("locked"), |fields, name| fields.choices(name, &settings));
+    let retention = fields.protective(Protective::always("retention").hints("retention"), |fields, name| {
+        fields.object(name, |fields| read_retention(fields, limits))
+    });
+    // Clients report activity once a minute, so less would sign out people who are active.
+    let idle_minutes =
+        fields.protective(Protective::always("idle_minutes"), |fields, name| fields.integer(name, 5..=1440));
     let policy = Policy {
         roles,
-        other_roles: read_rights(fields, "other_roles").unwrap_or(open.other_roles),
-        guests: read_rights(fields, "guests").unwrap_or(open.guests),
+        other_roles: fields.protective(Protective::always("other_roles"), read_rights).unwrap_or(open.other_roles),
+        guests: fields.protective(Protective::always("guests"), read_rights).unwrap_or(open.guests),
         domains: read_domains(fields),
-        meeting_defaults: fields.object("meeting_defaults", read_defaults).unwrap_or_default(),
-        locked: fields.choices("locked", &settings).into_iter().flatten().collect(),
-        retention: fields.object("retention", |fields| read_retention(fields, limits)).unwrap_or_default(),
-        engagement_scores: fields.boolean("engagement_scores").unwrap_or(open.engagement_scores),
-        // Clients report activity once a minute, so less would sign out people who are active.
-        idle_minutes: fields.integer("idle_minutes", 5..=1440).and_then(|minutes| u32::try_from(minutes).ok()),
+        meeting_defaults: fields
+            .protective(Protective::always("meeting_defaults").hints("defaults"), |fields, name| {
+                fields.object(name, read_defaults)
+            })
+            .unwrap_or_default(),
+        locked: locked.into_iter().flatten().collect(),
+        retention: retention.unwrap_or_default(),
+        engagement_scores: read_switch(fields, "engagement_scores").unwrap_or(open.engagement_scores),
+        idle_minutes: idle_minutes.and_then(|minutes| u32::try_from(minutes).ok()),
     };
     (policy, fields.boolean("confirm_deletion").unwrap_or(false))
+}
+
+/// Refuses a request that has its rules elsewhere, since all omitted fields are open.
+fn check_shape(fields: &mut Fields<'_>) {
+    if fields.has_only_unknown() || !fields.present("roles") && (fields.present("policy") || fields.present("preset")) {
+        fields.add_error("body", "required", NO_POLICY);
+    }
+    for name in LockableSetting::ALL.map(|setting| setting.name()) {
+        if fields.present(name) {
+            fields.add_error(
+                name,
+                "unknown_field",
+                format!("`{name}` would protect nothing here: move it into `meeting_defaults`"),
+            );
+        }
+    }
 }
 
 fn read_role(fields: &mut Fields<'_>) -> Option<RoleRights> {
@@ -111,12 +144,12 @@ fn read_defaults(fields: &mut Fields<'_>) -> MeetingDefaults {
     fields.about("recording_enabled", "Meetings can be recorded.");
     let open = MeetingDefaults::default();
     MeetingDefaults {
-        waiting_room_enabled: fields.boolean("waiting_room_enabled").unwrap_or(open.waiting_room_enabled),
-        guests_allowed: fields.boolean("guests_allowed").unwrap_or(open.guests_allowed),
-        private_chat: fields.choice("private_chat", &PRIVATE_CHATS).unwrap_or(open.private_chat),
-        chat_history: fields.choice("chat_history", &CHAT_HISTORIES).unwrap_or(open.chat_history),
-        recording_access: fields.choice("recording_access", &RECORDING_ACCESSES).unwrap_or(open.recording_access),
-        recording_enabled: fields.boolean("recording_enabled").unwrap_or(open.recording_enabled),
+        waiting_room_enabled: fields.protective(WAITING_ROOM, Fields::boolean).unwrap_or(open.waiting_room_enabled),
+        guests_allowed: fields.protective(GUESTS_ALLOWED, Fields::boolean).unwrap_or(open.guests_allowed),
+        private_chat: read_private_chat(fields).unwrap_or(open.private_chat),
+        chat_history: read_chat_history(fields).unwrap_or(open.chat_history),
+        recording_access: read_recording_access(fields).unwrap_or(open.recording_access),
+        recording_enabled: read_switch(fields, "recording_enabled").unwrap_or(open.recording_enabled),
     }
 }
 
@@ -124,8 +157,8 @@ fn read_retention(fields: &mut Fields<'_>, limits: RetentionLimits) -> Retention
     fields.about("meeting_days", "From the end of a meeting until it is deleted.");
     fields.about("occurrence_days", "From the end of an occurrence of a series until its content is deleted.");
     fields.about("recording_days", "From the end of a recording until it is deleted, unless it is on hold.");
-    let mut days = |name: &str, limit: Option<u64>| {
-        let days = fields.integer(name, 1..=DAYS_MAX)?;
+    let mut days = |name: &'static str, limit: Option<u64>| {
+        let days = fields.protective(Protective::always(name), |fields, name| fields.integer(name, 1..=DAYS_MAX))?;
         if let Some(limit) = limit.filter(|limit| days > *limit) {
             let message = format!("the operator's `retention.{name}` is {limit}: send at most that, or `null`");
             fields.add_error(name, "out_of_range", message);

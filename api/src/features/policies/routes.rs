@@ -8,7 +8,7 @@ use plenary_directory::model::{RetentionDays, TenantId, Timestamp};
 use plenary_directory::state::{Command, PolicyCommand, State};
 
 use super::activity;
-use super::fields::read_policy;
+use super::fields::{NO_POLICY, read_policy};
 use super::view::{PolicyDetails, RetentionLimits};
 use crate::app::App;
 use crate::http::body::JsonObject;
@@ -42,6 +42,9 @@ async fn read(app: App, Admin(admin): Admin, consistency: Consistency) -> Result
 }
 
 async fn replace(app: App, Admin(admin): Admin, if_match: IfMatch, body: JsonObject) -> Result<Tagged, Problem> {
+    if body.is_absent {
+        return Err(Problem::of_field(Code::ValidationFailed, "body", "required", NO_POLICY));
+    }
     let (policy, is_confirmed) = body.read(|fields| Some(read_policy(fields, RetentionLimits::of(&app.settings))))?;
     let (state, tenant) = (app.directory().read_linearizable().await?, admin.tenant.clone());
     let expected = if_match.expected(state.policy_revision(&tenant));

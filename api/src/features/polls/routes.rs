@@ -12,7 +12,7 @@ use crate::auth::Action;
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
 use crate::http::endpoint::{Access, Endpoint};
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::page::Page;
 use crate::http::participation::ParticipantRequest;
 use crate::http::problem::Problem;
@@ -233,7 +233,9 @@ fn read_content(fields: &mut Fields<'_>) -> PollPatch {
         kind: fields.choice("kind", &KINDS),
         options,
         is_anonymous: fields.boolean("anonymous"),
-        results_for: fields.choice("results_for", &RESULTS_FOR),
+        results_for: fields.protective(Protective::unless("results_for", "everyone"), |fields, name| {
+            fields.choice(name, &RESULTS_FOR)
+        }),
         status: None,
     }
 }

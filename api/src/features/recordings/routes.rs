@@ -17,7 +17,7 @@ use crate::features::captions::view::Words;
 use crate::http::body::JsonObject;
 use crate::http::caller::{IdInMeeting, ParticipantPath};
 use crate::http::endpoint::{Access, Endpoint};
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::origin::Site;
 use crate::http::page::Page;
 use crate::http::participation::ParticipantRequest;
@@ -394,7 +394,12 @@ fn read_change(fields: &mut Fields<'_>) -> Option<RecordingChange> {
     fields.about("hold", "A legal hold: the recording and its meeting can't be deleted. Administrators only.");
     fields.about("compose", "Whether to create the composite video. `true` also retries after a failure.");
     fields.about("retention_days", "Days to keep the recording after its end; `null` for no limit.");
-    let (is_held, composes) = (fields.boolean("hold"), fields.boolean("compose"));
-    let days = fields.removable("retention_days", |fields| fields.integer("retention_days", 1..=MAX_RETENTION_DAYS));
+    let (is_held, composes) = (
+        fields.protective(Protective::when("hold", true).hints("legal hold held"), Fields::boolean),
+        fields.boolean("compose"),
+    );
+    let days = fields.protective(Protective::always("retention_days"), |fields, name| {
+        fields.removable(name, |fields| fields.integer(name, 1..=MAX_RETENTION_DAYS))
+    });
     Some(RecordingChange { is_held, days, composes })
 }

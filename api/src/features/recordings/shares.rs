@@ -17,7 +17,7 @@ use crate::auth::{Action, User};
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
 use crate::http::endpoint::{Access, Endpoint};
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::origin::Site;
 use crate::http::participation::ParticipantRequest;
 use crate::http::problem::{Code, Problem};
@@ -198,13 +198,15 @@ fn read_access(fields: &mut Fields<'_>) -> Option<RecordingAccess> {
 
 fn read_share(fields: &mut Fields<'_>) -> Option<(ShareAudience, Option<Timestamp>, Option<RecordingAccess>)> {
     fields.about("audience", "Who can play the recording, in addition to those who attended.");
-    fields.protect(&["expires_at"]);
     fields.about("expires_at", "When the share ends. Default: when it is withdrawn.");
-    let (audience, expires_at) = (fields.choice("audience", &AUDIENCES), fields.time("expires_at"));
+    let (audience, expires_at) =
+        (fields.choice("audience", &AUDIENCES), fields.protective(Protective::EXPIRES_AT, Fields::time));
     fields.about(
         "access",
         "What the audience may do. Default: that of the current share, or else that of the attendees, at least `play`.",
     );
-    let access = fields.choice("access", &RECORDING_ACCESSES[1..]);
+    let access = fields.protective(Protective::unless("access", "tracks"), |fields, name| {
+        fields.choice(name, &RECORDING_ACCESSES[1..])
+    });
     fields.require("audience", audience).map(|audience| (audience, expires_at, access))
 }

@@ -16,7 +16,7 @@ use super::view::{StreamConsent, Streaming, stream_info};
 use crate::auth::{Action, User};
 use crate::http::body::JsonObject;
 use crate::http::endpoint::{Access, Endpoint};
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::origin::Site;
 use crate::http::participation::ParticipantRequest;
 use crate::http::path::Path;
@@ -165,11 +165,11 @@ fn check_targets_are_objects(body: &JsonObject) -> Result<(), Problem> {
 fn read_outputs(fields: &mut Fields<'_>, rules: &ReceiverRules) -> Outputs {
     fields.about("targets", "The RTMP servers that receive the stream.");
     fields.about("watch_link", "Create the watch link if there is none. Default: true. An existing link stays valid.");
-    fields.protect(&["watch_link"]);
     let targets = fields.list("targets", STREAM_TARGETS_MAX, |fields, path, value| {
         fields.nested(path, value, |target| read_target(target, rules))?
     });
-    Outputs { targets: targets.unwrap_or_default(), creates_link: fields.boolean("watch_link").unwrap_or(true) }
+    let creates_link = fields.protective(Protective::when("watch_link", false).hints("watch link"), Fields::boolean);
+    Outputs { targets: targets.unwrap_or_default(), creates_link: creates_link.unwrap_or(true) }
 }
 
 fn read_target(fields: &mut Fields<'_>, rules: &ReceiverRules) -> Option<RtmpAddress> {

@@ -26,34 +26,92 @@ const FILLERS: &str = "meeting room host join entry access is use with enable en
 /// Words that reverse the meaning of a name.
 const NEGATIONS: &str = "no not disable disabled disallow disallowed deny block skip bypass without";
 
+/// Words for an object that only groups settings. The fields of any other object, such as `recording_config`, are about
+/// that object.
+const GROUPS: &str = "settings options config configuration features properties security privacy permissions data";
+
+/// Values that report a state and ask for nothing, as in `approval: "pending"`.
+const STATES: &str = "pending approved accepted rejected declined unknown";
+
+/// Names that describe the caller, although they have only the words of a protective field.
+const UNRELATED: &str = "isguest";
+
 /// The values with which a field protects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Protects {
     WithText,
     When(bool),
+    Unless(&'static str),
 }
 
-/// Each protective field, with the names that clearly mean the same, and the words that may be about it.
-const PROTECTIVE: [(&str, Protects, &str, &str); 9] = [
-    (
-        "meeting_password",
-        Protects::WithText,
-        "password passcode meetingpasscode",
-        "password passcode passwd pass pwd pw pin",
-    ),
-    ("waiting_room_enabled", Protects::When(true), "waitingroom enablewaitingroom", "waiting waitingroom lobby"),
-    ("require_host_approval", Protects::When(true), "hostapproval requireapproval", "approval approve"),
-    ("guests_allowed", Protects::When(false), "allowguests", "guest guests"),
-    ("locked", Protects::When(true), "islocked", "lock locked loked lockd"),
-    ("e2ee", Protects::When(true), "e2eeenabled", "e2ee e2e ee2e encrypt encrypted encryption"),
-    ("expires_at", Protects::WithText, "", "expire expires expiry expiration"),
-    ("dry_run", Protects::When(true), "", "dry"),
-    ("watch_link", Protects::When(false), "", "watch link"),
-];
+/// A field that must not be ignored under a wrong name. Read it with [`Fields::protective`].
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Protective {
+    name: &'static str,
+    protects: Protects,
+    synonyms: &'static str,
+    hints: &'static str,
+}
+
+impl Protective {
+    /// The end of an invitation, a key or a share.
+    pub(crate) const EXPIRES_AT: Self = Self::with_text("expires_at").hints("expire expires expiry expiration");
+
+    const fn new(name: &'static str, protects: Protects) -> Self {
+        Self { name, protects, synonyms: "", hints: "" }
+    }
+
+    /// A field that protects with any text or number.
+    pub(crate) const fn with_text(name: &'static str) -> Self {
+        Self::new(name, Protects::WithText)
+    }
+
+    /// A boolean, or an object of booleans, that protects with this value.
+    pub(crate) const fn when(name: &'static str, value: bool) -> Self {
+        Self::new(name, Protects::When(value))
+    }
+
+    /// A choice that may protect with any label but `open`. It may also loosen, so a wrong name is never applied.
+    pub(crate) const fn unless(name: &'static str, open: &'static str) -> Self {
+        Self::new(name, Protects::Unless(open))
+    }
+
+    /// A field that may protect with any value, even an empty list. A wrong name is never applied.
+    pub(crate) const fn always(name: &'static str) -> Self {
+        Self::unless(name, "")
+    }
+
+    /// Sets the names that clearly mean the same, without their underscores and separated by spaces.
+    pub(crate) const fn synonyms(self, synonyms: &'static str) -> Self {
+        Self { synonyms, ..self }
+    }
+
+    /// Sets the words that may be about the field, separated by spaces. Without them, only typos are found.
+    pub(crate) const fn hints(self, hints: &'static str) -> Self {
+        Self { hints, ..self }
+    }
+
+    /// Whether a field may be this one. `letters` is the right name without its underscores.
+    fn resembles(self, letters: &str, one: &Sent<'_>) -> bool {
+        if self.hints.is_empty() {
+            let typos = if one.parent.is_some() { 0 } else { 1 + usize::from(letters.len() >= MIN_LETTERS_FOR_TYPO) };
+            return osa_distance(&one.letters, letters) <= typos && one.is_a_setting();
+        }
+        let is_hinted = || !one.words.is_empty() && one.words.iter().all(|word| is_near(word, self.hints, 1));
+        self.is_named_by(letters, one, letters.len() / 4) || is_hinted() && one.is_a_setting() && !one.is_a_fact()
+    }
+
+    fn is_named_by(self, letters: &str, one: &Sent<'_>, typos: usize) -> bool {
+        is_near(&one.letters, letters, typos) || is_near(&one.letters, self.synonyms, 1)
+    }
+}
 
 impl Protects {
     /// Whether a value may ask for the protection.
     fn is_asked_by(self, value: &Value, is_negated: bool) -> bool {
+        if let Self::Unless(open) = self {
+            return !value.is_null() && !is_blank(value) && value != open;
+        }
         let is_off = |text: &str| ["no", "off", "none", "disabled"].iter().any(|off| off.eq_ignore_ascii_case(text));
         let is_on = match value {
             Value::Null | Value::Array(_) => return false,
@@ -71,12 +129,14 @@ impl Protects {
         match self {
             Self::WithText => value.is_string() || value.is_number(),
             Self::When(_) => as_boolean(value).is_some(),
+            Self::Unless(_) => false,
         }
     }
 }
 
 /// A field of the request.
-struct Sent<'a> {
+#[derive(Debug)]
+pub(super) struct Sent<'a> {
     /// The object that contains the field, unless it is at the top level.
     parent: Option<&'a str>,
     name: &'a str,
@@ -91,7 +151,6 @@ impl<'a> Sent<'a> {
     fn new(parent: Option<&'a str>, name: &'a str, value: &'a Value) -> Self {
         let snake = snake_case(name);
         let words = || snake.split(['_', ' ', '.']).filter(|word| !word.is_empty());
-        let is_in = |list: &str, word: &str| list.split(' ').any(|one| one == word);
         let is_negated = words().any(|word| is_in(NEGATIONS, word));
         let telling = words().filter(|word| !is_in(FILLERS, word) && !is_in(NEGATIONS, word));
         Self {
@@ -103,6 +162,24 @@ impl<'a> Sent<'a> {
             is_negated,
         }
     }
+
+    /// Whether it is about the request's subject, and not about an object within it.
+    fn is_a_setting(&self) -> bool {
+        self.parent
+            .is_none_or(|parent| snake_case(parent).split('_').all(|word| is_in(GROUPS, word) || is_in(FILLERS, word)))
+    }
+
+    /// Whether it states something and asks for nothing, as the count `guests: 0` does.
+    fn is_a_fact(&self) -> bool {
+        let is_count = self.value == 0 && self.words.contains(&self.letters);
+        let is_state =
+            self.value.as_str().is_some_and(|text| STATES.split(' ').any(|one| one.eq_ignore_ascii_case(text)));
+        is_count || is_state || is_in(UNRELATED, &self.letters)
+    }
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|one| one == word)
 }
 
 /// Whether a text is one of the names in a list, with at most this many typos.
@@ -114,41 +191,48 @@ fn is_near(text: &str, names: &str, typos: usize) -> bool {
 }
 
 impl<'a> Fields<'a> {
-    /// Looks for these protective fields under other names. Call it before reading them.
-    pub(crate) fn protect(&mut self, names: &[&str]) {
-        let Some(sent) = self.sent_fields() else {
+    /// Reads a protective field with `read`, which gets its name. Describe the object's fields first, so that none of
+    /// them is taken for a misspelling.
+    pub(crate) fn protective<T>(&mut self, field: Protective, read: impl FnOnce(&mut Self, &str) -> T) -> T {
+        self.find_misspelt(field);
+        read(self, field.name)
+    }
+
+    fn find_misspelt(&mut self, field: Protective) {
+        let sent = self.candidates.take().or_else(|| self.sent_fields()).unwrap_or_else(|| {
             let message = format!("the request has more than {MAX_FIELDS} fields: leave out those that are not known");
-            return self.add_error("body", "too_large", message);
-        };
-        if sent.is_empty() {
+            self.add_error("body", "too_large", message);
+            Vec::new()
+        });
+        // An ordinary request has no unknown field, but may have put this one into a known object.
+        if !sent.is_empty() && (!field.hints.is_empty() || self.described.len() < self.object.len()) {
+            self.apply_or_refuse(field, &sent);
+        }
+        self.candidates = Some(sent);
+    }
+
+    fn apply_or_refuse(&mut self, field: Protective, sent: &[Sent<'a>]) {
+        let Protective { name, protects, .. } = field;
+        let given = self.object.get(name);
+        if given.is_some_and(|value| protects.is_asked_by(value, false)) {
             return;
         }
-        for (name, protects, synonyms, hints) in PROTECTIVE.into_iter().filter(|(name, ..)| names.contains(name)) {
-            let given = self.object.get(name);
-            if given.is_some_and(|value| protects.is_asked_by(value, false)) {
-                continue;
-            }
-            let letters = name.replace('_', "");
-            let is_named =
-                |one: &Sent<'_>, typos| is_near(&one.letters, &letters, typos) || is_near(&one.letters, synonyms, 1);
-            let is_hinted =
-                |one: &Sent<'_>| !one.words.is_empty() && one.words.iter().all(|word| is_near(word, hints, 1));
-            let similar = sent.iter().filter(|one| is_named(one, letters.len() / 4) || is_hinted(one));
-            let found: Vec<_> = similar.filter(|one| protects.is_asked_by(one.value, one.is_negated)).collect();
-            let Some(first) = found.first() else { continue };
-            let is_clear = first.parent.is_none() && is_named(first, 1) && protects.accepts(first.value);
-            let path = first.parent.map_or_else(|| first.name.to_owned(), |parent| format!("{parent}.{}", first.name));
-            if is_clear && given.is_none() && found.iter().all(|other| other.value == first.value) {
-                self.aliases.insert(name, first.name);
-                self.known.borrow_mut().insert(path.clone());
-                let message = format!("`{path}` is not a known field and was read as `{name}`: rename it");
-                self.unknown.push(field_error(path, "unknown_field", message));
-            } else {
-                let message = format!(
-                    "`{path}` is not a known field and would protect nothing: set `{name}` instead, or leave it out"
-                );
-                self.add_error(&path, "unknown_field", message);
-            }
+        let letters = name.replace('_', "");
+        let similar = sent.iter().filter(|one| field.resembles(&letters, one));
+        let found: Vec<_> = similar.filter(|one| protects.is_asked_by(one.value, one.is_negated)).collect();
+        let Some(first) = found.first() else { return };
+        let is_clear = first.parent.is_none() && field.is_named_by(&letters, first, 1) && protects.accepts(first.value);
+        let path = first.parent.map_or_else(|| first.name.to_owned(), |parent| format!("{parent}.{}", first.name));
+        if is_clear && given.is_none() && found.iter().all(|other| other.value == first.value) {
+            self.aliases.insert(name, first.name);
+            let message = format!("`{path}` is not a known field and was read as `{name}`: rename it");
+            self.unknown.push(field_error(format!("{}{path}", self.prefix), "unknown_field", message));
+            self.known.borrow_mut().insert(path);
+        } else {
+            let message = format!(
+                "`{path}` is not a known field and would protect nothing: set `{name}` instead, or leave it out"
+            );
+            self.add_error(&path, "unknown_field", message);
         }
     }
 
