@@ -124,7 +124,7 @@ impl UserRules {
         extra.filter(is_better).unwrap_or(main)
     }
 
-    fn id(&self, sources: Sources<'_>) -> Result<UserId, TokenError> {
+    pub(super) fn id(&self, sources: Sources<'_>) -> Result<UserId, TokenError> {
         let wanted = &*self.names.user;
         let claims = self.source_of(wanted, sources);
         let (name, id) = match claims::id(claims, wanted)? {
@@ -145,7 +145,7 @@ impl UserRules {
         UserId::from_untrusted(id.trim()).map(|_| parsed).ok_or_else(|| fault(name, "must not begin with `mailto:`"))
     }
 
-    fn tenant(&self, claims: &Claims) -> Result<TenantId, TokenError> {
+    pub(super) fn tenant(&self, claims: &Claims) -> Result<TenantId, TokenError> {
         if let Some(tenant) = &self.tenant {
             return Ok(tenant.clone());
         }

@@ -29,6 +29,9 @@ impl SubjectId {
     /// The subject of the changes that follow an identity provider. It has no key either.
     pub const PROVIDER: Self = Self(u64::MAX);
 
+    /// The subject of what the cluster does as a consequence of another change. It has no key either.
+    pub const AUTOMATIC: Self = Self(u64::MAX - 1);
+
     #[must_use]
     pub const fn new(number: u64) -> Self {
         Self(number)
@@ -64,6 +67,12 @@ impl Author {
     #[must_use]
     pub fn provider(tenant: TenantId) -> Self {
         Self { subject: SubjectId::PROVIDER, ..Self::retention(tenant) }
+    }
+
+    /// The author of what the cluster does as a consequence of another change.
+    #[must_use]
+    pub fn automatic(tenant: TenantId) -> Self {
+        Self { subject: SubjectId::AUTOMATIC, ..Self::retention(tenant) }
     }
 
     /// The author of the deletions by retention. They all count as one writer, so they can't evict people's entries.

@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use jsonwebtoken::dangerous::insecure_decode_claims;
-use plenary_directory::model::Timestamp;
+use plenary_directory::model::{TenantId, Timestamp, UserId};
 use plenary_directory::state::SIGN_OUT_LIFETIME;
 
 use super::{Provider, SignInError};
 use crate::auth::claims::{self, Claims, fault};
 use crate::auth::issuer::{LEEWAY_SECONDS, check_times, is_logout};
 use crate::auth::token::TokenError;
+use crate::auth::user_rules::{Sources, UserRules};
 
 /// How long after `iat` a token is accepted. It leaves time for the provider's retries.
 const MAX_AGE: Duration = Duration::from_hours(1);
@@ -60,6 +61,9 @@ pub(crate) struct Logout {
     /// A label of the token itself, which reveals a replay.
     pub(crate) request: String,
     pub(crate) session: ProviderSession,
+    /// The tenant and the user, as far as the token names them.
+    pub(crate) tenant: Option<TenantId>,
+    pub(crate) user: Option<UserId>,
 }
 
 impl Provider {
@@ -75,11 +79,11 @@ impl Provider {
     pub(crate) async fn verify_logout(&self, token: &str) -> Result<Logout, SignInError> {
         let metadata = self.discovery.latest(&*self.web).await?;
         let claims = self.signed_claims(&metadata, token).await?;
-        read(&claims, self.rules.now()).map_err(SignInError::Token)
+        read(&claims, &self.rules.users, self.rules.now()).map_err(SignInError::Token)
     }
 }
 
-fn read(claims: &Claims, now: Timestamp) -> Result<Logout, TokenError> {
+fn read(claims: &Claims, rules: &UserRules, now: Timestamp) -> Result<Logout, TokenError> {
     if !is_logout(claims) {
         return Err(fault("events", "does not name a back-channel logout"));
     }
@@ -104,5 +108,6 @@ fn read(claims: &Claims, now: Timestamp) -> Result<Logout, TokenError> {
     if session.is_none() && subject.is_none() {
         return Err(fault("sub", "is missing, and so is `sid`"));
     }
-    Ok(Logout { request: format!("request {request}"), session: ProviderSession::of(claims) })
+    let (tenant, user) = (rules.tenant(claims).ok(), rules.id(Sources::only(claims)).ok());
+    Ok(Logout { request: format!("request {request}"), session: ProviderSession::of(claims), tenant, user })
 }

@@ -35,10 +35,13 @@ impl AuditEntryView {
     pub(crate) fn new(app: &App, state: &State, entry: &AuditEntry) -> Self {
         let text = app.settings.keyring.open(entry.subject, &entry.sealed);
         let actor: Option<Actor> = text.and_then(|text| serde_json::from_str(&text).ok());
-        let retention = || Actor { name: Some("Retention".to_owned()), ..Actor::default() };
-        let actor = actor.or_else(|| (entry.subject == SubjectId::RETENTION).then(retention));
-        let provider = || Actor { name: Some("Identity provider".to_owned()), ..Actor::default() };
-        let actor = actor.or_else(|| (entry.subject == SubjectId::PROVIDER).then(provider));
+        let built_in = match entry.subject {
+            SubjectId::RETENTION => Some("Retention"),
+            SubjectId::PROVIDER => Some("Identity provider"),
+            SubjectId::AUTOMATIC => Some("Plenary"),
+            _ => None,
+        };
+        let actor = actor.or_else(|| Some(Actor { name: Some(built_in?.to_owned()), ..Actor::default() }));
         let forgotten = actor.is_none();
         // If `about` holds a subject id, resolve it to the id of the person that it belongs to.
         let about = entry.about.as_ref().and_then(|about| match about.parse() {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::http::HeaderMap;
 
 use super::single_sign_on::{PROVIDER_COOKIE, RETURN_PAGE, WithCookies, set};
-use super::single_use::use_once;
+use super::single_use::{EndedSessions, use_once};
 use super::token_hint;
 use super::view::SignedOut;
 use crate::app::App;
@@ -53,11 +53,12 @@ pub(super) async fn by_provider(app: App, client: ClientAddress, body: JsonObjec
 }
 
 async fn end_sessions(app: &App, provider: &Provider, token: &str) -> Result<u64, Problem> {
-    let Logout { request, session } = provider.verify_logout(token).await.map_err(|error| refusal(&error))?;
+    let Logout { request, session, tenant, user } =
+        provider.verify_logout(token).await.map_err(|error| refusal(&error))?;
     let hash = |label: &String| app.pseudonyms.of_session_label(&provider.id, label);
     let (request, labels) = (hash(&request), session.ended_labels().iter().map(hash).collect());
     let replayed = || invalid("replayed", "this token was already used: each sign-out needs a new `jti`");
-    use_once(app, request, labels).await?.ok_or_else(replayed)
+    use_once(app, request, EndedSessions { labels, tenant, user }).await?.ok_or_else(replayed)
 }
 
 fn refusal(error: &SignInError) -> Problem {

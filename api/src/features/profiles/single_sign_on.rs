@@ -12,7 +12,7 @@ use plenary_directory::state::{AccountRejection, SIGN_OUT_LIFETIME};
 
 use super::provider_users::store_new_role;
 use super::redirect_provider::{ProviderResponse, RedirectProvider, read_response};
-use super::single_use::use_once;
+use super::single_use::{EndedSessions, use_once};
 use super::token_hint;
 use super::view::{FinishedSignIn, SignInMethods, SignInProvider, StartedSignIn};
 use crate::app::App;
@@ -128,7 +128,7 @@ pub(super) async fn finish(
     signed_in.user =
         provider.admit(&app, &state, signed_in.user, &mut report).map_err(|error| failure(provider, &error))?;
     if let Some(label) = provider.single_use_label(&app, &challenge)
-        && use_once(&app, label, Vec::new()).await?.is_none()
+        && use_once(&app, label, EndedSessions::default()).await?.is_none()
     {
         failures.take(app.services.clock.now(), &who);
         return Err(failure(provider, &SignInError::Replayed));

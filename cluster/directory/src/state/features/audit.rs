@@ -16,7 +16,7 @@ use crate::state::command::metadata::AuditAction;
 use crate::state::eviction::{Group, Size, Writer};
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
-use crate::state::{AccountCommand, Applied, Command, State};
+use crate::state::{AccountCommand, Applied, Command, ProfileCommand, State};
 
 /// The scale factor for the limits, which are a thousand times lower in tests.
 const THOUSAND: u32 = if cfg!(test) { 1 } else { 1_000 };
@@ -144,6 +144,14 @@ impl State {
         }
     }
 
+    /// Records what the cluster has done in a meeting without being asked, as the command that has the same effect.
+    pub(crate) fn audit_automatic(&mut self, command: &Command) {
+        let tenant = command.meeting().and_then(|id| self.tenant_of_meeting(id));
+        if let Some(tenant) = tenant.filter(|_| self.cluster_version() >= 5) {
+            self.append_audit_entry(&Author::automatic(tenant), command, &Applied::Done);
+        }
+    }
+
     /// Relinks the hash chain after an entry was evicted from its middle.
     fn close_gap(&mut self, evicted: &AuditEntry) {
         let Some(chain) = evicted.category.map(|category| chain_of(&evicted.tenant, category)) else { return };
@@ -247,7 +255,11 @@ impl State {
         if let Command::Share(command) = command {
             return Some(command.recording().to_string());
         }
-        if let Command::Profile(crate::state::ProfileCommand::RecordResetLink { tenant, user }) = command {
+        if let Command::Profile(
+            ProfileCommand::RecordResetLink { tenant, user }
+            | ProfileCommand::SignOut { user: Some((tenant, user)), .. },
+        ) = command
+        {
             return self.subject(tenant, user).map(|subject| subject.number().to_string());
         }
         if forgotten_by(command).is_some() {

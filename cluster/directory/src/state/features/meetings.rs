@@ -161,7 +161,7 @@ impl State {
             self.close_breakouts(id);
         }
         if self.meeting(id).is_some_and(|record| !record.features.recording_enabled) {
-            self.stop_recordings(id, |_| true);
+            self.abort_recordings(id, |_| true);
         }
         if self.is_encrypted(id) {
             self.end_live_captions(id);

@@ -25,7 +25,12 @@ pub enum ProfileCommand {
     /// Records in the audit trail that an administrator has created a reset link. The link itself is not stored.
     RecordResetLink { tenant: TenantId, user: UserId },
     /// Ends the single sign-on sessions that have one of these labels. Rejected if `request` was carried out before.
-    SignOut { request: Pseudonym, labels: Vec<Pseudonym> },
+    SignOut {
+        request: Pseudonym,
+        labels: Vec<Pseudonym>,
+        /// The user whom the provider has named, for the audit trail.
+        user: Option<(TenantId, UserId)>,
+    },
 }
 
 /// The changes to a profile. `None` keeps a value, and an empty text removes a preference.
@@ -52,7 +57,7 @@ enum_layout!(ProfileCommand {
     1 since 3: SignIn { tenant, user, issuer },
     2 since 3: MailResetLinks { accounts },
     3 since 3: RecordResetLink { tenant, user },
-    4 since 4: SignOut { request, labels },
+    4 since 4: SignOut { request, labels; since 5 user },
 });
 
 impl FeatureCommand for ProfileCommand {
@@ -68,7 +73,7 @@ impl FeatureCommand for ProfileCommand {
             Self::SignIn { .. } => Properties::audited("account.sign_in").by_anyone().frees_space(),
             Self::MailResetLinks { .. } => Properties::default(),
             Self::RecordResetLink { .. } => Properties::audited("account.create_reset_link").frees_space(),
-            Self::SignOut { .. } => Properties::default().frees_space(),
+            Self::SignOut { .. } => Properties::audited("user.back_channel_logout").by_anyone().frees_space(),
         }
     }
 
@@ -80,7 +85,7 @@ impl FeatureCommand for ProfileCommand {
                 state.change_profile(tenant, user, |profile| profile.issuer = Some(issuer.clone()));
                 state.delete_expired_sign_outs();
             }
-            Self::SignOut { request, labels } => state.sign_out(*request, labels)?,
+            Self::SignOut { request, labels, .. } => state.sign_out(*request, labels)?,
             Self::MailResetLinks { accounts } => state.mail_reset_links(accounts),
             Self::RecordResetLink { tenant, user } => {
                 state.account(tenant, user).ok_or(AccountRejection::NotFound)?;

@@ -351,7 +351,7 @@ impl State {
         match recording.pauses.last_mut().filter(|pause| pause.to.is_none()) {
             Some(pause) if pause.ends_with_meeting == ends_with_meeting => return,
             Some(pause) => pause.ends_with_meeting = ends_with_meeting,
-            None if is_full => return self.stop_recording(recording),
+            None if is_full => return self.abort_recordings(recording.meeting, |room| room == recording.room),
             None => recording.pauses.push(Pause { from: self.now, to: None, ends_with_meeting }),
         }
         self.put_recording(Recording { status: RecordingStatus::Paused, ..recording });
@@ -381,6 +381,15 @@ impl State {
             let (status, ended_at) = (RecordingStatus::Processing, Some(self.now));
             self.put_recording(Recording { status, ended_at, ..recording });
         }
+    }
+
+    /// Like [`Self::stop_recordings`], for recordings that may not continue. No command records these stops.
+    pub(crate) fn abort_recordings(&mut self, meeting: MeetingId, is_selected: impl Fn(Option<RoomId>) -> bool) {
+        let running = self.running_recordings_of(meeting).filter(|one| is_selected(one.room));
+        for recording in running.map(|one| one.id).collect::<Vec<RecordingId>>() {
+            self.audit_automatic(&crate::state::Command::Recording(RecordingCommand::Stop { meeting, recording }));
+        }
+        self.stop_recordings(meeting, is_selected);
     }
 
     /// Stops the recordings of the selected rooms; `None` is the main room.

@@ -22,7 +22,7 @@ use crate::model::{
 use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
-use crate::state::{EventContent, EventKind, Rejection, State, WebhookEvent};
+use crate::state::{Command, EventContent, EventKind, Rejection, State, StreamCommand, WebhookEvent};
 use records::{Destination, EncoderStatus, NewStream, Stream, StreamId, StreamTarget, TargetStatus};
 use rejection::StreamRejection;
 
@@ -164,9 +164,17 @@ impl State {
         }
     }
 
+    /// Like [`Self::stop_streams`], for streams that are no longer allowed. No command records these stops.
+    pub(crate) fn abort_streams(&mut self, is_selected: impl Fn(&Stream) -> bool) {
+        for one in self.streams.clone().values().filter(|one| is_selected(one)) {
+            self.audit_automatic(&Command::Stream(StreamCommand::Stop { meeting: one.meeting, stream: one.id }));
+        }
+        self.stop_streams(is_selected);
+    }
+
     /// Stops the streams that an API key or a LiveKit key has started, and removes its targets.
     pub(crate) fn stop_streams_of_key(&mut self, key: KeyId) {
-        self.stop_streams(|one| one.starter_key == Some(key) || one.starter == Some(UserId::of_application(key)));
+        self.abort_streams(|one| one.starter_key == Some(key) || one.starter == Some(UserId::of_application(key)));
         self.remove_stream_targets(|_, target| target.maker_key == Some(key));
     }
 
@@ -180,7 +188,12 @@ impl State {
 
     pub(crate) fn remove_stream_targets(&mut self, is_selected: impl Fn(&Stream, &StreamTarget) -> bool) {
         for stream in self.streams.clone().values() {
-            let targets = stream.targets.iter().filter(|target| !is_selected(stream, target)).cloned().collect();
+            let (removed, targets): (Vec<_>, _) =
+                stream.targets.iter().cloned().partition(|target| is_selected(stream, target));
+            for target in removed {
+                let (meeting, stream, target) = (stream.meeting, stream.id, target.id);
+                self.audit_automatic(&Command::Stream(StreamCommand::RemoveTarget { meeting, stream, target }));
+            }
             self.put_stream(Stream { targets, ..Stream::clone(stream) });
         }
     }
@@ -191,7 +204,7 @@ impl State {
         let (user, key) = (stream.starter.clone(), stream.starter_key);
         let starter = Author { user, key, ..Author::retention(stream.tenant.clone()) };
         if ![Right::Host, Right::Stream].into_iter().all(|right| self.author_has_right(&starter, right)) {
-            self.stop_streams(|one| one.meeting == meeting);
+            self.abort_streams(|one| one.meeting == meeting);
         }
     }
 

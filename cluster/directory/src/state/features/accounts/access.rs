@@ -169,7 +169,7 @@ impl State {
         let (tenant, user) = (identity.tenant(), identity.user());
         for maker in identity.users() {
             self.revoke_issued(tenant, &maker, keep, by);
-            self.stop_streams(|one| one.tenant == *tenant && one.starter.as_ref() == Some(&maker));
+            self.abort_streams(|one| one.tenant == *tenant && one.starter.as_ref() == Some(&maker));
             self.remove_stream_targets(|of, target| of.tenant == *tenant && target.maker.as_ref() == Some(&maker));
         }
         match cause {

@@ -131,7 +131,7 @@ impl State {
             !self.has_right(&meeting.tenant, user, Right::Record)
         });
         let rooms: Vec<_> = forbidden.map(|recording| recording.room).collect();
-        self.stop_recordings(id, |room| rooms.contains(&room));
+        self.abort_recordings(id, |room| rooms.contains(&room));
     }
 
     fn conform_settings(&mut self, meeting: &Meeting) {

@@ -85,7 +85,7 @@ mod tests {
 
     fn sign_out(request: u64, label: u64) -> Command {
         let (request, labels) = (Pseudonym::new(request), vec![Pseudonym::new(label)]);
-        Command::Profile(ProfileCommand::SignOut { request, labels })
+        Command::Profile(ProfileCommand::SignOut { request, labels, user: None })
     }
 
     /// Signs in once an hour. Each entry of the test's log takes a second.
