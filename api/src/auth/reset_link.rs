@@ -25,7 +25,7 @@ pub(crate) struct ResetLink {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) key: Option<KeyId>,
     /// The audit subject of the link's creator, with or without an account, and the log index of its creation. The
-    /// link works only until they are disabled or erased.
+    /// link works only until they are demoted, disabled or erased.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) maker: Option<(SubjectId, u64)>,
 }

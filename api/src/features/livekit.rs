@@ -9,6 +9,7 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use crate::app::App;
+use crate::features::accounts::people;
 use crate::http::body::JsonObject;
 use crate::http::caller::Admin;
 use crate::http::endpoint::{Access, Endpoint};
@@ -78,6 +79,7 @@ async fn create(
         LiveKitKey { id, tenant, name, plain_secret, sealed_secret: None, created_at, created_by, restricts_creation };
     let key = app.signing_secrets.protect_key(&app.directory().read_local(), key);
     let command = Command::LiveKit(LiveKitCommand::CreateKey(key.clone()));
+    people::remember_maker(&app, &user).await;
     let written = app.propose(user.audit_context(), None, command).await?;
     let state = app.directory().read_local();
     if user.created_id(&state).is_some_and(|made| made != id.uuid()) {

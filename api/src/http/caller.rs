@@ -10,8 +10,8 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, StatusCode};
-use plenary_directory::model::{IdempotencyKey, MeetingId, ParticipantId, TenantId, UserId};
-use plenary_directory::state::{AccountRejection, Rejection, State};
+use plenary_directory::model::{ApiKey, IdempotencyKey, MeetingId, ParticipantId, TenantId, UserId};
+use plenary_directory::state::{AccountRejection, Rejection, Secret, State};
 use uuid::Uuid;
 
 use super::endpoint::LimitedAction;
@@ -238,14 +238,17 @@ async fn verify(app: &App, text: &str, address: ClientAddress) -> Result<User, P
             }
         };
     };
-    let now = app.services.clock.now();
+    let user_in = |state: &State, key: &ApiKey| -> Result<User, Problem> {
+        let user = verify_key(key, secret, app.services.clock.now())?;
+        super::policy::check_maker(state, &key.tenant, Secret::ApiKey(id)).map(|()| user)
+    };
     let local = app.directory().read_local();
     if let Some(key) = local.key(id) {
-        return Ok(verify_key(key, secret, now)?);
+        return user_in(&local, key);
     }
     count_anonymous(app, address)?;
     let state = app.directory().read_linearizable().await?;
-    Ok(verify_key(state.key(id).ok_or(TokenError::Invalid)?, secret, now)?)
+    user_in(&state, state.key(id).ok_or(TokenError::Invalid)?)
 }
 
 /// Brings the email address and the ids from an issuer's token into the form in which the cluster stores them.

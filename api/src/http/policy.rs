@@ -1,13 +1,13 @@
-//! What a tenant's policy adds to the authentication of a token: the idle sign-out, and the record of the user's role.
+//! What roles and a tenant's policy add to the authentication of a token or key.
 
 use std::sync::Arc;
 
-use plenary_directory::model::{Person, Timestamp};
-use plenary_directory::state::{Command, State};
+use plenary_directory::model::{Person, TenantId, Timestamp};
+use plenary_directory::state::{Command, Secret, State};
 
 use super::problem::{Code, Problem};
 use crate::app::App;
-use crate::auth::User;
+use crate::auth::{ADMIN, User};
 
 /// Refuses the token of a sign-in that was idle for too long.
 pub(super) fn check_active(app: &App, token: &str, user: &User) -> Result<(), Problem> {
@@ -22,10 +22,23 @@ pub(super) fn check_active(app: &App, token: &str, user: &User) -> Result<(), Pr
     Ok(())
 }
 
+/// Refuses a key whose maker could not create it now.
+pub(crate) fn check_maker(state: &State, tenant: &TenantId, key: Secret) -> Result<(), Problem> {
+    if state.is_suspended(tenant, key) {
+        let message =
+            "the person who created this key is no longer an administrator: ask an administrator for a new key";
+        return Err(Problem::of_field(Code::InvalidToken, "Authorization", "revoked", message));
+    }
+    Ok(())
+}
+
 /// Stores the role in a token before a write. The state machine sees no tokens, so it takes roles from the directory.
 pub(super) async fn record_role(app: &App, token: &str, user: &User) {
     let state = app.directory().read_local();
-    let Some(person) = state.policy(&user.tenant).and_then(|_| with_new_role(&state, user)) else { return };
+    // Without a policy, only the role `admin` has consequences.
+    let is_other = |known: &Person| (known.user_type.as_deref() == Some(ADMIN)) != user.is_admin();
+    let matters = state.policy(&user.tenant).is_some() || state.person(&user.tenant, &user.id).is_some_and(is_other);
+    let Some(person) = matters.then(|| with_new_role(&state, user)).flatten() else { return };
     // A sign-in records a user who has an address, and an older session must not undo that.
     let is_recorded = user.email.is_some() && state.person(&user.tenant, &user.id).is_some();
     if is_recorded && app.tokens.active_at(token).is_some() {

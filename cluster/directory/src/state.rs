@@ -353,6 +353,8 @@ macro_rules! for_each_table {
             250 since 4: node_choices: Table<(MeetingId, NodeId), crate::state::NodeChoice> => kept,
             /// The live meetings without people or without a host.
             241 since 5: vacancies: Table<MeetingId, crate::state::features::meetings::vacancies::Vacancy> => kept,
+            /// The users who have lost the role `admin`, until they get it back.
+            228 since 5: former_administrators: Table<(TenantId, UserId), ()> => kept,
         }
     };
 }

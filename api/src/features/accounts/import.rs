@@ -25,6 +25,7 @@ use uuid::Uuid;
 use self::columns::ImportField;
 use self::people::{Fault, ImportColumn, PeopleFile, SkippedRow};
 use super::invitations::{mail_quota, read_send_email};
+use super::people::remember_maker;
 use super::users::SignInMethod;
 use crate::app::App;
 use crate::auth::audit::AuditContext;
@@ -147,6 +148,7 @@ async fn import(
         for command in (Import { tenant, number, parts: 0, people, expires_at, mail }).into_commands() {
             // A repeated import changes nothing, so it needs no idempotency key.
             let context = AuditContext { request: None, ..admin.audit_context() };
+            remember_maker(&app, &admin).await;
             revision = app.propose(context, None, Command::Account(command)).await?.revision;
         }
     }

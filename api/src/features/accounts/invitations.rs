@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{Invitation, InvitationId, MailQuota, Timestamp, UserId};
-use plenary_directory::state::{AccountCommand, AccountRejection, Command, NewAccount};
+use plenary_directory::state::{AccountCommand, AccountRejection, Command, NewAccount, Secret};
 
 use super::people;
 use super::sign_in::{SignInResponse, new_password, token_response};
@@ -54,6 +54,7 @@ pub(crate) async fn create(
         Some(quota) => AccountCommand::InviteByMail { invitation: Arc::clone(&invitation), quota },
         None => AccountCommand::Invite(Arc::clone(&invitation)),
     };
+    people::remember_maker(&app, &user).await;
     let written = app.propose(user.audit_context(), None, Command::Account(command)).await?;
     if user.created_id(&app.directory().read_local()).is_some_and(|made| made != invitation.id.uuid()) {
         return Err(Problem::shown_once("the invitation link"));
@@ -141,6 +142,9 @@ async fn find(app: &App, secret: &str, address: ClientAddress) -> Result<Invitat
     }
     let (invitation, now) =
         (state.invitation(id).ok_or(AccountRejection::InvitationNotFound)?, app.services.clock.now());
+    if state.is_suspended(&invitation.tenant, Secret::Invitation(id)) {
+        return Err(AccountRejection::InvitationNotFound.into());
+    }
     if invitation.expires_at <= now {
         return Err(refused("this invitation has expired: ask an administrator for a new one"));
     }

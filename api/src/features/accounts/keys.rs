@@ -73,6 +73,7 @@ pub(crate) async fn create(
         expires_at,
         created_by: None,
     };
+    people::remember_maker(&app, &user).await;
     let written = app.propose(user.audit_context(), None, Command::CreateKey(Arc::new(key.clone()))).await?;
     let state = app.directory().read_local();
     if user.created_id(&state).is_some_and(|made| made != id.uuid()) {

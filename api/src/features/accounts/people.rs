@@ -11,7 +11,7 @@ use crate::app::App;
 use crate::auth::{ADMIN, Action, User};
 use crate::http::access::{Member, check_read};
 use crate::http::body::JsonObject;
-use crate::http::caller::{Caller, MeetingPath};
+use crate::http::caller::{Caller, MeetingPath, SignedInUser};
 use crate::http::fields::Fields;
 use crate::http::problem::{Code, Problem};
 use crate::http::query::{Parameters, parameters};
@@ -167,6 +167,13 @@ pub(crate) async fn remember(app: &App, user: &User) {
     }
     if let Err(error) = app.directory().propose(None, Command::UpdatePerson(Arc::new(person))).await {
         tracing::debug!(%error, "the user could not be added to the directory");
+    }
+}
+
+/// Stores the role of an administrator who makes a secret, so that a later token without it counts as a demotion.
+pub(crate) async fn remember_maker(app: &App, maker: &SignedInUser) {
+    if maker.audit_context().actor.key.is_none() {
+        remember(app, maker).await;
     }
 }
 

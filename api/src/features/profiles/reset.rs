@@ -11,6 +11,7 @@ use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::{self, AccountToken, HANDED_LINK_LIFETIME, ResetLink, TokenError, User};
 use crate::client_address::ClientAddress;
+use crate::features::accounts::people;
 use crate::features::accounts::sign_in::{SignInResponse, new_password, token_response};
 use crate::http::body::JsonObject;
 use crate::http::caller::{Admin, count_anonymous};
@@ -89,6 +90,7 @@ pub(super) async fn create_link(
     if app.directory().read_local().is_disabled(&admin.tenant, &user) {
         return Err(Problem::new(Code::Conflict, "this account is disabled: enable it first"));
     }
+    people::remember_maker(&app, &admin).await;
     let command = ProfileCommand::RecordResetLink { tenant: admin.tenant.clone(), user: user.clone() };
     let written = app.propose(admin.audit_context(), None, Command::Profile(command)).await?;
     let state = app.directory().read_at_least(written.revision).await?;
@@ -116,13 +118,14 @@ async fn account_of(app: &App, token: &str, client: ClientAddress) -> Result<Acc
     let state = app.directory().read_linearizable().await?;
     let is_admin = |by: &UserId| state.account(&link.tenant, by).is_some_and(|by| User::from(by).is_admin());
     let has_kept_access = |(subject, since)| {
-        state.owner(subject).is_some_and(|maker| state.disabled_at(&link.tenant, maker).is_none_or(|at| at < since))
+        let maker = state.owner(subject).filter(|maker| !state.is_former_administrator(&link.tenant, maker));
+        maker.is_some_and(|maker| state.disabled_at(&link.tenant, maker).is_none_or(|at| at < since))
     };
     if !link.by.as_ref().is_none_or(is_admin) || !link.maker.is_none_or(has_kept_access) {
         let message = "the person who created this link is no longer an administrator: request a new one";
         return Err(dead_link("revoked", message));
     }
-    if link.key.is_some_and(|key| state.key(key).is_none()) {
+    if link.key.is_some_and(|key| !state.is_administrator_key(key)) {
         return Err(dead_link("revoked", "the API key that created this link was revoked: request a new link"));
     }
     let deleted = || dead_link("used", "the account of this link has been deleted: ask an administrator");

@@ -133,8 +133,8 @@ pub(super) async fn finish(
         failures.take(app.services.clock.now(), &who);
         return Err(failure(provider, &SignInError::Replayed));
     }
-    // A policy takes roles from the directory, where an older session would otherwise store the old role again.
-    if state.policy(&signed_in.user.tenant).is_some() {
+    // An older session would otherwise store the old role again.
+    if state.cluster_version() >= 4 {
         store_new_role(&app, &state, &signed_in.user).await?;
     }
     let revision = provider_ids::record(&app, provider.issuer(), &signed_in.user, client).await?;

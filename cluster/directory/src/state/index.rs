@@ -33,6 +33,7 @@ use crate::model::{
     PollId, QuestionId, RecordingId, Room, RoomId, SubjectId, Tally, TenantId, Timestamp, UserId, WebhookId,
     WhiteboardId,
 };
+use crate::state::features::accounts::maker_rights::is_assigned_host;
 use lookup::{Lookup, terms_of_mail};
 use references::References;
 
@@ -243,10 +244,15 @@ impl State {
         if let Some(meeting) = self.meetings.get(&key.0) {
             self.index.references.change_participant(&meeting.tenant, old, Some(&participant));
         }
+        let former_host =
+            old.filter(|old| is_assigned_host(old) && !is_assigned_host(&participant)).cloned().map(Box::new);
         let participant = Arc::new(participant);
         self.index.change_participant(old, Some(&participant));
         if let Some(old) = self.participants.insert(key, participant).filter(|_| self.may_announce()) {
             self.announce(&old);
+        }
+        if let Some(old) = former_host {
+            self.review_secrets_of_host(&old);
         }
         self.record_visit(key, room_before, room);
         self.update_sharing_time(key.0, shared);
@@ -277,6 +283,9 @@ impl State {
             self.index.change_participant(Some(&participant), None);
             if let Some(meeting) = self.meetings.get(&meeting) {
                 self.index.references.change_participant(&meeting.tenant, Some(&participant), None);
+            }
+            if is_assigned_host(&participant) {
+                self.review_secrets_of_host(&participant);
             }
             if waited || was_blocked {
                 self.waiting_changed(meeting);

@@ -5,6 +5,7 @@ mod api_keys;
 pub(crate) mod import;
 mod invitation_mails;
 mod issued;
+pub(crate) mod maker_rights;
 pub(crate) mod makers;
 mod people;
 pub(crate) mod rejection;
@@ -300,6 +301,7 @@ impl State {
 
     fn accept_invitation(&mut self, id: InvitationId, new: &NewAccount) -> Result<Applied, Rejection> {
         let open = self.invitation(id).filter(|one| one.expires_at > self.now);
+        let open = open.filter(|one| !self.is_suspended(&one.tenant, Secret::Invitation(id)));
         let Invitation { tenant, email, user_type, .. } = open.cloned().ok_or(AccountRejection::InvitationNotFound)?;
         let account = Account {
             tenant,
@@ -386,6 +388,7 @@ impl State {
     /// `addresses` (lower case).
     pub(crate) fn delete_account_data(&mut self, tenant: &TenantId, user: &UserId, addresses: &BTreeSet<String>) {
         self.profiles.remove(&(tenant.clone(), user.clone()));
+        self.former_administrators.remove(&(tenant.clone(), user.clone()));
         self.disablings.remove(&(tenant.clone(), user.clone()));
         if let Some(account) = self.accounts.remove(&(tenant.clone(), user.clone())) {
             self.index.remove_account(&account);

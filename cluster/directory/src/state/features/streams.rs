@@ -198,13 +198,19 @@ impl State {
         }
     }
 
-    /// Stops a meeting's stream if the policy would not let its starter start it now.
+    /// Stops a meeting's stream, or removes targets, if the policy would not let their makers add them now.
     pub(crate) fn conform_stream(&mut self, meeting: MeetingId) {
         let Some(stream) = self.stream(meeting) else { return };
-        let (user, key) = (stream.starter.clone(), stream.starter_key);
-        let starter = Author { user, key, ..Author::retention(stream.tenant.clone()) };
-        if ![Right::Host, Right::Stream].into_iter().all(|right| self.author_has_right(&starter, right)) {
+        let may_stream = |user: Option<UserId>, key: Option<KeyId>| {
+            let maker = Author { user, key, ..Author::automatic(stream.tenant.clone()) };
+            [Right::Host, Right::Stream].into_iter().all(|right| self.author_has_right(&maker, right))
+        };
+        if !may_stream(stream.starter.clone(), stream.starter_key) {
             self.abort_streams(|one| one.meeting == meeting);
+        } else if self.cluster_version() >= 5 {
+            let forbidden = stream.targets.iter().filter(|one| !may_stream(one.maker.clone(), one.maker_key));
+            let forbidden: Vec<u32> = forbidden.map(|one| one.id).collect();
+            self.remove_stream_targets(|of, target| of.meeting == meeting && forbidden.contains(&target.id));
         }
     }
 

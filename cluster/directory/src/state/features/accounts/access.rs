@@ -10,7 +10,9 @@ use crate::model::{
 };
 use crate::state::archives::deferred::{Deferred, Work};
 use crate::state::features::participants::is_present;
-use crate::state::{AccountCommand, AccountRejection, Applied, Command, PersonIdentity, Proposal, Rejection, State};
+use crate::state::{
+    AccountCommand, AccountRejection, Applied, Command, PersonIdentity, Proposal, Rejection, Secret, State,
+};
 
 /// The reasons shown to participants whose access ends during a call.
 const REMOVED_REASON: &str = "your account was removed";
@@ -96,7 +98,9 @@ impl State {
             matches!(&proposal.command, Command::Account(command) if !matches!(command, AccountCommand::Accept { .. }));
         // A request is authenticated before its body arrives, which its sender can delay until after their removal.
         match (author.key, &author.user) {
-            (Some(key), _) if self.key(key).is_none() => return Err(Rejection::KeyNotFound),
+            (Some(key), _) if self.key(key).is_none() || self.is_suspended(&author.tenant, Secret::ApiKey(key)) => {
+                return Err(Rejection::KeyNotFound);
+            }
             (_, Some(user)) if self.is_disabled(&author.tenant, user) => return Err(AccountRejection::Disabled.into()),
             (None, Some(user))
                 if (manages_accounts || !secrets.is_empty()) && self.is_account_removed(&author.tenant, user) =>

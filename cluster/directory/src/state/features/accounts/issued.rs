@@ -89,21 +89,31 @@ impl State {
         secrets.extend(self.issued_by(tenant, user, &[]).into_iter().filter(is_kept_api_key));
         self.disable_webhooks_of(tenant, user, |id| secrets.contains(&Secret::Webhook(id)));
         for secret in secrets {
-            self.remove_maker(secret);
-            match secret {
-                Secret::ApiKey(id) | Secret::LiveKitKey(id) if keep.contains(&id) => self.transfer_key(secret, id, by),
-                Secret::ApiKey(id) => self.remove_key(id),
-                Secret::LiveKitKey(id) => self.remove_livekit_key(tenant, id),
-                Secret::Invitation(id) => self.remove_invitation(id),
-                Secret::Webhook(_) => {}
-                Secret::WatchLink(meeting) => self.revoke_watch_link(meeting),
-                Secret::Share { meeting, recording } => {
-                    self.recording_shares.remove(&(meeting, recording));
-                }
-                Secret::CalendarFeed(digest) => {
-                    if let Some((tenant, owner)) = self.calendar_feed_owner(digest).cloned() {
-                        self.delete_calendar_feed(&tenant, &owner);
-                    }
+            if let Secret::ApiKey(id) | Secret::LiveKitKey(id) = secret
+                && keep.contains(&id)
+            {
+                self.remove_maker(secret);
+                self.transfer_key(secret, id, by);
+            } else {
+                self.revoke_secret(tenant, secret);
+            }
+        }
+    }
+
+    pub(super) fn revoke_secret(&mut self, tenant: &TenantId, secret: Secret) {
+        self.remove_maker(secret);
+        match secret {
+            Secret::ApiKey(id) => self.remove_key(id),
+            Secret::LiveKitKey(id) => self.remove_livekit_key(tenant, id),
+            Secret::Invitation(id) => self.remove_invitation(id),
+            Secret::Webhook(_) => {}
+            Secret::WatchLink(meeting) => self.revoke_watch_link(meeting),
+            Secret::Share { meeting, recording } => {
+                self.recording_shares.remove(&(meeting, recording));
+            }
+            Secret::CalendarFeed(digest) => {
+                if let Some((tenant, owner)) = self.calendar_feed_owner(digest).cloned() {
+                    self.delete_calendar_feed(&tenant, &owner);
                 }
             }
         }

@@ -10,7 +10,7 @@ use crate::model::{
 use crate::state::{AccountCommand, CalendarFeedCommand, Command, LiveKitCommand, ShareCommand, State, WebhookCommand};
 
 /// How many keys to follow from a secret to a person. Keys can change makers, so the chain may contain a cycle.
-const CHAIN_MAX: usize = 32;
+pub(super) const CHAIN_MAX: usize = 32;
 
 /// A stored bearer secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -105,7 +105,7 @@ impl State {
         }
     }
 
-    fn set_maker(&mut self, secret: Secret, tenant: &TenantId, maker: &UserId) {
+    pub(crate) fn set_maker(&mut self, secret: Secret, tenant: &TenantId, maker: &UserId) {
         if self.cluster_version() < 4 {
             return;
         }
@@ -151,7 +151,7 @@ impl State {
         None
     }
 
-    fn maker_of(&self, tenant: &TenantId, secret: Secret) -> Option<&UserId> {
+    pub(super) fn maker_of(&self, tenant: &TenantId, secret: Secret) -> Option<&UserId> {
         if let Some((_, maker)) = self.makers.get(&secret.key()) {
             return Some(maker);
         }
@@ -174,6 +174,6 @@ impl State {
     }
 }
 
-fn key_named(maker: &UserId) -> Option<KeyId> {
+pub(super) fn key_named(maker: &UserId) -> Option<KeyId> {
     maker.as_str().parse().ok().filter(|key| key_as_maker(*key).as_ref() == Some(maker))
 }

@@ -131,9 +131,16 @@ impl State {
             self.record_rename(&person.tenant, &person.id, &old.name, &person.name);
         }
         self.index.add_person(&person);
-        // They may have been invited as co-host while their role was unknown.
-        if old.is_none() {
-            self.enforce_role(&person.tenant, &person.id);
+        let Person { tenant, id, user_type, .. } = &*person;
+        // An account has its own role, which may have changed since the request read it.
+        let follows_tokens = || self.cluster_version() >= 5 && self.account(tenant, id).is_none();
+        match old {
+            // They may have been invited as co-host while their role was unknown.
+            None => self.enforce_role(tenant, id),
+            Some(old) if old.user_type != *user_type && follows_tokens() => {
+                self.change_role(tenant, id, old.user_type.as_ref(), user_type.as_ref());
+            }
+            Some(_) => {}
         }
         Ok(Applied::Done)
     }

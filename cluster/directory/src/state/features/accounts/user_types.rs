@@ -1,5 +1,6 @@
-//! Changes the user type of an account, and keeps a tenant from losing its last administrator. Tokens refer to the
-//! account, so they get the new type immediately.
+//! Changes a user's role in their tenant, and keeps a tenant from losing its last administrator.
+//!
+//! An administrator, an identity provider or a token can report a new role. All go through [`State::change_role`].
 
 use std::sync::Arc;
 
@@ -22,10 +23,7 @@ impl State {
         if is_demoted && self.administrator_accounts(tenant).all(|other| other == user) {
             return Err(AccountRejection::LastAdministrator.into());
         }
-        self.store_user_type(tenant, user, user_type, is_demoted);
-        let account = Account { user_type: user_type.cloned(), ..before };
-        self.accounts.insert((tenant.clone(), user.clone()), Arc::new(account));
-        self.enforce_role(tenant, user);
+        self.change_role(tenant, user, before.user_type.as_ref(), user_type);
         Ok(Applied::Done)
     }
 
@@ -35,30 +33,47 @@ impl State {
         user: &UserId,
         user_type: Option<&String>,
     ) -> Result<Applied, Rejection> {
-        let before = self.person(tenant, user).ok_or(Rejection::PersonNotFound)?;
+        let before = self.person(tenant, user).cloned().ok_or(Rejection::PersonNotFound)?;
         if user_type.is_some_and(|text| text.len() > ACCOUNT_TEXT_MAX) {
             return Err(Rejection::TooLarge);
         }
         // Two sign-ins can notice the same change, and the second must not end the session of the first.
         if before.user_type.as_ref() != user_type {
-            let is_demoted = is_admin(before.user_type.as_ref());
-            self.store_user_type(tenant, user, user_type, is_demoted);
             self.end_provider_sessions(tenant, user);
-            self.enforce_role(tenant, user);
+            self.change_role(tenant, user, before.user_type.as_ref(), user_type);
         }
         Ok(Applied::Done)
     }
 
-    fn store_user_type(&mut self, tenant: &TenantId, user: &UserId, user_type: Option<&String>, is_demoted: bool) {
-        let key = (tenant.clone(), user.clone());
+    /// Stores a user's new role, and takes away what depended on the one `before`.
+    pub(super) fn change_role(
+        &mut self,
+        tenant: &TenantId,
+        user: &UserId,
+        before: Option<&String>,
+        user_type: Option<&String>,
+    ) {
+        let (key, is_demoted) = ((tenant.clone(), user.clone()), is_admin(before) && !is_admin(user_type));
+        if let Some(account) = self.account(tenant, user).cloned() {
+            self.accounts.insert(key.clone(), Arc::new(Account { user_type: user_type.cloned(), ..account }));
+        }
         if let Some(person) = self.person(tenant, user).cloned() {
-            self.people.insert(key, Arc::new(Person { user_type: user_type.cloned(), ..person }));
+            self.people.insert(key.clone(), Arc::new(Person { user_type: user_type.cloned(), ..person }));
         }
         // An API key that acts as a former administrator must not keep their rights.
         let own = self.keys_of(tenant, user).filter(|one| is_demoted && is_admin(one.user_type.as_ref()));
         for own in own.cloned().collect::<Vec<ApiKey>>() {
             self.put_key(ApiKey { user_type: user_type.cloned(), ..own });
         }
+        if self.cluster_version() >= 5 {
+            if is_demoted {
+                self.former_administrators.insert(key, ());
+            } else if is_admin(user_type) {
+                self.former_administrators.remove(&key);
+            }
+            self.review_secrets_of(tenant, user);
+        }
+        self.enforce_role(tenant, user);
     }
 
     /// The administrators with an account that is not disabled.

@@ -94,6 +94,7 @@ impl State {
             self.announce_rights(id);
         }
         self.withdraw_public_shares(tenant);
+        self.review_watch_links(tenant);
     }
 
     /// Applies the policy to the meetings of a user whose role has changed or become known.
