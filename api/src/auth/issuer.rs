@@ -104,7 +104,7 @@ impl Issuer {
     #[must_use]
     pub fn trusting_emails(self, trusted: bool) -> Self {
         let emails = if trusted { TrustedEmails::All } else { TrustedEmails::Verified };
-        Self { users: UserRules { emails, ..self.users }, ..self }
+        Self { users: UserRules { emails, distrusts_emails: !trusted, ..self.users }, ..self }
     }
 
     /// Sets the user types, roles or groups that make a user an administrator.
@@ -128,6 +128,11 @@ impl Issuer {
     /// Whether this is an identity provider with users of its own. The operator's applications can act as any user.
     const fn is_provider(&self) -> bool {
         !self.shares_users && (self.users.refuses_own_ids || matches!(self.keys, Keys::Published(_)))
+    }
+
+    /// Whether an id may be an address that its user has chosen.
+    pub(crate) fn has_untrusted_ids(&self) -> bool {
+        self.users.has_untrusted_ids()
     }
 
     /// The configured issuer URL, if this is an identity provider.

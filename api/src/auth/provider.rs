@@ -147,6 +147,11 @@ impl Provider {
         self.registration.issuer.trim_end_matches('/')
     }
 
+    /// Whether an id may be an address that its user has chosen.
+    pub(crate) fn has_untrusted_ids(&self) -> bool {
+        self.rules.has_untrusted_ids()
+    }
+
     /// Fetches the provider's configuration and keys, as a sign-in would.
     ///
     /// # Errors

@@ -81,11 +81,25 @@ pub(super) struct UserRules {
     pub(super) admins: Vec<String>,
     /// Whether user ids like those of this cluster's accounts, guests and API keys are refused.
     pub(super) refuses_own_ids: bool,
+    /// Whether the operator has declared that users can choose their address.
+    pub(super) distrusts_emails: bool,
 }
 
 impl UserRules {
     pub(super) fn new(names: ClaimNames, emails: TrustedEmails) -> Self {
-        Self { names, tenant: None, emails, admins: vec![ADMIN.to_owned()], refuses_own_ids: false }
+        Self {
+            names,
+            tenant: None,
+            emails,
+            admins: vec![ADMIN.to_owned()],
+            refuses_own_ids: false,
+            distrusts_emails: false,
+        }
+    }
+
+    /// Whether an id may be an address that its user has chosen. An id from the email claim is always verified.
+    pub(super) fn has_untrusted_ids(&self) -> bool {
+        self.distrusts_emails && !self.is_address(&self.names.user)
     }
 
     pub(super) fn user(&self, sources: Sources<'_>) -> Result<User, TokenError> {

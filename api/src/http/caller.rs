@@ -227,7 +227,9 @@ async fn verify(app: &App, text: &str, address: ClientAddress) -> Result<User, P
         return match app.tokens.authenticate(text).await.map_err(|error| token_fault(app, text, error))? {
             VerifiedToken::User(user) => Ok(normalised(&app.directory().read_local(), user)),
             VerifiedToken::Provider(user, provider) => {
-                let user = normalised(&app.directory().read_local(), user);
+                let state = app.directory().read_local();
+                let user = provider_ids::escaped(app, &state, &provider, normalised(&state, user))
+                    .ok_or(TokenError::Invalid)?;
                 provider_ids::check_token(app, &provider, &user, address).await.map(|()| user)
             }
             VerifiedToken::Session(user, session) => {

@@ -11,9 +11,49 @@ use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::{Issuer, TokenError, User};
 use crate::client_address::ClientAddress;
 use crate::ports::ldap;
+use crate::settings::Settings;
 
 /// The first cluster version that records a user's provider.
 const SINCE_CLUSTER_VERSION: u8 = 3;
+
+/// Replaces `@` in an id that must not count as an email address.
+const ESCAPED_AT: &str = "%40";
+
+/// Escapes the id of a new user whose provider lets people choose their address. Invitations list ids and addresses alike,
+/// so it would otherwise match another person's. `None` if the id can't be told from an escaped one, or gets too long.
+pub(crate) fn escaped(app: &App, state: &State, provider: &str, user: User) -> Option<User> {
+    let id = user.id.as_str();
+    if !id.contains(['@', '%']) || !has_untrusted_ids(app, provider) {
+        return Some(user);
+    }
+    if id.contains(ESCAPED_AT) {
+        return None;
+    }
+    let new = id.replace('@', ESCAPED_AT).parse().ok();
+    let is_escaped = new.as_ref().is_some_and(|new| state.knows_user(&user.tenant, new));
+    // Nodes of version 4 would give the same person the plain id.
+    if !is_escaped && (state.cluster_version() < 5 || is_existing_user(app, state, provider, &user)) {
+        return Some(user);
+    }
+    Some(User { id: new?, ..user })
+}
+
+fn has_untrusted_ids(app: &App, provider: &str) -> bool {
+    let Settings { saml, providers, issuers, .. } = &app.settings;
+    saml.iter().any(|one| one.issuer() == provider && one.has_untrusted_ids())
+        || providers.iter().any(|one| one.issuer() == provider && one.has_untrusted_ids())
+        || issuers.iter().any(|one| one.provider() == Some(provider) && one.has_untrusted_ids())
+}
+
+/// Whether a provider has used an id before, so that meetings or a disabling may belong to it.
+fn is_existing_user(app: &App, state: &State, provider: &str, user: &User) -> bool {
+    let User { tenant, id, .. } = user;
+    // A bearer token need not leave the record of a sign-in.
+    let has_tokens = app.settings.issuers.iter().any(|one| one.provider() == Some(provider));
+    let is_known =
+        state.signs_in_here(tenant, id) || state.is_disabled(tenant, id) || has_tokens && state.knows_user(tenant, id);
+    is_known && !is_taken(app, state, provider, user)
+}
 
 /// Whether the id of a user of `provider` belongs to another provider, an account or an API key.
 pub(crate) fn is_taken(app: &App, state: &State, provider: &str, user: &User) -> bool {

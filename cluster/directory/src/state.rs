@@ -355,6 +355,8 @@ macro_rules! for_each_table {
             241 since 5: vacancies: Table<MeetingId, crate::state::features::meetings::vacancies::Vacancy> => kept,
             /// The users who have lost the role `admin`, until they get it back.
             228 since 5: former_administrators: Table<(TenantId, UserId), ()> => kept,
+            /// The digests of the users who were erased while they were disabled, until they are enabled.
+            229 since 5: erased_disablings: Table<u128, ()> => kept,
         }
     };
 }

@@ -7,7 +7,7 @@ use saml_rs::constants::name_id_format;
 use saml_rs::xml::dom::Node;
 use serde_json::Value;
 
-use super::{SamlFailure, select};
+use super::{SamlFailure, SamlProvider, select};
 use crate::auth::claims::Claims;
 use crate::auth::report::{Received, Report};
 use crate::auth::token::TokenError;
@@ -102,6 +102,13 @@ pub struct SamlUsers {
     pub roles: Vec<(String, String)>,
     /// Whether email addresses are left out, because users can choose them.
     pub ignores_emails: bool,
+}
+
+impl SamlProvider {
+    /// Whether an id may be an address that its user has chosen.
+    pub(crate) const fn has_untrusted_ids(&self) -> bool {
+        self.users.ignores_emails
+    }
 }
 
 impl SamlUsers {

@@ -1,8 +1,9 @@
 //! The user directory, and searches in it. Users are added to the directory when they create or join a meeting.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use plenary_directory::model::{MeetingId, Person, Timestamp, UserId};
+use plenary_directory::model::{MeetingId, Person, TenantId, Timestamp, UserId};
 use plenary_directory::search::PeopleFilter;
 use plenary_directory::state::{Command, State};
 
@@ -127,11 +128,31 @@ pub(crate) fn user_type(fields: &mut Fields<'_>) -> Option<String> {
     Some(if is_admin { ADMIN.to_owned() } else { user_type })
 }
 
-/// Parses a user id, or the email address of a person without an account.
-pub(crate) fn parse_user(name: &str) -> Option<UserId> {
-    match address::read_one(name) {
-        Some(mailbox) => UserId::of_address(&mailbox.address),
-        None => UserId::from_untrusted(name),
+/// What a text stands for that may be a user id or an email address.
+#[derive(Debug)]
+pub(crate) enum Named {
+    User(UserId),
+    Address(Mailbox),
+}
+
+impl Named {
+    /// An existing id names exactly that user, even if it looks like an address. `mailto:` always names an address.
+    pub(crate) fn resolve(state: &State, tenant: &TenantId, text: &str) -> Option<Self> {
+        let user = UserId::from_untrusted(text);
+        let exists = user.as_ref().is_some_and(|user| state.knows_user(tenant, user));
+        address::read_one(text).filter(|_| !exists).map(Self::Address).or_else(|| user.map(Self::User))
+    }
+}
+
+/// The argument of [`State::identity_of`] for a user id or an email address.
+pub(crate) fn data_subject(state: &State, tenant: &TenantId, text: &str) -> Option<UserId> {
+    match Named::resolve(state, tenant, text)? {
+        Named::Address(mailbox) => UserId::of_address(&mailbox.address),
+        Named::User(user) => {
+            // If the id is an address that nobody else has, the emails and invitations to it are the user's too.
+            let owners: BTreeSet<&UserId> = state.users_at(tenant, text).collect();
+            UserId::of_address(text).filter(|_| owners == BTreeSet::from([&user])).or(Some(user))
+        }
     }
 }
 

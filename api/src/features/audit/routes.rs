@@ -1,6 +1,6 @@
 //! `GET /api/audit`: the audit trail.
 
-use plenary_directory::model::{MeetingId, SubjectId, TenantId, Timestamp, UserId};
+use plenary_directory::model::{MeetingId, SubjectId, TenantId, Timestamp};
 use plenary_directory::search::AuditFilter;
 use plenary_directory::state::State;
 
@@ -38,7 +38,7 @@ pub(crate) struct Filter {
     /// Selects only entries with a sequence number below this value.
     before: Option<u64>,
     meeting: Option<MeetingId>,
-    user: Option<UserId>,
+    user: Option<String>,
     action: Option<String>,
     from: Option<Timestamp>,
     to: Option<Timestamp>,
@@ -58,8 +58,9 @@ async fn list(
 }
 
 fn find(app: &App, state: &State, tenant: &TenantId, filter: &Filter) -> Paged<Vec<ListedAuditEntry>> {
+    let user = filter.user.as_ref().and_then(|text| people::data_subject(state, tenant, text));
     let subjects: Option<Vec<SubjectId>> =
-        filter.user.as_ref().map(|of| state.subjects_of(&state.identity_of(tenant, of)).collect());
+        user.as_ref().map(|of| state.subjects_of(&state.identity_of(tenant, of)).collect());
     let wanted = AuditFilter {
         tenant,
         before: filter.before,
@@ -100,7 +101,7 @@ impl Filter {
             limit: usize::try_from(fields.integer("limit", 1..=1000).unwrap_or(DEFAULT_LIMIT)).unwrap_or(usize::MAX),
             before: cursor.and_then(Result::ok),
             meeting: meeting.flatten(),
-            user: fields.text("user_id", 1..=261).and_then(|name| people::parse_user(&name)),
+            user: fields.text("user_id", 1..=261),
             action: fields.text("action", 1..=40),
             from: fields.range_start("from"),
             to: fields.range_end("to"),

@@ -20,8 +20,8 @@ use crate::http::revision::Consistency;
 
 const DELETE_DATA_DESCRIPTION: &str = "This can't be undone. Participation records are kept without the person's \
     name. Their chat messages are deleted, and so are meetings that only they could have started. Their open sessions \
-    are closed, and they are signed out. `user_id` can be the email address of a person without an account. Tokens signed by other issuers \
-    remain valid: a person who comes back with one is treated as a new user, even if they were disabled. The \
+    are closed, and they are signed out. If no user has `user_id` as their id, it can be an email address. Tokens \
+    of other issuers remain valid: a person who comes back with one is a new user, unless they were disabled. The \
     last administrator can't be erased.";
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
@@ -63,8 +63,8 @@ async fn export_theirs(
     Path(user): Path<String>,
     consistency: Consistency,
 ) -> Result<Streamed<ApiResponse<PersonalData>>, Problem> {
-    let user = people::parse_user(&user).ok_or(Rejection::PersonNotFound)?;
     let state = consistency.state(&app).await?;
+    let user = people::data_subject(&state, &admin.tenant, &user).ok_or(Rejection::PersonNotFound)?;
     let recipient = if user == admin.id { Recipient::ThePerson } else { Recipient::Administrator };
     export(&app, state, admin.tenant.clone(), user, recipient).await
 }
@@ -77,7 +77,8 @@ async fn forget_me(app: App, Caller(user): Caller) -> Result<ApiResponse<Erasure
 
 /// `DELETE /api/people/:user_id`.
 async fn forget_them(app: App, Admin(admin): Admin, Path(user): Path<String>) -> Result<ApiResponse<Erasure>, Problem> {
-    let user = people::parse_user(&user).ok_or(Rejection::PersonNotFound)?;
+    let state = app.directory().read_linearizable().await?;
+    let user = people::data_subject(&state, &admin.tenant, &user).ok_or(Rejection::PersonNotFound)?;
     forget(&app, &admin, user).await
 }
 

@@ -33,7 +33,7 @@ pub(super) fn admit(
     if user.picture.take_if(|url| url.len() > PICTURE_MAX).is_some() {
         report.inform("picture_ignored", format!("the picture is ignored: its URL has more than {PICTURE_MAX} bytes"));
     }
-    let user = normalised(state, user);
+    let user = provider_ids::escaped(app, state, issuer, normalised(state, user)).ok_or(SignInError::ReservedId)?;
     if provider_ids::is_taken(app, state, issuer, &user) {
         return Err(SignInError::ReservedId);
     }

@@ -10,7 +10,6 @@ use plenary_directory::state::Usage;
 
 use super::view::{MeetingUsage, TenantUsage, UserUsage};
 use crate::app::App;
-use crate::features::accounts::people;
 use crate::http::caller::Admin;
 use crate::http::endpoint::{Access, Endpoint};
 use crate::http::fields::Fields;
@@ -81,7 +80,7 @@ fn read_users(fields: &mut Fields<'_>) -> Page<Cursor<UserId>> {
 
 fn read_meetings(fields: &mut Fields<'_>) -> (Option<UserId>, Page<Cursor<MeetingId>>) {
     fields.about("user_id", "Only meetings that this user created.");
-    let creator = fields.text("user_id", 1..=261).map(|name| people::parse_user(&name));
+    let creator = fields.text("user_id", 1..=261).map(|name| name.parse().ok());
     if creator == Some(None) {
         fields.add_error("user_id", "unknown_value", "`user_id` must be a `user_id` from GET /api/usage/users");
     }

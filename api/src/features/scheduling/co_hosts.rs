@@ -9,6 +9,7 @@ use uuid::Uuid;
 
 use super::invitees::{is_organizer, moderators, name_of, person_named, record_named};
 use crate::app::App;
+use crate::features::accounts::people::Named;
 use crate::features::participants::join::MAX_NAME_LENGTH;
 use crate::http::caller::Requester;
 use crate::http::fields::Fields;
@@ -111,14 +112,16 @@ fn missing(state: &State, meeting: &Meeting, named: &[String]) -> (Vec<Participa
 
 fn co_host(state: &State, meeting: &Meeting, name: &str) -> Invitee {
     let person = person_named(state, &meeting.tenant, name);
-    // Some user ids look like addresses.
-    let is_id = !name.contains('@') || person.is_some_and(|person| person.id.as_str() == name);
+    let (user, email) = match Named::resolve(state, &meeting.tenant, name) {
+        Some(Named::User(user)) => (Some(user), None),
+        Some(Named::Address(_)) | None => (None, Some(name.to_owned())),
+    };
     // A guest must not learn names from the user directory. All other creators are in the directory themselves.
     let person = person.filter(|_| state.person(&meeting.tenant, &meeting.creator).is_some());
     Invitee {
         participant: ParticipantId::from_uuid(Uuid::now_v7()),
-        user: UserId::from_untrusted(name).filter(|_| is_id),
-        email: (!is_id).then(|| name.to_owned()),
+        user,
+        email,
         name: person.map(|person| person.name.chars().take(MAX_NAME_LENGTH).collect()).unwrap_or_default(),
         role: Role::CoHost,
     }

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use sha2::{Digest, Sha256};
+
 use crate::format::struct_layout;
 use crate::model::{
     Account, Author, KeyId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, Profile, TenantId,
@@ -43,6 +45,7 @@ impl State {
     #[must_use]
     pub fn is_disabled(&self, tenant: &TenantId, user: &UserId) -> bool {
         self.disablings.get(&(tenant.clone(), user.clone())).is_some_and(|one| !one.is_lifted)
+            || !self.erased_disablings.is_empty() && self.erased_disablings.contains_key(&digest_of(tenant, user))
     }
 
     /// Whether a user is disabled only because their identity provider has disabled them.
@@ -157,14 +160,22 @@ impl State {
     pub(super) fn enable_user(&mut self, tenant: &TenantId, user: &UserId) -> Result<Applied, Rejection> {
         self.check_known(tenant, user)?;
         self.change_disabling(tenant, user, |one| one.is_lifted = true);
+        self.erased_disablings.remove(&digest_of(tenant, user));
         Ok(Applied::Done)
     }
 
-    fn check_known(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
+    /// Whether a user with exactly this id exists, or has left data.
+    #[must_use]
+    pub fn knows_user(&self, tenant: &TenantId, user: &UserId) -> bool {
         let is_known = self.has_account_data(tenant, user)
             || self.person(tenant, user).is_some()
-            || self.subject(tenant, user).is_some();
-        if is_known && user.address().is_none() { Ok(()) } else { Err(Rejection::PersonNotFound) }
+            || self.subject(tenant, user).is_some()
+            || self.is_disabled(tenant, user);
+        is_known && user.address().is_none()
+    }
+
+    pub(crate) fn check_known(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
+        if self.knows_user(tenant, user) { Ok(()) } else { Err(Rejection::PersonNotFound) }
     }
 
     /// Revokes a person's credentials and the secrets that they have made, and shuts them out of their meetings. The
@@ -183,7 +194,7 @@ impl State {
                 self.delete_account_data(tenant, user, &addresses.into_iter().collect());
             }
             // The erasure deletes the account, and has deferred work of its own.
-            Cause::Erased => {}
+            Cause::Erased => self.keep_disabling(tenant, user),
         }
         let mut meetings: BTreeSet<MeetingId> = self.meetings_naming_person(identity);
         meetings.extend(self.participants_of(identity).map(|one| one.meeting));
@@ -196,6 +207,14 @@ impl State {
             Cause::Erased => return,
         };
         self.defer(Deferred { identity: identity.without_names(), work });
+    }
+
+    /// Keeps an administrator's disabling beyond the user's erasure, if a token could bring their id back.
+    fn keep_disabling(&mut self, tenant: &TenantId, user: &UserId) {
+        let is_locked_out = self.is_disabled(tenant, user) && !self.is_disabled_by_provider(tenant, user);
+        if is_locked_out && self.account(tenant, user).is_none() && self.cluster_version() >= 5 {
+            self.erased_disablings.insert(digest_of(tenant, user), ());
+        }
     }
 
     fn suspend_credentials(&mut self, tenant: &TenantId, user: &UserId) {
@@ -285,4 +304,10 @@ impl State {
         let status = if gone.status == ParticipantStatus::Removed { ParticipantStatus::Left } else { gone.status };
         self.put_participant(Participant { status, removals: record.removals.saturating_add(1), ..gone });
     }
+}
+
+/// Recognises an erased user without storing their id. Digests are stored, so this must never change.
+fn digest_of(tenant: &TenantId, user: &UserId) -> u128 {
+    let hash = Sha256::new().chain_update(tenant.as_bytes()).chain_update([0]).chain_update(user.as_bytes()).finalize();
+    u128::from_be_bytes(<[u8; 32]>::from(hash).as_chunks().0[0])
 }

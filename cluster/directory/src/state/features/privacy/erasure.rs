@@ -55,20 +55,26 @@ pub struct PersonIdentity {
     /// Addresses that a host entered for them in one meeting. Such an address may be wrong, so it identifies the person
     /// only in that meeting.
     entered_addresses: BTreeSet<(MeetingId, String)>,
+    /// The user id is also the address of another user, to whom the invitations with that text belong.
+    is_id_shared: bool,
 }
 
-struct_layout!(PersonIdentity { tenant, user, names, addresses, entered_addresses });
+struct_layout!(PersonIdentity { tenant, user, names, addresses, entered_addresses } since 5 { is_id_shared });
 
 impl PersonIdentity {
     /// An identity that consists of a user id.
     pub(crate) fn of_user(tenant: &TenantId, user: &UserId) -> Self {
         let (names, addresses, entered_addresses) = Default::default();
-        Self { tenant: tenant.clone(), user: user.clone(), names, addresses, entered_addresses }
+        Self { tenant: tenant.clone(), user: user.clone(), names, addresses, entered_addresses, is_id_shared: false }
     }
 
     /// The user id and the person's own addresses.
     pub(crate) fn without_names(&self) -> Self {
-        Self { addresses: self.addresses.clone(), ..Self::of_user(&self.tenant, &self.user) }
+        Self {
+            addresses: self.addresses.clone(),
+            is_id_shared: self.is_id_shared,
+            ..Self::of_user(&self.tenant, &self.user)
+        }
     }
 
     /// The texts by which the person's participant records can be found.
@@ -123,7 +129,7 @@ impl PersonIdentity {
 
     /// Whether an entry in a meeting's list of invitations refers to the person.
     pub(crate) fn invites(&self, meeting: MeetingId, named: &str) -> bool {
-        named == self.user.as_str() || self.is_recipient(meeting, named)
+        named == self.user.as_str() && !self.is_id_shared || self.is_recipient(meeting, named)
     }
 
     /// Whether a participant record belongs to the person. Records without an account are matched by email address.
@@ -199,6 +205,9 @@ impl State {
         }
         identity.names.extend(self.former_names(tenant, &identity.user).iter().cloned());
         identity.addresses.retain(|address| !self.is_address_of_other(tenant, &identity.user, address));
+        let id = identity.user.as_str();
+        identity.is_id_shared =
+            self.cluster_version() >= 5 && id.contains('@') && self.is_address_of_other(tenant, &identity.user, id);
         identity.add("", user.address());
         let records: Vec<Participant> = self.participants_of(&identity).cloned().collect();
         self.with_entered_addresses(identity, &records)
@@ -618,6 +627,7 @@ mod tests {
             names: texts(&["Ada", "Ada Lovelace", "Al"]),
             addresses: texts(&["ada@example.org"]),
             entered_addresses: [(meeting(1), "ada@example.com".to_owned())].into(),
+            is_id_shared: false,
         };
         for (text, hidden) in [
             ("Meeting with Ada Lovelace", "Meeting with Somebody"),
