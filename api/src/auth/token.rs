@@ -19,8 +19,10 @@ use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::{Algorithm, Header, Validation, decode, encode, get_current_timestamp};
 use plenary_directory::clock::Clock;
 use plenary_directory::model::{MeetingId, Pseudonym, TenantId, Timestamp, UserId};
+use plenary_directory::state::UserSession;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
+use uuid::Uuid;
 
 use super::issuer::Issuer;
 use super::user::User;
@@ -99,9 +101,9 @@ pub(crate) enum VerifiedToken {
     /// The user data from a token of the identity provider with this issuer URL. The id may belong to somebody else.
     Provider(User, String),
     /// A reference to an account on this cluster. The user data is in the account.
-    Account(AccountToken),
+    Account(AccountToken, UserSession),
     /// The user data from a single sign-on. Erasure and a sign-out at the provider invalidate the token.
-    Session(User, SessionToken),
+    Session(User, SessionToken, UserSession),
 }
 
 /// What ties the token of a single sign-on to the directory.
@@ -188,6 +190,9 @@ struct UserClaims {
     labels: Vec<Pseudonym>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     iat: Option<i64>,
+    /// [`UserSession::id`]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    session: Option<u64>,
     aud: String,
     exp: i64,
 }
@@ -275,6 +280,7 @@ impl Tokens {
             provider,
             labels,
             iat,
+            session: Some(new_session_id()),
             ..UserClaims::of(user, expiry(now, lifetime))
         })
     }
@@ -292,6 +298,7 @@ impl Tokens {
             campus_id: Some(account.tenant.clone()),
             password_revision: Some(account.password_revision),
             iat: Some(now.millis() / 1000),
+            session: Some(new_session_id()),
             aud: USER_AUDIENCE.to_owned(),
             exp: expiry(now, lifetime),
             ..UserClaims::default()
@@ -306,7 +313,7 @@ impl Tokens {
     pub fn verify_user(&self, token: &str) -> Result<User, TokenError> {
         match self.verify(token)? {
             VerifiedToken::User(user) | VerifiedToken::Provider(user, _) => Ok(user),
-            VerifiedToken::Account(_) | VerifiedToken::Session(..) => Err(TokenError::Invalid),
+            VerifiedToken::Account(..) | VerifiedToken::Session(..) => Err(TokenError::Invalid),
         }
     }
 
@@ -408,12 +415,17 @@ impl UserClaims {
     fn into_verified(self) -> Result<VerifiedToken, TokenError> {
         let revisions = (self.password_revision, self.sign_in_revision);
         let (provider, labels) = (self.provider.clone(), self.labels.clone());
+        // Sign-ins of earlier versions have no id, but rarely the same expiry time.
+        let id = self.session.unwrap_or_else(|| self.exp.cast_unsigned());
+        let session = UserSession { id, expires_at: Timestamp::from_millis(self.exp.saturating_mul(1000)) };
         let user = self.into_user()?;
         Ok(match revisions {
             (Some(password_revision), _) => {
-                VerifiedToken::Account(AccountToken { tenant: user.tenant, id: user.id, password_revision })
+                VerifiedToken::Account(AccountToken { tenant: user.tenant, id: user.id, password_revision }, session)
             }
-            (None, Some(revision)) => VerifiedToken::Session(user, SessionToken { revision, provider, labels }),
+            (None, Some(revision)) => {
+                VerifiedToken::Session(user, SessionToken { revision, provider, labels }, session)
+            }
             (None, None) => VerifiedToken::User(user),
         })
     }
@@ -430,6 +442,10 @@ impl UserClaims {
             picture: self.picture,
         })
     }
+}
+
+fn new_session_id() -> u64 {
+    Uuid::new_v4().as_u64_pair().0
 }
 
 /// Accepts only HS256, and requires `exp` and the audience.

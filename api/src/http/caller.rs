@@ -11,7 +11,7 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, StatusCode};
 use plenary_directory::model::{ApiKey, IdempotencyKey, MeetingId, ParticipantId, TenantId, UserId};
-use plenary_directory::state::{AccountRejection, Rejection, Secret, State};
+use plenary_directory::state::{AccountRejection, Rejection, Secret, State, UserSession};
 use uuid::Uuid;
 
 use super::endpoint::LimitedAction;
@@ -232,11 +232,13 @@ async fn verify(app: &App, text: &str, address: ClientAddress) -> Result<User, P
                     .ok_or(TokenError::Invalid)?;
                 provider_ids::check_token(app, &provider, &user, address).await.map(|()| user)
             }
-            VerifiedToken::Session(user, session) => {
-                user_of_session(&*state_at(app, session.revision, address).await?, user, &session)
+            VerifiedToken::Session(user, token, session) => {
+                let state = state_at(app, token.revision, address).await?;
+                unless_signed_out(&state, user_of_session(&state, user, &token)?, session)
             }
-            VerifiedToken::Account(token) => {
-                user_of_account(&*state_at(app, token.password_revision, address).await?, &token)
+            VerifiedToken::Account(token, session) => {
+                let state = state_at(app, token.password_revision, address).await?;
+                unless_signed_out(&state, user_of_account(&state, &token)?, session)
             }
         };
     };
@@ -279,6 +281,10 @@ fn user_of_session(state: &State, user: User, session: &SessionToken) -> Result<
     });
     let is_ended = labels.iter().any(|label| state.is_signed_out(*label, *revision));
     if is_current && !is_ended { Ok(user) } else { Err(TokenError::Invalid.into()) }
+}
+
+fn unless_signed_out(state: &State, user: User, session: UserSession) -> Result<User, Problem> {
+    if state.has_session_ended(&user.tenant, &user.id, session) { Err(TokenError::Invalid.into()) } else { Ok(user) }
 }
 
 /// Trims the tenant and user ids from a token, since fixed-width database columns pad them with spaces. A padded id

@@ -103,6 +103,7 @@ pub use features::polls::rejection::PollRejection;
 pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
 pub use features::privacy::erasure::PersonIdentity;
 pub use features::privacy::holds::{Coverage, Recorded};
+pub use features::profiles::ended_sessions::UserSession;
 pub use features::profiles::sign_outs::SIGN_OUT_LIFETIME;
 pub use features::profiles::{ProfileCommand, ProfilePatch};
 pub use features::quality::{QUALITY_BATCH_MAX, QualityReport, append_period};
@@ -357,6 +358,8 @@ macro_rules! for_each_table {
             228 since 5: former_administrators: Table<(TenantId, UserId), ()> => kept,
             /// The digests of the users who were erased while they were disabled, until they are enabled.
             229 since 5: erased_disablings: Table<u128, ()> => kept,
+            /// The sessions from which each user has signed out.
+            230 since 5: ended_sessions: Table<(TenantId, UserId), Arc<crate::state::features::profiles::ended_sessions::EndedSessions>> => kept,
         }
     };
 }

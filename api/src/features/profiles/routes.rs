@@ -49,7 +49,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
                  works once.",
             ),
         Endpoint::post("/api/auth/logout", "Sign out", Access::Anyone, sign_out::by_user).description(
-            "Deletes the cookie of the web client. Tokens stay valid until they expire or the password is changed.",
+            "Ends the session of the request's token or cookie, and deletes the cookie. Other devices stay signed in.",
         ),
         Endpoint::post("/api/auth/reset/request", "Request a password reset by email", Access::Anyone, reset::request)
             .body(reset::read_address)

@@ -2,24 +2,30 @@
 
 use std::time::Duration;
 
-use axum::http::HeaderMap;
+use axum::http::request::Parts;
+use plenary_directory::state::{Command, ProfileCommand};
 
 use super::single_sign_on::{PROVIDER_COOKIE, RETURN_PAGE, WithCookies, set};
 use super::single_use::{EndedSessions, use_once};
 use super::token_hint;
 use super::view::SignedOut;
 use crate::app::App;
-use crate::auth::{Logout, Provider, SignInError};
+use crate::auth::{AccountToken, Logout, Provider, SignInError, User, VerifiedToken, parse_key};
 use crate::client_address::ClientAddress;
 use crate::http::body::JsonObject;
+use crate::http::caller::bearer_token;
 use crate::http::fields::Fields;
-use crate::http::origin::{Site, USER_COOKIE};
+use crate::http::origin::{Site, USER_COOKIE, cookie_token};
 use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, MessageResponse};
 
-/// `POST /api/auth/logout`: deletes the cookies of the web client.
-pub(super) async fn by_user(app: App, site: Site, headers: HeaderMap) -> WithCookies<SignedOut> {
-    let session = PROVIDER_COOKIE.value_in(&headers).filter(|_| site.is_same_origin);
+/// `POST /api/auth/logout`: ends the session, and deletes the cookies of the web client.
+pub(super) async fn by_user(app: App, site: Site, parts: Parts) -> WithCookies<SignedOut> {
+    let mut token_stays_valid = false;
+    for token in bearer_token(&parts).ok().flatten().into_iter().chain(cookie_token(&parts)) {
+        token_stays_valid |= !revoke(&app, token).await;
+    }
+    let session = PROVIDER_COOKIE.value_in(&parts.headers).filter(|_| site.is_same_origin);
     let mut provider_url = None;
     if let Some((id, hint)) = session.and_then(|value| value.split_once('.'))
         && let Some(provider) = app.settings.providers.iter().find(|provider| provider.id == id)
@@ -29,7 +35,25 @@ pub(super) async fn by_user(app: App, site: Site, headers: HeaderMap) -> WithCoo
     }
     let delete = |cookie| site.cookie(cookie, "", Duration::ZERO);
     let cookies = set([delete(USER_COOKIE), session.and_then(|_| delete(PROVIDER_COOKIE))]);
-    (cookies, ApiResponse::without_revision(SignedOut { provider_url }).with_message("Signed out"))
+    (cookies, ApiResponse::without_revision(SignedOut { provider_url, token_stays_valid }).with_message("Signed out"))
+}
+
+/// Returns false if the token is still valid. That is no error, since the browser must lose its cookies in any case.
+async fn revoke(app: &App, token: &str) -> bool {
+    let (tenant, user, session) = match app.tokens.verify(token) {
+        Ok(
+            VerifiedToken::Account(AccountToken { tenant, id, .. }, session)
+            | VerifiedToken::Session(User { tenant, id, .. }, _, session),
+        ) => (tenant, id, session),
+        Ok(VerifiedToken::User(_) | VerifiedToken::Provider(..)) => return false,
+        Err(_) => return parse_key(token).is_none(),
+    };
+    // The id of an erased user must not get into the log again, but this node may not know a new user yet.
+    let Ok(state) = app.directory().read_linearizable().await else { return false };
+    if !state.signs_in_here(&tenant, &user) || state.has_session_ended(&tenant, &user, session) {
+        return true;
+    }
+    app.directory().propose(None, Command::Profile(ProfileCommand::EndSession { tenant, user, session })).await.is_ok()
 }
 
 /// `POST /api/auth/sso/logout` (OpenID Connect Back-Channel Logout 1.0 §2.5).

@@ -129,6 +129,9 @@ impl SignInTest {
 pub(super) struct SignedOut {
     /// After a single sign-on: the page that signs the user out at the provider too, if it has one.
     pub(super) provider_url: Option<String>,
+    /// Present if the token comes from no sign-in, or if the cluster could not store the end of the session.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) token_stays_valid: bool,
 }
 
 /// A link with which a user can set a new password.

@@ -389,6 +389,7 @@ impl State {
     pub(crate) fn delete_account_data(&mut self, tenant: &TenantId, user: &UserId, addresses: &BTreeSet<String>) {
         self.profiles.remove(&(tenant.clone(), user.clone()));
         self.former_administrators.remove(&(tenant.clone(), user.clone()));
+        self.ended_sessions.remove(&(tenant.clone(), user.clone()));
         self.disablings.remove(&(tenant.clone(), user.clone()));
         if let Some(account) = self.accounts.remove(&(tenant.clone(), user.clone())) {
             self.index.remove_account(&account);

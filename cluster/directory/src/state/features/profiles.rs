@@ -1,5 +1,6 @@
 //! What users do with their own identity: preferences, single sign-on and password resets.
 
+pub(crate) mod ended_sessions;
 mod reset;
 pub(crate) mod sign_outs;
 
@@ -7,7 +8,7 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{Account, Author, MeetingId, Person, Profile, Pseudonym, TenantId, UserId};
-use crate::state::{AccountRejection, Applied, FeatureCommand, Properties, Rejection, State};
+use crate::state::{AccountRejection, Applied, FeatureCommand, Properties, Rejection, State, UserSession};
 
 /// The maximum size of one text in a command, in bytes.
 const TEXT_MAX: usize = 1024;
@@ -31,6 +32,8 @@ pub enum ProfileCommand {
         /// The user whom the provider has named, for the audit trail.
         user: Option<(TenantId, UserId)>,
     },
+    /// Ends one session at the request of its user.
+    EndSession { tenant: TenantId, user: UserId, session: UserSession },
 }
 
 /// The changes to a profile. `None` keeps a value, and an empty text removes a preference.
@@ -58,6 +61,7 @@ enum_layout!(ProfileCommand {
     2 since 3: MailResetLinks { accounts },
     3 since 3: RecordResetLink { tenant, user },
     4 since 4: SignOut { request, labels; since 5 user },
+    420 since 5: EndSession { tenant, user, session },
 });
 
 impl FeatureCommand for ProfileCommand {
@@ -73,6 +77,7 @@ impl FeatureCommand for ProfileCommand {
             Self::SignIn { .. } => Properties::audited("account.sign_in").by_anyone().frees_space(),
             Self::MailResetLinks { .. } => Properties::default(),
             Self::RecordResetLink { .. } => Properties::audited("account.create_reset_link").frees_space(),
+            Self::EndSession { .. } => Properties::default().frees_space(),
             Self::SignOut { .. } => Properties::audited("user.back_channel_logout").by_anyone().frees_space(),
         }
     }
@@ -86,6 +91,7 @@ impl FeatureCommand for ProfileCommand {
                 state.delete_expired_sign_outs();
             }
             Self::SignOut { request, labels, .. } => state.sign_out(*request, labels)?,
+            Self::EndSession { tenant, user, session } => state.end_user_session(tenant, user, *session),
             Self::MailResetLinks { accounts } => state.mail_reset_links(accounts),
             Self::RecordResetLink { tenant, user } => {
                 state.account(tenant, user).ok_or(AccountRejection::NotFound)?;
