@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{Person, TenantId, Timestamp};
-use plenary_directory::state::{Command, Secret, State};
+use plenary_directory::model::{Person, Right, TenantId, Timestamp};
+use plenary_directory::state::{Command, PolicyRejection, Secret, State};
 
 use super::problem::{Code, Problem};
 use crate::app::App;
-use crate::auth::{ADMIN, User};
+use crate::auth::{ADMIN, GUEST, User};
 
 /// Refuses the token of a sign-in that was idle for too long.
 pub(super) fn check_active(app: &App, token: &str, user: &User) -> Result<(), Problem> {
@@ -20,6 +20,18 @@ pub(super) fn check_active(app: &App, token: &str, user: &User) -> Result<(), Pr
         return Err(Problem::of_field(Code::TokenExpired, "Authorization", "idle", message));
     }
     Ok(())
+}
+
+/// The role by which a policy treats the caller. An API key without a user type has a role too.
+pub(crate) fn role_of<'a>(state: &'a State, user: &'a User) -> Option<&'a str> {
+    user.user_type.as_deref().or_else(|| state.role_of(&user.tenant, Some(&user.id)).filter(|role| *role != GUEST))
+}
+
+/// Checks a right that concerns no meeting.
+pub(crate) fn check_right(app: &App, user: &User, right: Right) -> Result<(), PolicyRejection> {
+    let state = app.directory().read_local();
+    let is_allowed = state.policy(&user.tenant).is_none_or(|policy| policy.allows(role_of(&state, user), right));
+    is_allowed.then_some(()).ok_or(PolicyRejection::AuthorLacks { right })
 }
 
 /// Refuses a key whose maker could not create it now.

@@ -40,10 +40,14 @@ pub enum Right {
     Encrypt,
     /// Stream meetings live.
     Stream,
+    /// Search the names and addresses of the tenant's users. Guests never can.
+    SearchUsers,
+    /// Erase one's own account and data.
+    EraseSelf,
 }
 
 impl Right {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 11] = [
         Self::Host,
         Self::CreateMeetings,
         Self::PersonalRoom,
@@ -53,7 +57,12 @@ impl Right {
         Self::SharePublicly,
         Self::Encrypt,
         Self::Stream,
+        Self::SearchUsers,
+        Self::EraseSelf,
     ];
+
+    /// The rights that everyone has, unless the policy [lists them](Policy::lists_account_rights).
+    pub const OF_ACCOUNTS: [Self; 2] = [Self::SearchUsers, Self::EraseSelf];
 
     /// The name in the API.
     #[must_use]
@@ -68,6 +77,8 @@ impl Right {
             Self::SharePublicly => "share_publicly",
             Self::Encrypt => "encrypt",
             Self::Stream => "stream",
+            Self::SearchUsers => "search_users",
+            Self::EraseSelf => "erase_self",
         }
     }
 }
@@ -110,6 +121,9 @@ pub struct Policy {
     pub engagement_scores: bool,
     /// The time without activity after which a sign-in expires.
     pub idle_minutes: Option<u32>,
+    /// Whether the lists of rights decide about `search_users` and `erase_self`. Otherwise, everyone has both.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lists_account_rights: bool,
 }
 
 /// What a policy means for one person.
@@ -139,7 +153,31 @@ impl Policy {
             }
             None => &self.other_roles,
         };
-        rights.contains(&right)
+        rights.contains(&right) || !self.lists_account_rights && Right::OF_ACCOUNTS.contains(&right)
+    }
+
+    /// The same rules, with all rights in the lists.
+    #[must_use]
+    pub fn explicit(mut self) -> Self {
+        if !self.lists_account_rights {
+            self.lists().for_each(|rights| rights.extend(Right::OF_ACCOUNTS));
+        }
+        Self { lists_account_rights: true, ..self }
+    }
+
+    /// The same rules, in the format of cluster version 4 if that can express them.
+    #[must_use]
+    pub fn compact(self) -> Self {
+        let mut policy = self.explicit();
+        if policy.lists().all(|rights| Right::OF_ACCOUNTS.iter().all(|right| rights.contains(right))) {
+            policy.lists().for_each(|rights| rights.retain(|right| !Right::OF_ACCOUNTS.contains(right)));
+            policy.lists_account_rights = false;
+        }
+        policy
+    }
+
+    fn lists(&mut self) -> impl Iterator<Item = &mut BTreeSet<Right>> {
+        self.roles.iter_mut().map(|one| &mut one.rights).chain([&mut self.other_roles, &mut self.guests])
     }
 
     /// The loosest settings that the locks allow.

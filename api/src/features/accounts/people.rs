@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use plenary_directory::model::{MeetingId, Person, TenantId, Timestamp, UserId};
+use plenary_directory::model::{MeetingId, Person, Right, TenantId, Timestamp, UserId};
 use plenary_directory::search::PeopleFilter;
 use plenary_directory::state::{Command, State};
 
@@ -14,6 +14,7 @@ use crate::http::access::{Member, check_read};
 use crate::http::body::JsonObject;
 use crate::http::caller::{Caller, MeetingPath, SignedInUser};
 use crate::http::fields::Fields;
+use crate::http::policy::check_right;
 use crate::http::problem::{Code, Problem};
 use crate::http::query::{Parameters, parameters};
 use crate::http::response::ApiResponse;
@@ -31,7 +32,7 @@ pub(crate) async fn search(
     body: JsonObject,
 ) -> Result<ApiResponse<UserSearchResult>, Problem> {
     let (query, exclude_members, limit, types) = body.read(read_body)?;
-    check_may_search(&user)?;
+    check_may_search(&app, &user)?;
     let state = check_read(&app, consistency, id, &user, Action::InvitePeople).await?;
     find(&app, state, &user, query, exclude_members.then_some(id), types, limit).await
 }
@@ -44,7 +45,7 @@ pub(crate) async fn list(
     query: Parameters,
 ) -> Result<ApiResponse<UserSearchResult>, Problem> {
     let (query, limit) = parameters(query, read_query)?;
-    check_may_search(&user)?;
+    check_may_search(&app, &user)?;
     find(&app, consistency.state(&app).await?, &user, query, None, Vec::new(), limit).await
 }
 
@@ -55,9 +56,12 @@ pub(crate) fn read_query(fields: &mut Fields<'_>) -> Option<(String, u64)> {
     fields.require("q", query).map(|query| (query, limit))
 }
 
-fn check_may_search(user: &User) -> Result<(), Problem> {
+fn check_may_search(app: &App, user: &User) -> Result<(), Problem> {
     let message = "guests can't search for users: sign in with an account";
-    if user.is_guest() { Err(Problem::new(Code::AccessDenied, message)) } else { Ok(()) }
+    if user.is_guest() {
+        return Err(Problem::new(Code::AccessDenied, message));
+    }
+    Ok(check_right(app, user, Right::SearchUsers)?)
 }
 
 /// Searches the directory of the user's tenant, omitting the members of the meeting `except`.

@@ -37,5 +37,7 @@ const fn description(right: Right) -> &'static str {
         Right::SharePublicly => "share recordings with anyone",
         Right::Encrypt => "use end-to-end encryption",
         Right::Stream => "stream meetings",
+        Right::SearchUsers => "search for users",
+        Right::EraseSelf => "erase your own data",
     }
 }

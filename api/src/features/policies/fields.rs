@@ -58,10 +58,18 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
     // Clients report activity once a minute, so less would sign out people who are active.
     let idle_minutes =
         fields.protective(Protective::always("idle_minutes"), |fields, name| fields.integer(name, 5..=1440));
+    let [other_roles, guests] = ["other_roles", "guests"].map(|name| fields.protective(Protective::always(name), read_rights));
+    let mut given = roles.iter().map(|one| &one.rights).chain(&other_roles).chain(&guests).flatten();
+    let names_account_right = given.any(|right| Right::OF_ACCOUNTS.contains(right));
+    fields.about(
+        "lists_account_rights",
+        "If false, everyone has `search_users` and `erase_self`. Default: true if a list has one of them.",
+    );
     let policy = Policy {
+        lists_account_rights: fields.boolean("lists_account_rights").unwrap_or(names_account_right),
         roles,
-        other_roles: fields.protective(Protective::always("other_roles"), read_rights).unwrap_or(open.other_roles),
-        guests: fields.protective(Protective::always("guests"), read_rights).unwrap_or(open.guests),
+        other_roles: other_roles.unwrap_or(open.other_roles),
+        guests: guests.unwrap_or(open.guests),
         domains: read_domains(fields),
         meeting_defaults: fields
             .protective(Protective::always("meeting_defaults").hints("defaults"), |fields, name| {

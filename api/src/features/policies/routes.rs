@@ -54,7 +54,7 @@ async fn replace(app: App, Admin(admin): Admin, if_match: IfMatch, body: JsonObj
             periods, and send `confirm_deletion: true`";
         return Err(Problem::of_field(Code::Conflict, "confirm_deletion", "required", message));
     }
-    let command = PolicyCommand::Set { tenant: admin.tenant.clone(), policy: Arc::new(policy), expected };
+    let command = PolicyCommand::Set { tenant: admin.tenant.clone(), policy: Arc::new(policy.compact()), expected };
     let written = app.propose(admin.audit_context(), None, Command::Policy(command)).await?;
     let state = app.directory().read_at_least(written.revision).await?;
     let (tag, response) = respond(&app, state, admin.tenant.clone()).await?;

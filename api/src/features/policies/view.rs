@@ -69,8 +69,11 @@ impl RetentionLimits {
 
 impl PolicyDetails {
     pub(super) fn new(state: &State, tenant: &TenantId, retention_limits: RetentionLimits) -> Self {
-        let [open, school, confidential] = [Preset::Open, Preset::School, Preset::Confidential].map(Preset::policy);
-        let policy = state.policy(tenant).unwrap_or(&open).clone();
+        // Cluster version 4 could not store a preset that limits these rights.
+        let lists_account_rights = state.cluster_version() >= 5;
+        let offered = |preset: Preset| Policy { lists_account_rights, ..preset.policy() }.explicit();
+        let [open, school, confidential] = [Preset::Open, Preset::School, Preset::Confidential].map(offered);
+        let policy = state.policy(tenant).unwrap_or(&open).clone().explicit();
         Self {
             chosen: state.policy(tenant).is_some(),
             preset: Preset::of(&policy),
@@ -88,7 +91,12 @@ pub(crate) fn policy_of(state: &State, meeting: MeetingId, me: ParticipantId) ->
     let policy = state.policy(tenant)?;
     let own = policy.for_role(state.role_of(tenant, state.participant(meeting, me).and_then(|one| one.user.as_ref())));
     Some(PolicyInfo {
-        rights: own.rights.iter().map(|right| right.name().to_owned()).collect(),
+        rights: own
+            .rights
+            .iter()
+            .filter(|right| !Right::OF_ACCOUNTS.contains(right))
+            .map(|right| right.name().to_owned())
+            .collect(),
         locked: own.locked.iter().map(|setting| setting.name().to_owned()).collect(),
         guests_cannot_host: !policy.allows(Some(GUEST_ROLE), Right::Host),
     })

@@ -1,6 +1,6 @@
 //! Exports and deletes the data of a person (GDPR, articles 15, 17 and 20).
 
-use plenary_directory::model::UserId;
+use plenary_directory::model::{Right, UserId};
 use plenary_directory::state::{Command, Rejection};
 use uuid::Uuid;
 
@@ -14,6 +14,7 @@ use crate::features::revocation::view::Revocations;
 use crate::http::caller::{Admin, Caller, SignedInUser};
 use crate::http::endpoint::{Access, Endpoint};
 use crate::http::path::Path;
+use crate::http::policy::check_right;
 use crate::http::problem::Problem;
 use crate::http::response::{ApiResponse, Streamed};
 use crate::http::revision::Consistency;
@@ -71,6 +72,7 @@ async fn export_theirs(
 
 /// `DELETE /api/me`.
 async fn forget_me(app: App, Caller(user): Caller) -> Result<ApiResponse<Erasure>, Problem> {
+    check_right(&app, &user, Right::EraseSelf)?;
     let me = user.id.clone();
     forget(&app, &user, me).await
 }

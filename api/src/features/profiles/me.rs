@@ -6,11 +6,12 @@ use plenary_calendar::zone::Zone;
 use plenary_directory::state::{Command, ProfileCommand, ProfilePatch, State};
 
 use crate::app::App;
-use crate::auth::{GUEST, User};
+use crate::auth::User;
 use crate::features::accounts::view::CurrentUser;
 use crate::http::body::JsonObject;
 use crate::http::caller::Caller;
 use crate::http::fields::Fields;
+use crate::http::policy::role_of;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::ApiResponse;
 
@@ -45,11 +46,7 @@ pub(super) async fn update(
 fn current_user(app: &App, state: &State, user: &User) -> CurrentUser {
     let profile = state.profile(&user.tenant, &user.id).cloned().unwrap_or_default();
     let has_password = state.account(&user.tenant, &user.id).is_some();
-    let policy = state.policy(&user.tenant).map(|policy| {
-        // An API key without a user type has a role too.
-        let recorded = || state.role_of(&user.tenant, Some(&user.id)).filter(|role| *role != GUEST);
-        policy.for_role(user.user_type.as_deref().or_else(recorded))
-    });
+    let policy = state.policy(&user.tenant).map(|policy| policy.for_role(role_of(state, user)));
     let User { id, tenant, name, email, user_type, picture } = user.clone();
     CurrentUser {
         user_id: id,

@@ -37,7 +37,8 @@ impl Preset {
     /// The preset that a policy equals, apart from what no preset can know.
     #[must_use]
     pub fn of(policy: &Policy) -> Option<Self> {
-        let general = Policy { domains: BTreeSet::new(), retention: RetentionDays::default(), ..policy.clone() };
+        let general =
+            Policy { domains: BTreeSet::new(), retention: RetentionDays::default(), ..policy.clone().explicit() };
         [Self::Open, Self::School, Self::Confidential].into_iter().find(|preset| preset.policy() == general)
     }
 }
@@ -53,12 +54,15 @@ fn open() -> Policy {
         retention: RetentionDays::default(),
         engagement_scores: true,
         idle_minutes: None,
+        lists_account_rights: true,
     }
 }
 
 fn school() -> Policy {
     let role = |name: &str, rights| RoleRights { role: name.to_owned(), rights };
-    let staff = |name: &str| role(name, ORGANISING.into_iter().chain([Right::Record, Right::Stream]).collect());
+    let staff = |name: &str| {
+        role(name, ORGANISING.into_iter().chain([Right::Record, Right::Stream]).chain(Right::OF_ACCOUNTS).collect())
+    };
     Policy {
         roles: vec![staff(APPLICATION_ROLE), staff("staff"), role("student", BTreeSet::new()), staff("teacher")],
         other_roles: BTreeSet::new(),
@@ -78,8 +82,8 @@ fn school() -> Policy {
 
 fn confidential() -> Policy {
     Policy {
-        other_roles: ORGANISING.into_iter().chain([Right::Encrypt]).collect(),
-        guests: BTreeSet::new(),
+        other_roles: ORGANISING.into_iter().chain([Right::Encrypt]).chain(Right::OF_ACCOUNTS).collect(),
+        guests: Right::OF_ACCOUNTS.into(),
         meeting_defaults: MeetingDefaults {
             waiting_room_enabled: true,
             chat_history: ChatHistory::Hidden,

@@ -14,6 +14,8 @@ enum_layout!(Right {
     6 since 4: SharePublicly,
     7 since 4: Encrypt,
     8 since 4: Stream,
+    9 since 5: SearchUsers,
+    10 since 5: EraseSelf,
 });
 enum_layout!(LockableSetting {
     0 since 4: WaitingRoomEnabled,
@@ -43,6 +45,6 @@ struct_layout!(Policy {
     retention,
     engagement_scores,
     idle_minutes,
-});
+} since 5 { lists_account_rights });
 struct_layout!(StoredPolicy { policy, revision, idle_since });
 enum_layout!(PolicyCommand { 0 since 4: Set { tenant, policy, expected } });
