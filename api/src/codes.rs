@@ -123,7 +123,8 @@ impl Codes {
             };
         }
         for (owner, before, after) in state.personal_rooms_changed_since(&old) {
-            if let Some(room) = before {
+            // A room can pass to another user, whose change may come first.
+            if let Some(room) = before.filter(|room| index.rooms.get(&self.of_room(room)) == Some(owner)) {
                 index.rooms.remove(&self.of_room(room));
             }
             index.rooms.extend(after.map(|room| (self.of_room(room), owner.clone())));

@@ -15,6 +15,7 @@ pub mod captions;
 pub(crate) mod chat;
 pub(crate) mod codes;
 pub(crate) mod files;
+pub(crate) mod handover;
 pub(crate) mod livekit;
 pub mod mail;
 pub mod meetings;
@@ -56,6 +57,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Accounts", accounts::routes::endpoints(guest_tokens)),
         tagged("Accounts", revocation::routes::endpoints()),
         tagged("Accounts", profiles::routes::endpoints()),
+        tagged("Accounts", handover::routes::endpoints()),
         tagged("Agenda", agenda::routes::endpoints()),
         tagged("Analytics", analytics::routes::endpoints()),
         tagged("Attendance", attendance::routes::endpoints()),
@@ -109,6 +111,7 @@ impl From<FeatureRejection> for Problem {
             FeatureRejection::Breakout(rejection) => rejection.into(),
             FeatureRejection::Chat(rejection) => rejection.into(),
             FeatureRejection::File(rejection) => rejection.into(),
+            FeatureRejection::Handover(rejection) => rejection.into(),
             FeatureRejection::LiveKit(rejection) => rejection.into(),
             FeatureRejection::Mail(rejection) => rejection.into(),
             FeatureRejection::Policy(rejection) => rejection.into(),

@@ -279,7 +279,7 @@ impl Target {
                 let made = post(&format!("/api/accounts/{}/reset-link", target.id), json!({})).await.json();
                 target.secret = text(&made["data"]["link"]);
             }
-            (_, "/api/users/{user_id}/disable" | "/api/users/{user_id}/enable") => {
+            (_, path) if path.starts_with("/api/users/{user_id}/") => {
                 world.meeting(&world.token("leaver"), &json!({"meeting_name": "Their own"})).await;
                 "leaver".clone_into(&mut target.id);
             }

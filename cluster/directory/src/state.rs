@@ -77,6 +77,8 @@ pub use features::codes::PersonalRoomCommand;
 pub use features::encryption::ENCRYPTED_PARTICIPANTS_MAX;
 pub use features::files::rejection::FileRejection;
 pub use features::files::{FILE_NAME_MAX, FileCommand, MEDIA_TYPE_MAX, MESSAGE_FILES_MAX};
+pub use features::handover::HandoverCommand;
+pub use features::handover::rejection::HandoverRejection;
 pub use features::livekit::rejection::LiveKitRejection;
 pub use features::livekit::{
     ClientChange, DispatchChange, LIVEKIT_KEYS_MAX, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand,

@@ -6,6 +6,7 @@ use crate::{KeyId, UserId};
 
 const ACCOUNT: &str = "user_";
 const GUEST: &str = "guest_";
+const ERASED: &str = "somebody_";
 const ADDRESS: &str = "mailto:";
 const APPLICATION_USER: &str = "livekit:";
 const APPLICATION: &str = "livekit-key:";
@@ -76,6 +77,18 @@ impl UserId {
     #[must_use]
     pub fn of_guest(uuid: Uuid) -> Self {
         Self::prefixed(GUEST, uuid.as_simple())
+    }
+
+    /// The id that replaces an erased user as the creator of meetings.
+    #[must_use]
+    pub fn of_erased(uuid: Uuid) -> Self {
+        Self::prefixed(ERASED, uuid.as_simple())
+    }
+
+    /// Whether this has the form of [`Self::of_erased`], which issuers may use too.
+    #[must_use]
+    pub fn looks_erased(&self) -> bool {
+        self.as_str().starts_with(ERASED)
     }
 
     /// The `mailto:` URI of an address (RFC 6068). `None` if it is too long.

@@ -21,6 +21,9 @@ pub(crate) struct AuditEntryView {
     participant_ids: Vec<ParticipantId>,
     /// The id of another affected record, such as a user or an API key.
     about: Option<String>,
+    /// The user to whom meetings were handed over.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    recipient: Option<String>,
     /// The user who performed the action.
     user_id: Option<String>,
     name: Option<String>,
@@ -44,10 +47,11 @@ impl AuditEntryView {
         let actor = actor.or_else(|| Some(Actor { name: Some(built_in?.to_owned()), ..Actor::default() }));
         let forgotten = actor.is_none();
         // If `about` holds a subject id, resolve it to the id of the person that it belongs to.
-        let about = entry.about.as_ref().and_then(|about| match about.parse() {
+        let mut parts = entry.about.iter().flat_map(|about| about.split('>')).map(|about| match about.parse() {
             Ok(subject) => state.owner(SubjectId::new(subject)).map(ToString::to_string),
-            Err(_) => Some(about.clone()),
+            Err(_) => Some(about.to_owned()),
         });
+        let (about, recipient) = (parts.next().flatten(), parts.next().flatten());
         let Actor { user_id, name, address, .. } = actor.unwrap_or_default();
         Self {
             sequence: entry.sequence,
@@ -56,6 +60,7 @@ impl AuditEntryView {
             meeting_id: entry.meeting,
             participant_ids: entry.participants.clone(),
             about,
+            recipient,
             user_id,
             name,
             address,

@@ -85,7 +85,7 @@ async fn forget_them(app: App, Admin(admin): Admin, Path(user): Path<String>) ->
 }
 
 async fn forget(app: &App, requester: &SignedInUser, user: UserId) -> Result<ApiResponse<Erasure>, Problem> {
-    let alias = format!("somebody_{}", Uuid::new_v4().as_simple()).parse().map_err(|_| Problem::internal())?;
+    let alias = UserId::of_erased(Uuid::new_v4());
     let before = app.directory().read_linearizable().await?;
     let identity = before.identity_of(&requester.tenant, &user);
     let known = identity.user().clone();

@@ -491,6 +491,7 @@ pub enum Command {
         participant: ParticipantId,
         from: NodeId,
     },
+    Handover(super::HandoverCommand),
     Policy(super::PolicyCommand),
     Poll(PollCommand),
     Certificate(super::CertificateCommand),
@@ -540,8 +541,8 @@ macro_rules! feature_commands {
 }
 
 feature_commands! {
-    Account, Agenda, Archive, Breakout, CalendarFeed, Caption, Certificate, Consent, File, LiveKit, Object, PersonalRoom,
-    Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share, Stream, Webhook, Whiteboard,
+    Account, Agenda, Archive, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover, LiveKit, Object,
+    PersonalRoom, Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share, Stream, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {
@@ -631,5 +632,6 @@ enum_layout!(Command {
     271 since 4: MuteTrack { meeting, participant, session, source, muted },
     300 since 4: Policy(command),
     360 since 4: Stream(command),
+    420 since 5: Handover(command),
     400 since 5: ReportHealth { node, seen, fault },
 });

@@ -15,6 +15,7 @@ pub(crate) mod chat;
 pub(crate) mod codes;
 pub(crate) mod encryption;
 pub(crate) mod files;
+pub(crate) mod handover;
 pub(crate) mod livekit;
 pub(crate) mod mail;
 pub(crate) mod meetings;
@@ -59,6 +60,7 @@ pub(crate) const HOOKS: &[Hooks] = &[
     breakouts::HOOKS,
     livekit::HOOKS,
     streams::consents::HOOKS,
+    handover::HOOKS,
 ];
 
 /// The rejection of one feature. All of them share the variant numbers of [`super::Rejection`].
@@ -69,6 +71,7 @@ pub enum FeatureRejection {
     Breakout(#[from] breakouts::rejection::BreakoutRejection),
     Chat(#[from] chat::rejection::ChatRejection),
     File(#[from] files::rejection::FileRejection),
+    Handover(#[from] handover::rejection::HandoverRejection),
     LiveKit(#[from] livekit::rejection::LiveKitRejection),
     Mail(#[from] mail::rejection::MailRejection),
     Policy(#[from] policies::rejection::PolicyRejection),
@@ -85,6 +88,7 @@ enum_layout!(FeatureRejection {} nested {
     Breakout(breakouts::rejection::BreakoutRejection),
     Chat(chat::rejection::ChatRejection),
     File(files::rejection::FileRejection),
+    Handover(handover::rejection::HandoverRejection),
     LiveKit(livekit::rejection::LiveKitRejection),
     Mail(mail::rejection::MailRejection),
     Policy(policies::rejection::PolicyRejection),

@@ -26,10 +26,20 @@ pub(crate) enum Work {
     Remove,
     /// Revokes a disabled user's tokens, and makes their encrypted meetings require admission.
     Disable,
+    /// Gives the user's meetings to someone else.
+    Transfer { to: UserId },
+    /// Gives the user's meetings, invitations and roles to their new id.
+    Link { to: UserId },
 }
 
 struct_layout!(Deferred { identity, work });
-enum_layout!(Work { 0 since 3: Erase { alias, pseudonyms, subjects }, 1 since 3: Remove, 2 since 4: Disable });
+enum_layout!(Work {
+    0 since 3: Erase { alias, pseudonyms, subjects },
+    1 since 3: Remove,
+    2 since 4: Disable,
+    420 since 5: Transfer { to },
+    421 since 5: Link { to },
+});
 
 impl State {
     /// Stores work for the archived meetings of a person, if there are any.
@@ -88,18 +98,25 @@ impl State {
     /// Whether deferred work will remove a user from an archived meeting.
     pub(super) fn is_leaving_archive(&self, meeting: &Meeting, user: &UserId) -> bool {
         let is_theirs = |one: &Arc<Deferred>| {
-            one.work != Work::Disable && *one.identity.tenant() == meeting.tenant && one.identity.is_user(user)
+            matches!(one.work, Work::Erase { .. } | Work::Remove | Work::Link { .. })
+                && *one.identity.tenant() == meeting.tenant
+                && one.identity.is_user(user)
         };
         self.archive(meeting.id).is_some_and(|archive| self.deferred_since(archive.sealed).any(is_theirs))
     }
 
-    /// The record of an archived meeting, without the people whose erasure is deferred.
+    /// The record of an archived meeting, without the people whose erasure is deferred, and with its new owner.
     pub(crate) fn without_erased(&self, archive: &Archive) -> Meeting {
         self.deferred_since(archive.sealed).fold(archive.meeting(), |meeting, deferred| match &deferred.work {
             Work::Erase { alias, .. } if *deferred.identity.tenant() == meeting.tenant => {
                 self.without_person(&meeting, &deferred.identity, alias)
             }
-            Work::Erase { .. } | Work::Remove | Work::Disable => meeting,
+            Work::Transfer { to } | Work::Link { to }
+                if *deferred.identity.tenant() == meeting.tenant && *deferred.identity.user() == meeting.creator =>
+            {
+                Meeting { creator: to.clone(), ..meeting }
+            }
+            Work::Erase { .. } | Work::Remove | Work::Disable | Work::Transfer { .. } | Work::Link { .. } => meeting,
         })
     }
 
@@ -112,6 +129,8 @@ impl State {
                 }
                 Work::Remove => self.end_access_to(meeting, identity, Cause::Removed),
                 Work::Disable => self.end_access_to(meeting, identity, Cause::Disabled),
+                Work::Transfer { to } => self.transfer_meeting(meeting, identity.user(), to),
+                Work::Link { to } => self.link_in_meeting(meeting, identity, to),
             }
         }
         if !due.is_empty() {

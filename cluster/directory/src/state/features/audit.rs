@@ -252,6 +252,9 @@ impl State {
         if let Command::Stream(command) = command {
             return command.servers();
         }
+        if let Command::Handover(command) = command {
+            return Some(self.about_handover(command));
+        }
         if let Command::Share(command) = command {
             return Some(command.recording().to_string());
         }

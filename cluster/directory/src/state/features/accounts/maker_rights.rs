@@ -43,7 +43,7 @@ impl State {
     }
 
     /// Ends what a user has made and could not make with their new role in the tenant.
-    pub(super) fn review_secrets_of(&mut self, tenant: &TenantId, user: &UserId) {
+    pub(crate) fn review_secrets_of(&mut self, tenant: &TenantId, user: &UserId) {
         let was_administrator = self.is_former_administrator(tenant, user);
         for secret in self.issued_by(tenant, user, &[]) {
             let is_suspended = self.is_suspended(tenant, secret);

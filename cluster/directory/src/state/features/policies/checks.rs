@@ -245,7 +245,7 @@ impl<'c> Checks<'c> {
     }
 
     fn of_creator(&self, right: Right) -> Checked {
-        let is_allowed = self.state.has_right(self.tenant, Some(self.creator), right);
+        let is_allowed = self.state.creator_has_right(self.tenant, self.creator, right);
         is_allowed.then_some(()).ok_or(PolicyRejection::CreatorLacks { right })
     }
 

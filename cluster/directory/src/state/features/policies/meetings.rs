@@ -81,7 +81,7 @@ impl State {
     pub(super) fn fitted(&self, tenant: &TenantId, creator: &UserId, values: MeetingDefaults) -> MeetingDefaults {
         MeetingDefaults {
             waiting_room_enabled: values.waiting_room_enabled && creator.kind() != UserKind::Application,
-            guests_allowed: values.guests_allowed && self.has_right(tenant, Some(creator), Right::AdmitGuests),
+            guests_allowed: values.guests_allowed && self.creator_has_right(tenant, creator, Right::AdmitGuests),
             ..values
         }
     }
@@ -127,9 +127,10 @@ impl State {
         self.conform_roles(&meeting);
         self.conform_stream(id);
         let forbidden = self.running_recordings_of(id).filter(|recording| {
-            let starter = recording.started_by.and_then(|by| self.participant(id, by));
-            let user = starter.map_or(Some(&meeting.creator), |one| one.user.as_ref());
-            !self.has_right(&meeting.tenant, user, Right::Record)
+            match recording.started_by.and_then(|by| self.participant(id, by)) {
+                Some(starter) => !self.has_right(&meeting.tenant, starter.user.as_ref(), Right::Record),
+                None => !self.creator_has_right(&meeting.tenant, &meeting.creator, Right::Record),
+            }
         });
         let rooms: Vec<_> = forbidden.map(|recording| recording.room).collect();
         self.abort_recordings(id, |room| rooms.contains(&room));
@@ -140,7 +141,7 @@ impl State {
         let limits = self.policy(tenant).map(Policy::limits).unwrap_or_default();
         let current = MeetingDefaults::of(meeting);
         let values = current.within(self.fitted(tenant, creator, limits));
-        let auto_record = meeting.recording.auto_record && self.has_right(tenant, Some(creator), Right::Record);
+        let auto_record = meeting.recording.auto_record && self.creator_has_right(tenant, creator, Right::Record);
         if values == current && auto_record == meeting.recording.auto_record {
             return;
         }

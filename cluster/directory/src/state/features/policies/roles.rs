@@ -34,6 +34,13 @@ impl State {
         self.policy(tenant).is_none_or(|policy| policy.allows(self.role_of(tenant, user), right))
     }
 
+    /// Whether a meeting's creator has a right that its settings need. A creator who is gone limits nothing.
+    pub(crate) fn creator_has_right(&self, tenant: &TenantId, creator: &UserId, right: Right) -> bool {
+        let is_erased = || creator.looks_erased() && !self.knows_user(tenant, creator);
+        self.has_right(tenant, Some(creator), right)
+            || self.cluster_version() >= 5 && (is_erased() || self.has_lost_access(tenant, creator))
+    }
+
     /// An API key with a role of its own needs the right both by that role and as the user for whom it acts.
     pub(crate) fn author_has_right(&self, author: &Author, right: Right) -> bool {
         let of_key = author.key.and_then(|key| self.key(key)?.user_type.as_deref());

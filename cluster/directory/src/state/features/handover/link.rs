@@ -1,0 +1,87 @@
+//! Lets a person continue under another user id, as after a move to an identity provider.
+
+use crate::model::{Meeting, MeetingId, Participant, ParticipantStatus, Role, TenantId, UserId};
+use crate::state::archives::deferred::{Deferred, Work};
+use crate::state::features::participants::is_present;
+use crate::state::{PersonIdentity, Secret, State};
+
+impl State {
+    pub(super) fn link_users(&mut self, tenant: &TenantId, from: &UserId, to: &UserId) {
+        let links = self
+            .recorded_secrets(tenant, from)
+            .filter(|one| matches!(one, Secret::Share { .. } | Secret::WatchLink(_)));
+        for link in links.collect::<Vec<Secret>>() {
+            self.set_maker(link, tenant, to);
+        }
+        // People know the older room's link.
+        if let Some(room) = self.personal_rooms.remove(&(tenant.clone(), from.clone())) {
+            self.personal_rooms.insert((tenant.clone(), to.clone()), room);
+        }
+        let identity = self.identity_of(tenant, from).without_names();
+        let mut meetings = self.meetings_naming_person(&identity);
+        meetings.extend(self.participants_of(&identity).map(|one| one.meeting));
+        for id in meetings {
+            self.link_in_meeting(id, &identity, to);
+        }
+        self.review_secrets_of(tenant, to);
+        self.defer(Deferred { identity, work: Work::Link { to: to.clone() } });
+    }
+
+    pub(crate) fn link_in_meeting(&mut self, id: MeetingId, former: &PersonIdentity, to: &UserId) {
+        if self.meeting(id).is_none_or(|one| one.tenant != *former.tenant()) {
+            return;
+        }
+        let records = |state: &Self| -> Vec<Participant> {
+            state.participants(id).filter(|one| one.device.owner.is_none() && former.owns(one)).cloned().collect()
+        };
+        // Their sessions belong to the former id.
+        records(self).into_iter().filter(is_present).for_each(|record| self.leave(record));
+        records(self).into_iter().for_each(|record| self.move_record(record, former, to));
+        self.move_invitation(id, former, to);
+        self.transfer_meeting(id, former.user(), to);
+        self.conform_meeting(id);
+    }
+
+    /// If both users have a record, each keeps its messages and attendance, and only the higher role moves.
+    fn move_record(&mut self, record: Participant, former: &PersonIdentity, to: &UserId) {
+        let is_removed = record.status == ParticipantStatus::Removed;
+        match self.participant_of(record.meeting, to).cloned() {
+            // The removal of an account leaves such records too, and is no host's block.
+            None if is_removed && self.is_account_removed(former.tenant(), former.user()) => {}
+            None => {
+                self.remove_stream_targets_of(&record);
+                // This revokes the room tokens of the former id.
+                let removals = record.removals.saturating_add(1);
+                self.put_participant(Participant { user: Some(to.clone()), removals, ..record });
+            }
+            Some(_) if is_removed => {}
+            Some(own) => {
+                let role = record.assigned_role();
+                if role < own.assigned_role() && own.status != ParticipantStatus::Removed {
+                    self.assign_role(own, role);
+                }
+                if record.joined_at.is_some() {
+                    self.assign_role(record, Role::Attendee);
+                } else {
+                    self.remove_participant(record.meeting, record.id);
+                }
+            }
+        }
+    }
+
+    fn move_invitation(&mut self, id: MeetingId, former: &PersonIdentity, to: &UserId) {
+        let Some(old) = self.meeting(id).cloned() else { return };
+        let Some(name) = old.invited.iter().find(|one| former.invites(id, one)) else { return };
+        let since = self.later_invitations.get(&(id, name.clone())).copied();
+        let others = old.invited.iter().filter(|one| !former.invites(id, one) && *one != to.as_str());
+        let invited = others.cloned().chain([to.to_string()]).collect();
+        // A full list can't take a longer id.
+        let Ok(meeting) = self.with_checked_size(Meeting { invited, ..old }) else { return };
+        self.put_meeting(meeting);
+        // Absences count from the original invitation.
+        match since {
+            Some(since) => self.later_invitations.insert((id, to.to_string()), since),
+            None => self.later_invitations.remove(&(id, to.to_string())),
+        };
+    }
+}
