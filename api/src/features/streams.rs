@@ -6,6 +6,7 @@ mod captions;
 pub(crate) mod commands;
 mod errors;
 pub(crate) mod link;
+mod list;
 pub(crate) mod routes;
 pub(crate) mod view;
 pub(crate) mod watch;

@@ -12,8 +12,10 @@ use uuid::Uuid;
 use super::RtmpAddress;
 use super::commands::{self, Outputs};
 use super::link::{WatchLink, new_secret};
+use super::list::list;
 use super::view::{StreamConsent, Streaming, stream_info};
 use crate::auth::{Action, User};
+use crate::http::access::find_state;
 use crate::http::body::JsonObject;
 use crate::http::endpoint::{Access, Endpoint};
 use crate::http::fields::{Fields, Protective};
@@ -22,16 +24,18 @@ use crate::http::participation::ParticipantRequest;
 use crate::http::path::Path;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::ApiResponse;
-use crate::http::revision::Consistency;
+use crate::http::revision::{Consistency, write};
 use crate::settings::ReceiverRules;
 
 type Answer = Result<ApiResponse<Streaming>, Problem>;
 
-pub(crate) fn endpoints() -> [Endpoint; 8] {
+pub(crate) fn endpoints() -> [Endpoint; 9] {
     const LINK: &str = "/api/meeting/{meeting_id}/stream/link";
     const TARGET: &str = "/api/meeting/{meeting_id}/stream/targets/{target_id}";
     let [member, moderator, host] = [Action::TakePart, Action::StopStream, Action::Stream].map(Access::Member);
     [
+        Endpoint::get("/api/streams", "List the running streams", Access::Admin, list)
+            .description("Administrators can stop each stream of their tenant, and revoke its watch link."),
         Endpoint::get("/api/meeting/{meeting_id}/stream", "Get the live stream", member, read)
             .description("Only hosts and co-hosts see the targets and any problems, and only regular ones the link."),
         Endpoint::post("/api/meeting/{meeting_id}/stream/start", "Start a live stream", host, start)
@@ -71,7 +75,8 @@ async fn start(request: ParticipantRequest, site: Site, body: JsonObject) -> Ans
 }
 
 async fn stop(request: ParticipantRequest, site: Site) -> Answer {
-    let state = latest_state(&request).await?;
+    check_may_end(&request, Action::StopStream).await?;
+    let state = request.app.directory().read_linearizable().await?;
     let response = match state.stream(request.id) {
         Some(one) => change(&request, &site, StreamCommand::Stop { meeting: request.id, stream: one.id }).await?,
         None => respond(&request, &site, &state),
@@ -102,7 +107,7 @@ async fn create_link(request: ParticipantRequest, site: Site) -> Answer {
 }
 
 async fn revoke_link(request: ParticipantRequest, site: Site) -> Answer {
-    request.check(Action::Stream).await?;
+    check_may_end(&request, Action::Stream).await?;
     let command = StreamCommand::RevokeLink { meeting: request.id };
     Ok(change(&request, &site, command).await?.with_message("Watch link revoked"))
 }
@@ -127,19 +132,23 @@ async fn check_may_publish(request: &ParticipantRequest) -> Result<Arc<State>, P
     Ok(state)
 }
 
-/// A state that includes a stream which has just been started through another node.
-async fn latest_state(request: &ParticipantRequest) -> Result<Arc<State>, Problem> {
-    request.check(Action::StopStream).await?;
-    Ok(request.app.directory().read_linearizable().await?)
+/// Administrators can end what their tenant broadcasts, without belonging to the meeting.
+async fn check_may_end(request: &ParticipantRequest, action: Action) -> Result<Arc<State>, Problem> {
+    let is_admin = |state: &State| state.meeting(request.id).is_some_and(|meeting| request.is_admin_of(meeting));
+    let check = |state: &State| if is_admin(state) { Ok(()) } else { request.check_in(state, action) };
+    find_state(&request.app, Consistency::Local, check).await
 }
 
+/// Also finds a stream that has just been started through another node.
 async fn running_stream(request: &ParticipantRequest) -> Result<StreamId, Problem> {
-    Ok(latest_state(request).await?.stream(request.id).ok_or(StreamRejection::NotRunning)?.id)
+    request.check(Action::StopStream).await?;
+    Ok(request.app.directory().read_linearizable().await?.stream(request.id).ok_or(StreamRejection::NotRunning)?.id)
 }
 
-/// Checks only that the caller moderates the meeting.
+/// Checks only that the caller moderates the meeting, or is an administrator.
 async fn change(request: &ParticipantRequest, site: &Site, command: StreamCommand) -> Answer {
-    let (state, _) = request.write(Action::StopStream, Command::Stream(command)).await?;
+    let before = check_may_end(request, Action::StopStream).await?;
+    let (state, _) = write(&request.app, &request.requester, &before, request.id, Command::Stream(command)).await?;
     Ok(respond(request, site, &state))
 }
 
