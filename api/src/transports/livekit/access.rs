@@ -6,7 +6,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use plenary_directory::directory::Written;
 use plenary_directory::model::{KeyId, LiveKitKey, MeetingId, Timestamp, UserId};
-use plenary_directory::state::{Command, State};
+use plenary_directory::state::{Command, Secret, State};
 use url::{Host, Url, form_urlencoded};
 use uuid::Uuid;
 
@@ -17,6 +17,7 @@ use crate::auth::DEFAULT_TENANT;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::client_address::ClientAddress;
 use crate::http::caller::{count_anonymous, count_request};
+use crate::http::policy::check_maker;
 use crate::http::problem::{Code, Problem};
 
 /// The holder of a valid access token.
@@ -67,6 +68,7 @@ pub(super) async fn authenticate(app: &App, parts: &Parts, address: ClientAddres
     };
     let key = Key::open(key.ok_or_else(unknown)?, &app.signing_secrets).ok_or_else(Problem::internal)?;
     let claims = token::verify(token.trim(), &key, app.services.clock.now())?;
+    check_maker(&app.directory().read_local(), &key.tenant, Secret::LiveKitKey(key.id))?;
     Ok(Access { key, claims, address })
 }
 
