@@ -13,6 +13,7 @@ mod chat;
 mod codes;
 mod encryption;
 mod files;
+mod handover;
 mod hidden_meetings;
 mod mail;
 mod meetings;

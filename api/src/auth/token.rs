@@ -484,9 +484,9 @@ mod tests {
 
     fn grant() -> Grant {
         Grant {
-            meeting: MeetingId::from_uuid(uuid::Uuid::from_u128(1)),
-            room: RoomId::from_uuid(uuid::Uuid::from_u128(2)),
-            participant: ParticipantId::from_uuid(uuid::Uuid::from_u128(3)),
+            meeting: MeetingId::from_uuid(Uuid::from_u128(1)),
+            room: RoomId::from_uuid(Uuid::from_u128(2)),
+            participant: ParticipantId::from_uuid(Uuid::from_u128(3)),
             role: Role::CoHost,
             name: "Ada".to_owned(),
             audience: true,

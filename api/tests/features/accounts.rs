@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod access;
+mod makers;
 mod providers;
 mod users;
 
@@ -334,4 +335,18 @@ async fn the_web_client_stays_signed_in_with_its_cookie() {
     let path = format!("/api/accounts/{}", me.json()["data"]["user_id"].as_str().unwrap());
     world.ask("DELETE", &path, Some(&admin(&world)), None).await;
     assert_eq!(ours("GET", "/api/me", Some(&cookie), None).await.code(), "AUTHENTICATION_REQUIRED");
+}
+
+#[tokio::test]
+async fn signing_out_ends_one_session_on_all_nodes() {
+    let world = World::new();
+    let (laptop, other_node) = (ada(&world).await, world.second_node().await);
+    let phone = token(&sign_in(&world, "ada@example.org", PASSWORD).await);
+    let sign_out = async || world.ask("POST", "/api/auth/logout", Some(&laptop), None).await.json()["data"].take();
+    world.directory.set_available(false);
+    assert_eq!(sign_out().await["token_stays_valid"], true);
+    world.directory.set_available(true);
+    assert_eq!(sign_out().await, json!({"provider_url": null}));
+    assert_eq!(status_of(&other_node, &laptop).await, StatusCode::UNAUTHORIZED);
+    assert_eq!(status_of(&other_node, &phone).await, StatusCode::OK);
 }

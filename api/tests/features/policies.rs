@@ -213,3 +213,31 @@ async fn an_idle_sign_in_expires_and_only_reported_activity_postpones_that() {
         succeed(&world, "GET", "me", Some(token), Value::Null).await;
     }
 }
+
+#[tokio::test]
+async fn only_a_policy_that_knows_them_limits_the_search_and_self_erasure() {
+    let world = World::new();
+    let allowed = async |role: &str| {
+        let user = token(&world, role, role);
+        let search = world.ask("GET", "/api/people?q=ada", Some(&user), None).await;
+        [search, world.ask("DELETE", "/api/me", Some(&user), None).await].map(|one| one.status.as_u16())
+    };
+    choose(&world, "school").await;
+    assert_eq!([allowed("student").await, allowed("teacher").await], [[403; 2], [200; 2]]);
+    let released = as_admin(&world, "PUT", "policy", json!({"roles": [{"role": "student", "rights": []}]})).await;
+    assert_eq!(released["policy"]["roles"][0]["rights"], json!(["search_users", "erase_self"]));
+    assert_eq!(allowed("student").await, [200; 2]);
+    as_admin(&world, "PUT", "policy", json!({"other_roles": ["erase_self"]})).await;
+    assert_eq!(allowed("student").await, [403, 200]);
+}
+
+#[tokio::test]
+async fn an_erased_creator_limits_nothing() {
+    let world = World::new();
+    choose(&world, "school").await;
+    let new = json!({"meeting_name": "Class", "co_hosts": ["bob"], "guests_allowed": true});
+    let id = world.meeting(&token(&world, "ada", "teacher"), &new).await;
+    as_admin(&world, "DELETE", "people/ada", Value::Null).await;
+    succeed(&world, "POST", &format!("meeting/{id}/start"), Some(&token(&world, "bob", "teacher")), json!({})).await;
+    succeed(&world, "POST", &format!("meeting/{id}/join"), None, json!({"participant_name": "Parent"})).await;
+}

@@ -362,6 +362,10 @@ macro_rules! for_each_table {
             229 since 5: erased_disablings: Table<u128, ()> => kept,
             /// The sessions from which each user has signed out.
             230 since 5: ended_sessions: Table<(TenantId, UserId), Arc<crate::state::features::profiles::ended_sessions::EndedSessions>> => kept,
+            /// When each rehearsal began. A row is deleted when its meeting ends.
+            240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
+            /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.
+            250 since 4: node_choices: Table<(MeetingId, NodeId), crate::state::NodeChoice> => kept,
         }
     };
 }

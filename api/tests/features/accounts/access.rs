@@ -27,7 +27,7 @@ fn data(answer: &Answer) -> Value {
     answer.json()["data"].take()
 }
 
-async fn post(world: &World, by: &str, path: &str, body: Value) -> Value {
+pub(super) async fn post(world: &World, by: &str, path: &str, body: Value) -> Value {
     data(&world.ask("POST", path, Some(by), Some(&body)).await)
 }
 
@@ -40,14 +40,14 @@ async fn manage(world: &World, (method, path): (&str, &str), user: &str) -> Valu
 }
 
 /// Creates an account, and returns its id and a token.
-async fn account(world: &World, email: &str, user_type: &str) -> (String, String) {
+pub(super) async fn account(world: &World, email: &str, user_type: &str) -> (String, String) {
     let (_, secret) = invite(world, &json!({"email": email, "user_type": user_type})).await;
     let answer = accept(world, &secret, email).await;
     (text(&data(&answer)["user_id"]), token(&answer))
 }
 
 /// Creates an administrator's key that acts as `user`, and returns its id and secret.
-async fn key(world: &World, by: &str, user: &str) -> (String, String) {
+pub(super) async fn key(world: &World, by: &str, user: &str) -> (String, String) {
     let made = post(world, by, "/api/keys", json!({"name": user, "user_id": user, "user_type": "admin"})).await;
     (text(&made["id"]), text(&made["key"]))
 }
@@ -294,4 +294,31 @@ async fn former_names_are_exported_and_erased() {
     manage(&world, ERASE, &id).await;
     assert!(get(&world, "/api/meeting?scope=all").await.to_string().contains("Hours of Somebody"));
     assert!(world.directory.read_local().former_names(&"campus_123".parse().unwrap(), &id.parse().unwrap()).is_empty());
+}
+
+#[tokio::test]
+async fn an_erased_user_stays_disabled_until_they_are_enabled() {
+    let world = World::new();
+    let eve = world.token("eve");
+    world.meeting(&eve, &json!({"meeting_name": "Hers"})).await;
+    manage(&world, DISABLE, "eve").await;
+    manage(&world, ERASE, "eve").await;
+    assert_eq!(world.ask("GET", "/api/me", Some(&eve), None).await.code(), "ACCOUNT_DISABLED");
+    assert_eq!(get(&world, "/api/users?q=eve").await["total"], 0);
+    manage(&world, ENABLE, "eve").await;
+    assert_eq!(status_of(&world, &eve).await, StatusCode::OK);
+}
+
+#[tokio::test]
+async fn an_id_that_looks_like_an_address_names_only_its_user() {
+    let world = World::new();
+    let (_, ada) = account(&world, "ada@example.org", "teacher").await;
+    world.meeting(&world.token("ada@example.org"), &json!({"meeting_name": "The other Ada's"})).await;
+    let id =
+        world.meeting(&world.token("host"), &json!({"meeting_name": "M", "participants": ["ada@example.org"]})).await;
+    assert!(get(&world, "/api/people/ada@example.org/export").await.to_string().contains("The other Ada's"));
+    manage(&world, ERASE, "ada@example.org").await;
+    data(&world.ask("GET", &format!("/api/meeting/{id}"), Some(&ada), None).await);
+    manage(&world, ERASE, "mailto:ada@example.org").await;
+    assert_eq!(status_of(&world, &ada).await, StatusCode::UNAUTHORIZED);
 }

@@ -124,3 +124,13 @@ async fn a_logout_token_is_no_bearer_token() {
         assert_eq!(world.ask("GET", "/api/me", Some(&token(&provider, &changes)), None).await.code(), expected);
     }
 }
+
+#[tokio::test]
+async fn a_logout_is_audited() {
+    let (world, provider, _) = scene();
+    signed_in(&world, &provider, json!({})).await;
+    post(&world, &token(&provider, &json!({}))).await;
+    let admin = world.token_with("root", "default", Some("admin"));
+    let trail = world.ask("GET", "/video/api/audit?action=user.back_channel_logout", Some(&admin), None).await.json();
+    assert_eq!(json!([trail["data"][0]["name"], trail["data"][0]["about"]]), json!(["Identity provider", "ada"]));
+}

@@ -286,3 +286,34 @@ async fn a_test_shows_the_attributes_and_the_fix_and_changes_nothing() {
     assert_eq!(fails["received"], works["received"]);
     assert_eq!(world.directory.read_local().revision(), revision);
 }
+
+#[tokio::test]
+async fn an_untrusted_id_is_no_address_but_existing_users_keep_theirs() {
+    let provider = MockSaml::new();
+    let attributes = SamlAttributes { user: Some("login".to_owned()), ..SamlAttributes::default() };
+    let users = SamlUsers { attributes, ..SamlUsers::default() };
+    let mut world = world_of(&provider, users.clone());
+    let id_of = async |world: &World, login: &str| {
+        let result =
+            sign_in(world, |asked| provider.key.sign_assertion(&asked.response_with(0, &[("login", login)]))).await;
+        result.get(0).unwrap_or(&result).clone()
+    };
+    assert_eq!(id_of(&world, "ada@example.org").await, "ada@example.org");
+    world.settings.saml = world_of(&provider, SamlUsers { ignores_emails: true, ..users }).settings.saml.clone();
+    world.router = world.server().router();
+    assert_eq!(id_of(&world, "ada@example.org").await, "ada@example.org");
+    assert_eq!(id_of(&world, "head@example.org").await, "head%40example.org");
+    assert_eq!(id_of(&world, "head%40example.org").await, "reserved_id");
+}
+
+#[tokio::test]
+async fn a_copy_of_the_cookie_ends_with_the_sign_out() {
+    let (world, provider) = scene();
+    let (mut browser, asked) = visit(&world).await;
+    finish(&world, &mut browser, &asked, &provider.key.sign_assertion(&asked.response_with(0, &[("uid", "ada")])))
+        .await;
+    let mut copy = browser.clone();
+    assert!(copy.me(&world).await.is_object());
+    browser.ask(&world, "POST", "/api/auth/logout", json!({})).await;
+    assert!(!copy.me(&world).await.is_object());
+}
