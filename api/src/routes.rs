@@ -16,11 +16,13 @@ use crate::http::{archives, assets, body, endpoint, envelope};
 use crate::{features, openapi};
 
 /// The routes for health checks.
+#[expect(clippy::disallowed_methods, reason = "public: they have no data of meetings or people")]
 pub(crate) fn probe_routes() -> Router<App> {
     Router::new().route("/livez", get(probes::live)).route("/readyz", get(probes::ready))
 }
 
 /// The routes under `/api` and `/saml`, and the probes.
+#[expect(clippy::disallowed_methods, reason = "public: they have no data of meetings or people")]
 pub(crate) fn routes(app: &App) -> Router<App> {
     let probes = probe_routes().route("/openapi.json", get(openapi::read));
     let probes = probes.route("/signalling.json", get(async || Json(plenary_protocol::request_schema())));
@@ -37,6 +39,7 @@ pub(crate) fn routes(app: &App) -> Router<App> {
 }
 
 /// The route of the metrics. It has no authentication, so neither the TLS port nor signalling serves it.
+#[expect(clippy::disallowed_methods, reason = "public: they have no data of meetings or people")]
 pub(crate) fn metrics() -> Router<App> {
     Router::new().route("/metrics", get(probes::metrics))
 }

@@ -149,6 +149,7 @@ impl Server {
     }
 
     /// The routes of signalling, WHIP and WHEP.
+    #[expect(clippy::disallowed_methods, reason = "a session needs a room token")]
     fn session_routes(&self) -> Router<App> {
         let signalling = Router::new().route("/ws", get(upgrade)).layer(Extension(self.rest.clone()));
         whip::routes().layer(from_fn_with_state(self.app.clone(), include_meeting)).merge(signalling)

@@ -62,6 +62,7 @@ async fn receive(State(application): State<Arc<Application>>, headers: HeaderMap
 
 impl Application {
     /// Starts the application's HTTP server, which stops when the returned task is dropped.
+    #[expect(clippy::disallowed_methods, reason = "a test's own server")]
     async fn start() -> Result<(Arc<Self>, SocketAddr, JoinSet<std::io::Result<()>>)> {
         let application = Arc::new(Self {
             library: OnceLock::new(),

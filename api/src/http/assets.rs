@@ -56,6 +56,7 @@ const FOREVER: &str = "public, max-age=31536000, immutable";
 const REVALIDATE: &str = "no-cache";
 
 /// The routes of the pages and files.
+#[expect(clippy::disallowed_methods, reason = "public: the pages contain no data")]
 pub(crate) fn routes() -> Router<App> {
     let docs = get(async |app: App, headers: HeaderMap| page(&app, &headers, "docs.html", DOCS_POLICY));
     Router::new()

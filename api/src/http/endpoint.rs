@@ -225,6 +225,7 @@ pub(crate) fn tagged(tag: &'static str, endpoints: impl Into<Vec<Endpoint>>) -> 
 }
 
 /// Creates the routes, which also accept the OPTIONS requests of browsers (CORS).
+#[expect(clippy::disallowed_methods, reason = "each endpoint has declared its access")]
 pub(crate) fn serve(all: Vec<Endpoint>) -> Router<App> {
     let paths: BTreeSet<&str> = all.iter().map(|endpoint| endpoint.path).collect();
     let router = all.into_iter().fold(Router::new(), |router, endpoint| router.route(endpoint.path, endpoint.service));

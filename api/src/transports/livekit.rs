@@ -42,6 +42,7 @@ use entry::Mode;
 pub(crate) use history::reader;
 pub(crate) use resume::Resumable;
 
+#[expect(clippy::disallowed_methods, reason = "each handler verifies a LiveKit token and its grants")]
 pub(crate) fn routes(app: &App, rest: &InProcess, resumable: &Resumable) -> Router<App> {
     let mode = |mode: Mode| Extension((mode, rest.clone(), resumable.clone()));
     // Applications run on other origins. They authenticate with tokens, never with cookies.

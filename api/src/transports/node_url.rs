@@ -73,6 +73,7 @@ impl SessionRoutes {
 }
 
 /// The routes below `/node/ID`.
+#[expect(clippy::disallowed_methods, reason = "the routes that they lead to check access")]
 pub(crate) fn routes(app: &App, own: SessionRoutes) -> Router<App> {
     let api = Router::new().route("/node/{node}/api/{*path}", any(redirect_to_site)).layer(cors(app));
     let waiting = ConcurrencyLimit::new(MAX_WAITING_PER_ADDRESS, 0);
@@ -80,6 +81,7 @@ pub(crate) fn routes(app: &App, own: SessionRoutes) -> Router<App> {
 }
 
 /// The route with which an entry node announces that it stops.
+#[expect(clippy::disallowed_methods, reason = "the routes that they lead to check access")]
 pub(crate) fn entry_routes() -> Router<App> {
     Router::new().route("/ws", delete(ask_to_reconnect))
 }

@@ -85,6 +85,7 @@ impl SocketIo {
     }
 
     /// The Socket.IO route, with and without a trailing slash.
+    #[expect(clippy::disallowed_methods, reason = "a session needs a token, or joins as a guest")]
     pub(crate) fn routes(&self) -> Router<App> {
         let routes = Router::new().route(PATHS[0], any(handle)).route(PATHS[1], any(handle));
         routes.layer(Extension(self.clone())).layer(cors(&self.app))

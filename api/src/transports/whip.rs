@@ -92,6 +92,7 @@ const MAX_OFFER_BYTES: usize = 256 * 1024;
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// All routes, with and without a trailing slash, because people type these URLs.
+#[expect(clippy::disallowed_methods, reason = "an offer is a join, and the URL of a session is its credential")]
 pub(crate) fn routes() -> Router<App> {
     let mut router = Router::new();
     for protocol in [Protocol::Whip, Protocol::Whep] {

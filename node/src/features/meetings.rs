@@ -35,7 +35,7 @@ async fn clear_due(directory: &dyn Directory, clock: &Clock, mut desertions: Des
     for command in commands {
         let meeting = command.meeting();
         let tenant = meeting.and_then(|id| Some(directory.read_local().meeting(id)?.tenant.clone()));
-        let author = tenant.map(|tenant| Arc::new(Author::retention(tenant)));
+        let author = tenant.map(|tenant| Arc::new(Author::automatic(tenant)));
         if let Err(error) = directory.propose_for(author, meeting, command).await {
             tracing::debug!(%error, "could not clear a deserted meeting; trying again");
             break;

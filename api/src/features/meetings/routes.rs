@@ -257,7 +257,9 @@ async fn try_update(
         expected = expected.or(Some(meeting.revision));
     }
     let password_hash = match draft.password.clone() {
-        Some(Some(password)) if is_current_password(request, address, &state, &password).await? => None,
+        Some(Some(password)) if is_current_password(request, address, &state, &password).await? => {
+            Some(meeting.password_hash.clone())
+        }
         Some(Some(password)) => Some(Some(app.passwords.hash(&address.to_string(), password).await?)),
         Some(None) => Some(None),
         None => None,
@@ -306,7 +308,9 @@ async fn is_current_password(
     password: &str,
 ) -> Result<bool, Problem> {
     let hash = state.meeting(request.id).and_then(|meeting| meeting.password_hash.as_ref());
-    let Some(hash) = hash.filter(|_| request.may(state, Action::UpdateMeeting)) else { return Ok(false) };
+    let Some(hash) = hash.filter(|_| state.cluster_version() >= 5 && request.may(state, Action::UpdateMeeting)) else {
+        return Ok(false);
+    };
     password_attempts::check_password(&request.app, *address, &[], password, hash).await
 }
 
@@ -353,6 +357,8 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         (draft.end_time == Some(None) && meeting.end_time.is_some(), OptionalField::EndTime),
         (draft.recurrence == Some(None) && meeting.recurrence.is_some(), OptionalField::Recurrence),
     ];
+    // Setting a password revokes the link, which a new hash does by itself.
+    let revokes_link = meeting.password_hash.is_some() && password_hash.as_ref() == Some(&meeting.password_hash);
     MeetingPatch {
         name: draft.name,
         description: draft.description,
@@ -377,7 +383,7 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         recording: draft.recording,
         recurrence: draft.recurrence.flatten(),
         removed: removed.into_iter().filter(|(is_removed, _)| *is_removed).map(|(_, field)| field).collect(),
-        revokes_link: false,
+        revokes_link,
         is_by_acting_host: false,
         long: false,
     }

@@ -58,7 +58,8 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
     // Clients report activity once a minute, so less would sign out people who are active.
     let idle_minutes =
         fields.protective(Protective::always("idle_minutes"), |fields, name| fields.integer(name, 5..=1440));
-    let [other_roles, guests] = ["other_roles", "guests"].map(|name| fields.protective(Protective::always(name), read_rights));
+    let [other_roles, guests] =
+        ["other_roles", "guests"].map(|name| fields.protective(Protective::always(name), read_rights));
     let mut given = roles.iter().map(|one| &one.rights).chain(&other_roles).chain(&guests).flatten();
     let names_account_right = given.any(|right| Right::OF_ACCOUNTS.contains(right));
     fields.about(

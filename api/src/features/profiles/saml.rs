@@ -25,6 +25,7 @@ const SCRIPT: &str = "const { response, state, page } = document.body.dataset; \
     try { sessionStorage.setItem('plenary.saml-response', response); } \
     finally { location.replace(page + '?' + new URLSearchParams({ saml: '', state })); }";
 
+#[expect(clippy::disallowed_methods, reason = "public: these routes sign people in")]
 pub(crate) fn routes() -> Router<App> {
     let consumer = post(hand_over).layer(DefaultBodyLimit::max(MAX_BODY_BYTES));
     Router::new().route(METADATA_PATH, get(async |app: App| metadata(&app))).route(CONSUMER_PATH, consumer)

@@ -15,7 +15,6 @@ use super::link::{WatchLink, new_secret};
 use super::list::list;
 use super::view::{StreamConsent, Streaming, stream_info};
 use crate::auth::{Action, User};
-use crate::http::access::find_state;
 use crate::http::body::JsonObject;
 use crate::http::endpoint::{Access, Endpoint};
 use crate::http::fields::{Fields, Protective};
@@ -41,8 +40,13 @@ pub(crate) fn endpoints() -> [Endpoint; 9] {
         Endpoint::post("/api/meeting/{meeting_id}/stream/start", "Start a live stream", host, start)
             .body(|fields| read_outputs(fields, &ReceiverRules::default()))
             .description("Streams those in the main room who agree. A caller who is in the call agrees by starting."),
-        Endpoint::post("/api/meeting/{meeting_id}/stream/stop", "Stop the live stream", moderator, stop)
-            .description("Has no effect if no stream is running. The watch link stays valid."),
+        Endpoint::post(
+            "/api/meeting/{meeting_id}/stream/stop",
+            "Stop the live stream",
+            Access::MemberOrAdmin(Action::StopStream),
+            stop,
+        )
+        .description("Has no effect if no stream is running. The watch link stays valid."),
         Endpoint::post("/api/meeting/{meeting_id}/stream/targets", "Add an RTMP target", host, add_target)
             .body(|fields| read_target(fields, &ReceiverRules::default()))
             .description("A running stream can have three targets. They are deleted when it stops."),
@@ -51,7 +55,7 @@ pub(crate) fn endpoints() -> [Endpoint; 9] {
             .path_parameter("target_id", "The `id` of a target of the running stream."),
         Endpoint::put(LINK, "Create the watch link", host, create_link)
             .description("Keeps an existing link. It shows every stream of the meeting, so it can be sent in advance."),
-        Endpoint::delete(LINK, "Revoke the watch link", host, revoke_link)
+        Endpoint::delete(LINK, "Revoke the watch link", Access::MemberOrAdmin(Action::Stream), revoke_link)
             .description("Its viewers get no new segments. RTMP targets are not affected."),
         Endpoint::post("/api/meeting/{meeting_id}/stream/consent", "Agree to be streamed, or decline", member, consent)
             .body(read_consent)
@@ -75,7 +79,6 @@ async fn start(request: ParticipantRequest, site: Site, body: JsonObject) -> Ans
 }
 
 async fn stop(request: ParticipantRequest, site: Site) -> Answer {
-    check_may_end(&request, Action::StopStream).await?;
     let state = request.app.directory().read_linearizable().await?;
     let response = match state.stream(request.id) {
         Some(one) => change(&request, &site, StreamCommand::Stop { meeting: request.id, stream: one.id }).await?,
@@ -107,7 +110,6 @@ async fn create_link(request: ParticipantRequest, site: Site) -> Answer {
 }
 
 async fn revoke_link(request: ParticipantRequest, site: Site) -> Answer {
-    check_may_end(&request, Action::Stream).await?;
     let command = StreamCommand::RevokeLink { meeting: request.id };
     Ok(change(&request, &site, command).await?.with_message("Watch link revoked"))
 }
@@ -132,22 +134,14 @@ async fn check_may_publish(request: &ParticipantRequest) -> Result<Arc<State>, P
     Ok(state)
 }
 
-/// Administrators can end what their tenant broadcasts, without belonging to the meeting.
-async fn check_may_end(request: &ParticipantRequest, action: Action) -> Result<Arc<State>, Problem> {
-    let is_admin = |state: &State| state.meeting(request.id).is_some_and(|meeting| request.is_admin_of(meeting));
-    let check = |state: &State| if is_admin(state) { Ok(()) } else { request.check_in(state, action) };
-    find_state(&request.app, Consistency::Local, check).await
-}
-
 /// Also finds a stream that has just been started through another node.
 async fn running_stream(request: &ParticipantRequest) -> Result<StreamId, Problem> {
     request.check(Action::StopStream).await?;
     Ok(request.app.directory().read_linearizable().await?.stream(request.id).ok_or(StreamRejection::NotRunning)?.id)
 }
 
-/// Checks only that the caller moderates the meeting, or is an administrator.
 async fn change(request: &ParticipantRequest, site: &Site, command: StreamCommand) -> Answer {
-    let before = check_may_end(request, Action::StopStream).await?;
+    let before = request.app.directory().read_local();
     let (state, _) = write(&request.app, &request.requester, &before, request.id, Command::Stream(command)).await?;
     Ok(respond(request, site, &state))
 }

@@ -52,6 +52,7 @@ enum Phase {
     Ended,
 }
 
+#[expect(clippy::disallowed_methods, reason = "the secret in the path is the credential")]
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route("/live/{secret}", get(async |headers: HeaderMap| watch_page(&headers).map(for_any_origin)))

@@ -52,6 +52,7 @@ impl SigningKey {
 }
 
 impl Provider {
+    #[expect(clippy::disallowed_methods, reason = "a test's own server")]
     async fn start(issuer: config::Issuer) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -152,6 +153,7 @@ async fn roles_and_addresses_are_read_as_providers_write_them() {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "a test's own server")]
 async fn requests_to_a_provider_name_their_sender() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());

@@ -83,6 +83,7 @@ fn meeting(number: u128) -> MeetingId {
 }
 
 impl World {
+    #[expect(clippy::disallowed_methods, reason = "a test's own server")]
     async fn new(policy: impl Fn(&Arrival, usize) -> Response + Send + Sync + 'static) -> Self {
         crate::install_crypto();
         let now = Arc::new(AtomicI64::new(START));

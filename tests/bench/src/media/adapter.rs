@@ -59,6 +59,7 @@ impl<B> Adapter<B> {
 }
 
 /// Serves clients as long as it is polled.
+#[expect(clippy::disallowed_methods, reason = "a test's own server")]
 pub(super) async fn serve<B: Backend>(listener: TcpListener, backend: B) -> Result<()> {
     // Starts at 1 because Janus has no room 0.
     let adapter = Adapter { backend, next: Arc::new(AtomicU64::new(1)) };

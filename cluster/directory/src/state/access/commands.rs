@@ -6,9 +6,9 @@ use crate::format::examples::of_each_variant;
 use crate::model::{RecordingAccess, Right, ShareAudience};
 use crate::state::{
     AccountCommand, AgendaCommand, ArchiveCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
-    CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, LiveKitCommand, ObjectCommand,
-    PersonalRoomCommand, PolicyCommand, PollCommand, ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand,
-    ScheduleCommand, ShareCommand, StreamCommand, WebhookCommand, WhiteboardCommand,
+    CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, LiveKitCommand,
+    ObjectCommand, PersonalRoomCommand, PolicyCommand, PollCommand, ProfileCommand, QuestionCommand, QuotaCommand,
+    RecordingCommand, ScheduleCommand, ShareCommand, StreamCommand, WebhookCommand, WhiteboardCommand,
 };
 
 /// For the cluster's own commands, and for those that only a route's access limits. Ending and deleting are among
@@ -166,6 +166,9 @@ impl Command {
             Self::File(FileCommand::Add { .. } | FileCommand::Delete { .. } | FileCommand::DeleteUnsent { .. }) => {
                 keeps_access(NONE)
             }
+            Self::Handover(
+                HandoverCommand::Transfer { .. } | HandoverCommand::TransferAll { .. } | HandoverCommand::Link { .. },
+            ) => changes_access(NONE),
             Self::LiveKit(command) => match command {
                 LiveKitCommand::ChangeClient { change: ClientChange::Update { permissions: Some(_), .. }, .. } => {
                     keeps_access(HOST)
@@ -205,7 +208,8 @@ impl Command {
                 ProfileCommand::SignIn { .. }
                 | ProfileCommand::MailResetLinks { .. }
                 | ProfileCommand::RecordResetLink { .. }
-                | ProfileCommand::SignOut { .. } => changes_access(NONE),
+                | ProfileCommand::SignOut { .. }
+                | ProfileCommand::EndSession { .. } => changes_access(NONE),
                 ProfileCommand::Update { .. } => keeps_access(NONE),
             },
             Self::Question(

@@ -76,7 +76,8 @@ impl Command {
                 Properties::audited_in("meeting.create", new.id).creates(new.id.uuid()).unique()
             }
             Self::UpdateMeeting { meeting, patch, .. } => {
-                let action = if patch.revokes_link { "meeting.revoke_link" } else { "meeting.update" };
+                let only_revokes = patch.revokes_link && patch.password_hash.is_none();
+                let action = if only_revokes { "meeting.revoke_link" } else { "meeting.update" };
                 Properties::audited_in(action, *meeting).unique()
             }
             Self::DeleteMeeting { meeting } => Properties::audited_in("meeting.delete", *meeting).frees_space(),

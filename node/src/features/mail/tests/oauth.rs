@@ -81,6 +81,7 @@ struct Scene {
 
 impl Scene {
     /// Sets up the mocks. `change` modifies an otherwise working configuration.
+    #[expect(clippy::disallowed_methods, reason = "a test's own server")]
     async fn new(lifetime: Value, change: impl FnOnce(&mut config::Mail)) -> Self {
         let (script, mut tasks) = (Arc::new(Mutex::new(Script { lifetime, ..Script::default() })), JoinSet::new());
         let (for_tokens, for_mail) = (Arc::clone(&script), Arc::clone(&script));

@@ -120,3 +120,25 @@ impl State {
         ensure(is_empty == self.deserted_at(id).is_some(), || format!("{id} has a deadline if and only if it is empty"))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::DESERTED_MS;
+    use crate::state::ScheduleCommand;
+    use crate::state::tests::*;
+
+    #[test]
+    fn a_meeting_that_was_left_before_the_upgrade_gets_the_full_time() {
+        let mut log = Log::with_node();
+        log.run(Command::SetClusterVersion { version: 4 });
+        log.live(1);
+        log.close(1, true);
+        log.index += 86_400;
+        log.run(Command::SetClusterVersion { version: 5 });
+        let clear = Command::Schedule(ScheduleCommand::ClearDeserted { meeting: meeting(1), ends: true });
+        log.index += DESERTED_MS.unsigned_abs() / 1_000 - 2;
+        assert_eq!(log.run(clear.clone()), refused(Rejection::RecordChanged));
+        assert_eq!(log.run(clear), Applied::Done);
+        assert_eq!(log.state.live_meetings(), 0);
+    }
+}

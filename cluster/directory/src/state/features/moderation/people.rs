@@ -15,7 +15,7 @@ impl State {
             return self.records_with_same_address(meeting, named);
         }
         let owners = self.owners(meeting, named);
-        let own = owners.keys().filter_map(|owner| self.record_of_user(meeting, owner));
+        let own = owners.keys().filter_map(|owner| self.record_of_owner(meeting, owner));
         let mut all: Vec<ParticipantId> = named.iter().copied().chain(own.map(|one| one.id)).collect();
         all.extend(self.records_with_same_address(meeting, &all));
         let users = all.iter().filter_map(|id| self.participant(meeting.id, *id)?.user.as_ref());
@@ -37,7 +37,7 @@ impl State {
             return;
         }
         for (owner, device) in self.owners(meeting, named) {
-            let own = self.record_of_user(meeting, &owner).cloned();
+            let own = self.record_of_owner(meeting, &owner).cloned();
             if own.as_ref().is_some_and(|one| one.joined_at.is_some() || one.status == ParticipantStatus::Removed) {
                 continue;
             }
@@ -52,7 +52,7 @@ impl State {
         let records = named.iter().filter_map(|id| self.participant(meeting.id, *id));
         let devices = records.filter(|one| one.user.is_none() && one.status != ParticipantStatus::Removed);
         let is_exempt = |owner: &UserId| {
-            *owner == meeting.creator || self.record_of_user(meeting, owner).is_some_and(|one| one.role.can_moderate())
+            *owner == meeting.creator || self.record_of_owner(meeting, owner).is_some_and(|one| one.role.can_moderate())
         };
         devices
             .filter_map(|one| Some((one.device.owner.clone()?, one.id)))
@@ -60,7 +60,7 @@ impl State {
             .collect()
     }
 
-    fn record_of_user(&self, meeting: &Meeting, user: &UserId) -> Option<&Participant> {
+    fn record_of_owner(&self, meeting: &Meeting, user: &UserId) -> Option<&Participant> {
         self.participant_of(meeting.id, user).or_else(|| {
             let address = user.address().or_else(|| self.person(&meeting.tenant, user)?.email.as_deref())?;
             self.participant_at(meeting.id, address).filter(|one| one.account().is_none())
