@@ -52,10 +52,12 @@ const SEARCH_REFRESH: Duration = Duration::from_secs(10);
 const UPLOADS_PER_PARTICIPANT: u32 = 6;
 const UPLOADS_MAX: u32 = 200;
 
-/// The memory for large request bodies, per address and per node. One address has room for a thousand SAML responses
-/// with 250 groups each.
-const BODY_BYTES_PER_ADDRESS: u32 = 64 << 20;
-const BODY_BYTES_MAX: u32 = 96 << 20;
+/// The memory for large request bodies, of which one address can use all: a thousand SAML responses with 250 groups each.
+const BODY_BYTES_MAX: u32 = 63 << 20;
+
+/// More such memory, per address and per node, so that a few addresses can't shut out the others.
+const SPARE_BODY_BYTES_PER_ADDRESS: u32 = 1 << 20;
+const SPARE_BODY_BYTES_MAX: u32 = 33 << 20;
 
 /// The maximum number of standby media sessions per participant on this node. More than one is allowed, because a
 /// client may reconnect before its previous connection has ended.
@@ -133,6 +135,7 @@ pub(crate) struct Inner {
     pub(crate) uploads: Arc<ConcurrencyLimit>,
     /// Limits the bytes that large request bodies occupy.
     pub(crate) bodies: Arc<ConcurrencyLimit>,
+    pub(crate) spare_bodies: Arc<ConcurrencyLimit>,
     pub(crate) hub: Arc<Hub>,
     /// The state of the features on this node, by type: see [`App::feature`].
     features: Extensions,
@@ -201,7 +204,8 @@ impl App {
             media_failures: MediaFailures::default(),
             prepared: ConcurrencyLimit::new(PREPARED_PER_PARTICIPANT, 0),
             uploads: ConcurrencyLimit::new(UPLOADS_PER_PARTICIPANT, UPLOADS_MAX),
-            bodies: ConcurrencyLimit::new(BODY_BYTES_PER_ADDRESS, BODY_BYTES_MAX),
+            bodies: ConcurrencyLimit::new(0, BODY_BYTES_MAX),
+            spare_bodies: ConcurrencyLimit::new(SPARE_BODY_BYTES_PER_ADDRESS, SPARE_BODY_BYTES_MAX),
             background: Background::default(),
             exports: Background::default(),
             search: Arc::new(Search::new(folded)),

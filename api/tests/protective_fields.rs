@@ -76,7 +76,7 @@ async fn a_wrong_name_removes_no_protection_and_other_fields_are_still_ignored()
     for body in [
         json!({"meetingPassword": null, "password": "", "guestsAllowed": true, "lobby": false}),
         json!({"blocked": true, "guests": [], "waiting_room_message": "Hi", "meeting_meta_data": {"password": "b"}}),
-        json!({"is_guest": false, "guests": 0, "approval": "pending", "recording_config": {"encryption": true}}),
+        json!({"is_guest": false, "featured": false, "guests": 0, "approval": "pending", "recording_config": {"encryption": true}}),
         json!({"privateChat": "everyone", "features": {"chatEnabled": true}, "course": {"features": {"quiz": false}}}),
         meeting,
     ] {

@@ -75,6 +75,14 @@ impl Grant {
         self.audience || self.owner.is_some()
     }
 
+    /// The revisions of the records on which [`Self::check_person`] mainly depends. They are much cheaper to compare.
+    pub(crate) fn revisions(&self, state: &State, meeting: &Meeting) -> [Option<u64>; 3] {
+        let user = self.owner.as_ref().map(|owner| &owner.user);
+        let record = user.and_then(|user| user.standing(state, meeting).record());
+        let credentials = user.and_then(|user| state.credential_revision(&user.tenant, &user.id));
+        [Some(meeting.revision), record.map(|record| record.revision), credentials]
+    }
+
     /// Checks that the person behind an [indirect](Self::is_indirect) client may still use it.
     pub(crate) fn check_person(&self, state: &State, meeting: &Meeting) -> Result<(), Rejection> {
         if self.owner.as_ref().is_some_and(|owner| owner.has_lost_credentials(state, meeting)) {

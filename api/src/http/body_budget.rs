@@ -52,7 +52,10 @@ pub(super) fn hold(
     client: impl FnOnce() -> ClientAddress,
     bytes: usize,
 ) -> Result<(), Problem> {
-    let take = || app.bodies.take_many(client().to_string(), bytes.try_into().unwrap_or(u32::MAX));
+    let take = || {
+        let (who, bytes) = (client().to_string(), bytes.try_into().unwrap_or(u32::MAX));
+        app.bodies.take_many(who.clone(), bytes).or_else(|_| app.spare_bodies.take_many(who, bytes))
+    };
     if bytes <= FREE_BYTES || context.replace_body_permit(take) { Ok(()) } else { Err(exhausted()) }
 }
 

@@ -47,8 +47,9 @@ pub(crate) fn check_maker(state: &State, tenant: &TenantId, key: Secret) -> Resu
 /// Stores the role in a token before a write. The state machine sees no tokens, so it takes roles from the directory.
 pub(super) async fn record_role(app: &App, token: &str, user: &User) {
     let state = app.directory().read_local();
-    // Without a policy, only the role `admin` has consequences.
-    let is_other = |known: &Person| (known.user_type.as_deref() == Some(ADMIN)) != user.is_admin();
+    // Without a policy, only the role `admin` has consequences, and applications leave out a role that they don't need.
+    let is_other =
+        |known: &Person| user.user_type.is_some() && (known.user_type.as_deref() == Some(ADMIN)) != user.is_admin();
     let matters = state.policy(&user.tenant).is_some() || state.person(&user.tenant, &user.id).is_some_and(is_other);
     let Some(person) = matters.then(|| with_new_role(&state, user)).flatten() else { return };
     // A sign-in records a user who has an address, and an older session must not undo that.

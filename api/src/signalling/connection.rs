@@ -19,7 +19,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::ws::Message;
+use axum::extract::ws::{Message, close_code};
 use axum::http::HeaderMap;
 use futures_util::future::{BoxFuture, OptionFuture};
 use futures_util::stream::FuturesOrdered;
@@ -179,6 +179,8 @@ pub(crate) struct Connection<Tx, Rx> {
     turn_credentials_at: Timestamp,
     /// Whether the owner of the session had access to the meeting at the last check.
     is_member: bool,
+    /// [`Grant::revisions`] when the person was last checked.
+    checked_revisions: Option<[Option<u64>; 3]>,
     /// Cancelled when the client disconnects. It ends operations that only serve the client.
     disconnected: CancellationToken,
     last_received: Instant,
@@ -244,6 +246,7 @@ where
             read_message: None,
             granted: None,
             is_member: false,
+            checked_revisions: None,
             disconnected: CancellationToken::new(),
             last_received: now(),
         }
@@ -362,9 +365,7 @@ where
             }
             Message::Ping(_) | Message::Pong(_) => {}
             // Browsers send this code for a reload as well as for a closed tab.
-            Message::Close(Some(frame))
-                if self.session.rejoins && frame.code == axum::extract::ws::close_code::AWAY =>
-            {
+            Message::Close(Some(frame)) if self.session.rejoins && frame.code == close_code::AWAY => {
                 return ControlFlow::Break(Disconnect::LOST);
             }
             Message::Close(_) => return ControlFlow::Break(Disconnect::BY_CLIENT),
@@ -477,6 +478,7 @@ where
             self.session.handle_expiry();
         }
         // Check periodically, because removing a person who has no participant record emits no event.
+        self.checked_revisions = None;
         self.check_person();
         if now().duration_since(self.last_received) > IDLE_TIMEOUT {
             self.session.handle_silence();

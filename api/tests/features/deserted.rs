@@ -103,3 +103,15 @@ async fn a_recording_of_an_empty_meeting_gets_the_full_time() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_join_without_a_connection_keeps_no_admission_alive() {
+    let mut lesson = Lesson::new(json!({"waiting_room_enabled": true})).await;
+    lesson.enter("eve").await;
+    lesson.leave("eve").await;
+    lesson.wait(10).await;
+    assert_ne!(lesson.join("eve").await["status"], "waiting");
+    lesson.wait(5).await;
+    lesson.wait(60).await;
+    assert_eq!(lesson.join("eve").await["status"], "waiting");
+}

@@ -186,3 +186,12 @@ async fn an_acting_host_is_appointed_on_arrival_and_stays_within_the_hosts_setti
     }
     lesson.succeed("sam", "POST", "/end", json!({})).await;
 }
+
+#[tokio::test]
+async fn a_viewer_needs_the_password_once_their_invitation_is_withdrawn() {
+    let lesson = Lesson::new(json!({"meeting_password": "1234"})).await;
+    let watching = join_as_viewer(&lesson, "sam").await;
+    assert_eq!(lesson.signal(&watching).await.1["type"], "joined");
+    lesson.host("PATCH", "", json!({"participants": []})).await;
+    assert_eq!(lesson.signal(&watching).await.1["type"], "error");
+}

@@ -350,12 +350,6 @@ macro_rules! for_each_table {
             226 since 4: announced_sessions: Table<(MeetingId, ParticipantId), crate::model::Session> => kept,
             /// The rows of `announced_sessions` with tracks that the current session lacks, and its deadline for them.
             227 since 4: awaited_tracks: Table<(MeetingId, ParticipantId), Timestamp> => kept,
-            /// When each rehearsal began. A row is deleted when its meeting ends.
-            240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
-            /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.
-            250 since 4: node_choices: Table<(MeetingId, NodeId), crate::state::NodeChoice> => kept,
-            /// The live meetings without people or without a host.
-            241 since 5: vacancies: Table<MeetingId, crate::state::features::meetings::vacancies::Vacancy> => kept,
             /// The users who have lost the role `admin`, until they get it back.
             228 since 5: former_administrators: Table<(TenantId, UserId), ()> => kept,
             /// The digests of the users who were erased while they were disabled, until they are enabled.
@@ -364,6 +358,8 @@ macro_rules! for_each_table {
             230 since 5: ended_sessions: Table<(TenantId, UserId), Arc<crate::state::features::profiles::ended_sessions::EndedSessions>> => kept,
             /// When each rehearsal began. A row is deleted when its meeting ends.
             240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
+            /// The live meetings without people or without a host.
+            241 since 5: vacancies: Table<MeetingId, crate::state::features::meetings::vacancies::Vacancy> => kept,
             /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.
             250 since 4: node_choices: Table<(MeetingId, NodeId), crate::state::NodeChoice> => kept,
         }

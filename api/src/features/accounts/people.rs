@@ -173,16 +173,21 @@ pub(crate) async fn remember(app: &App, user: &User) {
         return;
     }
     let state = app.directory().read_local();
+    let known = state.person(&user.tenant, &user.id);
+    // A role with consequences changes when a token is authenticated, where an outdated session can be told apart.
+    let has_consequences = |known: &&Person| {
+        known.user_type != user.user_type
+            && (user.is_admin() || known.user_type.as_deref() == Some(ADMIN) || state.policy(&user.tenant).is_some())
+    };
     let person = Person {
         tenant: user.tenant.clone(),
         id: user.id.clone(),
         name: with_known_name(&state, user.clone()).name.unwrap_or_default(),
         email: user.email.clone(),
-        user_type: user.user_type.clone(),
+        user_type: known.filter(has_consequences).map_or(&user.user_type, |known| &known.user_type).clone(),
         image: user.picture.clone(),
         seen_at: Timestamp::default(),
     };
-    let known = state.person(&user.tenant, &user.id);
     // Keep the stored entry if the caller has no email address, as with an API key that acts as a user.
     if known.is_some() && person.email.is_none() {
         return;
@@ -195,7 +200,7 @@ pub(crate) async fn remember(app: &App, user: &User) {
     }
 }
 
-/// Stores the role of an administrator who makes a secret, so that a later token without it counts as a demotion.
+/// Stores the role of an administrator who makes a secret, so that a later token with another role counts as a demotion.
 pub(crate) async fn remember_maker(app: &App, maker: &SignedInUser) {
     if maker.audit_context().actor.key.is_none() {
         remember(app, maker).await;

@@ -167,11 +167,11 @@ impl Draft {
             guests_allowed: fields.protective(GUESTS_ALLOWED, Fields::boolean),
             locked: fields.protective(LOCKED, Fields::boolean),
             e2ee: fields.protective(E2EE, Fields::boolean),
-            features: fields.protective(Protective::when("features", false), |fields, name| {
+            features: fields.protective(Protective::switches("features"), |fields, name| {
                 fields.object(name, |inner| features(inner, current.features))
             }),
             permissions: fields
-                .protective(Protective::when("attendee_permissions", false), |fields, name| {
+                .protective(Protective::switches("attendee_permissions"), |fields, name| {
                     fields.object(name, permissions)
                 })
                 .unwrap_or_default(),

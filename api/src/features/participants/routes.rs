@@ -219,7 +219,9 @@ async fn add(
         }
     }
     let state = app.directory().read_local();
-    let records = added.iter().filter_map(|one| state.participant(id, *one)).map(ParticipantView::new).collect();
+    let sees_addresses = state.meeting(id).is_some_and(|meeting| user.standing(&state, meeting).sees_addresses());
+    let records = added.iter().filter_map(|one| state.participant(id, *one)).map(ParticipantView::new);
+    let records = records.map(|one| if sees_addresses { one } else { one.without_addresses() }).collect();
     let data = ParticipantAddition {
         added_participants: records,
         invitations_sent: mails,

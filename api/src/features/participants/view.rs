@@ -112,11 +112,11 @@ impl ParticipantView {
     /// The participant as the caller may see them: room tokens and guests get no user ids and addresses of others.
     pub(crate) fn for_caller(request: &ParticipantRequest, state: &State, one: &Participant) -> Self {
         let view = Self::new(one);
-        if request.owns(one) || request.sees_addresses(state) {
-            view
-        } else {
-            Self { user_id: String::new(), email: None, owner_id: None, ..view }
-        }
+        if request.owns(one) || request.sees_addresses(state) { view } else { view.without_addresses() }
+    }
+
+    pub(super) fn without_addresses(self) -> Self {
+        Self { user_id: String::new(), email: None, owner_id: None, ..self }
     }
 }
 

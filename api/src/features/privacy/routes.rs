@@ -9,13 +9,15 @@ use super::retention;
 use super::view::{Erasure, PersonalData};
 use crate::app::App;
 use crate::auth::pseudonyms;
-use crate::features::accounts::people;
+use crate::features::accounts::people::{self, Named};
 use crate::features::revocation::view::Revocations;
 use crate::http::caller::{Admin, Caller, SignedInUser};
 use crate::http::endpoint::{Access, Endpoint};
+use crate::http::fields::Fields;
 use crate::http::path::Path;
 use crate::http::policy::check_right;
 use crate::http::problem::Problem;
+use crate::http::query::{Parameters, parameters};
 use crate::http::response::{ApiResponse, Streamed};
 use crate::http::revision::Consistency;
 
@@ -43,6 +45,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::delete("/api/me", "Delete my data", Access::User, forget_me).description(DELETE_DATA_DESCRIPTION),
         Endpoint::get("/api/people/{user_id}/export", "Export a person's data", Access::Admin, export_theirs),
         Endpoint::delete("/api/people/{user_id}", "Delete a person's data", Access::Admin, forget_them)
+            .query(read_is_id)
             .description(DELETE_DATA_DESCRIPTION),
     ]
 }
@@ -78,10 +81,24 @@ async fn forget_me(app: App, Caller(user): Caller) -> Result<ApiResponse<Erasure
 }
 
 /// `DELETE /api/people/:user_id`.
-async fn forget_them(app: App, Admin(admin): Admin, Path(user): Path<String>) -> Result<ApiResponse<Erasure>, Problem> {
+async fn forget_them(
+    app: App,
+    Admin(admin): Admin,
+    Path(user): Path<String>,
+    query: Parameters,
+) -> Result<ApiResponse<Erasure>, Problem> {
+    let is_id = parameters(query, |fields| Some(read_is_id(fields)))?;
     let state = app.directory().read_linearizable().await?;
+    if is_id && !matches!(Named::resolve(&state, &admin.tenant, &user), Some(Named::User(_))) {
+        return Err(Rejection::PersonNotFound.into());
+    }
     let user = people::data_subject(&state, &admin.tenant, &user).ok_or(Rejection::PersonNotFound)?;
     forget(&app, &admin, user).await
+}
+
+fn read_is_id(fields: &mut Fields<'_>) -> bool {
+    fields.about("is_id", "Never read `user_id` as an email address, as a repeated request otherwise would.");
+    fields.boolean("is_id").unwrap_or(false)
 }
 
 async fn forget(app: &App, requester: &SignedInUser, user: UserId) -> Result<ApiResponse<Erasure>, Problem> {

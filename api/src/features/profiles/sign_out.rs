@@ -13,17 +13,17 @@ use crate::app::App;
 use crate::auth::{AccountToken, Logout, Provider, SignInError, User, VerifiedToken, parse_key};
 use crate::client_address::ClientAddress;
 use crate::http::body::JsonObject;
-use crate::http::caller::bearer_token;
+use crate::http::caller::{bearer_token, count_anonymous};
 use crate::http::fields::Fields;
 use crate::http::origin::{Site, USER_COOKIE, cookie_token};
 use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, MessageResponse};
 
 /// `POST /api/auth/logout`: ends the session, and deletes the cookies of the web client.
-pub(super) async fn by_user(app: App, site: Site, parts: Parts) -> WithCookies<SignedOut> {
+pub(super) async fn by_user(app: App, site: Site, client: ClientAddress, parts: Parts) -> WithCookies<SignedOut> {
     let mut token_stays_valid = false;
     for token in bearer_token(&parts).ok().flatten().into_iter().chain(cookie_token(&parts)) {
-        token_stays_valid |= !revoke(&app, token).await;
+        token_stays_valid |= !revoke(&app, client, token).await;
     }
     let session = PROVIDER_COOKIE.value_in(&parts.headers).filter(|_| site.is_same_origin);
     let mut provider_url = None;
@@ -39,7 +39,7 @@ pub(super) async fn by_user(app: App, site: Site, parts: Parts) -> WithCookies<S
 }
 
 /// Returns false if the token is still valid. That is no error, since the browser must lose its cookies in any case.
-async fn revoke(app: &App, token: &str) -> bool {
+async fn revoke(app: &App, client: ClientAddress, token: &str) -> bool {
     let (tenant, user, session) = match app.tokens.verify(token) {
         Ok(
             VerifiedToken::Account(AccountToken { tenant, id, .. }, session)
@@ -48,6 +48,12 @@ async fn revoke(app: &App, token: &str) -> bool {
         Ok(VerifiedToken::User(_) | VerifiedToken::Provider(..)) => return false,
         Err(_) => return parse_key(token).is_none(),
     };
+    if !app.directory().read_local().signs_in_here(&tenant, &user) && count_anonymous(app, client).is_err() {
+        return false;
+    }
+    if app.directory().read_local().has_session_ended(&tenant, &user, session) {
+        return true;
+    }
     // The id of an erased user must not get into the log again, but this node may not know a new user yet.
     let Ok(state) = app.directory().read_linearizable().await else { return false };
     if !state.signs_in_here(&tenant, &user) || state.has_session_ended(&tenant, &user, session) {

@@ -27,6 +27,8 @@ pub(super) async fn use_once(app: &App, message: Pseudonym, ended: EndedSessions
     // Nodes of version 4 would not add the audit entry.
     let tenant = ended.tenant.filter(|_| app.directory().read_local().cluster_version() >= 5);
     let (author, user) = (tenant.clone().map(Author::provider).map(Arc::new), tenant.zip(ended.user));
+    // The id of an erased user must not get into the log again.
+    let user = user.filter(|(tenant, user)| app.directory().read_local().knows_user(tenant, user));
     let command = Command::Profile(ProfileCommand::SignOut { request: message, labels: ended.labels, user });
     match app.directory().propose_for(author, None, command).await {
         Ok(written) => Ok(Some(written.revision)),

@@ -88,10 +88,6 @@ async fn create(
         let message = "`livekit_key` is not a LiveKit key: take the `id` from GET /api/livekit/keys";
         return Err(Problem::of_field(Code::ValidationFailed, "livekit_key", "not_found", message));
     }
-    if user.email.is_some() {
-        // Remember the creator, so that they can be emailed if the receiver fails.
-        people::remember(&app, &user).await;
-    }
     let id = WebhookId::from_uuid(Uuid::now_v7());
     let webhook = Webhook {
         id,
@@ -176,6 +172,8 @@ async fn rotate_secret(
 
 /// Proposes a command, and returns its revision.
 pub(crate) async fn propose(app: &App, user: &SignedInUser, command: WebhookCommand) -> Result<u64, Problem> {
+    // This also lets the cluster email them if the receiver fails.
+    people::remember_maker(app, user).await;
     Ok(app.propose(user.audit_context(), None, Command::Webhook(command)).await?.revision)
 }
 

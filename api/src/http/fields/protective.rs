@@ -41,6 +41,7 @@ const UNRELATED: &str = "isguest";
 enum Protects {
     WithText,
     When(bool),
+    WithSwitchOff,
     Unless(&'static str),
 }
 
@@ -69,6 +70,11 @@ impl Protective {
     /// A boolean, or an object of booleans, that protects with this value.
     pub(crate) const fn when(name: &'static str, value: bool) -> Self {
         Self::new(name, Protects::When(value))
+    }
+
+    /// An object of booleans that protect by being false.
+    pub(crate) const fn switches(name: &'static str) -> Self {
+        Self::new(name, Protects::WithSwitchOff)
     }
 
     /// A choice that may protect with any label but `open`. It may also loosen, so a wrong name is never applied.
@@ -109,6 +115,9 @@ impl Protective {
 impl Protects {
     /// Whether a value may ask for the protection.
     fn is_asked_by(self, value: &Value, is_negated: bool) -> bool {
+        if self == Self::WithSwitchOff {
+            return value.is_object() && Self::When(false).is_asked_by(value, is_negated);
+        }
         if let Self::Unless(open) = self {
             return !value.is_null() && !is_blank(value) && value != open;
         }
@@ -129,7 +138,7 @@ impl Protects {
         match self {
             Self::WithText => value.is_string() || value.is_number(),
             Self::When(_) => as_boolean(value).is_some(),
-            Self::Unless(_) => false,
+            Self::Unless(_) | Self::WithSwitchOff => false,
         }
     }
 }

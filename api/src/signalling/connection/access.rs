@@ -38,6 +38,11 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let state = self.app.directory().read_local();
         // The end of a meeting closes the session with its own reason.
         let Ok(meeting) = running_meeting(&state, grant.meeting) else { return };
+        // Thousands of viewers can't each search the invitations for every event.
+        let revisions = Some(grant.revisions(&state, meeting));
+        if std::mem::replace(&mut self.checked_revisions, revisions) == revisions {
+            return;
+        }
         let belongs = grant.owner.as_ref().is_some_and(|owner| owner.user.standing(&state, meeting).belongs());
         let was_uninvited = std::mem::replace(&mut self.is_member, belongs) && !belongs;
         if was_uninvited || grant.check_person(&state, meeting).is_err() {

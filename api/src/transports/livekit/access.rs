@@ -95,9 +95,11 @@ impl Access {
         if is_own { Ok(()) } else { Err(Problem::new(Code::AccessDenied, message)) }
     }
 
-    /// Whether an administrator has revoked the key since the request began.
+    /// Whether an administrator has revoked the key, or its maker has lost that role, since the request began.
     pub(super) fn is_revoked(&self, state: &State) -> bool {
-        !self.key.id.uuid().is_nil() && state.livekit_key(self.key.id).is_none()
+        !self.key.id.uuid().is_nil()
+            && (state.livekit_key(self.key.id).is_none()
+                || state.is_suspended(&self.key.tenant, Secret::LiveKitKey(self.key.id)))
     }
 
     /// Proposes a command, with the key as its author in the audit trail.

@@ -318,6 +318,9 @@ async fn an_id_that_looks_like_an_address_names_only_its_user() {
         world.meeting(&world.token("host"), &json!({"meeting_name": "M", "participants": ["ada@example.org"]})).await;
     assert!(get(&world, "/api/people/ada@example.org/export").await.to_string().contains("The other Ada's"));
     manage(&world, ERASE, "ada@example.org").await;
+    let admin = world.token_with("root", "campus_123", Some("admin"));
+    let repeated = world.ask("DELETE", "/api/people/ada@example.org?is_id=true", Some(&admin), None).await;
+    assert_eq!(repeated.status, StatusCode::NOT_FOUND);
     data(&world.ask("GET", &format!("/api/meeting/{id}"), Some(&ada), None).await);
     manage(&world, ERASE, "mailto:ada@example.org").await;
     assert_eq!(status_of(&world, &ada).await, StatusCode::UNAUTHORIZED);

@@ -3,7 +3,7 @@
 //! The API only finds out who is calling. Joins ask [`entry`], requests ask [`decisions`], and both `apply` and the
 //! transports use them. [`actions`] has the rights of roles, and [`commands`] the rights that a policy can withhold.
 //!
-//! **Invariant:** no other code derives access from a participant's status, invitation or removal.
+//! Other code may check that a token or a command is still valid, but lets nobody in on its own.
 
 pub(crate) mod actions;
 pub(crate) mod commands;
@@ -69,6 +69,12 @@ impl State {
         Standing::new(self, meeting, who, record)
     }
 
+    /// The standing of a user whose address is only in the user directory.
+    pub(crate) fn standing_of_user<'s>(&'s self, meeting: &'s Meeting, user: &'s UserId) -> Standing<'s> {
+        let (tenant, email) = (&meeting.tenant, user.address().or_else(|| self.stored_address(&meeting.tenant, user)));
+        self.standing(meeting, Principal { tenant, user: Some(user), email, is_guest: false })
+    }
+
     #[must_use]
     pub fn anonymous_standing<'s>(&'s self, meeting: &'s Meeting) -> Standing<'s> {
         let who = Principal { tenant: &meeting.tenant, user: None, email: None, is_guest: true };
@@ -80,14 +86,15 @@ impl State {
     pub fn standing_of<'s>(&'s self, meeting: &'s Meeting, record: &'s Participant) -> Standing<'s> {
         let person = || self.person(&meeting.tenant, record.account()?);
         let email = record.email.as_deref().or_else(|| person()?.email.as_deref());
-        let who =
-            Principal { tenant: &meeting.tenant, user: record.user.as_ref(), email, is_guest: record.is_unverified() };
-        Standing::new(self, meeting, who, Some(record))
+        Standing::of_record(self, meeting, record, email)
     }
 
     #[must_use]
     pub fn place_of(&self, record: &Participant) -> Place {
-        let is_held = || self.meeting(record.meeting).is_some_and(|meeting| is_sent_to_wait(meeting, record));
+        let is_held = || {
+            record.sent_to_wait_in.is_some()
+                && self.meeting(record.meeting).is_some_and(|meeting| is_sent_to_wait(meeting, record))
+        };
         match record.status {
             ParticipantStatus::Joining | ParticipantStatus::Connected | ParticipantStatus::Reconnecting => {
                 Place::Inside
@@ -96,7 +103,9 @@ impl State {
             ParticipantStatus::Removed => Place::Blocked,
             ParticipantStatus::Left if record.was_removed => Place::Dismissed,
             ParticipantStatus::Left if self.was_admitted(record) => Place::Away,
-            ParticipantStatus::Left if !record.role.can_moderate() && is_held() => Place::Held,
+            ParticipantStatus::Left | ParticipantStatus::Invited if !record.role.can_moderate() && is_held() => {
+                Place::Held
+            }
             ParticipantStatus::Left | ParticipantStatus::Invited => Place::Outside,
         }
     }
@@ -118,12 +127,19 @@ impl State {
 }
 
 impl<'s> Standing<'s> {
-    pub(crate) fn new(
+    /// The standing of a record, which need not be stored yet, with the address of its person.
+    pub(crate) fn of_record(
         state: &'s State,
         meeting: &'s Meeting,
-        who: Principal<'s>,
-        record: Option<&'s Participant>,
+        record: &'s Participant,
+        email: Option<&'s str>,
     ) -> Self {
+        let who =
+            Principal { tenant: &meeting.tenant, user: record.user.as_ref(), email, is_guest: record.is_unverified() };
+        Self::new(state, meeting, who, Some(record))
+    }
+
+    fn new(state: &'s State, meeting: &'s Meeting, who: Principal<'s>, record: Option<&'s Participant>) -> Self {
         let mut place = record.map_or(Place::Outside, |record| state.place_of(record));
         // The link in an email must not lead around what a host has decided about the user with that address.
         if let (Place::Outside, Some(address)) = (place, who.user.and_then(UserId::address)) {
@@ -241,4 +257,28 @@ impl<'s> Standing<'s> {
 /// Whether only a host can let a participant into this occurrence, whatever the meeting's settings.
 fn is_sent_to_wait(meeting: &Meeting, record: &Participant) -> bool {
     record.sent_to_wait_in == Some(meeting.occurrence)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Place;
+    use crate::model::Person;
+    use crate::state::MeetingPatch;
+    use crate::state::tests::*;
+
+    #[test]
+    fn the_link_in_an_email_does_not_let_a_moved_user_back_in() {
+        let (mut log, address) = (Log::with_users(), "bob@example.org".to_owned());
+        log.run(Command::SetClusterVersion { version: 5 });
+        let (name, email, seen_at) = (String::new(), Some(address.clone()), Timestamp::default());
+        let bob = Person { tenant: campus(), id: user("bob"), name, email, user_type: None, image: None, seen_at };
+        log.run(Command::UpdatePerson(Arc::new(bob)));
+        let patch = Arc::new(MeetingPatch { invited: Some(vec![address]), ..MeetingPatch::default() });
+        log.run(Command::UpdateMeeting { meeting: meeting(1), patch, expected: None });
+        log.run(Command::MoveToWaitingRoom { meeting: meeting(1), participants: vec![person(2)] });
+        for _ in 0..2 {
+            log.run(join(1, 9, Some("mailto:bob@example.org"), Role::Attendee));
+            assert_eq!(log.state.place_of(log.state.participant(meeting(1), person(9)).unwrap()), Place::Waiting);
+        }
+    }
 }

@@ -49,6 +49,7 @@ impl State {
             // A rejection is harmless: it means that an earlier command has already had this effect.
             let _ = self.apply_offline(command);
         }
+        self.postpone_desertions(at);
         Ok(node)
     }
 

@@ -39,7 +39,10 @@ impl Preset {
     pub fn of(policy: &Policy) -> Option<Self> {
         let general =
             Policy { domains: BTreeSet::new(), retention: RetentionDays::default(), ..policy.clone().explicit() };
-        [Self::Open, Self::School, Self::Confidential].into_iter().find(|preset| preset.policy() == general)
+        // A policy that was saved without the account rights is still the preset that it was.
+        let lists_account_rights = policy.clone().compact().lists_account_rights;
+        let is_same = |preset: &Self| Policy { lists_account_rights, ..preset.policy() }.explicit() == general;
+        [Self::Open, Self::School, Self::Confidential].into_iter().find(is_same)
     }
 }
 

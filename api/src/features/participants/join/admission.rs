@@ -133,7 +133,8 @@ fn decide(
     } else if !waits && !has_capacity(state, meeting, standing.record()) {
         return Err(Rejection::MeetingFull.into());
     }
-    let password = request.audience.then(|| password_version(meeting));
+    // An invitation replaces the password only while it lasts.
+    let password = request.audience.then(|| if standing.needs_password() { password_version(meeting) } else { 0 });
     Ok(JoinDecision {
         waits,
         starts_meeting,

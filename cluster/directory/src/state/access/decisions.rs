@@ -121,7 +121,7 @@ impl Standing<'_> {
     fn shut_out_at(&self) -> Option<Timestamp> {
         let record = self.record.filter(|_| self.place != Place::Inside && self.state.cluster_version() >= 5)?;
         let lapsed_at = || record.lapsed_at.filter(|_| self.meeting.require_host_approval || !self.is_invited());
-        record.sent_to_wait_in.and(record.left_at).or_else(lapsed_at)
+        record.sent_to_wait_in.map(|_| record.left_at.unwrap_or(record.added_at)).or_else(lapsed_at)
     }
 
     const fn waits(&self) -> bool {

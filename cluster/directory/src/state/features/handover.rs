@@ -66,6 +66,10 @@ impl FeatureCommand for HandoverCommand {
             }
             Self::Link { tenant, from, to } => {
                 state.check_handover_of_all(tenant, from, to)?;
+                // The meetings would lose their co-host, guests and public links for good.
+                if state.has_right(tenant, Some(from), Right::Host) {
+                    state.check_may_own(tenant, to)?;
+                }
                 state.link_users(tenant, from, to);
             }
         }

@@ -22,7 +22,7 @@ use crate::state::features::participants::sessions::allows;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::{
-    AccountRejection, Applied, EventKind, Hooks, Principal, Rejection, RosterEntry, Standing, State, WebhookEvent,
+    AccountRejection, Applied, EventKind, Hooks, Place, Rejection, RosterEntry, Standing, State, WebhookEvent,
 };
 
 /// The maximum size of all texts in a participant record, in bytes.
@@ -200,6 +200,8 @@ impl State {
         let locked = record.locked;
         let waited = participant.status == ParticipantStatus::Waiting;
         let keeps_name = record.keeps_name_of(&participant);
+        let waits =
+            waits || self.cluster_version() < 5 && self.standing_of(record, &participant).needs_admission_in_v4();
         if participant.account().is_none() {
             // Only people with an account can be hosts. In cluster version 1, co-hosts need an account too.
             let highest = if self.cluster_version() >= 2 { Role::CoHost } else { Role::Presenter };
@@ -217,17 +219,17 @@ impl State {
             participant.muted.clear();
         }
         let leads = participant.role.can_moderate();
-        let who = Principal { tenant: &record.tenant, user: participant.user.as_ref(), email, is_guest: false };
-        let standing = Standing::new(self, record, who, Some(&participant));
+        let standing = Standing::of_record(self, record, &participant, email);
         let is_new = !standing.is_welcome();
         // The proposer may not have seen the change that makes admission necessary.
         let waits = match &device.owner {
-            _ if self.cluster_version() < 5 => waits || standing.needs_admission_in_v4(),
-            Some(owner) => {
-                self.standing(record, Principal { user: Some(owner), ..who }).check_device().map(|()| waits)?
-            }
+            _ if self.cluster_version() < 5 => waits,
+            Some(owner) => self.standing_of_user(record, owner).check_device().map(|()| waits)?,
             None => waits || standing.needs_admission(),
         };
+        if standing.place() == Place::Held && self.cluster_version() >= 5 {
+            participant.sent_to_wait_in = Some(record.occurrence);
+        }
         // Cluster version 1 deletes the invitation even if the meeting is locked, so the person can never join.
         if let Some(id) = replaced.filter(|_| !locked || !is_new || self.cluster_version() < 2) {
             self.remove_participant(meeting, id);

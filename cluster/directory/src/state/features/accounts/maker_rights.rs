@@ -27,7 +27,9 @@ impl State {
         for _ in 0..CHAIN_MAX {
             let Some(maker) = self.maker_of(tenant, secret) else { break };
             let Some(key) = key_named(maker) else { return self.is_former_administrator(tenant, maker) };
-            if self.key(key).is_some_and(|key| key.user_type.as_deref() != Some(ADMIN)) {
+            if self.key(key).is_some_and(|key| {
+                key.user_type.as_deref() != Some(ADMIN) && self.is_former_administrator(tenant, &key.user)
+            }) {
                 return true;
             }
             secret = Secret::ApiKey(key);

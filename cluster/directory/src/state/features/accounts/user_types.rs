@@ -68,6 +68,8 @@ impl State {
         if self.cluster_version() >= 5 {
             if is_demoted {
                 self.former_administrators.insert(key, ());
+                // Their tokens still have the role.
+                self.end_provider_sessions(tenant, user);
             } else if is_admin(user_type) {
                 self.former_administrators.remove(&key);
             }

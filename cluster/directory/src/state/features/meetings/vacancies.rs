@@ -97,14 +97,24 @@ impl State {
         self.end_streaming(meeting);
         self.close_breakouts(meeting);
         self.end_temporary_roles(meeting);
-        let gone = self.participants(meeting).filter(|one| one.status == ParticipantStatus::Left);
+        let gone = self.participants(meeting).filter(|one| one.status != ParticipantStatus::Removed);
         let gone = gone.filter(|one| one.lapsed_at.is_none() && self.attended_latest(one));
         for participant in gone.cloned().collect::<Vec<_>>() {
             self.put_participant(Participant { lapsed_at: Some(self.now), ..participant });
         }
+        self.apply_admission_rules(meeting);
         self.lapse_consents(meeting);
         self.change_vacancy(meeting, |one| (one.is_cleared, one.needs_host) = (true, false));
         Ok(Applied::Done)
+    }
+
+    /// Gives people the full time to return to a cluster that was restored `at` this time.
+    pub(crate) fn postpone_desertions(&mut self, at: Timestamp) {
+        for meeting in self.vacancies.keys().copied().collect::<Vec<_>>() {
+            self.change_vacancy(meeting, |one| {
+                one.empty_since = one.empty_since.map(|since| if one.is_cleared { since } else { at })
+            });
+        }
     }
 
     pub(crate) fn correct_vacancies(&mut self, to: Timestamp) {

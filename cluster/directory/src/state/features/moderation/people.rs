@@ -15,7 +15,7 @@ impl State {
             return self.records_with_same_address(meeting, named);
         }
         let owners = self.owners(meeting, named);
-        let own = owners.keys().filter_map(|owner| self.record_of_owner(meeting, owner));
+        let own = owners.keys().filter_map(|owner| self.standing_of_user(meeting, owner).record());
         let mut all: Vec<ParticipantId> = named.iter().copied().chain(own.map(|one| one.id)).collect();
         all.extend(self.records_with_same_address(meeting, &all));
         let users = all.iter().filter_map(|id| self.participant(meeting.id, *id)?.user.as_ref());
@@ -37,13 +37,19 @@ impl State {
             return;
         }
         for (owner, device) in self.owners(meeting, named) {
-            let own = self.record_of_owner(meeting, &owner).cloned();
+            let own = self.standing_of_user(meeting, &owner).record().cloned();
             if own.as_ref().is_some_and(|one| one.joined_at.is_some() || one.status == ParticipantStatus::Removed) {
                 continue;
             }
             let Some(device) = self.participant(meeting.id, device).cloned() else { continue };
             own.iter().for_each(|unused| self.remove_participant(meeting.id, unused.id));
-            self.put_participant(Participant { user: Some(owner), email: own.and_then(|one| one.email), ..device });
+            let role = own.as_ref().map_or(device.role, Participant::assigned_role);
+            self.put_participant(Participant {
+                user: Some(owner),
+                role,
+                email: own.and_then(|one| one.email),
+                ..device
+            });
         }
     }
 
@@ -52,19 +58,13 @@ impl State {
         let records = named.iter().filter_map(|id| self.participant(meeting.id, *id));
         let devices = records.filter(|one| one.user.is_none() && one.status != ParticipantStatus::Removed);
         let is_exempt = |owner: &UserId| {
-            *owner == meeting.creator || self.record_of_owner(meeting, owner).is_some_and(|one| one.role.can_moderate())
+            *owner == meeting.creator
+                || self.standing_of_user(meeting, owner).record().is_some_and(|one| one.role.can_moderate())
         };
         devices
             .filter_map(|one| Some((one.device.owner.clone()?, one.id)))
             .filter(|(owner, _)| !is_exempt(owner))
             .collect()
-    }
-
-    fn record_of_owner(&self, meeting: &Meeting, user: &UserId) -> Option<&Participant> {
-        self.participant_of(meeting.id, user).or_else(|| {
-            let address = user.address().or_else(|| self.person(&meeting.tenant, user)?.email.as_deref())?;
-            self.participant_at(meeting.id, address).filter(|one| one.account().is_none())
-        })
     }
 
     /// Matches the records of accounts with those of email links, and the other way round.

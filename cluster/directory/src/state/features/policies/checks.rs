@@ -31,28 +31,27 @@ impl State {
         if self.policies.is_empty() {
             return Ok(());
         }
-        let author = proposal.author.as_deref();
-        let (new, right) = match &proposal.command {
-            Command::CreateMeeting(new) | Command::LiveKit(LiveKitCommand::OpenRoom { meeting: new, .. }) => {
-                (new, Right::CreateMeetings)
-            }
-            Command::PersonalRoom(PersonalRoomCommand::Open { meeting, .. }) => (meeting, Right::PersonalRoom),
+        let (author, rights) = (proposal.author.as_deref(), proposal.command.rights());
+        let new = match &proposal.command {
+            Command::CreateMeeting(new)
+            | Command::LiveKit(LiveKitCommand::OpenRoom { meeting: new, .. })
+            | Command::PersonalRoom(PersonalRoomCommand::Open { meeting: new, .. }) => new,
             Command::PersonalRoom(PersonalRoomCommand::Create { tenant, user, .. }) => {
                 return Checks::new(self, tenant, user, author)
-                    .map_or(Ok(()), |checks| checks.both(Right::PersonalRoom));
+                    .map_or(Ok(()), |checks| rights.iter().try_for_each(|right| checks.both(*right)));
             }
             command => {
                 let meeting = command.meeting().map(|id| self.meeting(id));
                 // A command about an unknown meeting is rejected for that reason, in all cluster versions.
                 if !matches!(meeting, Some(None)) || matches!(command, Command::LiveKit(_)) {
-                    command.rights().iter().try_for_each(|right| self.check_author(author, *right))?;
+                    rights.iter().try_for_each(|right| self.check_author(author, *right))?;
                 }
                 let Some(Some(meeting)) = meeting else { return Ok(()) };
                 let checks = Checks::new(self, &meeting.tenant, &meeting.creator, author);
                 return checks.map_or(Ok(()), |checks| checks.command(meeting, command));
             }
         };
-        Checks::new(self, &new.tenant, &new.creator, author).map_or(Ok(()), |checks| checks.new_meeting(new, right))
+        Checks::new(self, &new.tenant, &new.creator, author).map_or(Ok(()), |checks| checks.new_meeting(new, rights))
     }
 
     fn check_author(&self, author: Option<&Author>, right: Right) -> Checked {
@@ -142,8 +141,8 @@ impl<'c> Checks<'c> {
         }
     }
 
-    fn new_meeting(&self, new: &NewMeeting, right: Right) -> Checked {
-        self.both(right)?;
+    fn new_meeting(&self, new: &NewMeeting, rights: &[Right]) -> Checked {
+        rights.iter().try_for_each(|right| self.both(*right))?;
         self.turned_on([new.guests_allowed, new.e2ee, new.recording.auto_record])?;
         self.invited(&new.invited, &[])?;
         self.locks(new.lockable_settings(), None)

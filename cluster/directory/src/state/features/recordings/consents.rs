@@ -106,9 +106,11 @@ impl State {
             || will_be_recorded()
     }
 
-    /// Makes the answers of absent people invalid. They are kept, because erasure looks for them.
+    /// Makes all answers invalid, except those of newcomers who wait. They are kept, because erasure looks for them.
     pub(crate) fn lapse_consents(&mut self, meeting: MeetingId) {
-        let absent = self.consents(meeting).filter(|(who, _)| !self.participant(meeting, *who).is_some_and(is_present));
+        let absent = self.consents(meeting).filter(|(who, _)| {
+            !self.participant(meeting, *who).is_some_and(|one| is_present(one) && one.lapsed_at.is_none())
+        });
         for (who, consent) in absent.map(|(who, consent)| (who, *consent)).collect::<Vec<_>>() {
             self.consents.insert((meeting, who), Consent { has_lapsed: true, ..consent });
         }
