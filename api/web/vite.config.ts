@@ -8,6 +8,7 @@ import { early, firstLoad } from './early.plugin.ts';
 import { excalidraw } from './excalidraw.plugin.ts';
 import { litert } from './litert.plugin.ts';
 import { languages } from './languages.plugin.ts';
+import { noHydration } from './no-hydration.plugin.ts';
 import { precompress } from './precompress.plugin.ts';
 import { html as messages } from './src/text/en.ts';
 
@@ -49,6 +50,7 @@ export default defineConfig({
     svelte(process.env['VITEST'] ? forTests : {}),
     htmlMessages,
     early,
+    noHydration,
     languages,
     excalidraw(),
     litert(),

@@ -9,7 +9,7 @@
   import ChoosePerson from '../features/meetings/ChoosePerson.svelte';
   import { Entry } from '../features/meetings/entry.svelte';
   import { returningText } from '../features/participants/en';
-  import { recordingsText } from '../features/recordings/en';
+  import { recordingText } from '../features/recordings/en';
   import { errorMessage } from '../rest/errors';
   import { invitationIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
   import { Requests } from '../rest/requests.svelte';
@@ -143,7 +143,7 @@
       data-testid="recordings"
       onclick={() => call.recordings.keepAccess()}
     >
-      {recordingsText.title}
+      {recordingText.all}
     </a>
   {/if}
   <a class="button plain" href={ROOT}>{text.call.home}</a>

@@ -1,5 +1,5 @@
 // A page's filters. They are in the URL, so that they survive a reload and can be shared.
-import { SvelteURL, SvelteURLSearchParams } from 'svelte/reactivity';
+import { SvelteURLSearchParams } from 'svelte/reactivity';
 
 export class Query {
   readonly #values = new SvelteURLSearchParams(location.search);
@@ -17,7 +17,8 @@ export class Query {
   /** An empty value removes a filter. */
   set(changes: Record<string, string>): void {
     // Start from the address bar, because another component of the page may have changed its own filters.
-    const url = new SvelteURL(location.href);
+    // eslint-disable-next-line svelte/prefer-svelte-reactivity -- A temporary value.
+    const url = new URL(location.href);
     for (const values of [this.#values, url.searchParams]) {
       for (const [name, value] of Object.entries(changes)) {
         if (value === '') values.delete(name);

@@ -7,7 +7,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { saveFrom } from '../../ui/save-file';
-  import { recordingsText } from './en';
+  import { recordingsText } from './en-portal';
   import { COMPOSITE } from './player/media';
 
   interface Props {

@@ -8,8 +8,7 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import { linkTo } from '../../rest/link';
   import { date } from '../../text/time';
-  import { recordingsText as words } from './en';
-  import { sharesText } from './en-portal';
+  import { recordingsText as words, sharesText } from './en-portal';
   import { nameOf } from './name';
   import { timecode } from './player/timecode';
   import ShareButton from './ShareButton.svelte';

@@ -14,8 +14,8 @@
   import { peopleText } from '../participants/en';
   import { getsVideo, hasVideo, isPlayable } from './access';
   import Downloads from './Downloads.svelte';
-  import { recordingsText as words, recordingText } from './en';
-  import { sharesText } from './en-portal';
+  import { recordingText } from './en';
+  import { recordingsText as words, sharesText } from './en-portal';
   import { nameOf } from './name';
   import Chapters from './player/Chapters.svelte';
   import { DistinctPeople } from './player/distinct-people';

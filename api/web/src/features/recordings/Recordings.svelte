@@ -15,8 +15,7 @@
   import ChoosePerson from '../meetings/ChoosePerson.svelte';
   import { Entry } from '../meetings/entry.svelte';
   import { returningText } from '../participants/en';
-  import { recordingsText as words } from './en';
-  import { sharesText } from './en-portal';
+  import { recordingsText as words, sharesText } from './en-portal';
   import InvitationField from './InvitationField.svelte';
   import { firstWithAccess } from './link-access';
   import RecordingList from './RecordingList.svelte';

@@ -5,7 +5,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import { date } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
-  import { recordingsText } from './en';
+  import { recordingsText } from './en-portal';
 
   interface Props {
     recording: RecordingDetails;

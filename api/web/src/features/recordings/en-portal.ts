@@ -1,5 +1,5 @@
-// English texts for sharing recordings.
-import { number, plural } from '../../text/english';
+// English texts for the pages that list, play and share recordings.
+import { counted, number, plural, size } from '../../text/english';
 import { translated } from '../../text/translation';
 
 export const sharesText = translated('shares', {
@@ -60,5 +60,130 @@ export const sharesText = translated('shares', {
     label: 'Invited by email? Paste the link from that email',
     submit: 'Continue',
     invalid: "This isn't the personal link from an invitation. Copy the whole link from the email.",
+  },
+});
+
+const DAYS = (days: number): string => counted(days, 'day');
+
+/** The pages with the recordings of a meeting. */
+export const recordingsText = translated('recordings', {
+  title: 'Recordings',
+  none: 'You can see recordings that were made while you were in the meeting, or that a host has shared with you.',
+  signIn: 'Sign in to see this recording',
+  signInHint:
+    'Sign in, or paste the link from your invitation email. If you were in the meeting, you can also open this page in the browser you used to join.',
+  loading: 'Loading…',
+  tryAgain: 'Try again',
+  all: 'Recordings of this meeting',
+  /** The heading of the area below the player, for screen readers. */
+  details: 'Details',
+  backToMeeting: 'Back to the meeting',
+  audioOnly: 'Audio only',
+  megabytes: (megabytes: number) => size(megabytes * 1e6),
+  status: {
+    active: 'Recording in progress',
+    paused: 'Paused',
+    processing: 'Processing',
+    ready: 'Ready',
+    failed: 'Nothing was recorded',
+  },
+  /** Shown instead of the player. */
+  notReady: {
+    active: 'The meeting is still being recorded. You can play the recording once it has stopped.',
+    paused: 'The recording is paused. You can play it once it has stopped.',
+    processing: 'The recording will be ready in a moment.',
+    failed: 'Nothing was recorded. No one who agreed to be recorded sent audio or video.',
+  },
+  /** The labels of a recording with missing parts. */
+  incomplete: { unavailable: 'Partly available', lost: 'Incomplete' },
+  missing: {
+    unavailable: 'Some parts of this recording are not available yet. They will be added automatically.',
+    lost: 'Some parts of this recording are lost.',
+  },
+  deletedOn: (date: string) => `Will be deleted on ${date}`,
+
+  player: {
+    label: 'Player',
+    play: 'Play',
+    pause: 'Pause',
+    position: 'Position',
+    /** The position, for screen readers. */
+    positionOf: (position: string, duration: string) => `${position} of ${duration}`,
+    back: 'Back 10 seconds',
+    forward: 'Forward 10 seconds',
+    mute: 'Mute',
+    unmute: 'Unmute',
+    volume: 'Volume',
+    speed: 'Speed',
+    speedOf: (speed: number) => `${number(speed)}×`,
+    captionsOn: 'Show captions',
+    captionsOff: 'Hide captions',
+    fullScreen: 'Full screen',
+    picture: 'View',
+    automatic: 'Automatic',
+    composite: 'Combined video',
+    screen: (name: string) => `${name}'s screen`,
+    /** The default names already contain the word "Whiteboard". A deleted whiteboard has no name. */
+    whiteboard: (name: string | null) =>
+      name === null ? 'Whiteboard' : name.startsWith('Whiteboard') ? name : `Whiteboard “${name}”`,
+    unknown: 'Someone',
+    noVideo: 'No video',
+    loading: 'Loading…',
+    gaps: {
+      none: 'Nothing was recorded here.',
+      unavailable: "This part isn't available yet.",
+      lost: 'This part is lost.',
+    },
+    failed: "Some of this recording can't be played here. Check your internet connection and try again.",
+  },
+
+  transcript: {
+    title: 'Transcript',
+    none: 'There is no transcript because captions were off.',
+  },
+  chapters: {
+    title: 'Chapters',
+    none: 'No one spoke or shared a screen.',
+    speaks: (name: string) => `${name} speaking`,
+    gaps: { none: 'Nothing recorded', unavailable: 'Not available yet', lost: 'Lost' },
+  },
+  files: {
+    title: 'Downloads',
+    composite: 'Combined video',
+    waiting: 'Waiting to create the combined video.',
+    composing: (percent: number) => `Creating the combined video: ${number(percent)}%`,
+    composed: 'The combined video is ready.',
+    playComposed: 'Play it',
+    composeFailed: 'The combined video could not be created.',
+    compose: 'Create combined video',
+    composeAgain: 'Try again',
+    download: (name: string) => `Download ${name}`,
+    tracks: 'Individual tracks',
+    sources: { camera: 'camera', microphone: 'microphone', screen: 'screen', screen_audio: 'screen audio' },
+    track: (name: string, source: string) => `${name}, ${source}`,
+    kinds: {
+      transcript: 'Transcript',
+      chapters: 'Chapters',
+      chat: 'Chat',
+      polls: 'Polls',
+      questions: 'Questions',
+    } as Partial<Record<string, string>>,
+    /** A file with its format, such as "Chat (TXT)". */
+    withFormat: (name: string, extension: string) =>
+      `${name} (${extension === 'excalidraw' ? 'Excalidraw' : extension.toUpperCase()})`,
+    size: (bytes: number) => size(bytes),
+  },
+
+  /** Texts for hosts. */
+  manage: {
+    title: 'Retention',
+    keep: 'Keep this recording',
+    forever: 'Until the meeting is deleted',
+    days: DAYS,
+    until: (date: string) => `Until ${date}`,
+    held: "An administrator has placed this recording on hold, so it can't be deleted.",
+    delete: 'Delete recording',
+    deleteQuestion: 'Delete this recording and its transcript for everyone?',
+    deleteNow: 'Delete',
   },
 });

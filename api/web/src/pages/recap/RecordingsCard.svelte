@@ -2,7 +2,7 @@
   // Links to the players of some recordings.
   import type { Api, StoredRecording } from '@plenary/client';
 
-  import { recordingsText } from '../../features/recordings/en';
+  import { recordingsText } from '../../features/recordings/en-portal';
   import ShareButton from '../../features/recordings/ShareButton.svelte';
   import Thumbnail from '../../features/recordings/Thumbnail.svelte';
   import Card from '../../portal/Card.svelte';

@@ -1,7 +1,7 @@
 <script lang="ts">
   // The chapters: speakers, screen shares, whiteboards and gaps. A click plays from that point.
   import Icon from '../../../ui/Icon.svelte';
-  import { recordingsText } from '../en';
+  import { recordingsText } from '../en-portal';
   import type { Chapter } from './media';
   import { timecode } from './timecode';
   import { titleOfChapter } from './titles';

@@ -2,7 +2,7 @@
   // The controls of a player.
   import Icon from '../../../ui/Icon.svelte';
   import type { IconName } from '../../../ui/icons';
-  import { recordingsText } from '../en';
+  import { recordingsText } from '../en-portal';
   import { COMPOSITE, type Chapter } from './media';
   import type { Playback } from './playback.svelte';
   import SeekBar from './SeekBar.svelte';

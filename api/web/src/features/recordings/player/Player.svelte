@@ -7,7 +7,7 @@
   import Icon from '../../../ui/Icon.svelte';
   import { useShortcuts } from '../../../ui/shortcuts';
   import CaptionLines from '../../captions/CaptionLines.svelte';
-  import { recordingsText } from '../en';
+  import { recordingsText } from '../en-portal';
   import Controls from './Controls.svelte';
   import { ELEMENTS } from './element-pool.svelte';
   import { speakerAt, type Chapter } from './media';

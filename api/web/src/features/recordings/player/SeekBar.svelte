@@ -2,7 +2,7 @@
   // The seek bar of a recording. Speakers are marked above it, screen shares and whiteboards below it; gaps are
   // hatched.
   import { colourOf } from '../../../ui/avatars';
-  import { recordingsText } from '../en';
+  import { recordingsText } from '../en-portal';
   import type { Chapter } from './media';
   import type { Playback } from './playback.svelte';
   import { timecode } from './timecode';

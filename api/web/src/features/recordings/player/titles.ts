@@ -1,7 +1,7 @@
 // The names under which the player offers a recording's videos and chapters.
 import type { RecordingDetails } from '@plenary/client';
 
-import { recordingsText } from '../en';
+import { recordingsText } from '../en-portal';
 import type { Chapter, Medium } from './media';
 
 export function titleOfMedium({ tracks, whiteboards }: RecordingDetails, { name, kind }: Medium): string {
