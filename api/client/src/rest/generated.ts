@@ -2,7 +2,20 @@
 import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SourceName, StreamInfo, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
 
 /** The `data` of each route's response. `{}` stands for a path parameter. */
+export interface ListedStream {
+  has_link: boolean;
+  id: string;
+  meeting_id: string;
+  meeting_name: string;
+  started_at: string;
+  started_by: string | null;
+  started_by_name: string | null;
+  targets: string[];
+}
+
 export interface Routes {
+  'GET api/streams': ListedStream[];
+  'POST api/users/{}/transfer': { transferred: number };
   "GET api/accounts": Account[] & { next_cursor?: string };
   "DELETE api/accounts/{}": Revocations;
   "PATCH api/accounts/{}": Account;
@@ -1361,6 +1374,7 @@ export interface MeetingPolls {
 }
 
 export interface MeetingPreview {
+  streaming: boolean;
   /** The short code to pass on. For a visit to a personal room, it is the room's code. */
   code: string;
   /** The meeting is end-to-end encrypted: the caller needs its key or passphrase, which the server does not have. */
@@ -2311,7 +2325,7 @@ export interface Revocations {
 }
 
 /** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. - `stream`: Stream meetings live. */
-export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt' | 'stream';
+export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt' | 'stream' | 'search_users' | 'erase_self';
 
 export type RoleName = 'host' | 'co_host' | 'presenter' | 'attendee';
 
