@@ -140,6 +140,7 @@ export type {
   Visit,
 } from './rest/generated';
 export { Recordings, type RecordingEvents } from './features/recordings/recordings';
+export { TenantStreams } from './features/streams/tenant-streams';
 export { Streams, type StreamDestination, type StreamEvents, type WatchLink } from './features/streams/streams';
 export {
   Api,
@@ -215,6 +216,7 @@ export type {
   ListedApiKey,
   ListedAuditEntry,
   ListedMeeting,
+  ListedStream,
   LiveKitKey,
   MeetingUsage,
   Node as ClusterNode,

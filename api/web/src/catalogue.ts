@@ -40,6 +40,7 @@ type InPortal = typeof import('./features/accounts/en-portal') &
   typeof import('./features/quotas/en-portal') &
   typeof import('./features/recordings/en-portal') &
   typeof import('./features/scheduling/en-portal') &
+  typeof import('./features/streams/en-portal') &
   typeof import('./features/webhooks/en-portal') &
   typeof import('./pages/recap/en-portal');
 

@@ -10,6 +10,7 @@
     label: string;
     testid: string;
     isSevere?: boolean;
+    isDisabled?: boolean;
     run: () => Promise<void>;
   }
 
@@ -43,8 +44,8 @@
     {@render children()}
     {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
     <div class="control-row">
-      {#each choices as { label, testid, isSevere } (testid)}
-        <button class="button small" class:danger={isSevere} data-testid={testid}>{label}</button>
+      {#each choices as { label, testid, isSevere, isDisabled } (testid)}
+        <button class="button small" class:danger={isSevere} disabled={isDisabled} data-testid={testid}>{label}</button>
       {/each}
       <button type="button" class="button plain small" onclick={onclose}>{dismiss}</button>
     </div>

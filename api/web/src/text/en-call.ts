@@ -208,7 +208,6 @@ export const enCall = {
     reconnecting: 'Reconnecting…',
     reconnectNow: 'Reconnect now',
     inWaitingRoom: "You're in the waiting room.",
-    waitingForHost: 'Waiting for the host to let you in again…',
     noMedia: 'No audio or video.',
     networkBlocked: "Can't reach the server's media ports. Contact your administrator, or try another network.",
     networkAndRelayBlocked: (relay: string) =>
@@ -217,6 +216,8 @@ export const enCall = {
       `The TURN server ${relay} rejected the credentials (${code}). Contact your administrator.`,
     relayCredentialsExpired: (relay: string, code: number) =>
       `The TURN server ${relay} rejected expired credentials (${code}). Ask your administrator to check the server's clock.`,
+    soundBlocked: "Your browser has blocked the meeting's sound.",
+    playSound: 'Turn on sound',
   },
 
   activities: {

@@ -53,5 +53,6 @@ export const enPortal = {
     cancel: 'Cancel',
     copy: 'Copy',
     done: 'Done',
+    findUser: 'Name or email address',
   },
 };

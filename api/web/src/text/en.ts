@@ -51,7 +51,6 @@ export const en = {
     sameAsBrowser: (current: string) => `Same as the browser (${current})`,
     machineTranslated: (language: string) => `${language} (machine-translated)`,
     afterReload: 'The language changes when you reload the page.',
-    afterRejoin: "The language changes when you reload the page. If you're in a meeting, you'll have to join it again.",
     reload: 'Reload now',
     theme: 'Theme',
     themes: { system: 'Same as the system', light: 'Light', dark: 'Dark' },
@@ -97,6 +96,7 @@ export const en = {
     join: 'Join',
     joinToListen: 'Join to listen',
     joining: 'Joining…',
+    streamed: 'This meeting is being streamed live',
   },
   queue: {
     busy: 'The server is busy.',

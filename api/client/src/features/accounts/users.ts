@@ -26,6 +26,17 @@ export class Users {
     await this.api.request('POST', `api/users/${encodeURIComponent(user)}/enable`);
   }
 
+  /** Makes `to` the organiser of all of a user's meetings. Returns their number. */
+  async transferMeetings(user: string, to: string): Promise<number> {
+    return (await this.api.request('POST', `api/users/${encodeURIComponent(user)}/transfer`, { user_id: to }))
+      .transferred;
+  }
+
+  /** Declares that two users are the same person, who continues as `to`. */
+  async link(former: string, to: string): Promise<void> {
+    await this.api.request('POST', `api/users/${encodeURIComponent(former)}/link`, { user_id: to });
+  }
+
   /** Deletes an account. The user's meetings and contributions remain. */
   async remove(user: string): Promise<void> {
     await this.api.request('DELETE', `api/accounts/${encodeURIComponent(user)}`);

@@ -1,4 +1,4 @@
-// All meetings of a tenant. Administrators can find, end and delete them, but can't read their content.
+// All meetings of a tenant. Administrators can find, end, transfer and delete them, but can't read their content.
 import type { Page } from '../../paged-list';
 import type { Api } from '../../rest/api';
 import type { ListedMeeting } from '../../rest/generated';
@@ -31,6 +31,11 @@ export class TenantMeetings {
   /** Ends a live meeting for everyone. Of a recurring meeting, it ends the current occurrence. */
   async end(meeting: string, options?: RehearsalOptions): Promise<void> {
     await this.api.endMeeting(meeting, options);
+  }
+
+  /** Makes another user the meeting's organiser. */
+  async transfer(meeting: string, to: string): Promise<void> {
+    await this.api.inMeeting(meeting, 'POST', 'transfer', { user_id: to });
   }
 
   /** Deletes a meeting that is not live, with all its content. */

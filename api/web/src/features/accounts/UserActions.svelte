@@ -3,6 +3,8 @@
   import { ApiError, createResetLink, type TenantUser, Users } from '@plenary/client';
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
+  import type { Choice } from '../../portal/administration/choices';
+  import ChooseUserDialog from '../../portal/administration/ChooseUserDialog.svelte';
   import type { Session } from '../../portal/session';
   import { dateTime } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
@@ -30,7 +32,10 @@
   const users = $derived(new Users(session.api));
   const isSelf = $derived(user.user_id === session.me.user_id);
   let isOpen = $state(false);
-  let dialog = $state<'role' | 'disable' | 'remove' | 'erase' | undefined>();
+  let dialog = $state<'role' | 'link' | 'disable' | 'remove' | 'erase' | undefined>();
+  /** The transfer can interrupt another dialog, which then returns and shows the result. */
+  let isTransferring = $state(false);
+  let transferred = $state('');
   let role = $state<string | null>(null);
   let reset = $state.raw<{ link: string; expires_at: string } | undefined>();
 
@@ -54,6 +59,8 @@
           run: () => createLink().catch(onerror),
         },
       { name: 'export-user', label: words.export.action, icon: 'download', run: () => save().catch(onerror) },
+      { name: 'transfer-meetings', label: words.transfer.action, icon: 'calendar', run: () => (isTransferring = true) },
+      !isSelf && { name: 'link-user', label: words.link.action, icon: 'link', run: () => (dialog = 'link') },
       isDisabled && {
         name: 'enable-user',
         label: words.enable.action,
@@ -99,12 +106,25 @@
     ondone(words.export.done(name));
   }
 
+  async function transfer(to: Choice): Promise<void> {
+    const message = words.transfer.done(to.name, await users.transferMeetings(user.user_id, to.id));
+    if (dialog === undefined) ondone(message);
+    else transferred = message;
+  }
+
+  async function link(to: Choice): Promise<void> {
+    await users.link(user.user_id, to.id);
+    finish(words.link.done);
+  }
+
   function finish(message: string): void {
     dialog = undefined;
     ondone(message);
   }
 
-  const onclose = (): void => (dialog = undefined);
+  function onclose(): void {
+    [dialog, transferred] = [undefined, ''];
+  }
 </script>
 
 <div class="menu-anchor">
@@ -128,6 +148,27 @@
     hint={words.reset.hint(dateTime(reset.expires_at))}
     link={reset.link}
     onclose={() => (reset = undefined)}
+  />
+{:else if isTransferring}
+  <ChooseUserDialog
+    api={session.api}
+    name="transfer"
+    title={words.transfer.title(name)}
+    words={words.transfer}
+    except={user.user_id}
+    run={transfer}
+    onclose={() => (isTransferring = false)}
+  />
+{:else if dialog === 'link'}
+  <ChooseUserDialog
+    api={session.api}
+    name="link-user"
+    title={words.link.title(name)}
+    words={words.link}
+    except={user.user_id}
+    isSevere
+    run={link}
+    {onclose}
   />
 {:else if dialog === 'role'}
   <ActionDialog
@@ -153,8 +194,22 @@
   >
     <ul class="tight-stack">
       {#each words[action].effects as effect (effect)}<li>{effect}</li>{/each}
-      {#if action === 'erase' && user.sign_in === 'provider'}<li>{words.erase.returns}</li>{/if}
+      {#if action === 'erase' && user.sign_in === 'provider' && !user.is_disabled}<li>{words.erase.returns}</li>{/if}
     </ul>
+    {#if transferred === ''}
+      <div class="control-row">
+        <button
+          type="button"
+          class="button plain small"
+          data-testid="transfer-first"
+          onclick={() => (isTransferring = true)}
+        >
+          {words.transfer.first}
+        </button>
+      </div>
+    {:else}
+      <p role="status" data-testid="transferred"><strong>{transferred}</strong></p>
+    {/if}
     {#if action === 'erase'}
       <label class="control-label">
         <input type="checkbox" required data-testid="understood" />{words.erase.understood}

@@ -2,7 +2,7 @@ import { Invitations, type TenantUser } from '@plenary/client';
 import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it, vi } from 'vitest';
 
-import { click, fill, isGone } from '../../testing/page';
+import { click, clickRole, fill, isGone, shows } from '../../testing/page';
 import { server, signedIn } from '../../testing/server';
 import InviteDialog from './InviteDialog.svelte';
 import UserActions from './UserActions.svelte';
@@ -63,4 +63,31 @@ it('erases a user only after the administrator has accepted the effects', async 
   await click('understood', 'confirm-erase');
   await server.received('DELETE /api/people/bob');
   await isGone('erase-dialog');
+});
+
+async function chooseBobbie(): Promise<void> {
+  server.respond('GET /api/users', { users: ['Bob', 'Bobbie'].map((name) => ({ user_id: name.toLowerCase(), name })) });
+  await fill({ 'other-user': 'Bob' });
+  // This fails if Bob himself is offered too.
+  await clickRole('option', /Bob/u);
+}
+
+it.each(['disable', 'remove', 'erase'])('offers to transfer the meetings of a leaver: %s', async (action) => {
+  server.respond('POST /api/users/bob/transfer', { transferred: 3 });
+  renderActionsForBob();
+  await click('user-actions', `${action}-user`, 'transfer-first', 'confirm-transfer');
+  server.checkNothingElse();
+  await chooseBobbie();
+  await click('confirm-transfer');
+  expect(await server.received('POST /api/users/bob/transfer')).toEqual({ user_id: 'bobbie' });
+  await shows(`${action}-dialog`, 'Meetings transferred to Bobbie: 3');
+});
+
+it('links a former user to the one who continues', async () => {
+  renderActionsForBob();
+  await click('user-actions', 'link-user');
+  await chooseBobbie();
+  await click('confirm-link-user');
+  expect(await server.received('POST /api/users/bob/link')).toEqual({ user_id: 'bobbie' });
+  await isGone('link-user-dialog');
 });

@@ -1,5 +1,5 @@
 // English labels for the audit trail.
-export const groups = { 'account.': 'Accounts' };
+export const groups = { 'account.': 'Accounts', 'user.': 'Users' };
 export const actions = {
   'account.invite': 'Invited a user',
   'account.import': 'Imported users',
@@ -13,4 +13,7 @@ export const actions = {
   'account.disable': 'Disabled an account',
   'account.enable': 'Enabled an account',
   'account.remove': 'Removed an account',
+  'user.transfer': "Transferred a user's meetings",
+  'user.link': 'Linked two users',
+  'user.back_channel_logout': 'Signed out through an identity provider',
 };

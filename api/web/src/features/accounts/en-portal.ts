@@ -107,6 +107,25 @@ export const usersText = translated('users', {
     understood: "I understand that this can't be undone",
     done: (name: string) => `The data of ${name} was erased.`,
   },
+  transfer: {
+    action: 'Transfer meetings',
+    first: 'Transfer their meetings first',
+    title: (name: string) => `Transfer all meetings of ${name}`,
+    field: 'New organiser',
+    effect:
+      'The new organiser replaces the former one as host of these meetings, and can see their chat and recordings.',
+    confirm: 'Transfer',
+    done: (name: string, count: number) => `Meetings transferred to ${name}: ${number(count)}`,
+  },
+  link: {
+    action: 'Link to another user',
+    title: (name: string) => `Link ${name} to another user`,
+    field: 'User who continues',
+    effect:
+      "Do this only if both are the same person, for example after a move to single sign-on. The user who continues takes over the meetings and the roles in them. This can't be undone.",
+    confirm: 'Link users',
+    done: 'The users were linked.',
+  },
 });
 
 export const invitationsText = translated('invitations', {

@@ -2,6 +2,8 @@
   // What administrators see of one meeting: its state and its call quality, but not its content.
   import { type Api, TenantMeetings } from '@plenary/client';
 
+  import type { Choice } from '../../portal/administration/choices';
+  import ChooseUserDialog from '../../portal/administration/ChooseUserDialog.svelte';
   import { administrationError } from '../../portal/administration/errors';
   import { sectionLink } from '../../portal/administration/links';
   import Refreshed from '../../portal/administration/Refreshed.svelte';
@@ -21,6 +23,12 @@
   const meetings = $derived(new TenantMeetings(api));
   const requests = new Requests(administrationError);
   let view: { refresh: () => Promise<void> } | undefined = $state();
+  let isTransferring = $state(false);
+
+  async function transfer({ id }: Choice): Promise<void> {
+    await meetings.transfer(meeting, id);
+    await view?.refresh();
+  }
 
   async function end(): Promise<void> {
     await meetings.end(meeting, { keepScheduled: true });
@@ -44,6 +52,14 @@
       {@const held = one.status === 'scheduled' ? words.lastHeld(start) : words.started(start)}
       <PageHeader title={one.meeting_name} description={one.started_at === null ? words.starts(start) : held}>
         <a class="button plain small" href={sectionLink('audit', { meeting })}>{words.audit}</a>
+        <button
+          type="button"
+          class="button plain small"
+          data-testid="transfer-meeting"
+          onclick={() => (isTransferring = true)}
+        >
+          {words.transfer.action}
+        </button>
         {#if isLive}
           <ConfirmButton
             label={words.end}
@@ -79,6 +95,16 @@
     {/if}
   {/snippet}
 </Refreshed>
+{#if isTransferring}
+  <ChooseUserDialog
+    {api}
+    name="transfer"
+    title={words.transfer.action}
+    words={words.transfer}
+    run={transfer}
+    onclose={() => (isTransferring = false)}
+  />
+{/if}
 
 <style>
   .back {

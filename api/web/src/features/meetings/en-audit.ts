@@ -14,4 +14,6 @@ export const actions = {
   'meeting.leave': 'Left a meeting',
   'meeting.expire_occurrences': 'Deleted old occurrences',
   'meeting.give_up_archive': 'Gave up a lost archive',
+  'meeting.transfer': 'Transferred a meeting',
+  'meeting.end_deserted': 'Closed a meeting that everyone had left',
 };

@@ -42,4 +42,10 @@ export const allMeetingsText = translated('allMeetings', {
   deleteQuestion: "Delete it with its chat, files and recordings? This can't be undone.",
   deleteSeriesQuestion: "Delete all occurrences with their chat, files and recordings? This can't be undone.",
   deleteNow: 'Delete',
+  transfer: {
+    action: 'Transfer meeting',
+    field: 'New organiser',
+    effect: "The new organiser replaces the former one as host, and can see the meeting's chat and recordings.",
+    confirm: 'Transfer',
+  },
 });

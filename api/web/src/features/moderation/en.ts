@@ -73,6 +73,7 @@ export const everyoneText = translated('everyone', {
   chatHistory: 'Show earlier chat to newcomers',
   chatHistoryHint: 'People can read what was written before they joined.',
   chatHistoryFixed: "As the acting host, you can't show the earlier chat.",
+  keptOff: "As the acting host, you can't turn on what the hosts have turned off.",
 });
 
 /** The waiting room, as hosts see it. */

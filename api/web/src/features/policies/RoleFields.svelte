@@ -81,7 +81,7 @@
 {/snippet}
 
 <Card title={words.title} description={words.description}>
-  <div class="matrix">
+  <div class="matrix" style:--rights={RIGHTS.length}>
     <div class="row headings quiet" aria-hidden="true">
       <span></span>
       {#each RIGHTS as right (right)}<span>{words.names[right]}</span>{/each}
@@ -215,7 +215,7 @@
 
   @container (min-width: 48rem) {
     .row {
-      grid-template-columns: 12rem repeat(8, minmax(0, 1fr));
+      grid-template-columns: 9.5rem repeat(var(--rights), minmax(0, 1fr));
       column-gap: 0.25rem;
     }
 
@@ -225,8 +225,17 @@
       font-size: 0.8rem;
       font-weight: 600;
       line-height: 1.25;
-      text-align: center;
-      hyphens: auto;
+    }
+
+    /* The columns are narrower than many words. */
+    .headings span {
+      justify-self: center;
+      max-height: 8.5rem;
+      writing-mode: vertical-rl;
+    }
+
+    .headings span:not(:lang(ja), :lang(zh)) {
+      rotate: 180deg;
     }
 
     .role {

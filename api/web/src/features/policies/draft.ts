@@ -13,6 +13,8 @@ export const RIGHTS: readonly Right[] = [
   'share_publicly',
   'encrypt',
   'stream',
+  'search_users',
+  'erase_self',
 ];
 
 export type Preset = (typeof PRESETS)[number];

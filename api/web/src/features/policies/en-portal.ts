@@ -42,6 +42,8 @@ export const policiesText = translated('policies', {
       stream: 'Stream live',
       share_publicly: 'Share recordings publicly',
       encrypt: 'Encrypt end to end',
+      search_users: 'Search for users',
+      erase_self: 'Erase their own data',
     },
     users: (count: number) => counted(count, 'user'),
     application: 'LiveKit keys, and API keys without a role',

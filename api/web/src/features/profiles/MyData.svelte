@@ -1,6 +1,6 @@
 <script lang="ts">
   // Exports and erases the user's data.
-  import { ApiError, eraseMyData, exportMyData } from '@plenary/client';
+  import { ApiError, eraseMyData, exportMyData, hasRight } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
   import { type Session, signOut } from '../../portal/session';
@@ -19,6 +19,7 @@
   const erasing = new Requests((error) =>
     error instanceof ApiError && error.code === 'CONFLICT' ? usersText.role.last : failureMessage(error),
   );
+  const mayErase = $derived(hasRight(session.me.policy, 'erase_self'));
   let isExporting = $state(false);
   let isAsking = $state(false);
 
@@ -48,12 +49,14 @@
   {#if exporting.error !== ''}<p class="error-text" role="alert">{exporting.error}</p>{/if}
 </Card>
 
-<Card title={words.erase} description={words.eraseHint}>
-  <div class="control-row">
-    <button type="button" class="button plain small erase" data-testid="erase-data" onclick={() => (isAsking = true)}>
-      <Icon name="delete" size={18} />{words.eraseButton}
-    </button>
-  </div>
+<Card title={words.erase} description={mayErase ? words.eraseHint : words.eraseDenied}>
+  {#if mayErase}
+    <div class="control-row">
+      <button type="button" class="button plain small erase" data-testid="erase-data" onclick={() => (isAsking = true)}>
+        <Icon name="delete" size={18} />{words.eraseButton}
+      </button>
+    </div>
+  {/if}
 </Card>
 
 {#if isAsking}

@@ -59,6 +59,7 @@ export const myAccountText = translated('myAccount', {
   eraseUnderstood: "I understand that this can't be undone",
   eraseConfirm: 'Delete account',
   cancel: 'Cancel',
+  eraseDenied: 'To have your data erased, ask an administrator of your organisation.',
 });
 
 export const singleSignOnText = translated('singleSignOn', {

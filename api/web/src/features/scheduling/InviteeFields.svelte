@@ -19,16 +19,29 @@
     assignsRoles: boolean;
     sendsMail: boolean;
     invitesOutsiders: boolean;
+    maySearch: boolean;
   }
 
-  let { people = $bindable(), scheduling, organizer, assignsRoles, sendsMail, invitesOutsiders }: Props = $props();
+  let {
+    people = $bindable(),
+    scheduling,
+    organizer,
+    assignsRoles,
+    sendsMail,
+    invitesOutsiders,
+    maySearch,
+  }: Props = $props();
 
   const { people: words, roles } = schedulingText;
   // svelte-ignore state_referenced_locally
-  const picker = new PeoplePicker(scheduling, {
-    has: (person) => isSamePerson(organizer, person) || people.some((other) => isSamePerson(other, person)),
-    add: (person) => people.push(person),
-  });
+  const picker = new PeoplePicker(
+    scheduling,
+    {
+      has: (person) => isSamePerson(organizer, person) || people.some((other) => isSamePerson(other, person)),
+      add: (person) => people.push(person),
+    },
+    maySearch,
+  );
 
   let field: { focus: () => void } | undefined = $state();
 

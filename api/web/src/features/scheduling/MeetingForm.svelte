@@ -135,6 +135,7 @@
         {organizer}
         assignsRoles={list === undefined || list.role === 'host'}
         sendsMail={me.sends_mail}
+        maySearch={hasRight(policy, 'search_users')}
         invitesOutsiders={hasRight(policy, 'invite_outsiders')}
       />
     </div>

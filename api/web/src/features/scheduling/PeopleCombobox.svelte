@@ -76,7 +76,7 @@
         autocapitalize="off"
         spellcheck="false"
         enterkeyhint="done"
-        placeholder={words.placeholder}
+        placeholder={picker.maySearch ? words.placeholder : undefined}
         data-testid="invitee-input"
         {onkeydown}
         {onpaste}
@@ -102,7 +102,7 @@
     </ul>
   </div>
   <p class="quiet">
-    <span id="{id}-hint">{words.hint}</span>
+    <span id="{id}-hint">{picker.maySearch ? words.hint : words.addressesHint}</span>
     <span role="status" data-testid="invitee-status">{picker.status}</span>
   </p>
   {#if picker.error !== ''}<p class="error-text" role="alert">{picker.error}</p>{/if}

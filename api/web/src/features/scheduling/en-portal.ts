@@ -134,6 +134,7 @@ export const schedulingText = translated('scheduling', {
     organizer: 'Organiser',
     nobody: 'No one is invited yet. Share the link, or edit the meeting to invite people.',
     showAll: (count: number) => `Show all ${format.number(count)}`,
+    addressesHint: 'Type or paste email addresses.',
   },
   access: {
     title: 'Access',

@@ -30,12 +30,14 @@ export class PeoplePicker {
   constructor(
     private readonly server: Pick<Scheduling, 'findPeople' | 'readAddresses'>,
     private readonly chosen: Chosen,
+    /** Without the right to search for users, the field takes only addresses. */
+    readonly maySearch = true,
   ) {}
 
   async search(): Promise<void> {
     const { text } = this;
     const query = text.trim();
-    if (query.length < QUERY.min || query.length > QUERY.max) return this.close();
+    if (!this.maySearch || query.length < QUERY.min || query.length > QUERY.max) return this.close();
     // Addresses can still be entered if the search fails.
     const users = await this.server.findPeople(query, 50).catch(() => []);
     if (text !== this.text) return;
@@ -73,7 +75,7 @@ export class PeoplePicker {
     const { text } = this;
     const selected = this.suggestions[this.active];
     if (selected) return this.choose(selected);
-    if (text.includes('@')) return this.commit();
+    if (text.includes('@') || !this.maySearch) return this.commit();
     await this.search();
     const [first, second] = this.suggestions;
     if (text === this.text && first && !second) this.choose(first);

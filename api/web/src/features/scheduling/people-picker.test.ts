@@ -1,5 +1,5 @@
 import type { Invitee } from '@plenary/client';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { PeoplePicker } from './people-picker.svelte';
 
@@ -49,4 +49,14 @@ it('loses neither what is not an address nor what the server could not read', as
   expect([ids(), picker.invalid]).toEqual([['a@x.org'], ['Bob']]);
   await picker.commit('b@x.org\noffline');
   expect([picker.text, picker.error]).toEqual(['b@x.org; offline', expect.stringContaining('no connection')]);
+});
+
+it('takes only addresses from a user who may not search', async () => {
+  const server = { findPeople: vi.fn(), readAddresses: vi.fn().mockResolvedValue({ people: [], invalid: ['ada'] }) };
+  const picker = new PeoplePicker(server, { has: () => false, add: vi.fn() }, false);
+  picker.type('ada');
+  await picker.search();
+  await picker.confirm();
+  expect(server.findPeople).not.toHaveBeenCalled();
+  expect(picker.invalid).toEqual(['ada']);
 });

@@ -14,6 +14,7 @@ import { policiesText } from '../../features/policies/en-portal';
 import { retentionText } from '../../features/privacy/en-portal';
 import { singleSignOnText } from '../../features/profiles/en-portal';
 import { usageText } from '../../features/quotas/en-portal';
+import { allStreamsText } from '../../features/streams/en-portal';
 import { webhooksText } from '../../features/webhooks/en-portal';
 import type { Session } from '../../portal/session';
 import type { IconName } from '../../ui/icons';
@@ -46,6 +47,11 @@ export const SECTIONS = {
     title: allMeetingsText.title,
     icon: 'camera',
     load: () => import('../../features/meetings/AllMeetings.svelte'),
+  },
+  streams: {
+    title: allStreamsText.title,
+    icon: 'globe',
+    load: () => import('../../features/streams/AllStreams.svelte'),
   },
   analytics: { title: trendsText.title, icon: 'poll', load: () => import('../../features/analytics/Trends.svelte') },
   usage: { title: usageText.title, icon: 'file', load: () => import('../../features/quotas/Usage.svelte') },

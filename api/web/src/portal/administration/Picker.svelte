@@ -139,6 +139,12 @@
     box-shadow: var(--lift);
   }
 
+  /* A dialog would cut off a list that floats. */
+  :global(dialog) .results {
+    position: static;
+    box-shadow: none;
+  }
+
   .results:not(.shown) {
     border: 0;
     box-shadow: none;

@@ -118,7 +118,6 @@ export const call: CallTexts = {
     sameAsBrowser: (current) => `لغة المتصفح (${isolate(current)})`,
     machineTranslated: (language) => `${isolate(language)} (ترجمة آلية)`,
     afterReload: 'تتغيّر اللغة عند إعادة تحميل الصفحة.',
-    afterRejoin: 'تتغيّر اللغة عند إعادة تحميل الصفحة. إذا كنت في اجتماع، فسيلزمك الانضمام إليه مجددًا.',
     reload: 'إعادة التحميل الآن',
     theme: 'النسق',
     themes: { system: 'حسب النظام', light: 'فاتح', dark: 'داكن' },
@@ -180,6 +179,7 @@ export const call: CallTexts = {
     join: 'انضمام',
     joinToListen: 'الانضمام للاستماع',
     joining: 'جارٍ الانضمام…',
+    streamed: 'يجري بث هذا الاجتماع مباشرةً',
   },
   queue: {
     busy: 'الخادم مشغول.',
@@ -593,6 +593,7 @@ export const call: CallTexts = {
     chatHistory: 'عرض الدردشة السابقة للمنضمين الجدد',
     chatHistoryHint: 'يمكنهم قراءة ما كُتب قبل انضمامهم.',
     chatHistoryFixed: 'بصفتك مضيفًا بالنيابة، لا يمكنك عرض الدردشة السابقة.',
+    keptOff: 'بصفتك مضيفًا بالنيابة، لا يمكنك تشغيل ما أوقفه المضيفون.',
   },
   passwordLink: {
     needed: 'يحتاج غير المدعوين أيضًا إلى كلمة مرور الاجتماع.',
@@ -1179,7 +1180,6 @@ export const call: CallTexts = {
     reconnecting: 'جارٍ إعادة الاتصال…',
     reconnectNow: 'إعادة الاتصال الآن',
     inWaitingRoom: 'أنت في غرفة الانتظار.',
-    waitingForHost: 'في انتظار موافقة المضيف على دخولك مجددًا…',
     noMedia: 'لا يوجد صوت أو فيديو.',
     networkBlocked: 'يتعذّر الوصول إلى منافذ الوسائط على الخادم. تواصل مع المسؤول، أو جرّب شبكة أخرى.',
     networkAndRelayBlocked: (relay) =>
@@ -1188,6 +1188,8 @@ export const call: CallTexts = {
       `رفض خادم TURN (${isolate(relay)}) بيانات الاعتماد (${String(code)}). تواصل مع المسؤول.`,
     relayCredentialsExpired: (relay, code) =>
       `رفض خادم TURN (${isolate(relay)}) بيانات اعتماد منتهية الصلاحية (${String(code)}). اطلب من المسؤول التحقق من ساعة الخادم.`,
+    soundBlocked: 'حظر متصفحك صوت الاجتماع.',
+    playSound: 'تشغيل الصوت',
   },
   weakConnection: {
     other: {
@@ -1388,6 +1390,7 @@ export const portal: PortalTexts = {
     cancel: 'إلغاء',
     copy: 'نسخ',
     done: 'تم',
+    findUser: 'الاسم أو البريد الإلكتروني',
   },
   allMeetings: {
     intro: 'ابحث عن أي اجتماع في مؤسستك، واطّلع على جودة اتصال كل مشارك. لا يمكنك الاطلاع على ما يُقال أو يُشارَك فيه.',
@@ -1426,6 +1429,12 @@ export const portal: PortalTexts = {
     deleteSeriesQuestion: 'هل تريد حذف جميع المواعيد مع دردشاتها وملفاتها وتسجيلاتها؟ لا يمكن التراجع عن هذا الإجراء.',
     deleteNow: 'حذف',
     title: 'الاجتماعات',
+    transfer: {
+      action: 'نقل الاجتماع',
+      field: 'المنظّم الجديد',
+      effect: 'يحل المنظّم الجديد محل السابق مضيفًا، ويمكنه الاطلاع على دردشة الاجتماع وتسجيلاته.',
+      confirm: 'نقل',
+    },
   },
   audit: {
     intro: 'ما الذي تغيّر، ومن غيّره، ومتى، ومن أي عنوان IP. لا تُسجَّل عمليات القراءة ولا الطلبات المرفوضة.',
@@ -1476,6 +1485,7 @@ export const portal: PortalTexts = {
       'node.': 'العُقد',
       'cluster.': 'مجموعة الخوادم',
       'policy.': 'السياسات',
+      'user.': 'المستخدمون',
     },
     actions: {
       'meeting.create': 'إنشاء اجتماع',
@@ -1588,6 +1598,11 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'التخلي عن أرشيف مفقود',
       'cluster.replace_keys': 'استبدال مفاتيح مجموعة الخوادم',
       'policy.update': 'تغيير السياسة',
+      'meeting.transfer': 'نقل اجتماع',
+      'meeting.end_deserted': 'إغلاق اجتماع غادره الجميع',
+      'user.transfer': 'نقل اجتماعات مستخدم',
+      'user.link': 'ربط مستخدمَين',
+      'user.back_channel_logout': 'تسجيل الخروج عبر موفّر هوية',
     },
     title: 'سجل التدقيق',
   },
@@ -1915,6 +1930,7 @@ export const portal: PortalTexts = {
     eraseUnderstood: 'أدرك أنه لا يمكن التراجع عن هذا الإجراء',
     eraseConfirm: 'حذف الحساب',
     cancel: 'إلغاء',
+    eraseDenied: 'لمحو بياناتك، تواصل مع أحد مسؤولي مؤسستك.',
   },
   outbox: {
     intro: 'الدعوات والتذكيرات وغيرها من الرسائل الموجّهة إلى مستخدميك، وما إذا كان خادم البريد قد قبلها.',
@@ -2210,6 +2226,8 @@ export const portal: PortalTexts = {
         stream: 'البث المباشر',
         share_publicly: 'مشاركة التسجيلات علنًا',
         encrypt: 'التشفير التام بين الأطراف',
+        search_users: 'البحث عن المستخدمين',
+        erase_self: 'محو بياناتهم',
       },
       users: (count) => counted(count, ['مستخدم', 'مستخدم واحد', 'مستخدمان', 'مستخدمين', 'مستخدمًا']),
       application: 'مفاتيح LiveKit، ومفاتيح API التي بلا دور',
@@ -2369,6 +2387,7 @@ export const portal: PortalTexts = {
       organizer: 'المنظّم',
       nobody: 'لم تتم دعوة أحد بعد. شارك الرابط، أو عدّل الاجتماع لدعوة أشخاص.',
       showAll: (count) => `عرض الكل (${number(count)})`,
+      addressesHint: 'اكتب عناوين البريد الإلكتروني أو الصقها.',
     },
     access: {
       title: 'الوصول',
@@ -2659,6 +2678,24 @@ export const portal: PortalTexts = {
       understood: 'أدرك أنه لا يمكن التراجع عن هذا الإجراء',
       done: (name) => `تم محو بيانات ${isolate(name)}.`,
     },
+    transfer: {
+      action: 'نقل الاجتماعات',
+      first: 'نقل الاجتماعات أولًا',
+      title: (name) => `نقل جميع اجتماعات ${isolate(name)}`,
+      field: 'المنظّم الجديد',
+      effect: 'يحل المنظّم الجديد محل السابق مضيفًا لهذه الاجتماعات، ويمكنه الاطلاع على دردشاتها وتسجيلاتها.',
+      confirm: 'نقل',
+      done: (name, count) => `الاجتماعات المنقولة إلى ${isolate(name)}: ${number(count)}`,
+    },
+    link: {
+      action: 'ربط بمستخدم آخر',
+      title: (name) => `ربط ${isolate(name)} بمستخدم آخر`,
+      field: 'المستخدم الذي سيستمر',
+      effect:
+        'افعل ذلك فقط إذا كانا الشخص نفسه، مثلًا بعد الانتقال إلى تسجيل الدخول الموحّد. يتولى المستخدم الذي سيستمر الاجتماعات والأدوار فيها. لا يمكن التراجع عن ذلك.',
+      confirm: 'ربط المستخدمَين',
+      done: 'تم ربط المستخدمَين.',
+    },
   },
   webhooks: {
     intro: 'يُبلغ خطاف الويب (Webhook) تطبيقك بما يجري في الاجتماعات، بإرسال كل حدث إلى عنوان URL الخاص به.',
@@ -2940,6 +2977,19 @@ export const portal: PortalTexts = {
       submit: 'متابعة',
       invalid: 'هذا ليس الرابط الشخصي الوارد في الدعوة. انسخ الرابط كاملًا من الرسالة.',
     },
+  },
+  allStreams: {
+    title: 'البث المباشر',
+    intro: 'اجتماعات مؤسستك التي يجري بثها الآن.',
+    none: 'لا يوجد بث جارٍ',
+    meeting: 'الاجتماع',
+    startedBy: 'بدأه',
+    destinations: 'الوجهات',
+    link: 'رابط المشاهدة',
+    stop: 'إيقاف البث',
+    stopEffect: 'يتوقف البث لجميع المشاهدين والوجهات، ويستمر الاجتماع.',
+    revokeLink: 'إبطال الرابط',
+    revokeEffect: 'يتوقف رابط المشاهدة عن العمل، وتستمر الوجهات الأخرى في تلقي البث.',
   },
 };
 

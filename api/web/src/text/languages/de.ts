@@ -75,8 +75,6 @@ export const call: CallTexts = {
     sameAsBrowser: (current) => `Wie im Browser (${current})`,
     machineTranslated: (language) => `${language} (maschinell übersetzt)`,
     afterReload: 'Die Sprache ändert sich, wenn Sie die Seite neu laden.',
-    afterRejoin:
-      'Die Sprache ändert sich, wenn Sie die Seite neu laden. Einem laufenden Meeting müssen Sie danach erneut beitreten.',
     reload: 'Jetzt neu laden',
     theme: 'Design',
     themes: { system: 'Wie im System', light: 'Hell', dark: 'Dunkel' },
@@ -141,6 +139,7 @@ export const call: CallTexts = {
     join: 'Teilnehmen',
     joinToListen: 'Nur zuhören',
     joining: 'Wird verbunden…',
+    streamed: 'Dieses Meeting wird live gestreamt',
   },
   queue: {
     busy: 'Der Server ist ausgelastet.',
@@ -588,6 +587,7 @@ export const call: CallTexts = {
     chatHistory: 'Neuen Teilnehmern den Chatverlauf zeigen',
     chatHistoryHint: 'Auch Nachrichten vor dem Beitritt sind lesbar.',
     chatHistoryFixed: 'Als Host in Vertretung können Sie den Chatverlauf nicht freigeben.',
+    keptOff: 'Als Host in Vertretung können Sie nichts aktivieren, was die Hosts deaktiviert haben.',
   },
   passwordLink: {
     needed: 'Wer nicht eingeladen ist, braucht auch das Meetingpasswort.',
@@ -1202,7 +1202,6 @@ export const call: CallTexts = {
     reconnecting: 'Wird neu verbunden…',
     reconnectNow: 'Jetzt neu verbinden',
     inWaitingRoom: 'Sie sind im Warteraum.',
-    waitingForHost: 'Bitte warten Sie, bis der Host Sie wieder einlässt…',
     noMedia: 'Kein Audio und Video.',
     networkBlocked:
       'Die Medienports des Servers sind nicht erreichbar. Wenden Sie sich an Ihren Administrator oder nutzen Sie ein anderes Netzwerk.',
@@ -1212,6 +1211,8 @@ export const call: CallTexts = {
       `Der TURN-Server ${relay} hat die Zugangsdaten abgelehnt (${String(code)}). Wenden Sie sich an Ihren Administrator.`,
     relayCredentialsExpired: (relay, code) =>
       `Der TURN-Server ${relay} hat abgelaufene Zugangsdaten abgelehnt (${String(code)}). Bitten Sie Ihren Administrator, die Uhr des Servers zu prüfen.`,
+    soundBlocked: 'Ihr Browser hat den Ton blockiert.',
+    playSound: 'Ton einschalten',
   },
   weakConnection: {
     other: {
@@ -1438,6 +1439,7 @@ export const portal: PortalTexts = {
     cancel: 'Abbrechen',
     copy: 'Kopieren',
     done: 'Fertig',
+    findUser: 'Name oder E-Mail-Adresse',
   },
   allMeetings: {
     intro:
@@ -1479,6 +1481,13 @@ export const portal: PortalTexts = {
       'Alle Termine samt Chat, Dateien und Aufzeichnungen löschen? Das lässt sich nicht rückgängig machen.',
     deleteNow: 'Löschen',
     title: 'Meetings',
+    transfer: {
+      action: 'Meeting übertragen',
+      field: 'Neuer Organisator',
+      effect:
+        'Der neue Organisator ersetzt den bisherigen als Host und kann Chat und Aufzeichnungen des Meetings sehen.',
+      confirm: 'Übertragen',
+    },
   },
   audit: {
     intro:
@@ -1530,6 +1539,7 @@ export const portal: PortalTexts = {
       'node.': 'Knoten',
       'cluster.': 'Cluster',
       'policy.': 'Richtlinien',
+      'user.': 'Benutzer',
     },
     actions: {
       'meeting.create': 'Meeting erstellt',
@@ -1642,6 +1652,11 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'Verlorenes Archiv aufgegeben',
       'cluster.replace_keys': 'Schlüssel des Clusters ersetzt',
       'policy.update': 'Richtlinie geändert',
+      'meeting.transfer': 'Meeting übertragen',
+      'meeting.end_deserted': 'Verlassenes Meeting geschlossen',
+      'user.transfer': 'Meetings eines Benutzers übertragen',
+      'user.link': 'Zwei Benutzer verknüpft',
+      'user.back_channel_logout': 'Über einen Identitätsanbieter abgemeldet',
     },
     title: 'Audit-Protokoll',
   },
@@ -1985,6 +2000,7 @@ export const portal: PortalTexts = {
     eraseUnderstood: 'Mir ist bewusst, dass sich das nicht rückgängig machen lässt',
     eraseConfirm: 'Konto löschen',
     cancel: 'Abbrechen',
+    eraseDenied: 'Wenden Sie sich an einen Administrator Ihrer Organisation, um Ihre Daten löschen zu lassen.',
   },
   outbox: {
     intro: 'Einladungen, Erinnerungen und andere E-Mails an Ihre Benutzer – und ob der Mailserver sie angenommen hat.',
@@ -2304,6 +2320,8 @@ export const portal: PortalTexts = {
         stream: 'Live streamen',
         share_publicly: 'Aufzeichnungen öffentlich teilen',
         encrypt: 'Ende-zu-Ende verschlüsseln',
+        search_users: 'Benutzer suchen',
+        erase_self: 'Eigene Daten löschen',
       },
       users: (count) => `${number(count)} Benutzer`,
       application: 'LiveKit-Schlüssel und API-Schlüssel ohne Rolle',
@@ -2483,6 +2501,7 @@ export const portal: PortalTexts = {
       nobody:
         'Noch ist niemand eingeladen. Teilen Sie den Link oder bearbeiten Sie das Meeting, um Personen einzuladen.',
       showAll: (count) => `Alle ${number(count)} anzeigen`,
+      addressesHint: 'Geben oder fügen Sie E-Mail-Adressen ein.',
     },
     access: {
       title: 'Zugang',
@@ -2785,6 +2804,25 @@ export const portal: PortalTexts = {
       understood: 'Mir ist bewusst, dass sich das nicht rückgängig machen lässt',
       done: (name) => `Die Daten von ${name} wurden gelöscht.`,
     },
+    transfer: {
+      action: 'Meetings übertragen',
+      first: 'Zuerst Meetings übertragen',
+      title: (name) => `Alle Meetings von ${name} übertragen`,
+      field: 'Neuer Organisator',
+      effect:
+        'Der neue Organisator ersetzt den bisherigen als Host dieser Meetings und kann deren Chats und Aufzeichnungen sehen.',
+      confirm: 'Übertragen',
+      done: (name, count) => `An ${name} übertragene Meetings: ${number(count)}`,
+    },
+    link: {
+      action: 'Mit anderem Benutzer verknüpfen',
+      title: (name) => `${name} mit einem anderen Benutzer verknüpfen`,
+      field: 'Künftiger Benutzer',
+      effect:
+        'Tun Sie das nur, wenn beide dieselbe Person sind, etwa nach dem Wechsel zu Single Sign-on. Der künftige Benutzer übernimmt die Meetings und die Rollen darin. Das lässt sich nicht rückgängig machen.',
+      confirm: 'Benutzer verknüpfen',
+      done: 'Die Benutzer wurden verknüpft.',
+    },
   },
   webhooks: {
     intro:
@@ -3079,6 +3117,19 @@ export const portal: PortalTexts = {
       invalid:
         'Das ist nicht der persönliche Link aus einer Einladung. Kopieren Sie den vollständigen Link aus der E-Mail.',
     },
+  },
+  allStreams: {
+    title: 'Livestreams',
+    intro: 'Die Meetings Ihrer Organisation, die gerade gestreamt werden.',
+    none: 'Kein Livestream läuft',
+    meeting: 'Meeting',
+    startedBy: 'Gestartet von',
+    destinations: 'Ziele',
+    link: 'Zuschauerlink',
+    stop: 'Livestream beenden',
+    stopEffect: 'Der Livestream endet für alle Zuschauer und Ziele. Das Meeting läuft weiter.',
+    revokeLink: 'Link widerrufen',
+    revokeEffect: 'Der Zuschauerlink funktioniert nicht mehr. Andere Ziele erhalten den Livestream weiterhin.',
   },
 };
 

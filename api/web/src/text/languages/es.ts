@@ -66,7 +66,6 @@ export const call: CallTexts = {
     sameAsBrowser: (current) => `El del navegador (${current})`,
     machineTranslated: (language) => `${language} (traducción automática)`,
     afterReload: 'El idioma cambiará al recargar la página.',
-    afterRejoin: 'El idioma cambiará al recargar la página. Si está en una reunión, tendrá que volver a unirse.',
     reload: 'Recargar ahora',
     theme: 'Tema',
     themes: { system: 'El del sistema', light: 'Claro', dark: 'Oscuro' },
@@ -130,6 +129,7 @@ export const call: CallTexts = {
     join: 'Unirse',
     joinToListen: 'Unirse como oyente',
     joining: 'Uniéndose…',
+    streamed: 'Esta reunión se está transmitiendo en directo',
   },
   queue: {
     busy: 'El servidor está ocupado.',
@@ -569,6 +569,7 @@ export const call: CallTexts = {
     chatHistory: 'Mostrar el chat anterior a quienes llegan',
     chatHistoryHint: 'Pueden leer lo escrito antes de unirse.',
     chatHistoryFixed: 'Como anfitrión temporal, no puede mostrar el chat anterior.',
+    keptOff: 'Como anfitrión temporal, no puede activar lo que los anfitriones han desactivado.',
   },
   passwordLink: {
     needed: 'Las personas sin invitación también necesitan la contraseña de la reunión.',
@@ -1185,7 +1186,6 @@ export const call: CallTexts = {
     reconnecting: 'Reconectando…',
     reconnectNow: 'Reconectar ahora',
     inWaitingRoom: 'Sala de espera.',
-    waitingForHost: 'Esperando a que el anfitrión le permita entrar de nuevo…',
     noMedia: 'Sin audio ni video.',
     networkBlocked:
       'No se puede acceder a los puertos multimedia del servidor. Consulte a su administrador o pruebe con otra red.',
@@ -1195,6 +1195,8 @@ export const call: CallTexts = {
       `El servidor TURN ${relay} rechazó las credenciales (${String(code)}). Consulte a su administrador.`,
     relayCredentialsExpired: (relay, code) =>
       `El servidor TURN ${relay} rechazó unas credenciales caducadas (${String(code)}). Pida a su administrador que revise el reloj del servidor.`,
+    soundBlocked: 'Su navegador ha bloqueado el sonido de la reunión.',
+    playSound: 'Activar el sonido',
   },
   weakConnection: {
     other: {
@@ -1443,6 +1445,7 @@ export const portal: PortalTexts = {
     cancel: 'Cancelar',
     copy: 'Copiar',
     done: 'Listo',
+    findUser: 'Nombre o correo electrónico',
   },
   allMeetings: {
     intro:
@@ -1482,6 +1485,13 @@ export const portal: PortalTexts = {
       '¿Eliminar todas las sesiones con su chat, sus archivos y sus grabaciones? Esta acción no se puede deshacer.',
     deleteNow: 'Eliminar',
     title: 'Reuniones',
+    transfer: {
+      action: 'Transferir la reunión',
+      field: 'Nuevo organizador',
+      effect:
+        'El nuevo organizador sustituye al anterior como anfitrión y puede ver el chat y las grabaciones de la reunión.',
+      confirm: 'Transferir',
+    },
   },
   audit: {
     intro:
@@ -1533,6 +1543,7 @@ export const portal: PortalTexts = {
       'node.': 'Nodos',
       'cluster.': 'Clúster',
       'policy.': 'Políticas',
+      'user.': 'Usuarios',
     },
     actions: {
       'meeting.create': 'Creó una reunión',
@@ -1645,6 +1656,11 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'Descartó un historial archivado perdido',
       'cluster.replace_keys': 'Reemplazó las claves del clúster',
       'policy.update': 'Cambió la política',
+      'meeting.transfer': 'Transfirió una reunión',
+      'meeting.end_deserted': 'Cerró una reunión de la que todos habían salido',
+      'user.transfer': 'Transfirió las reuniones de un usuario',
+      'user.link': 'Vinculó dos usuarios',
+      'user.back_channel_logout': 'Cerró sesión mediante un proveedor de identidad',
     },
     title: 'Auditoría',
   },
@@ -1991,6 +2007,7 @@ export const portal: PortalTexts = {
     eraseUnderstood: 'Entiendo que esta acción no se puede deshacer',
     eraseConfirm: 'Eliminar cuenta',
     cancel: 'Cancelar',
+    eraseDenied: 'Para borrar sus datos, diríjase a un administrador de su organización.',
   },
   outbox: {
     intro: 'Invitaciones, recordatorios y otros correos para sus usuarios, y si el servidor de correo los ha aceptado.',
@@ -2302,6 +2319,8 @@ export const portal: PortalTexts = {
         stream: 'Transmitir en directo',
         share_publicly: 'Compartir grabaciones públicamente',
         encrypt: 'Cifrar de extremo a extremo',
+        search_users: 'Buscar usuarios',
+        erase_self: 'Borrar sus propios datos',
       },
       users: (count) => counted(count, 'usuario', 'usuarios'),
       application: 'Claves de LiveKit y claves de API sin rol',
@@ -2482,6 +2501,7 @@ export const portal: PortalTexts = {
       organizer: 'Organizador',
       nobody: 'Aún no hay invitados. Comparta el enlace o edite la reunión para invitar a otras personas.',
       showAll: (count) => `Mostrar todos (${number(count)})`,
+      addressesHint: 'Escriba o pegue direcciones de correo.',
     },
     access: {
       title: 'Acceso',
@@ -2779,6 +2799,25 @@ export const portal: PortalTexts = {
       returns: 'Aún podrá acceder mediante el inicio de sesión único, y entonces empezará como un usuario nuevo.',
       understood: 'Entiendo que esta acción no se puede deshacer',
       done: (name) => `Se borraron los datos de ${name}.`,
+    },
+    transfer: {
+      action: 'Transferir reuniones',
+      first: 'Transferir antes sus reuniones',
+      title: (name) => `Transferir todas las reuniones de ${name}`,
+      field: 'Nuevo organizador',
+      effect:
+        'El nuevo organizador sustituye al anterior como anfitrión de estas reuniones y puede ver sus chats y grabaciones.',
+      confirm: 'Transferir',
+      done: (name, count) => `Reuniones transferidas a ${name}: ${number(count)}`,
+    },
+    link: {
+      action: 'Vincular con otro usuario',
+      title: (name) => `Vincular a ${name} con otro usuario`,
+      field: 'Usuario que continúa',
+      effect:
+        'Hágalo solo si ambos son la misma persona, por ejemplo tras pasar al inicio de sesión único. El usuario que continúa asume las reuniones y los roles en ellas. No se puede deshacer.',
+      confirm: 'Vincular usuarios',
+      done: 'Se vincularon los usuarios.',
     },
   },
   webhooks: {
@@ -3078,6 +3117,19 @@ export const portal: PortalTexts = {
       submit: 'Continuar',
       invalid: 'Este no es el enlace personal de una invitación. Copie el enlace completo del correo.',
     },
+  },
+  allStreams: {
+    title: 'Transmisiones',
+    intro: 'Las reuniones de su organización que se están transmitiendo ahora.',
+    none: 'No hay transmisiones en curso',
+    meeting: 'Reunión',
+    startedBy: 'Iniciada por',
+    destinations: 'Destinos',
+    link: 'Enlace para ver',
+    stop: 'Detener la transmisión',
+    stopEffect: 'La transmisión se detiene para todos los espectadores y destinos. La reunión continúa.',
+    revokeLink: 'Revocar el enlace',
+    revokeEffect: 'El enlace para ver deja de funcionar. Los demás destinos siguen recibiendo la transmisión.',
   },
 };
 

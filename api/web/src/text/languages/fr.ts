@@ -91,8 +91,6 @@ export const call: CallTexts = {
     sameAsBrowser: (current) => `Langue du navigateur (${current})`,
     machineTranslated: (language) => `${language} (traduction automatique)`,
     afterReload: 'La langue changera quand vous actualiserez la page.',
-    afterRejoin:
-      'La langue changera quand vous actualiserez la page. Si vous êtes en réunion, vous devrez la rejoindre à nouveau.',
     reload: 'Actualiser maintenant',
     theme: 'Thème',
     themes: { system: 'Thème du système', light: 'Clair', dark: 'Sombre' },
@@ -157,6 +155,7 @@ export const call: CallTexts = {
     join: 'Rejoindre',
     joinToListen: 'Rejoindre pour écouter',
     joining: 'Connexion…',
+    streamed: 'Cette réunion est diffusée en direct',
   },
   queue: {
     busy: 'Le serveur est très sollicité.',
@@ -614,6 +613,7 @@ export const call: CallTexts = {
     chatHistory: 'Afficher l’historique du chat aux arrivants',
     chatHistoryHint: 'Ils peuvent lire les messages antérieurs à leur arrivée.',
     chatHistoryFixed: 'En tant qu’hôte par intérim, vous ne pouvez pas afficher l’historique du chat.',
+    keptOff: 'En tant qu’hôte par intérim, vous ne pouvez pas activer ce que les hôtes ont désactivé.',
   },
   passwordLink: {
     needed: 'Les personnes sans invitation ont aussi besoin du mot de passe de la réunion.',
@@ -1235,7 +1235,6 @@ export const call: CallTexts = {
     reconnecting: 'Reconnexion…',
     reconnectNow: 'Se reconnecter',
     inWaitingRoom: 'Vous êtes dans la salle d’attente.',
-    waitingForHost: 'En attente de votre réadmission par l’hôte…',
     noMedia: 'Pas de son ni de vidéo.',
     networkBlocked:
       'Impossible de joindre les ports multimédias du serveur. Contactez votre administrateur ou essayez un autre réseau.',
@@ -1245,6 +1244,8 @@ export const call: CallTexts = {
       `Le serveur TURN ${relay} a refusé les identifiants (${String(code)}). Contactez votre administrateur.`,
     relayCredentialsExpired: (relay, code) =>
       `Le serveur TURN ${relay} a refusé des identifiants expirés (${String(code)}). Demandez à votre administrateur de vérifier l’horloge du serveur.`,
+    soundBlocked: 'Votre navigateur a bloqué le son de la réunion.',
+    playSound: 'Activer le son',
   },
   weakConnection: {
     other: {
@@ -1466,6 +1467,7 @@ export const portal: PortalTexts = {
     cancel: 'Annuler',
     copy: 'Copier',
     done: 'Terminé',
+    findUser: 'Nom ou adresse e-mail',
   },
   allMeetings: {
     intro:
@@ -1508,6 +1510,13 @@ export const portal: PortalTexts = {
       'Supprimer toutes les occurrences avec leur chat, leurs fichiers et leurs enregistrements\u202f? Cette action est irréversible.',
     deleteNow: 'Supprimer',
     title: 'Réunions',
+    transfer: {
+      action: 'Transférer la réunion',
+      field: 'Nouvel organisateur',
+      effect:
+        'Le nouvel organisateur remplace l’ancien comme hôte et peut voir les messages et les enregistrements de la réunion.',
+      confirm: 'Transférer',
+    },
   },
   audit: {
     intro:
@@ -1559,6 +1568,7 @@ export const portal: PortalTexts = {
       'node.': 'Nœuds',
       'cluster.': 'Cluster',
       'policy.': 'Règles',
+      'user.': 'Utilisateurs',
     },
     actions: {
       'meeting.create': 'A créé une réunion',
@@ -1671,6 +1681,11 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'A abandonné une archive perdue',
       'cluster.replace_keys': 'A remplacé les clés du cluster',
       'policy.update': 'A modifié les règles',
+      'meeting.transfer': 'A transféré une réunion',
+      'meeting.end_deserted': 'A clos une réunion que tous avaient quittée',
+      'user.transfer': 'A transféré les réunions d’un utilisateur',
+      'user.link': 'A associé deux utilisateurs',
+      'user.back_channel_logout': 'S’est déconnecté via un fournisseur d’identité',
     },
     title: 'Journal d’audit',
   },
@@ -2017,6 +2032,7 @@ export const portal: PortalTexts = {
     eraseUnderstood: 'Je comprends que cette action est irréversible',
     eraseConfirm: 'Supprimer le compte',
     cancel: 'Annuler',
+    eraseDenied: 'Pour faire effacer vos données, contactez un administrateur de votre organisation.',
   },
   outbox: {
     intro:
@@ -2334,6 +2350,8 @@ export const portal: PortalTexts = {
         stream: 'Diffuser en direct',
         share_publicly: 'Partager publiquement des enregistrements',
         encrypt: 'Chiffrer de bout en bout',
+        search_users: 'Rechercher des utilisateurs',
+        erase_self: 'Effacer ses données',
       },
       users: (count) => counted(count, 'utilisateur'),
       application: 'Clés LiveKit et clés API sans rôle',
@@ -2517,6 +2535,7 @@ export const portal: PortalTexts = {
       organizer: 'Organisateur',
       nobody: 'Personne n’est encore convié. Partagez le lien ou modifiez la réunion pour inviter des personnes.',
       showAll: (count) => `Tout afficher (${number(count)})`,
+      addressesHint: 'Saisissez ou collez des adresses e-mail.',
     },
     access: {
       title: 'Accès',
@@ -2820,6 +2839,25 @@ export const portal: PortalTexts = {
       returns: 'Elle pourra toujours se connecter par authentification unique, et repartira alors de zéro.',
       understood: 'Je comprends que cette action est irréversible',
       done: (name) => `Les données ${de(name)} ont été effacées.`,
+    },
+    transfer: {
+      action: 'Transférer les réunions',
+      first: 'Transférer d’abord ses réunions',
+      title: (name) => `Transférer toutes les réunions ${de(name)}`,
+      field: 'Nouvel organisateur',
+      effect:
+        'Le nouvel organisateur remplace l’ancien comme hôte de ces réunions et peut voir leurs messages et leurs enregistrements.',
+      confirm: 'Transférer',
+      done: (name, count) => `Réunions transférées à ${name}\u00a0: ${number(count)}`,
+    },
+    link: {
+      action: 'Associer à un autre utilisateur',
+      title: (name) => `Associer ${name} à un autre utilisateur`,
+      field: 'Utilisateur conservé',
+      effect:
+        'Ne le faites que s’il s’agit de la même personne, par exemple après le passage à l’authentification unique. L’utilisateur conservé reprend les réunions et les rôles associés. Cette action est irréversible.',
+      confirm: 'Associer les utilisateurs',
+      done: 'Les utilisateurs ont été associés.',
     },
   },
   webhooks: {
@@ -3127,6 +3165,20 @@ export const portal: PortalTexts = {
       submit: 'Continuer',
       invalid: 'Ce n’est pas le lien personnel d’une invitation. Copiez le lien complet depuis l’e-mail.',
     },
+  },
+  allStreams: {
+    title: 'Diffusions en direct',
+    intro: 'Les réunions de votre organisation en cours de diffusion.',
+    none: 'Aucune diffusion en cours',
+    meeting: 'Réunion',
+    startedBy: 'Lancée par',
+    destinations: 'Destinations',
+    link: 'Lien de visionnage',
+    stop: 'Arrêter la diffusion',
+    stopEffect: 'La diffusion s’arrête pour tous les spectateurs et toutes les destinations. La réunion continue.',
+    revokeLink: 'Révoquer le lien',
+    revokeEffect:
+      'Le lien de visionnage cesse de fonctionner. Les autres destinations reçoivent toujours la diffusion.',
   },
 };
 

@@ -63,7 +63,6 @@ export const call: CallTexts = {
     sameAsBrowser: (current) => `ブラウザに合わせる（${current}）`,
     machineTranslated: (language) => `${language}（機械翻訳）`,
     afterReload: 'ページを再読み込みすると言語が切り替わります。',
-    afterRejoin: 'ページを再読み込みすると言語が切り替わります。会議中の場合は、参加し直す必要があります。',
     reload: '今すぐ再読み込み',
     theme: 'テーマ',
     themes: { system: 'システムに合わせる', light: 'ライト', dark: 'ダーク' },
@@ -125,6 +124,7 @@ export const call: CallTexts = {
     join: '参加',
     joinToListen: '視聴のみで参加',
     joining: '参加しています…',
+    streamed: 'この会議はライブ配信中です',
   },
   queue: {
     busy: 'サーバーが混み合っています。',
@@ -539,6 +539,7 @@ export const call: CallTexts = {
     chatHistory: '途中参加者にチャット履歴を表示',
     chatHistoryHint: '参加前のメッセージを読めます。',
     chatHistoryFixed: '代理ホストはチャット履歴を公開できません。',
+    keptOff: '代理ホストは、ホストがオフにした設定をオンにできません。',
   },
   passwordLink: {
     needed: '招待されていない人は、会議のパスワードも必要です。',
@@ -1128,7 +1129,6 @@ export const call: CallTexts = {
     reconnecting: '再接続しています…',
     reconnectNow: '今すぐ再接続',
     inWaitingRoom: '待機室にいます。',
-    waitingForHost: 'ホストが再入室を許可するのを待っています…',
     noMedia: '音声と映像を送受信できません。',
     networkBlocked:
       'サーバーのメディアポートに接続できません。管理者に問い合わせるか、別のネットワークをお試しください。',
@@ -1138,6 +1138,8 @@ export const call: CallTexts = {
       `TURNサーバー（${relay}）が認証情報を拒否しました（${String(code)}）。管理者にお問い合わせください。`,
     relayCredentialsExpired: (relay, code) =>
       `TURNサーバー（${relay}）が期限切れの認証情報を拒否しました（${String(code)}）。管理者にサーバーの時刻の確認を依頼してください。`,
+    soundBlocked: 'ブラウザーが音声をブロックしました。',
+    playSound: '音声をオンにする',
   },
   weakConnection: {
     other: {
@@ -1350,6 +1352,7 @@ export const portal: PortalTexts = {
     cancel: 'キャンセル',
     copy: 'コピー',
     done: '完了',
+    findUser: '名前またはメールアドレス',
   },
   allMeetings: {
     intro: '組織の会議を検索し、各参加者の接続状況を確認できます。会議での発言や共有された内容は閲覧できません。',
@@ -1388,6 +1391,12 @@ export const portal: PortalTexts = {
     deleteSeriesQuestion: 'すべての回をチャット、ファイル、録画とともに削除しますか？この操作は元に戻せません。',
     deleteNow: '削除',
     title: '会議',
+    transfer: {
+      action: '会議を引き継ぐ',
+      field: '新しい主催者',
+      effect: '新しい主催者は以前の主催者に代わってホストになり、会議のチャットと録画を閲覧できます。',
+      confirm: '引き継ぐ',
+    },
   },
   audit: {
     intro: '誰が、いつ、どのIPアドレスから、何を変更したかの記録です。閲覧や拒否されたリクエストは記録されません。',
@@ -1438,6 +1447,7 @@ export const portal: PortalTexts = {
       'node.': 'ノード',
       'cluster.': 'クラスター',
       'policy.': 'ポリシー',
+      'user.': 'ユーザー',
     },
     actions: {
       'meeting.create': '会議を作成',
@@ -1550,6 +1560,11 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': '失われたアーカイブを破棄',
       'cluster.replace_keys': 'クラスターの鍵を交換',
       'policy.update': 'ポリシーを変更',
+      'meeting.transfer': '会議を引き継ぎ',
+      'meeting.end_deserted': '全員が退出した会議を終了',
+      'user.transfer': 'ユーザーの会議を引き継ぎ',
+      'user.link': 'ユーザーを関連付け',
+      'user.back_channel_logout': 'IDプロバイダー経由でログアウト',
     },
     title: '監査ログ',
   },
@@ -1877,6 +1892,7 @@ export const portal: PortalTexts = {
     eraseUnderstood: '元に戻せないことを理解しました',
     eraseConfirm: 'アカウントを削除',
     cancel: 'キャンセル',
+    eraseDenied: 'データを消去するには、組織の管理者に依頼してください。',
   },
   outbox: {
     intro: 'ユーザー宛ての招待やリマインダーなどのメールと、メールサーバーでの受付状況を確認できます。',
@@ -2177,6 +2193,8 @@ export const portal: PortalTexts = {
         stream: 'ライブ配信',
         share_publicly: '録画を一般公開',
         encrypt: 'エンドツーエンドで暗号化',
+        search_users: 'ユーザーを検索',
+        erase_self: '自分のデータを消去',
       },
       users: (count) => `${people(count)}のユーザー`,
       application: 'LiveKitキーと、役割のないAPIキー',
@@ -2342,6 +2360,7 @@ export const portal: PortalTexts = {
       organizer: '主催者',
       nobody: 'まだ誰も招待されていません。リンクを共有するか、会議を編集して招待してください。',
       showAll: (count) => `${people(count)}全員を表示`,
+      addressesHint: 'メールアドレスを入力するか貼り付けてください。',
     },
     access: {
       title: 'アクセス',
@@ -2638,6 +2657,24 @@ export const portal: PortalTexts = {
       understood: '元に戻せないことを理解しました',
       done: (name) => `${name}さんのデータを消去しました。`,
     },
+    transfer: {
+      action: '会議を引き継ぐ',
+      first: '先に会議を引き継ぐ',
+      title: (name) => `${name}さんのすべての会議を引き継ぐ`,
+      field: '新しい主催者',
+      effect: '新しい主催者は以前の主催者に代わってこれらの会議のホストになり、チャットと録画を閲覧できます。',
+      confirm: '引き継ぐ',
+      done: (name, count) => `${name}さんに引き継いだ会議：${number(count)} 件`,
+    },
+    link: {
+      action: '別のユーザーに関連付ける',
+      title: (name) => `${name}さんを別のユーザーに関連付ける`,
+      field: '今後使用するユーザー',
+      effect:
+        'シングルサインオンへの移行後など、両者が同一人物の場合にのみ実行してください。今後使用するユーザーが会議とその役割を引き継ぎます。この操作は元に戻せません。',
+      confirm: '関連付ける',
+      done: 'ユーザーを関連付けました。',
+    },
   },
   webhooks: {
     intro: 'Webhookは、会議で発生したイベントをアプリケーションのURLに送信して通知します。',
@@ -2918,6 +2955,19 @@ export const portal: PortalTexts = {
       submit: '続行',
       invalid: '招待メールの専用リンクではありません。メールからリンク全体をコピーしてください。',
     },
+  },
+  allStreams: {
+    title: 'ライブ配信',
+    intro: '組織内で現在配信中の会議です。',
+    none: '配信中の会議はありません',
+    meeting: '会議',
+    startedBy: '開始した人',
+    destinations: '配信先',
+    link: '視聴リンク',
+    stop: '配信を停止',
+    stopEffect: 'すべての視聴者と配信先への配信が停止します。会議は続行されます。',
+    revokeLink: 'リンクを無効化',
+    revokeEffect: '視聴リンクは使えなくなります。他の配信先への配信は続きます。',
   },
 };
 

@@ -57,7 +57,6 @@ export const call: CallTexts = {
     sameAsBrowser: (current) => `Igual ao do navegador (${current})`,
     machineTranslated: (language) => `${language} (tradução automática)`,
     afterReload: 'O idioma muda quando você recarregar a página.',
-    afterRejoin: 'O idioma muda quando você recarregar a página. Se estiver em uma reunião, terá que entrar de novo.',
     reload: 'Recarregar agora',
     theme: 'Tema',
     themes: { system: 'Igual ao do sistema', light: 'Claro', dark: 'Escuro' },
@@ -122,6 +121,7 @@ export const call: CallTexts = {
     join: 'Entrar',
     joinToListen: 'Entrar como ouvinte',
     joining: 'Entrando…',
+    streamed: 'Esta reunião está sendo transmitida ao vivo',
   },
   queue: {
     busy: 'O servidor está ocupado.',
@@ -564,6 +564,7 @@ export const call: CallTexts = {
     chatHistory: 'Mostrar o histórico do chat a quem entra',
     chatHistoryHint: 'As pessoas podem ler o que foi escrito antes de entrarem.',
     chatHistoryFixed: 'Como anfitrião interino, você não pode mostrar o histórico do chat.',
+    keptOff: 'Como anfitrião interino, você não pode ativar o que os anfitriões desativaram.',
   },
   passwordLink: {
     needed: 'Quem não tem convite também precisa da senha da reunião.',
@@ -1177,7 +1178,6 @@ export const call: CallTexts = {
     reconnecting: 'Reconectando…',
     reconnectNow: 'Reconectar agora',
     inWaitingRoom: 'Você está na sala de espera.',
-    waitingForHost: 'Aguardando a permissão do anfitrião para entrar de novo…',
     noMedia: 'Sem áudio nem vídeo.',
     networkBlocked:
       'Não foi possível acessar as portas de mídia do servidor. Fale com o administrador ou tente outra rede.',
@@ -1187,6 +1187,8 @@ export const call: CallTexts = {
       `O servidor TURN ${relay} rejeitou as credenciais (${number(code)}). Fale com o administrador.`,
     relayCredentialsExpired: (relay, code) =>
       `O servidor TURN ${relay} rejeitou credenciais expiradas (${number(code)}). Peça ao administrador que verifique o relógio do servidor.`,
+    soundBlocked: 'Seu navegador bloqueou o som da reunião.',
+    playSound: 'Ativar o som',
   },
   weakConnection: {
     other: {
@@ -1434,6 +1436,7 @@ export const portal: PortalTexts = {
     cancel: 'Cancelar',
     copy: 'Copiar',
     done: 'Concluir',
+    findUser: 'Nome ou e-mail',
   },
   allMeetings: {
     intro:
@@ -1474,6 +1477,12 @@ export const portal: PortalTexts = {
       'Excluir todas as ocorrências com o chat, os arquivos e as gravações? Esta ação não pode ser desfeita.',
     deleteNow: 'Excluir',
     title: 'Reuniões',
+    transfer: {
+      action: 'Transferir a reunião',
+      field: 'Novo organizador',
+      effect: 'O novo organizador substitui o anterior como anfitrião e pode ver o chat e as gravações da reunião.',
+      confirm: 'Transferir',
+    },
   },
   audit: {
     intro: 'Quem alterou o quê, quando e de qual endereço IP. Consultas e solicitações recusadas não são registradas.',
@@ -1524,6 +1533,7 @@ export const portal: PortalTexts = {
       'node.': 'Nós',
       'cluster.': 'Cluster',
       'policy.': 'Políticas',
+      'user.': 'Usuários',
     },
     actions: {
       'meeting.create': 'Criou uma reunião',
@@ -1636,6 +1646,11 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': 'Descartou um histórico arquivado perdido',
       'cluster.replace_keys': 'Substituiu as chaves do cluster',
       'policy.update': 'Alterou a política',
+      'meeting.transfer': 'Transferiu uma reunião',
+      'meeting.end_deserted': 'Fechou uma reunião da qual todos tinham saído',
+      'user.transfer': 'Transferiu as reuniões de um usuário',
+      'user.link': 'Vinculou dois usuários',
+      'user.back_channel_logout': 'Saiu por um provedor de identidade',
     },
     title: 'Auditoria',
   },
@@ -1980,6 +1995,7 @@ export const portal: PortalTexts = {
     eraseUnderstood: 'Entendo que esta ação não pode ser desfeita',
     eraseConfirm: 'Excluir conta',
     cancel: 'Cancelar',
+    eraseDenied: 'Para apagar seus dados, peça a um administrador da sua organização.',
   },
   outbox: {
     intro:
@@ -2289,6 +2305,8 @@ export const portal: PortalTexts = {
         stream: 'Transmitir ao vivo',
         share_publicly: 'Compartilhar gravações publicamente',
         encrypt: 'Criptografar de ponta a ponta',
+        search_users: 'Pesquisar usuários',
+        erase_self: 'Apagar os próprios dados',
       },
       users: (count) => counted(count, 'usuário'),
       application: 'Chaves do LiveKit e chaves de API sem função',
@@ -2464,6 +2482,7 @@ export const portal: PortalTexts = {
       organizer: 'Organizador',
       nobody: 'Ainda não há convidados. Compartilhe o link ou edite a reunião para convidar pessoas.',
       showAll: (count) => `Mostrar todos (${number(count)})`,
+      addressesHint: 'Digite ou cole endereços de e-mail.',
     },
     access: {
       title: 'Acesso',
@@ -2763,6 +2782,25 @@ export const portal: PortalTexts = {
       understood: 'Entendo que esta ação não pode ser desfeita',
       done: (name) => `Os dados de ${name} foram apagados.`,
     },
+    transfer: {
+      action: 'Transferir reuniões',
+      first: 'Transferir as reuniões antes',
+      title: (name) => `Transferir todas as reuniões de ${name}`,
+      field: 'Novo organizador',
+      effect:
+        'O novo organizador substitui o anterior como anfitrião dessas reuniões e pode ver seus chats e gravações.',
+      confirm: 'Transferir',
+      done: (name, count) => `Reuniões transferidas para ${name}: ${number(count)}`,
+    },
+    link: {
+      action: 'Vincular a outro usuário',
+      title: (name) => `Vincular ${name} a outro usuário`,
+      field: 'Usuário que continua',
+      effect:
+        'Faça isso somente se ambos forem a mesma pessoa, por exemplo após a mudança para o login único. O usuário que continua assume as reuniões e as funções nelas. Não é possível desfazer.',
+      confirm: 'Vincular usuários',
+      done: 'Os usuários foram vinculados.',
+    },
   },
   webhooks: {
     intro: 'Um webhook informa ao seu aplicativo o que acontece nas reuniões, enviando cada evento para a URL dele.',
@@ -3060,6 +3098,19 @@ export const portal: PortalTexts = {
       submit: 'Continuar',
       invalid: 'Este não é o link pessoal de um convite. Copie o link completo do e-mail.',
     },
+  },
+  allStreams: {
+    title: 'Transmissões',
+    intro: 'As reuniões da sua organização que estão sendo transmitidas agora.',
+    none: 'Nenhuma transmissão em andamento',
+    meeting: 'Reunião',
+    startedBy: 'Iniciada por',
+    destinations: 'Destinos',
+    link: 'Link para assistir',
+    stop: 'Parar a transmissão',
+    stopEffect: 'A transmissão para em todos os destinos e para todos os espectadores. A reunião continua.',
+    revokeLink: 'Revogar o link',
+    revokeEffect: 'O link para assistir deixa de funcionar. Os outros destinos continuam recebendo a transmissão.',
   },
 };
 

@@ -67,7 +67,6 @@ export const call: CallTexts = {
     sameAsBrowser: (current) => `跟随浏览器（${current}）`,
     machineTranslated: (language) => `${language}（机器翻译）`,
     afterReload: '刷新页面后即可切换语言。',
-    afterRejoin: '刷新页面后即可切换语言。如果您正在开会，则需要重新加入。',
     reload: '立即刷新',
     theme: '主题',
     themes: { system: '跟随系统', light: '浅色', dark: '深色' },
@@ -129,6 +128,7 @@ export const call: CallTexts = {
     join: '加入',
     joinToListen: '加入旁听',
     joining: '正在加入…',
+    streamed: '此会议正在直播',
   },
   queue: {
     busy: '服务器繁忙。',
@@ -527,6 +527,7 @@ export const call: CallTexts = {
     chatHistory: '向新加入者显示聊天记录',
     chatHistoryHint: '可以查看加入前的消息。',
     chatHistoryFixed: '您是代理主持人，无法公开聊天记录。',
+    keptOff: '您是代理主持人，无法开启主持人已关闭的设置。',
   },
   passwordLink: {
     needed: '未受邀的人还需要会议密码。',
@@ -1089,7 +1090,6 @@ export const call: CallTexts = {
     reconnecting: '正在重新连接…',
     reconnectNow: '立即重连',
     inWaitingRoom: '当前在等候室中。',
-    waitingForHost: '正在等待主持人再次允许您加入…',
     noMedia: '没有音频和视频。',
     networkBlocked: '无法连接服务器的媒体端口。请联系管理员，或尝试其他网络。',
     networkAndRelayBlocked: (relay) =>
@@ -1097,6 +1097,8 @@ export const call: CallTexts = {
     relayRefused: (relay, code) => `TURN 服务器 ${relay} 拒绝了凭据（${String(code)}）。请联系管理员。`,
     relayCredentialsExpired: (relay, code) =>
       `TURN 服务器 ${relay} 拒绝了已过期的凭据（${String(code)}）。请联系管理员检查服务器时钟。`,
+    soundBlocked: '浏览器已阻止会议声音。',
+    playSound: '开启声音',
   },
   weakConnection: {
     other: {
@@ -1293,6 +1295,7 @@ export const portal: PortalTexts = {
     cancel: '取消',
     copy: '复制',
     done: '完成',
+    findUser: '姓名或邮箱地址',
   },
   allMeetings: {
     intro: '查找组织内的任意会议，并查看每位参会者的连接状况。您无法查看会议中的发言或共享内容。',
@@ -1331,6 +1334,12 @@ export const portal: PortalTexts = {
     deleteSeriesQuestion: '要删除所有场次及其聊天记录、文件和录制内容吗？此操作无法撤销。',
     deleteNow: '删除',
     title: '会议',
+    transfer: {
+      action: '转让会议',
+      field: '新组织者',
+      effect: '新组织者将取代原组织者成为主持人，并可查看会议的聊天和录制内容。',
+      confirm: '转让',
+    },
   },
   audit: {
     intro: '记录谁在何时通过哪个 IP 地址更改了什么。读取操作和被拒绝的请求不会记录。',
@@ -1381,6 +1390,7 @@ export const portal: PortalTexts = {
       'node.': '节点',
       'cluster.': '集群',
       'policy.': '策略',
+      'user.': '用户',
     },
     actions: {
       'meeting.create': '创建了会议',
@@ -1493,6 +1503,11 @@ export const portal: PortalTexts = {
       'meeting.give_up_archive': '放弃了丢失的归档',
       'cluster.replace_keys': '更换了集群密钥',
       'policy.update': '更改了策略',
+      'meeting.transfer': '转让了会议',
+      'meeting.end_deserted': '关闭了所有人都已离开的会议',
+      'user.transfer': '转让了用户的会议',
+      'user.link': '关联了两个用户',
+      'user.back_channel_logout': '通过身份提供商退出了登录',
     },
     title: '审计日志',
   },
@@ -1804,6 +1819,7 @@ export const portal: PortalTexts = {
     eraseUnderstood: '我已了解此操作无法撤销',
     eraseConfirm: '删除账号',
     cancel: '取消',
+    eraseDenied: '如需清除您的数据，请联系组织的管理员。',
   },
   outbox: {
     intro: '发给组织成员的邀请、提醒等邮件，以及邮件服务器是否已接收。',
@@ -2088,6 +2104,8 @@ export const portal: PortalTexts = {
         stream: '直播',
         share_publicly: '公开分享录制内容',
         encrypt: '端到端加密',
+        search_users: '搜索用户',
+        erase_self: '清除自己的数据',
       },
       users: (count) => `${number(count)} 位用户`,
       application: 'LiveKit 密钥，以及没有角色的 API 密钥',
@@ -2251,6 +2269,7 @@ export const portal: PortalTexts = {
       organizer: '组织者',
       nobody: '尚未邀请任何人。您可以分享链接，或编辑会议来邀请他人。',
       showAll: (count) => `显示全部 ${people(count)}`,
+      addressesHint: '输入或粘贴邮箱地址。',
     },
     access: {
       title: '入会权限',
@@ -2539,6 +2558,24 @@ export const portal: PortalTexts = {
       understood: '我已了解此操作无法撤销',
       done: (name) => `已清除${name}的数据。`,
     },
+    transfer: {
+      action: '转让会议',
+      first: '先转让其会议',
+      title: (name) => `转让 ${name} 的所有会议`,
+      field: '新组织者',
+      effect: '新组织者将取代原组织者成为这些会议的主持人，并可查看其聊天和录制内容。',
+      confirm: '转让',
+      done: (name, count) => `已转让给 ${name} 的会议：${number(count)} 个`,
+    },
+    link: {
+      action: '关联到其他用户',
+      title: (name) => `将 ${name} 关联到其他用户`,
+      field: '继续使用的用户',
+      effect:
+        '仅当两者是同一个人时才执行此操作，例如改用单点登录之后。继续使用的用户将接管会议及其中的角色。此操作无法撤销。',
+      confirm: '关联用户',
+      done: '已关联用户。',
+    },
   },
   webhooks: {
     intro: 'Webhook 会将每个事件发送到指定网址，让您的应用了解会议动态。',
@@ -2791,6 +2828,19 @@ export const portal: PortalTexts = {
       submit: '继续',
       invalid: '这不是邀请中的专属链接。请从邮件中复制完整链接。',
     },
+  },
+  allStreams: {
+    title: '直播',
+    intro: '您的组织中正在直播的会议。',
+    none: '当前没有直播',
+    meeting: '会议',
+    startedBy: '发起人',
+    destinations: '推流目标',
+    link: '观看链接',
+    stop: '停止直播',
+    stopEffect: '面向所有观众和推流目标的直播将停止。会议继续进行。',
+    revokeLink: '撤销链接',
+    revokeEffect: '观看链接将失效。其他推流目标仍会收到直播。',
   },
 };
 
