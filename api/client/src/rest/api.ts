@@ -50,6 +50,8 @@ export interface MeetingPreview {
   /** The name of the meeting's creator. */
   host: string | undefined;
   isLive: boolean;
+  /** The meeting has a running live stream. */
+  isStreaming?: boolean;
   /** The planned start; for a series, that of the current or the next occurrence. */
   startTime: string | undefined;
   endTime: string | undefined;
@@ -325,6 +327,7 @@ export class Api {
       e2ee: data.e2ee === true,
       name: data.meeting_name ?? undefined,
       host: data.host_name ?? undefined,
+      isStreaming: data.streaming === true,
       isLive: data.is_live === true,
       startTime: data.start_time ?? undefined,
       endTime: data.end_time ?? undefined,

@@ -1,7 +1,5 @@
 <script lang="ts">
-  // Leaves the meeting. Hosts and co-hosts first choose between leaving and ending it for everyone.
-  import { canModerate } from '@plenary/client';
-
+  // Leaves the meeting. Those who may end it for everyone first choose between the two.
   import { callErrorMessage } from '../../rest/errors';
   import { text } from '../../text';
   import Menu from '../../ui/Menu.svelte';
@@ -13,7 +11,7 @@
 
   const words = text.controls;
   let isOpen = $state(false);
-  const mayEnd = $derived(canModerate(call.roster.self));
+  const { mayEnd } = $derived(call.permissions);
 
   const leave = (): void => void call.meeting.leave();
 

@@ -33,6 +33,9 @@
       <Icon name="calendar" size={20} />{plannedTime(preview.startTime, preview.endTime)}
     </p>
   {/if}
+  {#if preview.isStreaming}
+    <p data-testid="streaming-notice"><Icon name="globe" size={20} /><strong>{words.streamed}</strong></p>
+  {/if}
   {#if preview.host !== undefined}
     <p data-testid="meeting-host"><Icon name="person" size={20} />{words.hostedBy(preview.host)}</p>
   {/if}

@@ -1,7 +1,8 @@
 <script lang="ts">
   // The host controls: who can join, what attendees can do, and actions that affect everyone.
-  import type { LockableSetting, PermissionName } from '@plenary/client';
+  import type { ApiError, LockableSetting, PermissionName } from '@plenary/client';
 
+  import { callErrorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Switch from '../../ui/Switch.svelte';
@@ -13,7 +14,11 @@
 
   const PERMISSIONS: PermissionName[] = ['unmute', 'share_screen', 'chat', 'share_files', 'react', 'rename', 'draw'];
 
-  const requests = new Requests();
+  const requests = new Requests((error) => {
+    const { status, code } = error as Partial<ApiError>;
+    const needsRegularHost = status === 403 && code !== 'POLICY_DENIED' && !permissions.isRegularHost;
+    return needsRegularHost ? words.keptOff : callErrorMessage(error);
+  });
   const { run } = requests;
   const { hostControls } = $derived(moderation);
   const { settings } = $derived(permissions);

@@ -26,8 +26,11 @@ export class Permissions {
   );
   /** Whether the user may go live. Acting hosts may not, and guests only if a policy says so. */
   readonly mayStream = $derived.by(
-    () =>
-      this.isRegularHost && (this.settings.policy?.rights.includes('stream') ?? this.roster.self?.unverified !== true),
+    () => this.isRegularHost && hasRight(this.settings.policy, 'stream', this.roster.self),
+  );
+  /** Whether the user may end the meeting for everyone. An attendee who is acting host may, once promoted to host. */
+  readonly mayEnd = $derived.by(
+    () => canModerate(this.roster.self) && (this.isRegularHost || this.roster.self?.acting_host !== true),
   );
   /** When this occurrence began, as a `Date.now()` timestamp. It is loaded only for an acting host. */
   #startedAt = $state(Infinity);
