@@ -9,7 +9,7 @@ import { join as path } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { eventually, join, launch, newPage, visit } from './lib/browser.mjs';
+import { eventually, join, launch, newPage, reload, visit } from './lib/browser.mjs';
 import { inspect } from './lib/inspect.mjs';
 import { chooseFromMore } from './lib/panels.mjs';
 import { measuresFrames, portraitCamera } from './lib/portrait.mjs';
@@ -116,9 +116,8 @@ test('a large, rotated photo replaces the room, and a file that is no image is e
 
 test('the photo is back after a reload, in a browser without insertable streams as well', async () => {
   await ada.addInitScript(() => delete window.MediaStreamTrackProcessor);
-  await ada.reload();
+  await reload(ada, 'Ada');
   assertHidden(await viewer.evaluate(() => window.seen.splice(0)));
-  await join(ada, 'Ada');
   await ada.locator('[data-testid=camera][aria-busy=false]').waitFor();
   const frames = await nextFrames();
   assertHidden(frames);

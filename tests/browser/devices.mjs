@@ -62,6 +62,7 @@ test('the chosen devices are sent and remembered, and one that is gone is replac
   await sends(ada, [microphone, camera], 'label');
 
   await ada.evaluate(() => localStorage.setItem('plenary.prefs', JSON.stringify({ camera: 'unplugged' })));
+  await leave(ada);
   await ada.reload();
   await ada.getByTestId('camera-select').locator('option:checked', { hasText: first }).waitFor({ state: 'attached' });
   await ada.getByTestId('preview').locator('video').waitFor();

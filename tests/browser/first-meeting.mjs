@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
-import { eventually, join, launch, receivesMedia, until, visit } from './lib/browser.mjs';
+import { eventually, join, launch, leave, receivesMedia, until, visit } from './lib/browser.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { addInterface } from './lib/network.mjs';
 import { cardAction, isInCall, openPanel, pressShortcut, startPoll } from './lib/panels.mjs';
@@ -70,9 +70,12 @@ test('both reload, vote once, are recorded, and play the recording afterwards in
     await page.reload();
     // Firefox cuts the connections of the old page while its scripts still run, and reports that as errors.
     if (page === fox) fox.faults.length = 0;
+    await isInCall(page, 'who has reloaded');
+    await leave(page);
+    await page.getByTestId('rejoin').click();
     await page.locator('[data-testid=prejoin-agree]:checked').waitFor();
     await page.getByTestId('join').click();
-    await isInCall(page, 'who has reloaded');
+    await isInCall(page, 'who has rejoined');
     await openPolls(page);
     await (page === ada ? cardAction(ada.getByTestId('poll'), 'change-vote') : page.getByTestId('change-vote').click());
     await page.locator('[data-testid=vote] label:last-of-type input').click();

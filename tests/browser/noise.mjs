@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { eventually, hasShown, join, launch, until, visit } from './lib/browser.mjs';
+import { eventually, hasShown, join, launch, reload, until, visit } from './lib/browser.mjs';
 import { startDev } from './lib/process.mjs';
 
 const SPEECH = fileURLToPath(new URL('../../node/speech/tests/speech.opus', import.meta.url));
@@ -151,8 +151,7 @@ test('music mode sends stereo at a higher bitrate without DTX, until it is turne
 
 test("the choice survives a reload, and the browser's suppression takes over when the model doesn't load", async () => {
   await ada.route('**/*.wasm', (route) => route.fulfill({ status: 404, body: 'not found' }));
-  await ada.reload();
-  await join(ada, 'Ada');
+  await reload(ada, 'Ada');
   await hasShown(ada, 'notices', "Strong noise suppression couldn't start.");
   await sendsWith({ noiseSuppression: true, echoCancellation: false });
   assert.deepEqual([...ada.faults, ...bob.faults], []);

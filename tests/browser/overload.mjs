@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 
 import { WebSocket } from 'ws';
 
-import { eventually, hasShown, join, launch, receivesMedia, receivesVideos, visit } from './lib/browser.mjs';
+import { eventually, hasShown, join, launch, receivesMedia, receivesVideos, reload, visit } from './lib/browser.mjs';
 import { crowd } from './lib/crowd.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { inspect } from './lib/inspect.mjs';
@@ -89,8 +89,7 @@ test('a page with a part of the roster counts, hears from and finds everyone', {
     await byId(page, 'search-people').fill(`Student ${STUDENTS}`);
     await says(page, 'people-list', `Student ${STUDENTS}`);
 
-    await page.reload();
-    await join(page, name);
+    await reload(page, name);
   });
   await each(async (page, name) => {
     await counts(page, STUDENTS + 3);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
-import { join, receivesMedia, visit } from './lib/browser.mjs';
+import { join, receivesMedia, reload, visit } from './lib/browser.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { inBrowser, inNode, receives, startAll, useLiveKit } from './lib/livekit.mjs';
 import { startProxy } from './lib/proxy.mjs';
@@ -33,15 +33,14 @@ test("pages prepare at their meeting's node and join once, also after a reload",
   t.after(proxy.stop);
   const ada = await join(await visit(shared.browser, first.href, { prepare }), 'Ada');
   const fox = await visit(firefox, second.href.replace(second.origin, proxy.origin), { prepare });
-  const joinsAt = async (page, name, url) => {
-    await join(page, name);
+  const joinsAt = async (page, name, url, enter = join) => {
+    await enter(page, name);
     await Promise.all([receivesMedia(ada, 'Ada'), receivesMedia(fox, 'Fox')]);
     assert.deepEqual(await page.evaluate(() => window.joins), [{ url, isPrepared: true }]);
   };
   const forwarded = `ws://${new URL(proxy.origin).host}/node/1/ws`;
   await joinsAt(fox, 'Fox', forwarded);
-  await fox.reload();
-  await joinsAt(fox, 'Fox', forwarded);
+  await joinsAt(fox, 'Fox', forwarded, reload);
   await ada.goto(second.href);
   await joinsAt(ada, 'Ada', `ws://${first.host}/ws`);
   assert.ok((await shared.cluster.relayedBytes()) < 20_000, 'no media is relayed');

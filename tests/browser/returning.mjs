@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
-import { eventually, join, launch, leave, newPage, until } from './lib/browser.mjs';
+import { eventually, join, launch, leave, newPage, reload, until } from './lib/browser.mjs';
 import { isInCall, openActions, openPanel, say } from './lib/panels.mjs';
 import { startDev } from './lib/process.mjs';
 import { ask, post } from './lib/rest.mjs';
@@ -68,8 +68,7 @@ test('after a reload, a guest passes password, waiting room and lock as the same
   await until('the message is stored', async () => (await asHost('GET', '/chat')).messages.length === 1);
   await asHost('PATCH', '', { locked: true });
 
-  await ada.reload();
-  assert.equal(await joinAgain(ada, 'Ada'), id);
+  assert.equal(await participantOf(await reload(ada, 'Ada')), id);
   await openPanel(ada, 'chat');
   const own = await openActions(ada, 'Good morning');
   await own.getByRole('button', { name: 'Edit', exact: true }).waitFor();
@@ -119,8 +118,7 @@ test('a new tab asks who is there, and a host without an account gets their meet
   await other.getByRole('button', { name: 'Join as someone else' }).click();
   assert.equal(await other.getByTestId('name').inputValue(), '');
   const bob = await participantOf(await join(other, 'Bob'));
-  await other.reload();
-  assert.equal(await joinAgain(other, 'Bob'), bob);
+  assert.equal(await participantOf(await reload(other, 'Bob')), bob);
 
   const kim = await openTab(url, other);
   await kim.getByRole('button', { name: 'Continue as Kim' }).click();

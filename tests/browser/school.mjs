@@ -124,7 +124,6 @@ async function checkGuest({ open }, meeting, teacher, student) {
   });
 
   await guest.reload();
-  await click(guest, 'join');
   await isInCall(guest, 'the guest, after a reload,');
   await eventually('the guest sees the others', guest, () => window.plenary.debug().tiles.length === 3);
   await pressShortcut(guest, 'c');

@@ -10,7 +10,7 @@ import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { createServer as createTlsServer } from 'node:tls';
 
-import { eventually, join, newPage, signedIn, until, visit } from './lib/browser.mjs';
+import { eventually, join, newPage, reload, signedIn, until, visit } from './lib/browser.mjs';
 import { onlyCodec } from './lib/devices.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { inspect } from './lib/inspect.mjs';
@@ -228,8 +228,7 @@ test('a stream has everyone who agrees and nobody else, whatever happens to its 
   await check(bob, 'stream-question');
   await click(bob, 'stream-agree');
   await says(ada, 'stream-people', 'Bob');
-  await bob.reload();
-  await join(bob, 'Bob');
+  await reload(bob, 'Bob');
   assert.equal((await byId(bob, 'live-indicator').innerText()).trim(), 'LIVE', 'consent survives a reload');
   // Cleo speaks all the time, before and after she declines.
   const cleo = await enter('Cleo', nodes[1]);

@@ -15,6 +15,11 @@ export interface MeetingOptions {
   warmStandby?: boolean;
   /** Follow only this many participants of a large meeting: see `Meeting.limitRoster`. */
   rosterLimit?: number;
+  /**
+   * Set this if the page joins again after a reload. Unloading it then counts as a lost connection, and we keep our place
+   * for 30 seconds. `leave` and `dispose` still leave immediately.
+   */
+  rejoins?: boolean;
   /** The name and version of the application, for troubleshooting. */
   client?: ClientInfo;
   /** The `WebSocket` class of the package `ws`, for Node.js 20. */

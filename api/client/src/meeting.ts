@@ -120,6 +120,7 @@ export class Meeting extends Emitter<MeetingEvents> {
         meeting: id,
         client,
         media,
+        rejoins: options.rejoins,
         warmStandby: options.warmStandby === true,
         startWorkers: () => this.#startWorkers(),
         encryption: () => this.#encryption?.call,

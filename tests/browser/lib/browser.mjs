@@ -55,7 +55,16 @@ export async function newPage(browser, options) {
   const page = await context.newPage();
   page.faults = [];
   page.on('pageerror', (error) => page.faults.push(String(error)));
+  // The participant of a closed tab would stay as reconnecting, and show up in the next test.
+  const close = context.close.bind(context);
+  context.close = () => hangUp(page).then(() => close());
   return page;
+}
+
+/** Ends the web client's call without a click, as the back/forward cache does. The page may be closed or unresponsive. */
+function hangUp(page) {
+  const hidden = page.evaluate(() => void (window.plenary && window.dispatchEvent(new window.PageTransitionEvent('pagehide', { persisted: true }))));
+  return Promise.race([hidden.catch(() => undefined), sleep(5000, undefined, { ref: false })]);
 }
 
 /** Waits until `condition` holds in the page. */
@@ -163,6 +172,13 @@ export async function join(page, name) {
   await eventually(`the page of ${name} has prepared the join`, page, () => performance.getEntriesByName('plenary:prepared').length > 0);
   await page.getByTestId('join').click();
   await eventually(`${name} is in the call`, page, () => window.plenary?.debug().state === 'live');
+  return page;
+}
+
+/** Reloads a page that is in a call; returns when it has rejoined. */
+export async function reload(page, name) {
+  await page.reload();
+  await eventually(`${name} is back in the call`, page, () => window.plenary?.debug().state === 'live');
   return page;
 }
 

@@ -258,11 +258,11 @@ export class Connection {
     this.#starting = session;
     this.#timer.restart(session, timeoutMs);
     this.#rejection = undefined;
-    const { meeting, client, rosterLimit } = this.options;
+    const { meeting, client, rosterLimit, rejoins } = this.options;
     const published = (): TrackInfo[] => (this.credentials.isViewer ? [] : this.options.published());
     const resume = (now: MeetingAccess): ResumedSession | undefined => this.#last.resume(now.participant, published());
     try {
-      await session.start({ ...route, meeting, access, client, redirect, resume, rosterLimit }, published);
+      await session.start({ ...route, meeting, access, client, redirect, resume, rosterLimit, rejoins }, published);
     } catch (error) {
       session.dispose();
       if (prepared !== undefined) this.received.update();

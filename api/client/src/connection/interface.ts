@@ -48,4 +48,5 @@ export interface ConnectionOptions {
   participants: () => Iterable<string>;
   /** Called once for each join request. */
   rosterLimit: () => number | undefined;
+  rejoins?: boolean | undefined;
 }

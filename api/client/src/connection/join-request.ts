@@ -15,10 +15,12 @@ export interface JoinParameters {
   /** Whether a busy node may redirect us to another one. */
   redirect: boolean;
   rosterLimit: () => number | undefined;
+  /** Whether the page joins again after a reload. */
+  rejoins?: boolean | undefined;
 }
 
 export function joinRequest(
-  { meeting, client, resume, redirect, rosterLimit }: JoinParameters,
+  { meeting, client, resume, redirect, rosterLimit, rejoins }: JoinParameters,
   access: MeetingAccess,
 ): Extract<Request, { type: 'join' }> {
   const [continued, limit] = [resume(access), rosterLimit()];
@@ -31,5 +33,6 @@ export function joinRequest(
     ...(limit !== undefined && { roster_limit: limit }),
     ...(continued && { resume: continued }),
     ...(redirect && { redirect }),
+    ...(rejoins && { rejoins }),
   };
 }

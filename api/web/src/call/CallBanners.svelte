@@ -4,6 +4,7 @@
   import MismatchBanner from '../features/encryption/MismatchBanner.svelte';
   import HostPrompts from '../features/moderation/HostPrompts.svelte';
   import ConsentQuestion from '../features/recordings/ConsentQuestion.svelte';
+  import BlockedSound from './BlockedSound.svelte';
   import type { Call } from './call.svelte';
   import DeviceErrorBanner from './devices/DeviceErrorBanner.svelte';
   import ScreenErrorBanner from './devices/ScreenErrorBanner.svelte';
@@ -24,11 +25,11 @@
 {#if call.phase === 'reconnecting' || call.mediaError !== undefined}
   <ReconnectBanner
     mediaError={call.phase === 'reconnecting' ? undefined : call.mediaError}
-    waitingForHost={call.waitingFor === 'host'}
     queue={call.queue}
     onreconnect={() => call.meeting.reconnectNow()}
   />
 {/if}
+{#if call.isJoined}<BlockedSound {call} />{/if}
 <ConsentQuestion {recordings} {notices} hasLiveCaptions={captions.isLive} />
 <div role="status">
   {#if StreamPrompts}<StreamPrompts liveStream={call.liveStream} {notices} />{/if}

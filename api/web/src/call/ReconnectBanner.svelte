@@ -6,13 +6,11 @@
   interface Props {
     /** Why there is no media connection. */
     mediaError: string | undefined;
-    /** The user is back in the waiting room. */
-    waitingForHost: boolean;
     queue: QueuePlace | undefined;
     onreconnect: () => void;
   }
 
-  let { mediaError, waitingForHost, queue, onreconnect }: Props = $props();
+  let { mediaError, queue, onreconnect }: Props = $props();
 </script>
 
 <div class="banner" role="alert" data-testid="reconnecting">
@@ -25,12 +23,10 @@
       {text.connection.reconnecting}
       {#if queue.ahead}<span aria-live="off">{text.queue.ahead(queue.ahead)}</span>{/if}
     </p>
-  {:else if waitingForHost}
-    <p><strong>{text.connection.inWaitingRoom}</strong> {text.connection.waitingForHost}</p>
   {:else}
     <p><strong>{text.connection.lost}</strong> {text.connection.reconnecting}</p>
   {/if}
-  {#if mediaError === undefined && !waitingForHost && !queue}
+  {#if mediaError === undefined && !queue}
     <button type="button" class="primary" data-testid="reconnect-now" onclick={onreconnect}>
       {text.connection.reconnectNow}
     </button>

@@ -35,6 +35,7 @@ import { RecordingState } from '../features/recordings/recordings.svelte';
 import { StreamState } from '../features/streams/streams.svelte';
 import { WhiteboardState } from '../features/whiteboards/whiteboards.svelte';
 import { staySignedIn } from '../rest/activity';
+import type { InterruptedCall } from '../storage/interrupted-call';
 import { rememberSecret } from '../storage/prefs';
 import { text } from '../text';
 import { Notices } from '../ui/notices.svelte';
@@ -53,14 +54,16 @@ import { View } from './stage/view.svelte';
 
 export class Call {
   phase = $state<Phase>('idle');
-  /** The user has been admitted, and has not left. */
-  readonly isJoined = $derived(['live', 'reconnecting'].includes(this.phase));
   meetingName = $state('');
   unavailable = $state.raw<UnavailableTracks>(NONE_UNAVAILABLE);
   /** Why there is no media connection. */
   mediaError = $state<string | undefined>();
   /** Why the join is waiting, and the hosts' message to the waiting room. */
   waiting = $state.raw<Waiting | undefined>();
+  /** The user was in the call and has to wait again, usually because a host has moved them to the waiting room. */
+  readonly waitsAgain = $derived(this.phase === 'reconnecting' && this.waiting !== undefined);
+  /** The user has been admitted, and has not left. */
+  readonly isJoined = $derived(['live', 'reconnecting'].includes(this.phase) && !this.waitsAgain);
   /** Defined while a join or a reconnect waits for a busy server. */
   queue = $state.raw<QueuePlace | undefined>();
   /** Why the call ended. */
@@ -105,13 +108,20 @@ export class Call {
   readonly meeting: Meeting;
   readonly #hidden = new HiddenSlots();
   #firstFrameShown = false;
+  #entered: Pick<InterruptedCall, 'name' | 'password'> = { name: '', password: undefined };
   /** The link to pass on: the short one, once the page knows the code. */
   link = $state('');
 
   /** `link` is the meeting's URL. */
   constructor(link: string, setup: DeviceSetup, encryption: EncryptionState, api: Api, { warmStandby = false } = {}) {
     this.link = link;
-    this.meeting = new Meeting(link, { api, warmStandby, rosterLimit: ROSTER_LIMIT, client: { name: 'plenary-web' } });
+    this.meeting = new Meeting(link, {
+      api,
+      warmStandby,
+      rejoins: true,
+      rosterLimit: ROSTER_LIMIT,
+      client: { name: 'plenary-web' },
+    });
     this.roster = new Roster(this.meeting, () => [
       // Reserve "Everyone", so that a participant with that name isn't mistaken for the chat's public recipient.
       { id: EVERYONE, name: chatText.everyone },
@@ -160,6 +170,7 @@ export class Call {
 
   /** Throws a `PlenaryError` when joining fails. */
   async join(name: string, password: string | undefined): Promise<void> {
+    this.#entered = { name, password };
     this.close = undefined;
     this.devices.published = undefined;
     this.#firstFrameShown = false;
@@ -169,8 +180,20 @@ export class Call {
 
   /** Cancels a join that waits for a busy server, for a host or for the start of the meeting. */
   cancelJoin(): void {
+    if (this.waitsAgain) void this.meeting.leave();
+    else this.meeting.dispose();
     this.waiting = undefined;
-    this.meeting.dispose();
+  }
+
+  /** What the next page needs to continue after a reload. Undefined unless the user is in the call or on the way in. */
+  get interrupted(): InterruptedCall | undefined {
+    if (this.phase === 'idle' || this.phase === 'ended' || this.hasEndedIt) return undefined;
+    return {
+      name: this.roster.self?.name ?? this.#entered.name,
+      password: this.#entered.password,
+      participant: this.isJoined ? this.roster.selfId : undefined,
+      devices: this.devices.media.state,
+    };
   }
 
   get waitingFor(): WaitingFor | undefined {
@@ -273,6 +296,12 @@ export class Call {
     meeting.on('busy', ({ busy }) => (this.unavailable = { ...this.unavailable, isServerBusy: busy }));
     meeting.on('unsupported', ({ tracks }) => (this.unavailable = { ...this.unavailable, unsupported: tracks }));
     meeting.on('queue', (place) => (this.queue = place));
-    meeting.on('waiting', () => (this.waiting = meeting.waiting));
+    meeting.on('waiting', () => {
+      this.waiting = meeting.waiting;
+      if (!this.waitsAgain) return;
+      this.openDialog = this.openMenu = undefined;
+      // The waiting room has no control for a shared screen, which would reappear with the admission.
+      void this.devices.shareScreen(false);
+    });
   }
 }

@@ -2,6 +2,7 @@
 import { browserName, deviceToFollow, openDevices, type DeviceConstraints, type ProcessedTrack } from '@plenary/client';
 import { tick } from 'svelte';
 
+import type { DeviceState } from '../storage/interrupted-call';
 import { loadPrefs, savePrefs, type Prefs } from '../storage/prefs';
 import { text } from '../text';
 import { AudioProcessing } from './audio-processing.svelte';
@@ -65,11 +66,16 @@ export class LocalMedia {
     });
   }
 
-  /** Opens the devices that the user wants, with a single permission prompt. */
-  async open(): Promise<void> {
+  get state(): DeviceState {
+    const { microphoneId, cameraId } = this;
+    return { micOn: this.isOn('microphone'), cameraOn: this.isOn('camera'), microphoneId, cameraId };
+  }
+
+  /** Opens the devices that the user wants, or restores an earlier `state`, with a single permission prompt. */
+  async open(state?: DeviceState): Promise<void> {
     this.opening = true;
     this.#closed = false;
-    Object.assign(this, this.#chosen);
+    Object.assign(this, state ?? this.#chosen);
     this.cameraOn &&= !this.audioOnly;
     try {
       if (this.cameraOn) await this.#openBoth();

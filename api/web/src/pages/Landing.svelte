@@ -113,7 +113,7 @@
     <RecentMeetings />
   </main>
   <aside aria-label={text.settings.title}>
-    <LanguageChoice mayBeInCall={false} />
+    <LanguageChoice />
     <ThemeChoice />
   </aside>
   <LegalLinks />

@@ -13,6 +13,7 @@
   import { errorMessage } from '../rest/errors';
   import { invitationIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
   import { Requests } from '../rest/requests.svelte';
+  import { canResume, saveInterruptedCall, takeInterruptedCall } from '../storage/interrupted-call';
   import { loadPrefs } from '../storage/prefs';
   import { keyIn, linkWith } from '../storage/secrets';
   import { text } from '../text';
@@ -43,6 +44,9 @@
   const requests = new Requests(errorMessage);
   /** The user was in the call as a signed-in host or co-host. The call forgets this when they leave. */
   let wasHost = $state(false);
+  /** The call that a reload has interrupted, until this page has begun to rejoin it or has found that it can't. */
+  // svelte-ignore state_referenced_locally
+  let interrupted = $state.raw(takeInterruptedCall(meeting));
 
   /** Undefined until the call's code has loaded, which happens while the user looks at the preview. */
   let loaded = $state.raw<{ call: Call; CallView: typeof CallPage } | undefined>();
@@ -50,7 +54,7 @@
   /** Whether to build the call's view ahead of the join. */
   let buildsView = $state(false);
   const call = $derived(loaded?.call);
-  const mayJoin = $derived(entry.step === 'ready' && !entry.hasEnded && call?.phase !== 'ended');
+  const mayJoin = $derived(entry.step === 'ready' && !entry.hasEnded && call?.phase !== 'ended' && !call?.waitsAgain);
   const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch }) => {
     prefetch();
     // In a later task, so that the preview can start to connect first.
@@ -66,9 +70,16 @@
   });
 
   void entry.check();
+  // Before `PreJoin` is created, which would rejoin.
+  $effect.pre(() => {
+    if (interrupted === undefined || entry.step === 'checking') return;
+    const needsUser = entry.step !== 'ready' || needsSecret || !canResume(interrupted, entry.preview);
+    if (needsUser || failedToLoad || (call && call.phase !== 'idle')) interrupted = undefined;
+  });
   $effect(() => {
     // A room token loses a host's rights when its owner leaves, so only those who are signed in can end the meeting.
-    if (call?.phase === 'live') wasHost = call.meeting.joinedAsHost && entry.preview?.signedIn === true;
+    if (call?.phase === 'live')
+      wasHost = call.meeting.joinedAsHost && call.permissions.isRegularHost && entry.preview?.signedIn === true;
   });
   $effect(() => {
     if (call) call.link = linkWith(linkTo(location.origin, entry.preview?.code ?? meeting), encryption.secret);
@@ -107,10 +118,17 @@
     // `mediaDevices` is undefined on pages without HTTPS.
     const mediaDevices = navigator.mediaDevices as MediaDevices | undefined;
     mediaDevices?.addEventListener('devicechange', devicesChanged);
-    const pageHidden = (): void => call?.dispose();
+    const hasNewSecret = (): boolean =>
+      [invitationIn, userTokenIn, keyIn].some((find) => find(location.hash) !== undefined);
+    const pageHidden = ({ persisted }: PageTransitionEvent): void => {
+      // A page in the back/forward cache could wake up much later, and a new link may be that of another person.
+      if (persisted || hasNewSecret()) call?.dispose();
+      // Closing the socket would mean leaving. The browser closes it as "going away", and the node keeps our place.
+      else saveInterruptedCall(meeting, interrupted ?? call?.interrupted);
+    };
     // Reload for a link with a secret: opening one in a tab that already shows the meeting changes only the fragment.
     const hashChanged = (): void => {
-      if ([invitationIn, userTokenIn, keyIn].some((find) => find(location.hash) !== undefined)) reloadPage();
+      if (hasNewSecret()) reloadPage();
     };
     addEventListener('pagehide', pageHidden);
     addEventListener('hashchange', hashChanged);
@@ -231,7 +249,8 @@
     {api}
     {recap}
     preview={entry.preview}
-    suggestedName={entry.name}
+    {interrupted}
+    suggestedName={interrupted?.name ?? call?.roster.self?.name ?? entry.name}
     onended={missed}
   />
 {/if}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The page before a call: the user checks camera and microphone, and enters a name.
+  // The page before a call: the user checks camera and microphone, and enters a name. It is also the waiting room.
   import type { Api, MeetingPreview, PlenaryError } from '@plenary/client';
   import { onMount, tick, untrack } from 'svelte';
 
@@ -17,11 +17,13 @@
   import JoinNotice from '../features/recordings/JoinNotice.svelte';
   import { errorMessage } from '../rest/errors';
   import { signInLink } from '../rest/link';
+  import { canResume, type InterruptedCall } from '../storage/interrupted-call';
   import { savePrefs } from '../storage/prefs';
   import { text } from '../text';
   import { brand } from '../ui/brand/brand.svelte';
   import LegalLinks from '../ui/brand/LegalLinks.svelte';
   import Logo from '../ui/brand/Logo.svelte';
+  import Message from '../ui/Message.svelte';
   import { useShortcuts } from '../ui/shortcuts';
 
   interface Props {
@@ -36,19 +38,38 @@
     /** The URL of the meeting's recap. */
     recap: string;
     suggestedName: string;
+    /** The call to rejoin without a click. */
+    interrupted?: InterruptedCall | undefined;
     /** Called if the meeting ends before the user is in it. */
     onended: () => void;
   }
 
-  let { meeting, devices, encryption, call, whenLoaded, api, preview, recap, suggestedName, onended }: Props = $props();
+  let {
+    meeting,
+    devices,
+    encryption,
+    call,
+    whenLoaded,
+    api,
+    preview,
+    recap,
+    suggestedName,
+    interrupted,
+    onended,
+  }: Props = $props();
 
   /** A meeting name with more characters than this gets a smaller font. */
   const LONG_NAME = 40;
+  /** How long a rejoin waits for the devices and the prepared connection. A permission prompt must not hold it up. */
+  const RESUME_WAIT_MS = 5000;
 
   const { media } = $derived(devices);
   // svelte-ignore state_referenced_locally
   let name = $state(preview?.participant?.keepsName ? preview.participant.name : suggestedName);
-  let password = $state('');
+  // svelte-ignore state_referenced_locally
+  let password = $state(interrupted?.password ?? '');
+  // svelte-ignore state_referenced_locally
+  let isResuming = $state(interrupted !== undefined);
   // svelte-ignore state_referenced_locally
   let needsPassword = $state(preview?.needsPassword === true);
   let error = $state('');
@@ -57,10 +78,11 @@
   let settings = $state.raw<{ Dialog: typeof SettingsDialog; tab: SettingsTab } | undefined>();
   /** The user has clicked "Join" before the call's code has loaded. */
   let isEarly = $state(false);
-  const joining = $derived(isEarly || call?.phase === 'joining');
+  const waitsAgain = $derived(call?.waitsAgain === true);
+  const joining = $derived(isEarly || waitsAgain || call?.phase === 'joining');
   /** Waiting for a busy server, for admission, or for the meeting to start. */
   const isWaiting = $derived(
-    joining && (call?.queue !== undefined || (call?.waitingFor !== undefined && !call.canStart)),
+    waitsAgain || (joining && (call?.queue !== undefined || (call?.waitingFor !== undefined && !call.canStart))),
   );
   const keepsName = $derived(preview?.participant?.keepsName === true);
   const listenOnly = $derived(media.camera === undefined && media.microphone === undefined && !media.opening);
@@ -80,29 +102,44 @@
   // Focus the heading while waiting, because the field and the button are hidden.
   $effect(() => waitingHeading?.focus());
 
+  $effect(() => {
+    if (isWaiting) isResuming = false;
+  });
+
   // A host doesn't wait for the start, but starts the meeting.
-  const starts = $derived(joining && call?.canStart === true);
+  const starts = $derived(joining && !waitsAgain && call?.canStart === true);
   $effect(() => {
     if (starts) untrack(() => void startMeeting());
   });
 
-  onMount(async () => {
+  async function prepare(): Promise<void> {
     performance.clearMarks('plenary:prepared');
     const loaded = await whenLoaded.catch(() => undefined);
     // The library gets the secret of an encrypted meeting only with the join.
     if (preview?.e2ee !== true) await loaded?.meeting.prepare({ streams: true });
     performance.mark('plenary:prepared');
-  });
+  }
 
   onMount(() => {
+    // The devices stay as they were in the call, in which a host may have turned them off.
+    if (waitsAgain) return;
     // If the name is known, focus "Join": the user only has to press Enter, and the shortcuts work.
     const field = name === '' ? nameField : passwordField;
     (field ?? joinButton)?.focus({ focusVisible: field !== undefined } as FocusOptions);
-    void media.open();
+    const ready = Promise.allSettled([prepare(), media.open(interrupted?.devices)]);
+    if (isResuming) void resume(ready);
   });
 
-  async function join(event: SubmitEvent): Promise<void> {
-    event.preventDefault();
+  async function resume(ready: Promise<unknown>): Promise<void> {
+    await whenLoaded.catch(() => undefined);
+    await Promise.race([ready, new Promise((resolve) => setTimeout(resolve, RESUME_WAIT_MS))]);
+    // Check again, because the call's code may have taken long to load.
+    if (interrupted && canResume(interrupted, preview)) await join();
+    isResuming = false;
+  }
+
+  async function join(event?: SubmitEvent): Promise<void> {
+    event?.preventDefault();
     if (joining) return;
     performance.mark('plenary:click-join');
     error = '';
@@ -122,6 +159,7 @@
       if (wrongPassword && password === '') error = text.prejoin.passwordNeeded;
       else error = code === 'ACCESS_DENIED' && call?.waitingFor === 'host' ? text.prejoin.denied : errorMessage(cause);
       needsPassword ||= wrongPassword;
+      isResuming = false;
       await tick();
       if (wrongPassword) passwordField?.focus();
     }
@@ -167,118 +205,124 @@
   );
 </script>
 
-<svelte:head><title>{brand.title(preview?.name)}</title></svelte:head>
+<svelte:head>
+  {#if !isResuming}<title>{brand.title(preview?.name)}</title>{/if}
+</svelte:head>
 
-<div class="page page-frame">
-  <header><Logo isLink={!joining} /></header>
-  <main>
-    <section class="preview" aria-label={text.prejoin.preview}>
-      <Preview
-        {devices}
-        {name}
-        ontogglemic={toggleMic}
-        ontogglecamera={toggleCamera}
-        onsettings={(tab) => void openSettings(tab)}
-      />
-      {#if media.cameraError && media.cameraOn}
-        <DeviceErrorNotice error={media.cameraError} onretry={() => void media.setCamera(true)} />
-      {/if}
-      {#if media.microphoneError}
-        <DeviceErrorNotice error={media.microphoneError} onretry={() => void media.setMic(true)} />
-      {/if}
-    </section>
-    <section class="devices loose-stack" aria-label={text.prejoin.devices}>
-      <DeviceSelect {media} kind="camera" />
-      <div class="microphone small-stack">
-        <DeviceSelect {media} kind="microphone" />
-        {#if media.microphone}
-          <LevelMeter track={media.microphone} onsilence={(now) => (silent = now)} />
-          <p class="hint">{silent ? text.prejoin.micSilent : media.micOn ? '' : text.prejoin.micMuted}</p>
-        {/if}
-      </div>
-    </section>
-    <form onsubmit={join}>
-      <div hidden={isWaiting}>
-        <h1 class:is-long={(preview?.name?.length ?? 0) > LONG_NAME}>
-          <bdi>{preview?.name ?? text.prejoin.title}</bdi>
-        </h1>
-        {#if preview && !isWaiting}<MeetingFacts {preview} {recap} />{/if}
-        <p class="quiet">{listenOnly ? text.prejoin.listenOnly : text.prejoin.private}</p>
-      </div>
-      <label class="field" hidden={isWaiting}>
-        <span>{text.profile.name}</span>
-        <input
-          bind:this={nameField}
-          bind:value={name}
-          name="name"
-          autocomplete="name"
-          maxlength="80"
-          placeholder={text.profile.namePlaceholder}
-          readonly={keepsName}
-          aria-describedby={keepsName ? 'name-hint' : undefined}
-          data-testid="name"
+{#if isResuming}<Message title={text.connection.reconnecting} details={preview?.name ?? ''} />{:else}
+  <div class="page page-frame">
+    <header><Logo isLink={!joining} /></header>
+    <main>
+      <section class="preview" aria-label={text.prejoin.preview}>
+        <Preview
+          {devices}
+          {name}
+          ontogglemic={toggleMic}
+          ontogglecamera={toggleCamera}
+          onsettings={(tab) => void openSettings(tab)}
         />
-      </label>
-      {#if keepsName && !isWaiting}<p id="name-hint" class="field-hint">{text.prejoin.keepsName}</p>{/if}
-      {#if needsPassword && !isWaiting}
-        <label class="field">
-          <span>{text.prejoin.password}</span>
+        {#if media.cameraError && media.cameraOn}
+          <DeviceErrorNotice error={media.cameraError} onretry={() => void media.setCamera(true)} />
+        {/if}
+        {#if media.microphoneError}
+          <DeviceErrorNotice error={media.microphoneError} onretry={() => void media.setMic(true)} />
+        {/if}
+      </section>
+      <section class="devices loose-stack" aria-label={text.prejoin.devices}>
+        <DeviceSelect {media} kind="camera" />
+        <div class="microphone small-stack">
+          <DeviceSelect {media} kind="microphone" />
+          {#if media.microphone}
+            <LevelMeter track={media.microphone} onsilence={(now) => (silent = now)} />
+            <p class="hint">{silent ? text.prejoin.micSilent : media.micOn ? '' : text.prejoin.micMuted}</p>
+          {/if}
+        </div>
+      </section>
+      <form onsubmit={join}>
+        <div hidden={isWaiting}>
+          <h1 class:is-long={(preview?.name?.length ?? 0) > LONG_NAME}>
+            <bdi>{preview?.name ?? text.prejoin.title}</bdi>
+          </h1>
+          {#if preview && !isWaiting}<MeetingFacts {preview} {recap} />{/if}
+          <p class="quiet">{listenOnly ? text.prejoin.listenOnly : text.prejoin.private}</p>
+        </div>
+        <label class="field" hidden={isWaiting}>
+          <span>{text.profile.name}</span>
           <input
-            bind:this={passwordField}
-            bind:value={password}
-            type="password"
-            autocomplete="off"
-            data-testid="password"
+            bind:this={nameField}
+            bind:value={name}
+            name="name"
+            autocomplete="name"
+            maxlength="80"
+            placeholder={text.profile.namePlaceholder}
+            readonly={keepsName}
+            aria-describedby={keepsName ? 'name-hint' : undefined}
+            data-testid="name"
           />
         </label>
-        {#if preview?.signedIn !== true}<a href={signInLink()} data-testid="sign-in">
-            {text.prejoin.invitedSignIn}
-          </a>{/if}
-      {/if}
-      {#if !joining}<EncryptionNotice {encryption} isSetUp={preview?.e2ee !== false} />{/if}
-      <JoinNotice recordings={call?.recordings} {meeting} {api} />
-      {#if call && isWaiting}
-        {#if call.queue}
-          <div role="status" data-testid="queued">
-            <h1 bind:this={waitingHeading} tabindex="-1">{text.queue.busy}</h1>
-            <p class="quiet">{text.queue.joinsSoon}</p>
-            <!-- The number changes too often to be announced. -->
-            {#if call.queue.ahead}<p class="quiet" aria-live="off">{text.queue.ahead(call.queue.ahead)}</p>{/if}
-          </div>
-        {:else}
-          <div role="status" data-testid="waiting">
-            <h1 bind:this={waitingHeading} tabindex="-1">
-              {call.waitingFor === 'host'
-                ? text.prejoin.waitingForHost(call.waiting?.hosts ?? [])
-                : text.prejoin.waitingForStart}
-            </h1>
-          </div>
+        {#if keepsName && !isWaiting}<p id="name-hint" class="field-hint">{text.prejoin.keepsName}</p>{/if}
+        {#if needsPassword && !isWaiting}
+          <label class="field">
+            <span>{text.prejoin.password}</span>
+            <input
+              bind:this={passwordField}
+              bind:value={password}
+              type="password"
+              autocomplete="off"
+              data-testid="password"
+            />
+          </label>
+          {#if preview?.signedIn !== true}<a href={signInLink()} data-testid="sign-in">
+              {text.prejoin.invitedSignIn}
+            </a>{/if}
         {/if}
-        {#if preview}
-          <div>
-            {#if preview.name !== undefined}<p class="name">{preview.name}</p>{/if}
-            <MeetingFacts {preview} />
-          </div>
+        {#if !joining}<EncryptionNotice {encryption} isSetUp={preview?.e2ee !== false} />{/if}
+        <!-- An answer from before the call must not replace one that was given in it. -->
+        {#if !waitsAgain}<JoinNotice recordings={call?.recordings} {meeting} {api} />{/if}
+        {#if call && isWaiting}
+          {#if call.queue}
+            <div role="status" data-testid="queued">
+              <h1 bind:this={waitingHeading} tabindex="-1">{text.queue.busy}</h1>
+              <p class="quiet">{text.queue.joinsSoon}</p>
+              <!-- The number changes too often to be announced. -->
+              {#if call.queue.ahead}<p class="quiet" aria-live="off">{text.queue.ahead(call.queue.ahead)}</p>{/if}
+            </div>
+          {:else}
+            <div role="status" data-testid="waiting">
+              <h1 bind:this={waitingHeading} tabindex="-1">
+                {call.waitingFor === 'host'
+                  ? text.prejoin.waitingForHost(call.waiting?.hosts ?? [])
+                  : text.prejoin.waitingForStart}
+              </h1>
+              {#if waitsAgain && call.waitingFor === 'host'}<p class="quiet">{text.connection.inWaitingRoom}</p>{/if}
+            </div>
+          {/if}
+          {#if preview}
+            <div>
+              {#if preview.name !== undefined}<p class="name">{preview.name}</p>{/if}
+              <MeetingFacts {preview} />
+            </div>
+          {/if}
+          {#if call.waiting?.message}
+            <figure class="outlined" role="status" data-testid="waiting-message">
+              <blockquote>{call.waiting.message.text}</blockquote>
+              <figcaption class="panel-hint">{call.waiting.message.name}</figcaption>
+            </figure>
+          {/if}
+          <button type="button" class="button plain" data-testid="stop-waiting" onclick={() => call.cancelJoin()}>
+            {text.prejoin.cancel}
+          </button>
         {/if}
-        {#if call.waiting?.message}
-          <figure class="outlined" role="status" data-testid="waiting-message">
-            <blockquote>{call.waiting.message.text}</blockquote>
-            <figcaption class="panel-hint">{call.waiting.message.name}</figcaption>
-          </figure>
-        {/if}
-        <button type="button" class="button plain" data-testid="stop-waiting" onclick={() => call.cancelJoin()}>
-          {text.prejoin.cancel}
+        <button bind:this={joinButton} class="button" hidden={isWaiting} disabled={joining} data-testid="join">
+          {joining ? text.prejoin.joining : action}
         </button>
-      {/if}
-      <button bind:this={joinButton} class="button" hidden={isWaiting} disabled={joining} data-testid="join">
-        {joining ? text.prejoin.joining : action}
-      </button>
-      {#if error !== ''}<p class="error-text" role="alert" data-testid="error">{error}</p>{/if}
-    </form>
-  </main>
-  <LegalLinks />
-  {#if settings}<settings.Dialog {devices} tab={settings.tab} onclose={() => (settings = undefined)} />{/if}
-</div>
+        {#if error !== ''}<p class="error-text" role="alert" data-testid="error">{error}</p>{/if}
+      </form>
+    </main>
+    <LegalLinks />
+    {#if settings}<settings.Dialog {devices} tab={settings.tab} onclose={() => (settings = undefined)} />{/if}
+  </div>
+{/if}
 
 <style>
   main {

@@ -12,8 +12,6 @@
   import LanguageSelect from './LanguageSelect.svelte';
   import { reloadPage } from './reload';
 
-  let { mayBeInCall = true }: { mayBeInCall?: boolean } = $props();
-
   const words = text.appearance;
 
   let chosen = $state(chosenLanguage(loadPrefs().language));
@@ -43,7 +41,7 @@
 <div class="choice small-stack">
   <LanguageSelect bind:value={() => chosen, choose} testid="language-choice" />
   <p class="quiet" role="status" class:visually-hidden={!needsReload}>
-    {#if needsReload}{mayBeInCall ? words.afterRejoin : words.afterReload}{/if}
+    {#if needsReload}{words.afterReload}{/if}
   </p>
   {#if needsReload}
     <button

@@ -1,0 +1,46 @@
+// Carries a call across a reload of its page.
+import type { MeetingPreview } from '@plenary/client';
+
+import { inTab } from './store';
+
+export interface DeviceState {
+  micOn: boolean;
+  cameraOn: boolean;
+  microphoneId: string;
+  cameraId: string;
+}
+
+export interface InterruptedCall {
+  name: string;
+  password: string | undefined;
+  /** Undefined if the user was still waiting to get in. */
+  participant: string | undefined;
+  devices: DeviceState;
+}
+
+const KEY = 'plenary.call.';
+/** After a longer reload, the user may have walked away. */
+const MAX_RELOAD_MS = 60_000;
+/** Browsers round their clocks. */
+const TOLERANCE_MS = 1000;
+
+/** Call this only as the page unloads, so that a duplicated tab finds nothing. */
+export function saveInterruptedCall(meeting: string, call: InterruptedCall | undefined): void {
+  if (call) inTab.setJson(KEY + meeting, { call, savedAt: Date.now() });
+}
+
+/** Clears the saved call, and returns it if the reload that led to this page has interrupted it. */
+export function takeInterruptedCall(meeting: string): InterruptedCall | undefined {
+  const saved = inTab.getJson(KEY + meeting) as { call: InterruptedCall; savedAt: number } | undefined;
+  inTab.set(KEY + meeting, undefined);
+  const [navigation] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[];
+  if (saved === undefined || navigation?.type !== 'reload') return undefined;
+  // Browsers can report a restored tab as a reload, but only a real reload begins before the old page unloads.
+  return Math.abs(Date.now() - saved.savedAt) < performance.now() + TOLERANCE_MS ? saved.call : undefined;
+}
+
+/** Whether the page may join without a click. It must neither join as someone else, nor start the meeting again. */
+export function canResume({ participant }: InterruptedCall, preview: MeetingPreview | undefined): boolean {
+  if (preview === undefined || preview.hasEnded || performance.now() > MAX_RELOAD_MS) return false;
+  return participant === undefined || (preview.isLive && preview.participant?.id === participant);
+}
