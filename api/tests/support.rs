@@ -300,7 +300,7 @@ impl World {
             picture: Some(format!("https://example.org/{user}.jpg")),
         };
         let lifetime = Duration::from_mins(5);
-        self.tokens.issue_user(&user, Clock::system().now(), lifetime).expect("a token")
+        self.tokens.issue_user(&user, Clock::system().now().max(self.services.clock.now()), lifetime).expect("a token")
     }
 
     /// Sends a request and returns the response before its body is complete. Reading the body fails if the response

@@ -196,6 +196,10 @@ def account():
     return made, {"email": email, "password": "correct horse"}
 
 
+def user():
+    return {"user_id": account()[0]["user_id"]}
+
+
 def accepted():
     return {}, {"invitation": invitation(f"{next(names)}@example.org"), "name": "Bob", "password": "correct horse"}
 
@@ -305,6 +309,9 @@ GOOD = {
     "POST /api/accounts/{user_id}/reset-link": lambda: ({"user_id": account()[0]["user_id"]}, None),
     "POST /api/users/{user_id}/disable": lambda: ({"user_id": account()[0]["user_id"]}, None),
     "POST /api/users/{user_id}/enable": lambda: ({"user_id": account()[0]["user_id"]}, None),
+    "POST /api/meeting/{meeting_id}/transfer": lambda: ({"meeting_id": planned()}, user()),
+    "POST /api/users/{user_id}/transfer": lambda: (user(), user()),
+    "POST /api/users/{user_id}/link": lambda: (user(), user()),
     "PATCH /api/me": lambda: ({}, {"timezone": "Europe/Berlin"}),
     "DELETE /api/accounts/{user_id}": lambda: ({"user_id": account()[0]["user_id"]}, None),
     "POST /api/meeting/{meeting_id}/chat": lambda: (live()[0], {"message": "Good morning"}),

@@ -18,7 +18,7 @@ async fn get(world: &World, user: &str, path: &str) -> Value {
 /// The status of a request that only hosts and co-hosts can make.
 async fn hosts(world: &World, user: &str, meeting: &str) -> u16 {
     world
-        .ask("GET", &format!("/api/meeting/{meeting}/attendance"), Some(&world.token(user)), None)
+        .ask("GET", &format!("/api/meeting/{meeting}/invitation-link"), Some(&world.token(user)), None)
         .await
         .status
         .as_u16()

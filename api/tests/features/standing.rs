@@ -195,3 +195,13 @@ async fn a_viewer_needs_the_password_once_their_invitation_is_withdrawn() {
     lesson.host("PATCH", "", json!({"participants": []})).await;
     assert_eq!(lesson.signal(&watching).await.1["type"], "error");
 }
+
+#[tokio::test]
+async fn a_user_needs_the_password_again_only_after_leaving() {
+    let lesson = Lesson::new(json!({})).await;
+    lesson.enter("eve").await;
+    lesson.host("PATCH", "", json!({"meeting_password": "1234"})).await;
+    lesson.enter("eve").await;
+    lesson.leave("eve").await;
+    assert_eq!(lesson.ask("eve", "POST", "/join", json!({})).await.code(), "INVALID_MEETING_PASSWORD");
+}

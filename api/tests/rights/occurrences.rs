@@ -101,7 +101,7 @@ async fn stand_ins_moderate_the_live_occurrence_only() {
             }
             scene.ask(&world, "attendee", "POST", "pause", json!({})).await;
         }
-        scene.ask(&world, "stand_in", "POST", "end", json!({})).await;
+        scene.ask(&world, if is_promoted { "stand_in" } else { "host" }, "POST", "end", json!({})).await;
         assert_eq!(status("POST", "start", json!({})).await, StatusCode::FORBIDDEN);
     }
 }

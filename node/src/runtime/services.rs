@@ -25,6 +25,7 @@ use crate::features::archives::Archiver;
 #[cfg(feature = "speech")]
 use crate::features::captions::{Captioner, Model};
 use crate::features::mail::Mailer;
+use crate::features::meetings;
 use crate::features::privacy::{occurrences, retention, time_jump};
 use crate::features::quality::live::LiveQuality;
 use crate::features::quality::monitor::QualityMonitor;
@@ -313,7 +314,7 @@ impl Parts {
         tasks.spawn("signing secrets", |cancelled| signing_secrets::migrate(self.directory(), secrets, cancelled));
         tasks.spawn("time jumps", |cancelled| time_jump::log(self.directory(), self.raft.agreed_clock(), cancelled));
         tasks.spawn("deserted meetings", |cancelled| {
-            crate::features::meetings::run(self.directory(), self.raft.agreed_clock(), cancelled)
+            meetings::run(self.directory(), self.raft.agreed_clock(), cancelled)
         });
         // These also run without the operator's periods, because a tenant's policy can have its own.
         let (clock, period) = (self.raft.agreed_clock(), self.config.retention.meeting_period());

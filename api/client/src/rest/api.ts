@@ -35,7 +35,8 @@ export interface MeetingPreview {
   /** We are signed in, or have a valid rejoin token. */
   isKnown: boolean;
   /** Our participant in the meeting, with their recording consent. With `keepsName`, a join ignores a new name. */
-  participant: { id: string; name: string; consent: ConsentName | undefined; keepsName?: true } | undefined;
+  participant:
+    { id: string; name: string; consent: ConsentName | undefined; keepsName?: true; wasRemoved?: true } | undefined;
   /** The short code to pass on. */
   code: string | undefined;
   /** We can't join without signing in. */
@@ -310,11 +311,17 @@ export class Api {
   async preview(meeting: string, rejoinToken?: string): Promise<MeetingPreview> {
     const path = pathInMeeting(meeting, 'preview');
     const data: Received<Rest.MeetingPreview> = await this.#beforeJoining('GET', path, {}, { rejoinToken });
-    const { id, name = '', consent, keeps_name: keepsName } = data.participant ?? {};
+    const { id, name = '', consent, keeps_name: keepsName, was_removed: wasRemoved } = data.participant ?? {};
     const participant =
       id === undefined
         ? undefined
-        : { id, name, consent: consent ?? undefined, ...(keepsName === true && { keepsName }) };
+        : {
+            id,
+            name,
+            consent: consent ?? undefined,
+            ...(keepsName === true && { keepsName }),
+            ...(wasRemoved === true && { wasRemoved }),
+          };
     return {
       hasEnded: data.has_ended === true,
       signedIn: data.signed_in === true,

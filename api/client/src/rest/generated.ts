@@ -2,20 +2,7 @@
 import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SourceName, StreamInfo, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
 
 /** The `data` of each route's response. `{}` stands for a path parameter. */
-export interface ListedStream {
-  has_link: boolean;
-  id: string;
-  meeting_id: string;
-  meeting_name: string;
-  started_at: string;
-  started_by: string | null;
-  started_by_name: string | null;
-  targets: string[];
-}
-
 export interface Routes {
-  'GET api/streams': ListedStream[];
-  'POST api/users/{}/transfer': { transferred: number };
   "GET api/accounts": Account[] & { next_cursor?: string };
   "DELETE api/accounts/{}": Revocations;
   "PATCH api/accounts/{}": Account;
@@ -189,6 +176,7 @@ export interface Routes {
   "POST api/meeting/{}/stream/stop": Streaming;
   "POST api/meeting/{}/stream/targets": Streaming;
   "DELETE api/meeting/{}/stream/targets/{}": Streaming;
+  "POST api/meeting/{}/transfer": TransferredMeeting;
   "GET api/meeting/{}/waiting-room": WaitingRoom;
   "POST api/meeting/{}/waiting-room/admit": AffectedParticipants;
   "POST api/meeting/{}/waiting-room/admit-all": AffectedParticipants;
@@ -216,12 +204,15 @@ export interface Routes {
   "GET api/recordings": ListedRecording[] & { next_cursor?: string };
   "GET api/retention/preview": RetentionPreview;
   "GET api/secrets/unattributed": UnattributedSecret[];
+  "GET api/streams": ListedStream[];
   "GET api/usage": TenantUsage;
   "GET api/usage/meetings": MeetingUsage[] & { next_cursor?: string };
   "GET api/usage/users": UserUsage[] & { next_cursor?: string };
   "GET api/users": TenantUsers & { next_cursor?: string };
   "POST api/users/{}/disable": Revocations;
   "POST api/users/{}/enable": null;
+  "POST api/users/{}/link": LinkedUser;
+  "POST api/users/{}/transfer": TransferredMeetings;
   "GET api/webhooks": Webhook[];
   "POST api/webhooks": WebhookWithSecret | null;
   "DELETE api/webhooks/{}": null;
@@ -348,6 +339,8 @@ export interface AuditEntry {
   name: string | null;
   /** The affected participants. */
   participant_ids: string[];
+  /** The user to whom meetings were handed over. */
+  recipient?: string;
   revision: number;
   sequence: number;
   timestamp: string;
@@ -1062,6 +1055,11 @@ export interface LegalLink {
   url: string;
 }
 
+/** The user who continues. */
+export interface LinkedUser {
+  user_id: string;
+}
+
 /** An API key in a list, with the names of the users that it refers to. */
 export interface ListedApiKey {
   created_at: string;
@@ -1093,6 +1091,8 @@ export interface ListedAuditEntry {
   name: string | null;
   /** The affected participants. */
   participant_ids: string[];
+  /** The user to whom meetings were handed over. */
+  recipient?: string;
   revision: number;
   sequence: number;
   timestamp: string;
@@ -1141,6 +1141,21 @@ export interface ListedRecording {
   started_at: string;
   status: RecordingState;
   type: RecordingType;
+}
+
+/** A running stream, without its watch link and stream keys. */
+export interface ListedStream {
+  /** Whether the meeting has a watch link. */
+  has_link: boolean;
+  id: string;
+  meeting_id: string;
+  meeting_name: string;
+  started_at: string;
+  /** `null` for an anonymous guest. */
+  started_by: string | null;
+  started_by_name: string | null;
+  /** The RTMP servers. */
+  targets: string[];
 }
 
 /** A key for LiveKit's SDKs. */
@@ -1374,7 +1389,6 @@ export interface MeetingPolls {
 }
 
 export interface MeetingPreview {
-  streaming: boolean;
   /** The short code to pass on. For a visit to a personal room, it is the room's code. */
   code: string;
   /** The meeting is end-to-end encrypted: the caller needs its key or passphrase, which the server does not have. */
@@ -1402,6 +1416,8 @@ export interface MeetingPreview {
   signed_in: boolean;
   /** The planned start; for a series, that of the current or the next occurrence. */
   start_time: string | null;
+  /** Present, and `true`, while the meeting is streamed. Only those who agree are in the stream. */
+  streaming?: boolean;
 }
 
 export interface MeetingQuestions {
@@ -1580,6 +1596,8 @@ export interface OwnParticipant {
   /** The participant may not rename themselves, so a join keeps `name`. */
   keeps_name?: boolean;
   name: string;
+  /** A host has removed the participant, so a page should not join again by itself. */
+  was_removed?: boolean;
 }
 
 /** What a policy means for one person. */
@@ -1595,7 +1613,7 @@ export interface OwnPolicy {
   rights: Right[];
 }
 
-/** A member of a meeting. Callers with a room token do not see the user ids and email addresses of others. */
+/** A member of a meeting. Guests and callers with a room token do not see the user ids and email addresses of others. */
 export interface Participant {
   added_at: string;
   email: string | null;
@@ -1605,6 +1623,8 @@ export interface Participant {
   left_at: string | null;
   media_status: MediaStatus;
   name: string;
+  /** Present for an encoder or a player: the user whose token it has joined with. */
+  owner_id?: string;
   role: RoleName;
   status: ParticipantState;
   /** Present, and `true`, for a guest: neither the organisation nor an application vouches for the name. */
@@ -1657,6 +1677,8 @@ export interface Participation {
   media_status: MediaStatus;
   meeting_id: string;
   name: string;
+  /** Present for an encoder or a player: the user whose token it has joined with. */
+  owner_id?: string;
   role: RoleName;
   status: ParticipantState;
   /** Present, and `true`, for a guest: neither the organisation nor an application vouches for the name. */
@@ -1758,6 +1780,8 @@ export interface Policy {
   guests: Right[];
   /** The time without activity after which a sign-in expires. */
   idle_minutes: number | null;
+  /** Whether the lists of rights decide about `search_users` and `erase_self`. Otherwise, everyone has both. */
+  lists_account_rights?: boolean;
   /** The defaults that hosts can't loosen. */
   locked: LockableSetting[];
   meeting_defaults: MeetingDefaults;
@@ -2324,7 +2348,7 @@ export interface Revocations {
   withdrawn_shares?: WithdrawnShare[];
 }
 
-/** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. - `stream`: Stream meetings live. */
+/** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. - `stream`: Stream meetings live. - `search_users`: Search the names and addresses of the tenant's users. Guests never can. - `erase_self`: Erase one's own account and data. */
 export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt' | 'stream' | 'search_users' | 'erase_self';
 
 export type RoleName = 'host' | 'co_host' | 'presenter' | 'attendee';
@@ -2491,6 +2515,8 @@ export interface SignInTest {
 export interface SignedOut {
   /** After a single sign-on: the page that signs the user out at the provider too, if it has one. */
   provider_url: string | null;
+  /** Present if the token comes from no sign-in, or if the cluster could not store the end of the session. */
+  token_stays_valid?: boolean;
 }
 
 /** Why an import skips a row. `inactive`: the file says that the person is suspended or has left. `no_email`: the row has no address. `guest_without_email`: it has only the sign-in name of a guest in Microsoft 365. */
@@ -2700,6 +2726,17 @@ export interface TranscriptLine {
   text: string;
   /** Present, and `true`, if the speaker is a guest. */
   unverified?: boolean;
+}
+
+/** A meeting and its new owner. */
+export interface TransferredMeeting {
+  meeting_id: string;
+  user_id: string;
+}
+
+export interface TransferredMeetings {
+  /** The number of meetings. A series counts once. */
+  transferred: number;
 }
 
 export interface TransportOptions {

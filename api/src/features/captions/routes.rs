@@ -32,11 +32,13 @@ pub(crate) fn endpoints() -> [Endpoint; 6] {
     const PERMISSION: &str = "/api/meeting/{meeting_id}/participants/{participant_id}/captions";
     let (take_part, moderate) = (Access::Member(Action::TakePart), Access::Member(Action::ModeratePeople));
     [
-        Endpoint::get(CAPTIONS, "List or search captions", take_part, list).query(read_search).description(
-            "Ordered by `start`. Hosts and co-hosts see all captions. Other participants see the captions \
+        Endpoint::get(CAPTIONS, "List or search captions", Access::Member(Action::ViewRecordings), list)
+            .query(read_search)
+            .description(
+                "Ordered by `start`. Hosts and co-hosts see all captions. Other participants see the captions \
                     from a room for the time that they were in it. After the meeting, that excludes the time of \
                     recordings that are for hosts only.",
-        ),
+            ),
         Endpoint::post(CAPTIONS, "Write captions", take_part, write).body(read_lines).description(
             "Hosts, co-hosts and participants with the caption permission can write captions while the \
                     meeting is live. An `interim` line is shown immediately and is not stored; the same participant's \

@@ -17,7 +17,7 @@ use plenary_protocol::ConsentName;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::rejoin::{Joiner, standing_of_joiner};
+use super::rejoin::{Joiner, is_back, standing_of_joiner};
 use crate::app::App;
 use crate::auth::{MeetingCode, User};
 use crate::features::recordings::summary::consent_name;
@@ -82,6 +82,9 @@ pub(crate) struct OwnParticipant {
     /// The participant may not rename themselves, so a join keeps `name`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     keeps_name: bool,
+    /// A host has removed the participant, so a page should not join again by itself.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    was_removed: bool,
 }
 
 pub(super) async fn read(
@@ -118,7 +121,13 @@ pub(super) async fn read(
         is_host: visitor.is_host,
         participant: record.map(|own| {
             let consent = state.consent(id, own.id).map(|consent| consent_name(consent.answer));
-            OwnParticipant { id: own.id, name: own.name.clone(), consent, keeps_name: meeting.keeps_name_of(own) }
+            OwnParticipant {
+                id: own.id,
+                name: own.name.clone(),
+                consent,
+                keeps_name: meeting.keeps_name_of(own),
+                was_removed: own.was_removed,
+            }
         }),
         code: app.codes.for_sharing(&state, meeting),
         needs_account: visitor.needs_account,
@@ -156,7 +165,7 @@ struct Visitor {
 
 impl Visitor {
     fn new(meeting: &Meeting, joiner: &Joiner, standing: &Standing<'_>) -> Self {
-        let is_back = joiner.rejoin().is_some() && standing.was_admitted();
+        let is_back = is_back(standing, joiner.rejoin());
         let needs_account = !is_back && standing.needs_account();
         let needs_password = !is_back && !needs_account && standing.needs_password();
         let has_attended = standing.record().is_some_and(|record| record.joined_at.is_some());

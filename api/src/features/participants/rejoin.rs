@@ -108,3 +108,9 @@ pub(super) fn standing_of_joiner<'s>(
     let record = rejoin.and_then(|rejoin| state.participant(meeting.id, rejoin.participant));
     record.map_or_else(|| state.anonymous_standing(meeting), |record| state.standing_of(meeting, record))
 }
+
+/// Whether a join continues an admission, and so needs neither an account nor the password. A user whose page reloads
+/// has no rejoin token, but is still inside.
+pub(super) fn is_back(standing: &Standing<'_>, rejoin: Option<&Rejoin>) -> bool {
+    (rejoin.is_some() || standing.place() == Place::Inside) && standing.was_admitted()
+}

@@ -108,7 +108,7 @@ export class Call {
   readonly meeting: Meeting;
   readonly #hidden = new HiddenSlots();
   #firstFrameShown = false;
-  #entered: Pick<InterruptedCall, 'name' | 'password'> = { name: '', password: undefined };
+  #enteredName = '';
   /** The link to pass on: the short one, once the page knows the code. */
   link = $state('');
 
@@ -170,7 +170,7 @@ export class Call {
 
   /** Throws a `PlenaryError` when joining fails. */
   async join(name: string, password: string | undefined): Promise<void> {
-    this.#entered = { name, password };
+    this.#enteredName = name;
     this.close = undefined;
     this.devices.published = undefined;
     this.#firstFrameShown = false;
@@ -189,9 +189,8 @@ export class Call {
   get interrupted(): InterruptedCall | undefined {
     if (this.phase === 'idle' || this.phase === 'ended' || this.hasEndedIt) return undefined;
     return {
-      name: this.roster.self?.name ?? this.#entered.name,
-      password: this.#entered.password,
-      participant: this.isJoined ? this.roster.selfId : undefined,
+      name: this.roster.self?.name ?? this.#enteredName,
+      participant: this.isJoined || this.waitsAgain ? this.roster.selfId : undefined,
       devices: this.devices.media.state,
     };
   }

@@ -249,7 +249,7 @@
     {api}
     {recap}
     preview={entry.preview}
-    {interrupted}
+    bind:interrupted
     suggestedName={interrupted?.name ?? call?.roster.self?.name ?? entry.name}
     onended={missed}
   />

@@ -54,7 +54,7 @@
     preview,
     recap,
     suggestedName,
-    interrupted,
+    interrupted = $bindable(),
     onended,
   }: Props = $props();
 
@@ -66,8 +66,7 @@
   const { media } = $derived(devices);
   // svelte-ignore state_referenced_locally
   let name = $state(preview?.participant?.keepsName ? preview.participant.name : suggestedName);
-  // svelte-ignore state_referenced_locally
-  let password = $state(interrupted?.password ?? '');
+  let password = $state('');
   // svelte-ignore state_referenced_locally
   let isResuming = $state(interrupted !== undefined);
   // svelte-ignore state_referenced_locally
@@ -135,7 +134,7 @@
     await Promise.race([ready, new Promise((resolve) => setTimeout(resolve, RESUME_WAIT_MS))]);
     // Check again, because the call's code may have taken long to load.
     if (interrupted && canResume(interrupted, preview)) await join();
-    isResuming = false;
+    [interrupted, isResuming] = [undefined, false];
   }
 
   async function join(event?: SubmitEvent): Promise<void> {
@@ -198,10 +197,14 @@
     void media.setCamera(cameraOn);
   }
   onMount(() =>
-    useShortcuts(() => [
-      { keys: ['M', 'Ctrl+D'], label: text.shortcuts.toggleMic, run: toggleMic },
-      { keys: ['V', 'Ctrl+E'], label: text.shortcuts.toggleCamera, run: toggleCamera },
-    ]),
+    useShortcuts(() =>
+      isResuming
+        ? []
+        : [
+            { keys: ['M', 'Ctrl+D'], label: text.shortcuts.toggleMic, run: toggleMic },
+            { keys: ['V', 'Ctrl+E'], label: text.shortcuts.toggleCamera, run: toggleCamera },
+          ],
+    ),
   );
 </script>
 

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { canResume, type InterruptedCall, saveInterruptedCall, takeInterruptedCall } from './interrupted-call';
 
 const devices = { micOn: false, cameraOn: true, microphoneId: 'headset', cameraId: '' };
-const CALL: InterruptedCall = { name: 'Ada', password: 'sesame', participant: 'ada', devices };
+const CALL: InterruptedCall = { name: 'Ada', participant: 'ada', devices };
 
 it.each([
   ['a reload', 'reload', 400, CALL],
@@ -27,6 +27,8 @@ it('resumes only soon, as the same participant, and while the meeting runs', () 
   expect(resumes({})).toBe(true);
   const changes = [{ hasEnded: true }, { isLive: false }, { participant: undefined }, { participant: { id: 'bob' } }];
   expect(changes.filter(resumes)).toEqual([]);
-  now.mockReturnValue(61_000);
+  expect(resumes({ participant: { id: 'ada', wasRemoved: true } })).toBe(false);
+  expect(resumes({ needsPassword: true })).toBe(false);
+  now.mockReturnValue(31_000);
   expect(resumes({})).toBe(false);
 });

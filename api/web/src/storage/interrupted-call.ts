@@ -12,15 +12,14 @@ export interface DeviceState {
 
 export interface InterruptedCall {
   name: string;
-  password: string | undefined;
   /** Undefined if the user was still waiting to get in. */
   participant: string | undefined;
   devices: DeviceState;
 }
 
 const KEY = 'plenary.call.';
-/** After a longer reload, the user may have walked away. */
-const MAX_RELOAD_MS = 60_000;
+/** The node keeps our place, and a host's pending mute, for this long. */
+const MAX_RELOAD_MS = 30_000;
 /** Browsers round their clocks. */
 const TOLERANCE_MS = 1000;
 
@@ -41,6 +40,8 @@ export function takeInterruptedCall(meeting: string): InterruptedCall | undefine
 
 /** Whether the page may join without a click. It must neither join as someone else, nor start the meeting again. */
 export function canResume({ participant }: InterruptedCall, preview: MeetingPreview | undefined): boolean {
-  if (preview === undefined || preview.hasEnded || performance.now() > MAX_RELOAD_MS) return false;
-  return participant === undefined || (preview.isLive && preview.participant?.id === participant);
+  if (preview === undefined || preview.hasEnded || preview.needsPassword || performance.now() > MAX_RELOAD_MS)
+    return false;
+  const own = preview.participant;
+  return participant === undefined || (preview.isLive && own?.id === participant && own.wasRemoved !== true);
 }

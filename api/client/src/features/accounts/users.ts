@@ -47,8 +47,8 @@ export class Users {
     return this.api.downloadFile(`api/people/${encodeURIComponent(user)}/export`);
   }
 
-  /** Deletes a user's account and personal data. This can't be undone. */
-  async erase(user: string): Promise<void> {
-    await this.api.request('DELETE', `api/people/${encodeURIComponent(user)}`);
+  /** Deletes a user's account and personal data for good. With `isId`, `user` is never read as an email address. */
+  async erase(user: string, { isId = false } = {}): Promise<void> {
+    await this.api.request('DELETE', `api/people/${encodeURIComponent(user)}${isId ? '?is_id=true' : ''}`);
   }
 }

@@ -121,14 +121,17 @@ export class Breakouts extends Emitter<BreakoutEvents> {
    * methods are for hosts only.
    */
   async create(names: readonly string[]): Promise<void> {
-    // Enable breakout rooms without checking the setting, which not every caller can read. If enabling is denied, the
-    // next request reports the error.
+    // Enable breakout rooms without checking the setting, which not every caller can read.
+    let denial: unknown;
     if (this.rooms.length === 0) {
       await this.meeting.rest('PATCH', '', { features: { breakout_rooms_enabled: true } }).catch((error: unknown) => {
         if ((error as Partial<PlenaryError>).code !== 'ACCESS_DENIED') throw error;
+        denial = error;
       });
     }
-    await this.meeting.rest('POST', 'breakout-rooms', { rooms: names });
+    await this.meeting.rest('POST', 'breakout-rooms', { rooms: names }).catch((error: unknown) => {
+      throw denial ?? error;
+    });
   }
 
   async rename(room: string, name: string): Promise<void> {

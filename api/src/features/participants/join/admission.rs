@@ -8,7 +8,7 @@ use crate::app::App;
 use crate::auth::User;
 use crate::auth::password_link::is_password_link;
 use crate::auth::standing::password_version;
-use crate::features::participants::rejoin::standing_of_joiner;
+use crate::features::participants::rejoin::{is_back, standing_of_joiner};
 use crate::http::caller::token_required;
 use crate::http::password_attempts;
 use crate::http::problem::{Code, Problem};
@@ -65,8 +65,7 @@ pub(super) async fn check_join_in(
     if standing.is_blocked() {
         return Err(Rejection::ParticipantRemoved.into());
     }
-    // A participant who was already admitted to this occurrence skips the guest and password checks.
-    let is_known = request.is_vouched_for || request.rejoin.is_some() && standing.was_admitted();
+    let is_known = request.is_vouched_for || is_back(&standing, request.rejoin.as_ref());
     if !is_known {
         check_credentials(&standing, user)?;
     }

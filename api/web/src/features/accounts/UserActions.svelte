@@ -184,7 +184,8 @@
   </ActionDialog>
 {:else if dialog !== undefined}
   {@const action = dialog}
-  {@const run = () => users[action](user.user_id).then(() => finish(words[action].done(name)))}
+  {@const send = () => (action === 'erase' ? users.erase(user.user_id, { isId: true }) : users[action](user.user_id))}
+  {@const run = () => send().then(() => finish(words[action].done(name)))}
   <ActionDialog
     title={words[action].title(name)}
     name={action}

@@ -62,6 +62,7 @@ it('erases a user only after the administrator has accepted the effects', async 
   server.checkNothingElse();
   await click('understood', 'confirm-erase');
   await server.received('DELETE /api/people/bob');
+  expect(server.queries.get('DELETE /api/people/bob')).toEqual({ is_id: 'true' });
   await isGone('erase-dialog');
 });
 

@@ -31,9 +31,9 @@ it.each([
 
 it('finds who loses rights that existing meetings depend on', () => {
   const teachers = { role: 'teacher', users: 9 };
-  const all = ['host', 'admit_guests', 'record', 'share_publicly'];
+  const all = ['host', 'admit_guests', 'record', 'share_publicly', 'stream'];
   expect(lossesOf(SCHOOL, OPEN, [teachers])).toEqual([
-    { who: teachers, rights: ['admit_guests', 'share_publicly'] },
+    { who: teachers, rights: ['admit_guests', 'share_publicly', 'stream'] },
     { who: 'others', rights: all },
     { who: 'guests', rights: all },
   ]);

@@ -54,7 +54,7 @@ export function shortensRetention(policy: Policy, before: Policy): boolean {
 }
 
 /** The rights whose loss changes existing meetings and links for good. */
-const LASTING: readonly Right[] = ['host', 'admit_guests', 'record', 'share_publicly'];
+const LASTING: readonly Right[] = ['host', 'admit_guests', 'record', 'share_publicly', 'stream'];
 
 export interface Loss {
   who: PolicyDetails['known_roles'][number] | 'others' | 'guests';
