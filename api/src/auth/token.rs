@@ -494,6 +494,7 @@ mod tests {
             inside: false,
             owner: Some(Box::new(Owner { user: user(), account: Some(7), pseudonym: None, disabled_at: Some(3) })),
             occurrence: Some(5),
+            password: None,
             renewal: Some(crate::auth::Renewal { until: 9, password_revision: Some(7), removals: 1 }),
         }
     }

@@ -178,11 +178,13 @@ async fn users_are_listed_by_name_with_search_and_pages() {
     assert_eq!(column(&first["data"]["users"], "name"), json!(["Ada", "bob"]));
     assert_eq!(column(&first["data"]["users"], "sign_in"), json!(["password", "provider"]));
     let rest = get(&world, &format!("/api/users?cursor={}", first["next_cursor"].as_str().unwrap())).await;
-    assert_eq!((column(&rest["users"], "name"), &rest["total"]), (json!(["cyd"]), &json!(3)));
+    // The administrator is known since they invited Ada.
+    assert_eq!((column(&rest["users"], "name"), &rest["total"]), (json!(["cyd", "root"]), &json!(4)));
 
     let account = format!("/api/accounts/{}", first["data"]["users"][0]["user_id"].as_str().unwrap());
     world.ask("DELETE", &account, Some(&admin(&world)), None).await;
-    assert_eq!(column(&get(&world, "/api/users?q=AD").await["users"], "sign_in"), json!(["none"]));
+    // The prefix also matches the role `admin`.
+    assert_eq!(column(&get(&world, "/api/users?q=AD").await["users"], "sign_in"), json!(["none", "provider"]));
     assert_eq!(import(&world, "dry_run=true", "ada@example.org").await.json()["data"]["people"][0]["status"], "new");
 }
 
