@@ -55,6 +55,9 @@ impl Grant {
     /// removal, the account was deleted or disabled, or the password changed. A password change does not revoke the
     /// token of a participant who is still in the call.
     pub(crate) fn is_revoked(&self, state: &State) -> bool {
+        if self.audience {
+            return self.owner.as_ref().is_some_and(|owner| owner.has_new_password(state));
+        }
         let Some(record) = state.participant(self.meeting, self.participant) else { return false };
         let was_removed_since = self.predates_removal_of(record);
         match record.status {

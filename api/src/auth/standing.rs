@@ -47,6 +47,16 @@ impl Owner {
         self.user.standing(state, meeting).with_pseudonyms(|| self.pseudonym.into_iter().collect())
     }
 
+    fn is_erased(&self, state: &State) -> bool {
+        self.listed_at.is_some_and(|at| state.revision() >= at)
+            && state.person(&self.user.tenant, &self.user.id).is_none()
+    }
+
+    pub(super) fn has_new_password(&self, state: &State) -> bool {
+        let account = || state.account(&self.user.tenant, &self.user.id);
+        self.account.is_some_and(|known_at| account().is_some_and(|account| account.password_revision > known_at))
+    }
+
     /// Whether the account or the emailed link with which they joined has ended since.
     fn has_lost_credentials(&self, state: &State, meeting: &Meeting) -> bool {
         let User { tenant, id, .. } = &self.user;
@@ -54,6 +64,7 @@ impl Owner {
             return state.has_lost_access(tenant, id) || !self.standing(state, meeting).belongs();
         }
         self.account.is_some_and(|known_at| state.revision() >= known_at) && state.account(tenant, id).is_none()
+            || self.is_erased(state)
             || state.is_disabled(tenant, id)
             || state.disabled_at(tenant, id) > self.disabled_at
     }
@@ -80,7 +91,8 @@ impl Grant {
         let user = self.owner.as_ref().map(|owner| &owner.user);
         let record = user.and_then(|user| user.standing(state, meeting).record());
         let credentials = user.and_then(|user| state.credential_revision(&user.tenant, &user.id));
-        [Some(meeting.revision), record.map(|record| record.revision), credentials]
+        let erased = self.owner.as_ref().filter(|owner| owner.is_erased(state)).map(|_| state.revision());
+        [Some(meeting.revision), record.map(|record| record.revision), erased.or(credentials)]
     }
 
     /// Checks that the person behind an [indirect](Self::is_indirect) client may still use it.

@@ -124,6 +124,9 @@ fn waits_for(state: &State, grant: &Grant) -> Result<Option<WaitingFor>, Protoco
         return Err(rejected(Rejection::MeetingEnded));
     }
     grant.check_person(state, meeting).map_err(rejected)?;
+    if grant.audience && grant.is_revoked(state) {
+        return Err(error(ErrorCode::InvalidToken, grant.revocation(state)));
+    }
     // `OpenSession` refuses those who must join again.
     if !grant.audience
         && place_of(state, grant)?.ok_or_else(|| rejected(Rejection::ParticipantNotFound))? == Place::Waiting

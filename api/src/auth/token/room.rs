@@ -48,6 +48,9 @@ pub struct Owner {
     /// The log index of the user's latest disabling when they joined. A later one revokes the token for good.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disabled_at: Option<u64>,
+    /// For a user without an account, a log index at which the user directory had them. Erasure removes them from it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub listed_at: Option<u64>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

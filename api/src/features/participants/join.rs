@@ -308,8 +308,9 @@ impl JoinRequest {
         let account = state.account(&user.tenant, &user.id).map(|_| state.revision());
         let pseudonym = Some(app.pseudonyms.of_user(&user.tenant, &user.id));
         let disabled_at = state.disabled_at(&user.tenant, &user.id);
+        let listed_at = state.person(&user.tenant, &user.id).filter(|_| account.is_none()).map(|_| state.revision());
         let user = User { name: None, picture: None, ..user.clone() };
-        Some(Box::new(Owner { user, account, pseudonym, disabled_at }))
+        Some(Box::new(Owner { user, account, pseudonym, disabled_at, listed_at }))
     }
 
     /// Charges a join without a token to the rate limit. Returns `None` if no limit is configured.
