@@ -25,7 +25,7 @@ mod policies;
 pub(crate) mod polls;
 mod preview;
 mod privacy;
-mod profiles;
+pub(crate) mod profiles;
 mod quality;
 mod questions;
 mod recordings;

@@ -1,73 +1,108 @@
-//! A model-based test of access. It plays random [`steps`] against the API. After each step, it tries every credential
-//! that was ever issued ([`probes`]), and compares the results with the [`rules`].
+//! A model-based test of access. It plays [`steps`] against the API, at random and in fixed [`tours`]. After each step, it
+//! tries every credential that was ever issued and reads every notification ([`probes`]), and compares the results with
+//! the [`rules`].
 //!
 //! A failure prints its seed and its steps. `MODEL_SEEDS=7..8` replays seed 7, and a wider range searches for more.
 
-#![expect(clippy::print_stdout, reason = "the steps explain a failure")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod choice;
+mod clients;
+mod commands;
 mod facts;
-mod policies;
+mod node;
 mod probes;
 mod rules;
 mod school;
 mod steps;
+mod tours;
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use fastrand::Rng;
 
-use self::facts::Kind;
+use self::facts::{Kind, Limit, Person, Via};
 use self::school::School;
 use self::steps::Step;
+use crate::support::campus::{Campus, Transport};
 
-const STEPS: usize = 40;
+const STEPS: usize = 32;
+
+/// How often a run with policies changes the policy or a role.
+const ROUNDS: usize = 8;
 
 /// The error says how the API differs from the model.
 type Outcome<T = ()> = Result<T, String>;
 
 fn seeds() -> Range<u64> {
     let Some(range) = std::env::var_os("MODEL_SEEDS") else {
-        return 0..if std::env::var_os("FULL_TESTS").is_some() { 12 } else { 4 };
+        return 0..if std::env::var_os("FULL_TESTS").is_some() { 8 } else { 2 };
     };
     let (from, to) = range.to_str().unwrap().split_once("..").expect("MODEL_SEEDS is a range such as 0..100");
     from.parse().unwrap()..to.parse().unwrap()
 }
 
-async fn play(kind: Kind, seed: u64, played: &mut Vec<Step>) -> Outcome {
-    let mut random = Rng::with_seed(seed * 3 + kind as u64);
-    let mut school = School::new(kind, kind == Kind::PersonalRoom || seed % 2 == 1).await?;
+async fn play(kind: Kind, seed: u64) -> Outcome {
+    let (mut random, mut school) = (Rng::with_seed(seed * 3 + kind as u64), School::new(kind).await?);
+    if kind != Kind::PersonalRoom && seed % 2 == 1 {
+        school.play(Step::Set(Limit::WaitingRoom)).await?;
+    }
     for _ in 0..STEPS {
-        let step = Step::choose(&school.facts, &mut random);
-        played.push(step);
+        school.play(choice::any_step(&school.facts, &mut random)).await?;
+    }
+    school.play(choice::search(&school.facts, &mut random)).await
+}
+
+/// Changes policies and roles during a call. Each change is followed by every attempt that a policy can forbid.
+async fn play_policies(transport: Transport, seed: u64) -> Outcome {
+    let (mut random, mut school) = (Rng::with_seed(seed * 3 + transport as u64), School::new(Kind::Single).await?);
+    let owner = school.token(Person::Member).to_owned();
+    school.campus = Some(Campus::new(Arc::clone(&school.node.server), owner, transport, ROUNDS).await);
+    for step in [Step::Start, Step::Join(Person::Member, Via::Page), Step::Promote(Person::Member), Step::Record] {
         school.take(step).await?;
-        school.probe().await?;
+    }
+    for _ in 0..ROUNDS {
+        school.take(choice::step_under_policy(&school.facts, &mut random)).await?;
+        school.play(choice::change_of_rights(&mut random)).await?;
     }
     Ok(())
 }
 
-async fn check(kind: Kind) {
+async fn check(play: impl AsyncFn(u64) -> Outcome) {
     let mut failures = Vec::new();
     for seed in seeds() {
-        let mut played = Vec::new();
-        let outcome = play(kind, seed, &mut played).await;
-        println!("{kind:?} with seed {seed} played {played:?}");
-        failures.extend(outcome.err().map(|difference| format!("seed {seed}: {difference}")));
+        failures.extend(Box::pin(play(seed)).await.err().map(|difference| format!("seed {seed}: {difference}")));
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[tokio::test]
 async fn access_to_a_single_meeting_follows_the_rules() {
-    check(Kind::Single).await;
+    check(async |seed| play(Kind::Single, seed).await).await;
 }
 
 #[tokio::test]
 async fn access_to_a_series_follows_the_rules() {
-    check(Kind::Series).await;
+    check(async |seed| play(Kind::Series, seed).await).await;
 }
 
 #[tokio::test]
 async fn access_to_a_personal_room_follows_the_rules() {
-    check(Kind::PersonalRoom).await;
+    check(async |seed| play(Kind::PersonalRoom, seed).await).await;
+}
+
+#[tokio::test]
+async fn policies_hold_over_rest() {
+    check(async |seed| play_policies(Transport::Rest, seed).await).await;
+}
+
+#[tokio::test]
+async fn policies_hold_over_websocket() {
+    check(async |seed| play_policies(Transport::WebSocket, seed).await).await;
+}
+
+#[tokio::test]
+async fn policies_hold_over_socket_io() {
+    check(async |seed| play_policies(Transport::SocketIo, seed).await).await;
 }

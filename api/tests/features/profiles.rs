@@ -5,7 +5,7 @@
 mod back_channel_logout;
 mod guests;
 mod ldap;
-mod mock_provider;
+pub(crate) mod mock_provider;
 mod providers;
 mod reset;
 mod saml;

@@ -1,188 +1,119 @@
-//! What the test has done so far. Nothing here is read from the directory.
+//! What the test has done so far. Nothing here is read from the directory, except ids.
+
+mod meetings;
+mod people;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(crate) use self::meetings::{Content, Item, Limit, Meeting, Status, Via};
+pub(crate) use self::people::{Credential, Person, Secret};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Kind {
+    #[default]
     Single,
     Series,
     PersonalRoom,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Person {
-    /// Creates all meetings.
-    Host,
-    Admin,
-    Member,
-    /// This administrator and the next user have no account, but a token of an identity provider.
-    ExternalAdmin,
-    External,
-    /// Has only an email address.
-    Addressee,
-    Guest,
-    OtherGuest,
-    /// Knows the id of every meeting, and never attends.
-    Stranger,
-}
-
-impl Person {
-    pub(super) const USERS: [Self; 5] = [Self::Host, Self::Admin, Self::Member, Self::ExternalAdmin, Self::External];
-
-    pub(super) fn is_user(self) -> bool {
-        Self::USERS.contains(&self)
-    }
-
-    pub(super) const fn has_account(self) -> bool {
-        matches!(self, Self::Host | Self::Admin | Self::Member)
-    }
-
-    pub(super) const fn is_admin(self) -> bool {
-        matches!(self, Self::Admin | Self::ExternalAdmin)
-    }
-
-    pub(super) fn name(self) -> String {
-        format!("{self:?}").to_lowercase()
-    }
-
-    pub(super) fn address(self) -> String {
-        format!("{}@example.org", self.name())
-    }
-}
-
-/// The kind of a credential. The numbers are positions in [`Facts::meetings`] and [`Meeting::recordings`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Secret {
-    None,
-    UserToken,
-    RoomToken(usize),
-    RejoinToken(usize),
-    MailLink(usize),
-    ShareLink(usize, usize),
-    ApiKey,
-    ResetLink,
-    AccountInvitation,
-}
-
-#[derive(Debug, Clone)]
-pub(super) struct Credential {
-    pub(super) secret: Secret,
-    pub(super) text: String,
-    /// Who received or made it, even if through a key.
-    pub(super) owner: Person,
-    pub(super) issued_at: usize,
-}
-
-/// A chat message or a recording.
-#[derive(Debug, Clone)]
-pub(super) struct Item {
-    pub(super) id: String,
-    pub(super) author: Person,
-    pub(super) at: usize,
-    pub(super) occurrence: usize,
-    pub(super) witnesses: BTreeSet<Person>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(super) enum Status {
-    #[default]
-    Scheduled,
-    Live,
-    Ended,
-}
-
-#[derive(Debug, Clone, Default)]
-pub(super) struct Meeting {
-    pub(super) id: String,
-    pub(super) status: Status,
-    /// How often it has started.
-    pub(super) occurrence: usize,
-    pub(super) invited: BTreeSet<Person>,
-    pub(super) co_hosts: BTreeSet<Person>,
-    pub(super) blocked: BTreeSet<Person>,
-    /// Who is connected, with their participant id.
-    pub(super) present: BTreeMap<Person, String>,
-    /// The last step after which a person was present in an occurrence.
-    pub(super) last_seen: BTreeMap<(Person, usize), usize>,
-    pub(super) messages: Vec<Item>,
-    pub(super) recordings: Vec<Item>,
-}
-
-impl Meeting {
-    pub(super) fn has_seen(&self, who: Person) -> bool {
-        self.last_seen.keys().any(|(one, _)| *one == who)
-    }
-
-    /// Treats a person as if they had never been invited or present. A block stays.
-    pub(super) fn forget(&mut self, who: Person) {
-        self.invited.remove(&who);
-        self.co_hosts.remove(&who);
-        self.last_seen.retain(|(one, _), _| *one != who);
-        for item in self.messages.iter_mut().chain(&mut self.recordings) {
-            item.witnesses.remove(&who);
-        }
-    }
-}
+pub(crate) type Rights = BTreeSet<&'static str>;
 
 #[derive(Debug)]
-pub(super) struct Facts {
-    pub(super) kind: Kind,
-    pub(super) has_waiting_room: bool,
+pub(crate) struct Policy {
+    pub(crate) roles: BTreeMap<&'static str, Rights>,
+    pub(crate) other_roles: Rights,
+    pub(crate) locked: BTreeSet<String>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Facts {
+    pub(crate) kind: Kind,
     /// The number of the current step. All times are such numbers.
-    pub(super) now: usize,
+    pub(crate) now: usize,
     /// A personal room has one for each visit. Steps happen in the last one.
-    pub(super) meetings: Vec<Meeting>,
-    pub(super) credentials: Vec<Credential>,
-    pub(super) disabled: BTreeSet<Person>,
+    pub(crate) meetings: Vec<Meeting>,
+    /// To whom an administrator has handed them over.
+    pub(crate) recipient: Option<Person>,
+    pub(crate) credentials: Vec<Credential>,
+    pub(crate) user_ids: BTreeMap<Person, String>,
+    pub(crate) user_types: BTreeMap<Person, &'static str>,
+    pub(crate) disabled: BTreeSet<Person>,
     /// Whose account was removed or erased.
-    pub(super) gone: BTreeSet<Person>,
-    /// When a person was last disabled, removed or erased.
-    pub(super) ousted_at: BTreeMap<Person, usize>,
-    pub(super) erased_at: BTreeMap<Person, usize>,
+    pub(crate) gone: BTreeSet<Person>,
+    pub(crate) erased_at: BTreeMap<Person, usize>,
+    pub(crate) policy: Option<Policy>,
+    pub(crate) has_lost_campus_class: bool,
+    pub(crate) is_campus_stream_closed: bool,
+    /// The meeting id of a LiveKit application's own room, and whether it is open.
+    pub(crate) livekit_room: Option<(String, bool)>,
 }
 
 impl Facts {
-    pub(super) const fn new(kind: Kind, has_waiting_room: bool) -> Self {
-        Self {
-            kind,
-            has_waiting_room,
-            now: 0,
-            meetings: Vec::new(),
-            credentials: Vec::new(),
-            disabled: BTreeSet::new(),
-            gone: BTreeSet::new(),
-            ousted_at: BTreeMap::new(),
-            erased_at: BTreeMap::new(),
-        }
-    }
-
-    pub(super) const fn current(&self) -> usize {
+    pub(crate) const fn current(&self) -> usize {
         self.meetings.len() - 1
     }
 
-    pub(super) fn meeting(&self) -> &Meeting {
+    pub(crate) fn meeting(&self) -> &Meeting {
         self.meetings.last().unwrap()
     }
 
-    pub(super) fn meeting_mut(&mut self) -> &mut Meeting {
+    pub(crate) fn meeting_mut(&mut self) -> &mut Meeting {
         self.meetings.last_mut().unwrap()
     }
 
-    pub(super) fn issue(&mut self, owner: Person, secret: Secret, text: &str) {
+    pub(crate) fn creator(&self) -> Person {
+        self.recipient.unwrap_or(Person::Host)
+    }
+
+    pub(crate) fn user_type(&self, who: Person) -> &'static str {
+        self.user_types.get(&who).copied().unwrap_or_else(|| if who.is_user() { "student" } else { "guest" })
+    }
+
+    pub(crate) fn issue(&mut self, owner: Person, secret: Secret, text: &str) -> &mut Credential {
         if !self.credentials.iter().any(|one| one.text == text) {
-            self.credentials.push(Credential { secret, text: text.to_owned(), owner, issued_at: self.now });
+            let (text, issued_at) = (text.to_owned(), self.now);
+            self.credentials.push(Credential { secret, text, owner, issued_at, is_revoked: false, resource: None });
+        }
+        self.credentials.iter_mut().rfind(|one| one.text == text).unwrap()
+    }
+
+    pub(crate) fn revoke(&mut self, owner: Person, is_affected: impl Fn(Secret) -> bool) {
+        for one in &mut self.credentials {
+            one.is_revoked |= one.owner == owner && is_affected(one.secret);
         }
     }
 
-    /// A person's newest credential of a kind.
-    pub(super) fn newest(&self, owner: Person, secret: Secret) -> Option<&Credential> {
-        self.credentials.iter().rfind(|one| one.owner == owner && one.secret == secret)
+    /// A person's newest credential of a kind, unless it is revoked.
+    pub(crate) fn newest(&self, owner: Person, secret: Secret) -> Option<&Credential> {
+        self.credentials.iter().rfind(|one| one.owner == owner && one.secret == secret).filter(|one| !one.is_revoked)
     }
 
-    /// Something that is made now, in front of everyone who is present.
-    pub(super) fn item(&self, author: Person, id: &str) -> Item {
-        let Meeting { occurrence, present, .. } = self.meeting();
-        let witnesses = present.keys().copied().collect();
-        Item { id: id.to_owned(), author, at: self.now, occurrence: *occurrence, witnesses }
+    pub(crate) fn marker(&self, content: Content) -> String {
+        format!("marker{:03}{content:?}", self.now)
+    }
+
+    /// Notes something that was made now, in front of everyone in its author's room.
+    pub(crate) fn add(&mut self, author: Person, content: Content, id: &str) {
+        let Meeting { occurrence, call, .. } = self.meeting();
+        let is_in_breakout = call.in_breakout.contains(&author);
+        let onlookers = call.viewers.iter().chain(call.devices.keys().map(|(owner, _)| owner));
+        let item = Item {
+            content,
+            id: id.to_owned(),
+            marker: if content == Content::Recording { id.to_owned() } else { self.marker(content) },
+            author,
+            at: self.now,
+            occurrence: *occurrence,
+            is_in_breakout,
+            is_for_hosts: false,
+            witnesses: call
+                .present
+                .iter()
+                .copied()
+                .filter(|who| call.in_breakout.contains(who) == is_in_breakout)
+                .collect(),
+            onlookers: onlookers.copied().filter(|_| !is_in_breakout).collect(),
+        };
+        self.meeting_mut().items.push(item);
     }
 }

@@ -3,12 +3,16 @@
 //! A server that refuses everything must fail too. So hosts, invitees and people in the call must get all that the rules
 //! allow, with their user token or their current room token. Others may have to join again first.
 
-use plenary_directory::directory::Directory as _;
+mod calls;
+mod meetings;
+mod routes;
+
 use serde_json::{Value, json};
 
 use super::Outcome;
-use super::facts::{Credential, Meeting, Person, Secret, Status};
-use super::school::{School, text};
+use super::facts::{Content, Credential, Meeting, Person, Secret, Status};
+use super::school::School;
+use super::steps::Step;
 
 /// What is expected of a credential in one meeting.
 #[derive(Clone, Copy)]
@@ -20,9 +24,12 @@ struct Claim {
 }
 
 impl Claim {
+    const fn owed_if(self, condition: bool) -> Self {
+        Self { is_owed: self.is_owed && condition, ..self }
+    }
+
     fn check(self, what: &str, succeeds: bool, rule: impl Fn(Person) -> bool) -> Outcome {
-        let is_allowed = self.who.is_some_and(rule);
-        if succeeds || self.is_owed { compare(what, succeeds, is_allowed) } else { Ok(()) }
+        if succeeds || self.is_owed { compare(what, succeeds, self.who.is_some_and(rule)) } else { Ok(()) }
     }
 }
 
@@ -34,125 +41,110 @@ fn compare(what: &str, succeeds: bool, is_allowed: bool) -> Outcome {
     }
 }
 
-fn content(response: Outcome<Value>) -> String {
-    response.map(|data| data.to_string()).unwrap_or_default()
+impl Credential {
+    fn blame(&self, difference: &str) -> String {
+        format!("{:?} of {:?} from step {} {difference}", self.secret, self.owner, self.issued_at)
+    }
 }
 
 impl School {
-    pub(super) async fn probe(&self) -> Outcome {
+    pub(crate) async fn probe(&mut self, step: Step) -> Outcome {
+        if let Step::Search(who) = step {
+            return self.search_routes(who).await;
+        }
+        self.check_stream().await?;
+        self.check_livekit_room().await?;
         for credential in &self.facts.credentials {
-            let Credential { secret, owner, issued_at, .. } = credential;
-            let before = self.world.directory.read_local();
-            let outcome = self.try_credential(credential).await;
-            outcome.map_err(|difference| format!("{secret:?} of {owner:?} from step {issued_at} {difference}"))?;
-            // Undo the joins and sessions.
-            self.world.directory.restore(before);
+            self.reset_copy().await;
+            self.try_credential(credential).await.map_err(|difference| credential.blame(&difference))?;
+        }
+        if let (Some(campus), Step::SetPolicy(_) | Step::SetUserType(..)) = (&mut self.campus, step) {
+            for (attempt, succeeds) in campus.attempt_all().await {
+                let outcome = compare(&format!("{attempt:?}"), succeeds, self.facts.allows(attempt));
+                outcome.map_err(|difference| format!("the campus {difference}, under {:?}", self.facts.policy))?;
+            }
         }
         Ok(())
     }
 
+    /// Undoes the joins and sessions of earlier probes.
+    async fn reset_copy(&self) {
+        // The clients must get a turn to answer pings.
+        tokio::task::yield_now().await;
+        let state = self.node.state();
+        if !std::sync::Arc::ptr_eq(&state, &self.copy.state()) {
+            self.copy.world().directory.restore(state);
+        }
+    }
+
     async fn try_credential(&self, credential: &Credential) -> Outcome {
-        let token = &credential.text;
-        let response = match credential.secret {
-            Secret::RoomToken(meeting) | Secret::RejoinToken(meeting) | Secret::MailLink(meeting) => {
-                return self.try_in_meeting(credential, meeting).await;
+        let (node, token) = (&self.copy, &credential.text);
+        let is_accepted = match credential.secret {
+            Secret::RoomToken(meeting)
+            | Secret::ViewerToken(meeting)
+            | Secret::RejoinToken(meeting)
+            | Secret::MailLink(meeting) => {
+                return self.try_in_meeting(credential, &self.facts.meetings[meeting]).await;
             }
             Secret::None | Secret::UserToken => {
-                for meeting in 0..self.facts.meetings.len() {
+                for meeting in &self.facts.meetings {
                     self.try_in_meeting(credential, meeting).await?;
                 }
-                self.get(if token.is_empty() { "auth/methods" } else { "me" }, token).await
+                node.read(if token.is_empty() { "auth/methods" } else { "me" }, token).await.is_some()
             }
             Secret::ShareLink(meeting, recording) => return self.try_share(credential, meeting, recording).await,
-            Secret::ApiKey => self.get("accounts", token).await,
-            Secret::ResetLink => self.post("auth/reset/check", "", json!({"token": token})).await,
-            Secret::AccountInvitation => self.post("auth/invitation", "", json!({"invitation": token})).await,
+            Secret::WatchLink(_) | Secret::CalendarFeed | Secret::RoomCode => node.read(token, "").await.is_some(),
+            Secret::ApiKey => node.read("accounts", token).await.is_some(),
+            Secret::LiveKitKey => node.post("/twirp/livekit.RoomService/ListRooms", token, json!({})).await.is_ok(),
+            Secret::ResetLink | Secret::MailedResetLink => {
+                node.post("auth/reset/check", "", json!({"token": token})).await.is_ok()
+            }
+            Secret::AccountInvitation => node.post("auth/invitation", "", json!({"invitation": token})).await.is_ok(),
         };
-        compare("be used", response.is_ok(), self.facts.is_valid(credential))
+        compare("be used", is_accepted, self.facts.is_valid(credential))
     }
 
     fn claim(&self, credential: &Credential, meeting: &Meeting) -> Claim {
         let &Credential { secret, owner, issued_at, .. } = credential;
+        let who = self.facts.is_valid(credential).then_some(owner);
+        if matches!(secret, Secret::MailLink(_)) {
+            // A link that was withdrawn, or that a user has replaced with their account, still names its meeting.
+            let who = who.filter(|who| !(who.is_user() && meeting.shuts_out(*who)));
+            return Claim { who: who.or(Some(Person::Stranger)), is_owed: false };
+        }
         let is_newest = self.facts.newest(owner, secret).is_some_and(|one| one.issued_at == issued_at);
-        let is_present = meeting.present.contains_key(&owner);
-        let belongs = owner == Person::Host || meeting.invited.contains(&owner) || is_present;
-        let is_in_use = matches!(secret, Secret::RoomToken(_)) && is_newest && is_present;
-        // A link that was withdrawn still names its meeting.
-        let otherwise = matches!(secret, Secret::MailLink(_)).then_some(Person::Stranger);
-        Claim {
-            who: self.facts.is_valid(credential).then_some(owner).or(otherwise),
-            is_owed: secret == Secret::UserToken && belongs || is_in_use,
-        }
+        let is_present = meeting.call.present.contains(&owner);
+        let is_welcome = self.facts.is_expected(owner, meeting) && !meeting.shuts_out(owner);
+        let is_in_use = matches!(secret, Secret::RoomToken(_)) && is_present
+            || matches!(secret, Secret::ViewerToken(_)) && meeting.call.viewers.contains(&owner);
+        let is_owed = secret == Secret::UserToken && (is_welcome || is_present) || is_in_use && is_newest;
+        Claim { who, is_owed: is_owed && meeting.status != Status::Deleted }
     }
 
-    async fn try_in_meeting(&self, credential: &Credential, number: usize) -> Outcome {
-        let (facts, meeting, token) = (&self.facts, &self.facts.meetings[number], &credential.text);
-        let claim = self.claim(credential, meeting);
-        let is_accepted = self.try_chat(claim, meeting, token).await?;
-        claim.check("be used in the meeting", is_accepted, |who| !meeting.blocked.contains(&who))?;
-        self.try_recordings(claim, number, credential).await?;
-        if is_accepted && meeting.status == Status::Live {
-            let moderates = self.get(&format!("meeting/{}/waiting-room", meeting.id), token).await.is_ok();
-            let claim = Claim { is_owed: claim.is_owed && credential.owner == Person::Host, ..claim };
-            claim.check("moderate", moderates, |who| facts.may_moderate(who, meeting))?;
+    /// The meeting as it is for the holder of a credential: a viewer reads like someone who was let in just now.
+    fn as_seen_with(&self, credential: &Credential, meeting: &Meeting) -> Meeting {
+        let mut meeting = meeting.clone();
+        if matches!(credential.secret, Secret::ViewerToken(_)) {
+            meeting.let_in(credential.owner, self.facts.now);
         }
-        let enters = if matches!(credential.secret, Secret::RoomToken(_)) {
-            is_accepted && self.connect(token).await.is_ok()
-        } else {
-            self.try_join(claim, meeting, credential).await?
-        };
-        claim.check("enter", enters, |who| facts.may_enter(who, meeting))
-    }
-
-    /// Joins, reads without connecting, and returns whether connecting then succeeds.
-    async fn try_join(&self, claim: Claim, meeting: &Meeting, credential: &Credential) -> Outcome<bool> {
-        let Ok(joined) = self.join(meeting, credential).await else { return Ok(false) };
-        let (token, mut meeting) = (text(&joined["access_token"]), meeting.clone());
-        claim.check("join", true, |who| !meeting.blocked.contains(&who))?;
-        if let Some(who) = claim.who.filter(|who| self.facts.may_enter(*who, &meeting)) {
-            meeting.last_seen.insert((who, meeting.occurrence), self.facts.now);
-        }
-        self.try_chat(claim, &meeting, token).await.map_err(|difference| format!("joins, and then {difference}"))?;
-        Ok(self.connect(token).await.is_ok())
-    }
-
-    /// Returns whether the token is accepted at all.
-    async fn try_chat(&self, claim: Claim, meeting: &Meeting, token: &str) -> Outcome<bool> {
-        let chat = content(self.get(&format!("meeting/{}/chat", meeting.id), token).await);
-        for message in &meeting.messages {
-            let rule = |who| self.facts.may_read(who, meeting, message);
-            claim.check(&format!("read {}", message.id), chat.contains(&message.id), rule)?;
-        }
-        Ok(!chat.is_empty())
-    }
-
-    async fn try_recordings(&self, claim: Claim, number: usize, credential: &Credential) -> Outcome {
-        let meeting = &self.facts.meetings[number];
-        if meeting.recordings.is_empty() {
-            return Ok(());
-        }
-        let list = content(self.get(&format!("meeting/{}/recordings", meeting.id), &credential.text).await);
-        for (place, recording) in meeting.recordings.iter().enumerate() {
-            // Being an administrator or a co-host may take the user token, and a first join.
-            let claim = Claim { is_owed: claim.is_owed && recording.witnesses.contains(&credential.owner), ..claim };
-            let what = format!("play the recording of step {}", recording.at);
-            claim.check(&what, list.contains(&recording.id), |who| self.facts.may_play(who, number, place))?;
-        }
-        Ok(())
+        meeting
     }
 
     /// A share's link plays its recording, and gives nothing else: not even the meeting's id.
     async fn try_share(&self, link: &Credential, meeting: usize, shared: usize) -> Outcome {
         let (meeting, (page, token)) = (&self.facts.meetings[meeting], link.text.split_once("#share=").unwrap());
         let id = page.rsplit('/').nth(2).unwrap();
-        let list = content(self.get(&format!("meeting/{id}/recordings"), token).await);
-        for (place, recording) in meeting.recordings.iter().enumerate() {
+        let list = self.copy.read(&format!("meeting/{id}/recordings"), token).await.unwrap_or_default();
+        for (place, recording) in meeting.all(Content::Recording) {
             let what = format!("play the recording of step {}", recording.at);
             compare(&what, list.contains(&recording.id), place == shared && self.facts.is_valid(link))?;
         }
         compare("reveal the meeting's id", page.contains(&meeting.id) || list.contains(&meeting.id), false)?;
-        compare("read the chat", self.get(&format!("meeting/{id}/chat"), token).await.is_ok(), false)?;
-        let joined = self.post(&format!("meeting/{id}/join"), "", json!({"participant_name": "Someone"})).await;
-        compare("join", joined.is_ok(), false)
+        compare("read the chat", self.copy.read(&format!("meeting/{id}/chat"), token).await.is_some(), false)?;
+        compare("join", self.join_by_id(id, "").await.is_ok(), false)
+    }
+
+    async fn join_by_id(&self, meeting: &str, token: &str) -> Outcome<Value> {
+        self.copy.post(&format!("meeting/{meeting}/join"), token, json!({"participant_name": "Someone"})).await
     }
 }

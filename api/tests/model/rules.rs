@@ -1,59 +1,103 @@
-//! Who may read and enter what. This uses none of the product's code.
+//! Who may read, enter and do what, according to the documentation. This uses none of the product's code.
 
-use super::facts::{Credential, Facts, Item, Kind, Meeting, Person, Secret, Status};
+mod consequences;
+mod policies;
+mod reading;
+
+use super::facts::{Credential, Facts, Kind, Limit, Meeting, Person, Secret, Status, Via};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Entry {
+    Enters,
+    Waits,
+    Refused,
+}
 
 impl Facts {
-    pub(super) fn is_out(&self, who: Person) -> bool {
+    pub(crate) fn is_out(&self, who: Person) -> bool {
         self.disabled.contains(&who) || self.gone.contains(&who)
     }
 
-    /// Everything that a person received or made ends for good when they are disabled, removed or erased.
-    pub(super) fn is_valid(&self, &Credential { secret, owner, issued_at, .. }: &Credential) -> bool {
-        if let Secret::MailLink(meeting) = secret {
-            return !self.is_out(owner) && self.meetings[meeting].invited.contains(&owner);
+    pub(crate) fn is_admin(&self, who: Person) -> bool {
+        self.user_type(who) == "admin"
+    }
+
+    /// Whether a person is the creator or an assigned co-host.
+    pub(crate) fn is_host(&self, who: Person, meeting: &Meeting) -> bool {
+        who == self.creator() || meeting.co_hosts.contains(&who)
+    }
+
+    pub(crate) fn is_expected(&self, who: Person, meeting: &Meeting) -> bool {
+        self.is_host(who, meeting) || meeting.invited.contains(&who)
+    }
+
+    pub(crate) fn may_moderate(&self, who: Person, meeting: &Meeting) -> bool {
+        self.is_host(who, meeting) || meeting.call.successors.contains(&who) || meeting.call.promoted.contains(&who)
+    }
+
+    pub(crate) fn may_share(&self, who: Person, meeting: &Meeting) -> bool {
+        (self.is_host(who, meeting) || self.is_admin(who)) && self.has_right(who, "share_publicly")
+    }
+
+    pub(crate) fn may_stream(&self, who: Person, meeting: &Meeting) -> bool {
+        who.is_user() && !self.is_out(who) && self.is_host(who, meeting) && self.has_right(who, "stream")
+    }
+
+    pub(crate) fn is_valid(&self, &Credential { secret, owner, issued_at, is_revoked, .. }: &Credential) -> bool {
+        let still_applies = match secret {
+            Secret::MailLink(meeting) => self.meetings[meeting].invited.contains(&owner),
+            Secret::ViewerToken(meeting) => self.may_watch(owner, &self.meetings[meeting], issued_at),
+            Secret::ShareLink(meeting, _) | Secret::WatchLink(meeting) => {
+                self.meetings[meeting].status != Status::Deleted
+            }
+            Secret::ApiKey | Secret::LiveKitKey | Secret::ResetLink | Secret::AccountInvitation => self.is_admin(owner),
+            Secret::None
+            | Secret::UserToken
+            | Secret::RoomToken(_)
+            | Secret::RejoinToken(_)
+            | Secret::CalendarFeed
+            | Secret::RoomCode
+            | Secret::MailedResetLink => true,
+        };
+        still_applies && !is_revoked && !self.is_out(owner)
+    }
+
+    /// No host admits viewers, so the meeting's rules apply for as long as they watch.
+    fn may_watch(&self, who: Person, meeting: &Meeting, joined_at: usize) -> bool {
+        let has_password = !meeting.has(Limit::Password) || meeting.password_set_at < joined_at;
+        self.entry(who, meeting, Via::Viewer) == Entry::Enters
+            && meeting.started_at < joined_at
+            && (has_password || self.is_expected(who, meeting) || self.may_moderate(who, meeting))
+    }
+
+    /// What happens to a person's new client.
+    pub(crate) fn entry(&self, who: Person, meeting: &Meeting, via: Via) -> Entry {
+        let opens_room =
+            self.kind == Kind::PersonalRoom && who == self.creator() && meeting.status == Status::Scheduled;
+        if meeting.status == Status::Live || opens_room { self.admission(who, meeting, via) } else { Entry::Refused }
+    }
+
+    /// The same, once the meeting is live.
+    pub(crate) fn admission(&self, who: Person, meeting: &Meeting, via: Via) -> Entry {
+        if meeting.blocked.contains(&who) {
+            return Entry::Refused;
         }
-        let is_from_provider = secret == Secret::UserToken && !owner.has_account();
-        !self.is_out(owner) && (is_from_provider || self.ousted_at.get(&owner).is_none_or(|at| *at < issued_at))
-    }
-
-    /// Whether a person gets into the call without being admitted.
-    pub(super) fn may_enter(&self, who: Person, meeting: &Meeting) -> bool {
-        let was_admitted = match self.kind {
-            Kind::PersonalRoom => meeting.present.contains_key(&who),
-            Kind::Single | Kind::Series => meeting.last_seen.contains_key(&(who, meeting.occurrence)),
-        };
-        let opens_room = self.kind == Kind::PersonalRoom && who == Person::Host && meeting.status == Status::Scheduled;
-        (meeting.status == Status::Live || opens_room)
-            && !meeting.blocked.contains(&who)
-            && (who == Person::Host || meeting.invited.contains(&who) || was_admitted || !self.has_waiting_room)
-    }
-
-    pub(super) fn may_read(&self, who: Person, meeting: &Meeting, message: &Item) -> bool {
-        let last_seen = meeting.last_seen.get(&(who, message.occurrence));
-        let was_there = match self.kind {
-            Kind::PersonalRoom => message.witnesses.contains(&who),
-            Kind::Single | Kind::Series => last_seen.is_some_and(|at| who.is_user() || message.at <= *at),
-        };
-        self.erased_at.get(&message.author).is_none_or(|at| *at < message.at)
-            && !meeting.blocked.contains(&who)
-            && (who == Person::Host || meeting.invited.contains(&who) || was_there)
-    }
-
-    pub(super) fn may_play(&self, who: Person, meeting: usize, recording: usize) -> bool {
-        let Meeting { invited, co_hosts, blocked, recordings, .. } = &self.meetings[meeting];
-        let as_member = co_hosts.contains(&who)
-            || recordings[recording].witnesses.contains(&who)
-            || invited.contains(&who) && self.is_shared(meeting, recording);
-        who == Person::Host || who.is_admin() || as_member && !blocked.contains(&who)
-    }
-
-    pub(super) fn is_shared(&self, meeting: usize, recording: usize) -> bool {
-        self.credentials.iter().any(|one| one.secret == Secret::ShareLink(meeting, recording) && self.is_valid(one))
-    }
-
-    /// A user can be the acting host, except in a personal room.
-    pub(super) fn may_moderate(&self, who: Person, meeting: &Meeting) -> bool {
-        let can_act = self.kind != Kind::PersonalRoom && who.is_user() && meeting.present.contains_key(&who);
-        who == Person::Host || (meeting.co_hosts.contains(&who) || can_act) && !meeting.blocked.contains(&who)
+        if self.may_moderate(who, meeting) || via.is_direct() && meeting.call.admitted.contains(&who) {
+            return Entry::Enters;
+        }
+        let is_invited = meeting.invited.contains(&who);
+        let sends_password = who.knows_password() && !matches!(via, Via::Whip | Via::Whep);
+        if meeting.has(Limit::NoGuests) && who.is_anonymous()
+            || meeting.has(Limit::Password) && !is_invited && !sends_password
+        {
+            return Entry::Refused;
+        }
+        let skips_waiting_room = is_invited && !meeting.dismissed.contains(&who);
+        let waits = meeting.call.held.contains(&who) || meeting.has(Limit::WaitingRoom) && !skips_waiting_room;
+        match (waits, via.is_direct()) {
+            (false, _) => Entry::Enters,
+            (true, true) => Entry::Waits,
+            (true, false) => Entry::Refused,
+        }
     }
 }

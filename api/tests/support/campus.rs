@@ -4,9 +4,10 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+use std::sync::Arc;
+
 use jsonwebtoken::{EncodingKey, Header};
 use plenary_api::settings::{Limits, Settings};
-use plenary_directory::clock::Clock;
 use serde_json::{Value, json};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::Error;
@@ -128,7 +129,7 @@ enum Connection {
 }
 
 pub(crate) struct Campus {
-    pub(crate) server: LiveServer,
+    pub(crate) server: Arc<LiveServer>,
     ada: String,
     connection: Connection,
     /// The live meeting that Ada is in, its finished recording, and the student in it.
@@ -162,6 +163,14 @@ pub(crate) fn text(value: &Value) -> String {
     value.as_str().unwrap_or_else(|| panic!("{value} is no string")).to_owned()
 }
 
+/// A token that lasts a week, for tests that move the clock. `key` is the response to the key's creation.
+pub(crate) fn livekit_token(key: &Value, identity: &str, grants: &Value) -> String {
+    let exp = jsonwebtoken::get_current_timestamp() + 7 * 86_400;
+    let claims = json!({"iss": key["id"], "exp": exp, "sub": identity, "video": grants});
+    jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(text(&key["secret"]).as_bytes()))
+        .unwrap()
+}
+
 /// Whether a response body reports success. Fails the test on errors that are no refusal.
 fn is_allowed(body: &Value) -> bool {
     let Some(code) = body["code"].as_str().filter(|_| body["success"] != true) else { return true };
@@ -171,7 +180,13 @@ fn is_allowed(body: &Value) -> bool {
 
 impl Campus {
     /// `ada` is her user token. [`Self::attempt_all`] can be called `rounds` times.
-    pub(crate) async fn new(server: LiveServer, ada: String, transport: Transport, rounds: usize) -> Self {
+    pub(crate) async fn new(
+        server: impl Into<Arc<LiveServer>>,
+        ada: String,
+        transport: Transport,
+        rounds: usize,
+    ) -> Self {
+        let server: Arc<LiveServer> = server.into();
         let world = &server.world;
         let post = async |path: &str, body: Value| succeed(world, "POST", path, Some(&ada), body).await;
         let class = json!({"meeting_name": "Class", "waiting_room_enabled": true, "participants": ["bob"]});
@@ -200,6 +215,8 @@ impl Campus {
         let student = text(&succeed(world, "POST", &join, Some(&bob), json!({})).await["participant_id"]);
         let recording = text(&post(&format!("meeting/{class}/recordings/start"), json!({})).await["id"]);
         Recorder::assigned(world, &class, &recording).await.finish(&host).await;
+        // Turning off the waiting room must not admit the guests of later attempts.
+        succeed(world, "PATCH", &format!("meeting/{class}"), Some(&ada), json!({"require_host_approval": true})).await;
         let mut prepared = Vec::new();
         for _ in 0..rounds {
             let guest = succeed(world, "POST", &join, None, json!({"participant_name": "Eve"})).await;
@@ -301,21 +318,14 @@ impl Campus {
         answer.status.is_success()
     }
 
-    fn livekit_token(&self, identity: &str, grants: &Value) -> String {
-        let exp = Clock::system().now().millis() / 1_000 + 600;
-        let claims = json!({"iss": self.livekit_key["id"], "exp": exp, "sub": identity, "video": grants});
-        let key = EncodingKey::from_secret(text(&self.livekit_key["secret"]).as_bytes());
-        jsonwebtoken::encode(&Header::default(), &claims, &key).unwrap()
-    }
-
     async fn create_livekit_room(&self, room: Value) -> bool {
-        let token = self.livekit_token("server", &json!({"roomCreate": true}));
+        let token = livekit_token(&self.livekit_key, "server", &json!({"roomCreate": true}));
         let answer = self.server.world.ask("POST", "/twirp/livekit.RoomService/CreateRoom", Some(&token), Some(&room));
         is_allowed(&answer.await.json())
     }
 
     async fn join_livekit_room(&self, identity: &str) -> bool {
-        let token = self.livekit_token(identity, &json!({"room": "lab", "roomJoin": true}));
+        let token = livekit_token(&self.livekit_key, identity, &json!({"room": "lab", "roomJoin": true}));
         match connect_async(format!("{}?access_token={token}", self.server.url.replace("/ws", "/rtc"))).await {
             Ok(_) => true,
             Err(Error::Http(response)) if response.status() == 403 => false,

@@ -20,20 +20,20 @@ use url::{Url, form_urlencoded};
 
 pub(super) type Parameters = BTreeMap<String, String>;
 
-pub(super) struct MockProvider {
-    pub(super) issuer: &'static str,
+pub(crate) struct MockProvider {
+    pub(crate) issuer: &'static str,
     behaviour: Mutex<Behaviour>,
 }
 
 /// What a test can change.
-pub(super) struct Behaviour {
+pub(crate) struct Behaviour {
     pub(super) is_down: bool,
     pub(super) secret: &'static str,
     pub(super) discovery: Value,
     /// Added to each ID token.
-    pub(super) claims: Value,
+    pub(crate) claims: Value,
     /// A string is sent as it is. `null` makes the endpoint refuse.
-    pub(super) user_info: Value,
+    pub(crate) user_info: Value,
     /// Added to each response of the token endpoint. `null` removes a field.
     pub(super) tokens: Value,
     pub(super) secret_place: SecretPlace,
@@ -79,7 +79,7 @@ pub(super) fn query_of(url: &Value) -> Parameters {
 }
 
 impl MockProvider {
-    pub(super) fn new(issuer: &'static str) -> Arc<Self> {
+    pub(crate) fn new(issuer: &'static str) -> Arc<Self> {
         let (private, public) = new_key();
         let behaviour = Behaviour {
             is_down: false,
@@ -107,12 +107,12 @@ impl MockProvider {
         Arc::new(Self { issuer, behaviour: Mutex::new(behaviour) })
     }
 
-    pub(super) fn behaviour(&self) -> MutexGuard<'_, Behaviour> {
+    pub(crate) fn behaviour(&self) -> MutexGuard<'_, Behaviour> {
         self.behaviour.lock()
     }
 
     /// The provider as a node is configured with it.
-    pub(super) fn registered(self: &Arc<Self>) -> Arc<Provider> {
+    pub(crate) fn registered(self: &Arc<Self>) -> Arc<Provider> {
         let claims = ClaimNames { user_type: "roles".to_owned(), ..ClaimNames::default() };
         self.registered_with(claims, false)
     }
@@ -144,13 +144,13 @@ impl MockProvider {
         self.sign(&claims)
     }
 
-    pub(super) fn sign(&self, claims: &Value) -> String {
+    pub(crate) fn sign(&self, claims: &Value) -> String {
         let (algorithm, key) = &self.behaviour().signing;
         encode(&Header::new(*algorithm), claims, key).unwrap()
     }
 
     /// Signs in at an authorization URL, and returns the parameters of the redirect.
-    pub(super) fn authorize(&self, url: &Value) -> Value {
+    pub(crate) fn authorize(&self, url: &Value) -> Value {
         let (request, code) = (query_of(url), uuid::Uuid::new_v4().to_string());
         let response = json!({"code": code, "state": request["state"], "iss": self.behaviour().discovery["issuer"]});
         self.behaviour().codes.insert(code, request);

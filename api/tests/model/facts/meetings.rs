@@ -1,0 +1,215 @@
+//! What has happened in one meeting.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Person;
+
+/// A kind of client.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Via {
+    /// A join over REST, and then a WebSocket.
+    Page,
+    SocketIo,
+    LiveKit,
+    Viewer,
+    Whip,
+    Whep,
+}
+
+impl Via {
+    pub(crate) const ALL: [Self; 6] = [Self::Page, Self::SocketIo, Self::LiveKit, Self::Viewer, Self::Whip, Self::Whep];
+
+    /// Whether the client is the person's own participant, and can wait for a host.
+    pub(crate) const fn is_direct(self) -> bool {
+        matches!(self, Self::Page | Self::SocketIo | Self::LiveKit)
+    }
+}
+
+/// The strict value of a setting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Limit {
+    WaitingRoom,
+    NoGuests,
+    Password,
+    HiddenChat,
+    NoRecording,
+    RecordingsForHosts,
+}
+
+impl Limit {
+    pub(crate) const ALL: [Self; 6] = [
+        Self::WaitingRoom,
+        Self::NoGuests,
+        Self::Password,
+        Self::HiddenChat,
+        Self::NoRecording,
+        Self::RecordingsForHosts,
+    ];
+
+    pub(crate) const fn setting(self) -> &'static str {
+        match self {
+            Self::WaitingRoom => "waiting_room_enabled",
+            Self::NoGuests => "guests_allowed",
+            Self::Password => "meeting_password",
+            Self::HiddenChat => "chat_history",
+            Self::NoRecording => "recording_enabled",
+            Self::RecordingsForHosts => "recording_access",
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Content {
+    Message,
+    File,
+    Poll,
+    Question,
+    Whiteboard,
+    Caption,
+    Recording,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Item {
+    pub(crate) content: Content,
+    pub(crate) id: String,
+    /// A text that only this item has. For a recording, it is the id.
+    pub(crate) marker: String,
+    pub(crate) author: Person,
+    pub(crate) at: usize,
+    pub(crate) occurrence: usize,
+    pub(crate) is_in_breakout: bool,
+    pub(crate) is_for_hosts: bool,
+    /// Who was in its room.
+    pub(crate) witnesses: BTreeSet<Person>,
+    /// Who had a viewer, an encoder or a player there.
+    pub(crate) onlookers: BTreeSet<Person>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Status {
+    #[default]
+    Scheduled,
+    Live,
+    Ended,
+    Deleted,
+}
+
+/// What ends with an occurrence.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Call {
+    pub(crate) is_rehearsal: bool,
+    pub(crate) present: BTreeSet<Person>,
+    pub(crate) waiting: BTreeSet<Person>,
+    pub(crate) viewers: BTreeSet<Person>,
+    /// The URL of each encoder's and player's session.
+    pub(crate) devices: BTreeMap<(Person, Via), String>,
+    /// Who can come back without a new admission.
+    pub(crate) admitted: BTreeSet<Person>,
+    /// Whom a host has moved to the waiting room.
+    pub(crate) held: BTreeSet<Person>,
+    /// One of them is the acting host.
+    pub(crate) successors: BTreeSet<Person>,
+    /// Who was one of those for ten minutes.
+    pub(crate) promoted: BTreeSet<Person>,
+    /// Whether a person may write captions, once a host has decided that.
+    pub(crate) captioners: BTreeMap<Person, bool>,
+    pub(crate) in_breakout: BTreeSet<Person>,
+    /// The makers of the running stream's targets.
+    pub(crate) stream: Option<BTreeSet<Person>>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Meeting {
+    pub(crate) id: String,
+    pub(crate) status: Status,
+    /// How often it has started, and when it last did.
+    pub(crate) occurrence: usize,
+    pub(crate) started_at: usize,
+    pub(crate) limits: BTreeSet<Limit>,
+    pub(crate) password_set_at: usize,
+    pub(crate) call: Call,
+    pub(crate) participant_ids: BTreeMap<Person, String>,
+    pub(crate) invited: BTreeSet<Person>,
+    pub(crate) co_hosts: BTreeSet<Person>,
+    pub(crate) blocked: BTreeSet<Person>,
+    /// Who was removed, moved to the waiting room, or lost their admission, and has not been let in since.
+    pub(crate) dismissed: BTreeSet<Person>,
+    pub(crate) moved_at: BTreeMap<Person, usize>,
+    pub(crate) lapsed_at: BTreeMap<Person, usize>,
+    /// The last step after which a person was present in an occurrence.
+    pub(crate) last_seen: BTreeMap<(Person, usize), usize>,
+    pub(crate) breakout_room: Option<String>,
+    pub(crate) breakout_visitors: BTreeSet<Person>,
+    pub(crate) items: Vec<Item>,
+}
+
+impl Call {
+    pub(crate) fn device_of(&self, who: Person) -> Option<&String> {
+        self.devices.iter().find_map(|((owner, _), url)| (*owner == who).then_some(url))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.present.is_empty() && self.devices.is_empty()
+    }
+
+    pub(crate) fn disconnect(&mut self, who: Person) {
+        for people in [&mut self.present, &mut self.waiting, &mut self.viewers] {
+            people.remove(&who);
+        }
+        self.devices.retain(|(owner, _), _| *owner != who);
+    }
+}
+
+impl Meeting {
+    pub(crate) fn has(&self, limit: Limit) -> bool {
+        self.limits.contains(&limit)
+    }
+
+    pub(crate) fn has_seen(&self, who: Person) -> bool {
+        self.last_seen.keys().any(|(one, _)| *one == who)
+    }
+
+    /// The items of one kind, with their positions.
+    pub(crate) fn all(&self, content: Content) -> impl DoubleEndedIterator<Item = (usize, &Item)> {
+        self.items.iter().enumerate().filter(move |(_, item)| item.content == content)
+    }
+
+    /// Ends everything that lasts until a person is let in again.
+    pub(crate) fn pardon(&mut self, who: Person) {
+        for people in [&mut self.call.waiting, &mut self.call.held, &mut self.dismissed] {
+            people.remove(&who);
+        }
+        self.moved_at.remove(&who);
+        self.lapsed_at.remove(&who);
+    }
+
+    pub(crate) fn let_in(&mut self, who: Person, now: usize) {
+        self.pardon(who);
+        self.call.present.insert(who);
+        self.call.admitted.insert(who);
+        self.last_seen.insert((who, self.occurrence), now);
+    }
+
+    pub(crate) fn end(&mut self, status: Status) {
+        (self.status, self.call) = (status, Call::default());
+    }
+
+    /// Treats a person as if they had never been invited or present, and gives all that to their `heir`. A block stays.
+    pub(crate) fn forget(&mut self, who: Person, heir: Option<Person>) {
+        let own =
+            [&mut self.invited, &mut self.co_hosts, &mut self.dismissed, &mut self.call.admitted, &mut self.call.held];
+        for people in self.items.iter_mut().flat_map(|item| [&mut item.witnesses, &mut item.onlookers]).chain(own) {
+            if people.remove(&who) {
+                people.extend(heir);
+            }
+        }
+        let successor = |one| if one == who { heir } else { Some(one) };
+        let visits =
+            self.last_seen.iter().filter_map(|(&(one, occurrence), &at)| Some(((successor(one)?, occurrence), at)));
+        self.last_seen = visits.collect();
+        self.participant_ids.remove(&who);
+        self.moved_at.remove(&who);
+        self.lapsed_at.remove(&who);
+    }
+}

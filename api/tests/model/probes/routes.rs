@@ -1,0 +1,127 @@
+//! Searches the response to every `GET` of the OpenAPI description for markers, so a new route needs no change here.
+
+use serde_json::{Value, json};
+
+use super::Claim;
+use crate::model::Outcome;
+use crate::model::facts::{Content, Credential, Item, Person, Secret};
+use crate::model::node::text;
+use crate::model::school::School;
+use crate::support::conformance;
+
+/// Some routes return nothing without these query parameters.
+const QUERIES: [(&str, &str); 2] = [("q", "to."), ("since", "1")];
+
+impl School {
+    /// Uses the person's newest token of each kind, even if it is revoked.
+    pub(super) async fn search_routes(&self, who: Person) -> Outcome {
+        let (current, meeting) = (self.facts.current(), self.facts.meeting());
+        let for_signalling = [Secret::RoomToken(current), Secret::ViewerToken(current)];
+        for secret in [Secret::None, Secret::UserToken, Secret::RejoinToken(current)].into_iter().chain(for_signalling)
+        {
+            let Some(credential) = self.facts.credentials.iter().rfind(|one| one.owner == who && one.secret == secret)
+            else {
+                continue;
+            };
+            self.reset_copy().await;
+            self.search(credential).await.map_err(|difference| credential.blame(&difference))?;
+            if for_signalling.contains(&secret) {
+                self.try_signalling(credential, meeting).await.map_err(|difference| credential.blame(&difference))?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn search(&self, credential: &Credential) -> Outcome {
+        let (facts, claim) = (&self.facts, self.claim(credential, self.facts.meeting()));
+        let (meeting, mut seen, mut leaks) =
+            (self.as_seen_with(credential, facts.meeting()), String::new(), Vec::new());
+        let limit = Claim { is_owed: false, ..claim };
+        for path in self.paths().await? {
+            let answer = self.copy.fetch("GET", &path, &credential.text, Value::Null).await;
+            for meeting in facts.meetings[..facts.current()].iter().chain([&meeting]) {
+                for item in &meeting.items {
+                    // An error can repeat the id from the path, and media has no marker.
+                    let is_asked_for = path.contains(&item.id) && answer.status.is_success();
+                    let reveals = is_asked_for || answer.text.contains(&item.marker) && !path.contains(&item.marker);
+                    let rule = |who| facts.may_see(who, meeting, item) || self.is_exported(who, item, &path);
+                    leaks.extend(limit.check(&format!("see {} at {path}", item.marker), reveals, rule).err());
+                }
+            }
+            for of in Person::ALL.into_iter().filter(|of| answer.text.contains(&of.address())) {
+                leaks.extend(
+                    limit
+                        .check(&format!("see {} at {path}", of.address()), true, |who| facts.may_see_address(who, of))
+                        .err(),
+                );
+            }
+            seen.extend(answer.status.is_success().then_some(answer.text));
+        }
+        let is_viewer = matches!(credential.secret, Secret::ViewerToken(_));
+        for item in meeting.items.iter().filter(|item| !seen.contains(&item.marker)) {
+            let claim = claim.owed_if(!is_viewer && facts.must_see(credential.owner, &meeting, item));
+            claim.check(&format!("find {}", item.marker), false, |who| facts.may_see(who, &meeting, item))?;
+        }
+        if leaks.is_empty() { Ok(()) } else { Err(leaks.join("; ")) }
+    }
+
+    /// People can export what they wrote, and administrators can do that for them. Administrators also get the
+    /// whiteboards among a recording's files.
+    fn is_exported(&self, who: Person, item: &Item, path: &str) -> bool {
+        let is_theirs = |id: &String| path == format!("/api/people/{id}/export");
+        let has_it = |(_, recording): (usize, &Item)| path.contains(&recording.id) && item.at < recording.at;
+        let is_recorded =
+            item.content == Content::Whiteboard && self.facts.meeting().all(Content::Recording).any(has_it);
+        path == "/api/me/export" && item.author == who
+            || self.facts.is_admin(who) && (is_recorded || self.facts.user_ids.get(&item.author).is_some_and(is_theirs))
+    }
+
+    async fn paths(&self) -> Outcome<Vec<String>> {
+        let (values, mut paths) = (self.parameters().await?, Vec::new());
+        let routes = conformance::document().await["paths"].as_object().unwrap();
+        for (route, methods) in routes.iter().filter(|(_, methods)| methods.get("get").is_some()) {
+            let mut filled = vec![route.clone()];
+            for parameter in methods["get"]["parameters"].as_array().into_iter().flatten() {
+                let queries = QUERIES.iter().filter(|(name, _)| parameter["name"] == *name);
+                filled.extend(queries.map(|(name, value)| format!("{route}?{name}={value}")));
+            }
+            for name in route.split('/').filter(|segment| segment.starts_with('{')) {
+                let known = values[name.trim_matches(['{', '}'])].as_array();
+                let known =
+                    known.ok_or_else(|| format!("needs values for {name} in {route}: add them to `parameters`"))?;
+                filled = filled
+                    .iter()
+                    .flat_map(|path| known.iter().map(move |value| path.replace(name, text(value))))
+                    .collect();
+            }
+            paths.extend(filled);
+        }
+        Ok(paths)
+    }
+
+    /// The values of each path parameter.
+    async fn parameters(&self) -> Outcome<Value> {
+        let (meeting, host) = (self.facts.meeting(), self.facts.creator());
+        let ids = |content| meeting.all(content).map(|(_, item)| &item.id).collect::<Vec<_>>();
+        let details = self.copy.ask("GET", &self.path(""), self.token(host), Value::Null).await?;
+        // Only a leader delivers webhooks, so nothing is sent.
+        let webhook = self.copy.post("webhooks", &self.operator, json!({"url": "https://hooks.example/"})).await?;
+        let delivery =
+            self.copy.post(&format!("webhooks/{}/test", text(&webhook["id"])), &self.operator, json!({})).await?;
+        Ok(json!({
+            "meeting_id": [meeting.id],
+            "code": [details["code"]],
+            "user_id": [self.facts.user_ids[&host]],
+            "participant_id": Vec::from_iter(meeting.participant_ids.get(&host)),
+            "message_id": ids(Content::Message),
+            "file_id": ids(Content::File),
+            "poll_id": ids(Content::Poll),
+            "question_id": ids(Content::Question),
+            "whiteboard_id": ids(Content::Whiteboard),
+            "recording_id": ids(Content::Recording),
+            "file_name": ["recording.mp4", "transcript.txt", "chat.txt", "polls.txt", "questions.txt"],
+            "webhook_id": [webhook["id"]],
+            "delivery_id": [delivery["id"]],
+        }))
+    }
+}

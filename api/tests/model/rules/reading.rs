@@ -1,0 +1,66 @@
+//! Who may see which content and addresses.
+
+use crate::model::facts::{Content, Facts, Item, Kind, Limit, Meeting, Person, Secret, Status};
+
+impl Meeting {
+    /// Whether a person waits, or a host has sent them away.
+    pub(crate) fn shuts_out(&self, who: Person) -> bool {
+        [&self.call.waiting, &self.call.held, &self.dismissed, &self.blocked].iter().any(|people| people.contains(&who))
+    }
+}
+
+impl Facts {
+    pub(crate) fn may_see(&self, who: Person, meeting: &Meeting, item: &Item) -> bool {
+        if meeting.status == Status::Deleted || self.erased_at.get(&item.author).is_some_and(|at| *at > item.at) {
+            return false;
+        }
+        if self.is_host(who, meeting) {
+            return true;
+        }
+        let was_there = item.witnesses.contains(&who) || item.onlookers.contains(&who);
+        match item.content {
+            Content::Recording => {
+                let is_for_hosts = item.is_for_hosts || meeting.has(Limit::RecordingsForHosts);
+                let by_share = (was_there || meeting.invited.contains(&who)) && self.is_shared(item);
+                self.is_admin(who) || (was_there && !is_for_hosts || by_share) && !meeting.blocked.contains(&who)
+            }
+            Content::Caption => was_there && !meeting.blocked.contains(&who),
+            Content::Message | Content::File => {
+                self.is_in_periods(who, meeting, item)
+                    && (was_there || !meeting.has(Limit::HiddenChat))
+                    && (!item.is_in_breakout || meeting.breakout_visitors.contains(&who))
+            }
+            Content::Poll | Content::Question | Content::Whiteboard => self.is_in_periods(who, meeting, item),
+        }
+    }
+
+    /// Whether any of a person's tokens must show an item, if they may see it. Other reasons than having been there, such
+    /// as being an administrator, can take the user token or a first join.
+    pub(crate) fn must_see(&self, who: Person, meeting: &Meeting, item: &Item) -> bool {
+        let is_for_hosts = item.is_for_hosts || meeting.has(Limit::RecordingsForHosts);
+        item.witnesses.contains(&who) && (!is_for_hosts || self.is_host(who, meeting))
+    }
+
+    fn is_in_periods(&self, who: Person, meeting: &Meeting, item: &Item) -> bool {
+        let is_invited = meeting.invited.contains(&who);
+        let last_seen = meeting.last_seen.get(&(who, item.occurrence));
+        let has_attended = match self.kind {
+            Kind::PersonalRoom => item.witnesses.contains(&who),
+            Kind::Single | Kind::Series => last_seen.is_some_and(|at| who.is_user() || item.at <= *at),
+        };
+        let end = meeting.moved_at.get(&who).or_else(|| meeting.lapsed_at.get(&who).filter(|_| !is_invited));
+        (is_invited || has_attended) && end.is_none_or(|end| item.at < *end) && !meeting.shuts_out(who)
+    }
+
+    pub(crate) fn is_shared(&self, recording: &Item) -> bool {
+        self.credentials.iter().filter(|one| self.is_valid(one)).any(|one| {
+            matches!(one.secret, Secret::ShareLink(meeting, item) if self.meetings[meeting].items[item].id == recording.id)
+        })
+    }
+
+    /// Users can look each other up, and those who belong to a meeting see its invitees. Guests see nobody's address.
+    pub(crate) fn may_see_address(&self, who: Person, of: Person) -> bool {
+        let belongs = self.meetings.iter().any(|one| self.is_expected(who, one) || one.has_seen(who));
+        who == of || who.is_user() && (of.is_user() || belongs || self.is_admin(who))
+    }
+}

@@ -1,0 +1,113 @@
+//! Fixed sequences of steps, which reach without luck what random runs seldom do. Together they apply every command that
+//! changes access.
+
+use std::collections::BTreeSet;
+
+use plenary_directory::state::Command;
+
+use super::commands::name_of;
+use super::facts::Kind;
+use super::facts::Limit::*;
+use super::facts::Person::*;
+use super::facts::Via::*;
+use super::school::School;
+use super::steps::Step::{self, *};
+
+/// Makes a test of each tour, and lists them all in `TOURS`.
+macro_rules! tours {
+    ($($name:ident in $kind:ident: $steps:expr;)*) => {
+        const TOURS: &[(Kind, &[Step])] = &[$((Kind::$kind, &$steps)),*];
+        $(
+            #[tokio::test]
+            async fn $name() {
+                play(Kind::$kind, &$steps).await;
+            }
+        )*
+    };
+}
+
+tours! {
+    a_moved_person_is_out_with_every_client in Single: [
+        Invite(Member), Start, Join(Member, Page), Join(Member, Viewer), Join(Member, Whep), Join(Guest, SocketIo),
+        Join(AppUser, LiveKit), Publish, Record, Search(Guest), Move(Member), Move(AppUser), Knock(Member, Viewer),
+        Knock(Member, Whip), Knock(Member, SocketIo), Publish, Search(Member), Leave(Member), Write(Guest),
+        Join(Member, Page), Join(AppUser, LiveKit), Move(Member), Write(Host), Leave(Member), End,
+    ];
+    a_removed_person_is_out_with_every_client in Series: [
+        InviteWithoutMail(External), Start, Join(External, Whip), Block(External), Knock(External, Whip),
+        Knock(External, SocketIo), Join(AppUser, LiveKit), Block(AppUser), Knock(AppUser, LiveKit), Publish,
+        Search(External), Set(WaitingRoom), Unblock(External), Knock(External, Whep), Join(External, Page),
+        Dismiss(External), Knock(Guest, Page), Write(Host), Search(Guest), Lift(WaitingRoom),
+    ];
+    new_rules_apply_to_viewers in Single: [
+        Start, Join(Passerby, Viewer), Publish, Search(Passerby), Set(WaitingRoom), Write(Host), Lift(WaitingRoom),
+        Join(Passerby, Viewer), Set(NoGuests), Write(Host), Lift(NoGuests), Join(Passerby, Viewer), Set(Password),
+        Write(Host), Search(Passerby), Search(Stranger),
+    ];
+    a_deserted_meeting_stops in Series: [
+        Set(WaitingRoom), Start, Join(Guest, Page), Join(Host, Whip), Join(Member, Page), StartStream,
+        OpenLiveKitRoom, Abandon, Wait(16), Join(Host, Page), Publish, Search(Member), Join(Guest, Page),
+        Lift(WaitingRoom), Hesitate(External), Abandon, Wait(48 * 60),
+    ];
+    an_acting_host_only_moderates in Series: [
+        Start, Publish, Record, End, Start, Record, Set(NoRecording), Join(Member, Page), Resume(Member), Leave(Host),
+        Wait(16), Search(Member), End,
+    ];
+    addresses_are_private_and_no_ids in Single: [
+        Invite(Addressee), Invite(Member), Set(WaitingRoom), SignIn(Impostor), SignIn(Namesake), Erase(Namesake),
+        SignIn(Parent), Start, Knock(Impostor, Page), Join(Parent, Page), Join(Addressee, Page), Publish,
+        Search(Parent), Search(Impostor), Promote(Parent), End, Search(Parent),
+    ];
+    secrets_follow_their_makers_role in Single: [
+        SignIn(Federated), SetUserType(Federated, "admin"), MakeSecrets(Federated), SetUserType(Federated, "teacher"),
+        SetUserType(Federated, "admin"), SignOutAtProvider(Federated), DisableByProvider(Federated),
+        EnableByProvider(Federated), MakeSecrets(ExternalAdmin), SetUserType(ExternalAdmin, "teacher"),
+        SetUserType(Member, "admin"), MakeSecrets(Member), SetUserType(Member, "teacher"), MakeSecrets(Admin),
+        MakeFeed(Admin), Revoke(Admin), Disable(External), Erase(External), Enable(External), Remove(Member),
+        SetPolicy(0),
+    ];
+    a_new_password_and_erasure_revoke_tokens in Single: [
+        Start, Join(Member, Page), Join(Member, Viewer), Leave(Member), MakeFeed(Member), SignOut(Member),
+        ForgetPassword(Member), ChangePassword(Member), Search(Member), Join(External, Viewer), Erase(External),
+        Write(Host),
+    ];
+    links_follow_their_makers_role in Single: [
+        Start, Join(Member, Page), Promote(Member), Record, Share(Member), MakeWatchLink(Member), StartStream,
+        AddTarget(Member), Demote(Member), Withhold, Share(Host), Unshare, MakeWatchLink(Host), RemoveTargets,
+        StopStream, Revoke(Host), Publish, Record, Search(Admin),
+    ];
+    a_breakout_room_has_its_own_chat in Single: [
+        Start, Join(Member, Page), Join(Guest, Page), PermitCaptions(Guest), ForbidCaptions(Guest),
+        OpenBreakout(Member), Write(Member), Search(Guest), Distribute, LeaveBreakout(Member), Write(Guest),
+        TimeOutBreakout, Write(Guest), DeleteBreakout,
+    ];
+    a_meeting_changes_hands in Single: [
+        InviteCoHost(Member), Rehearse, Join(Member, Page), Write(Member), Abandon, Link(Member, External), Start,
+        Record, Share(Host), Transfer(Admin), EndRehearsal, Start, Write(Admin), End, TransferAll(Member), Reopen,
+        Delete,
+    ];
+    visitors_of_a_personal_room_stay_apart in PersonalRoom: [
+        Start, Join(Guest, Page), Publish, Leave(Guest), Join(Member, SocketIo), Publish, Search(Member), Abandon,
+        DeleteRoom,
+    ];
+}
+
+async fn play(kind: Kind, steps: &[Step]) {
+    let mut school = School::new(kind).await.unwrap();
+    for step in steps {
+        school.play(*step).await.unwrap_or_else(|difference| panic!("{difference}"));
+    }
+}
+
+#[tokio::test]
+async fn every_command_that_changes_access_has_a_step() {
+    let mut missing: BTreeSet<String> = Command::examples_that_change_access().iter().map(name_of).collect();
+    for (kind, steps) in TOURS {
+        let mut school = School::new(*kind).await.unwrap();
+        for step in *steps {
+            school.take(*step).await.unwrap_or_else(|difference| panic!("{difference}"));
+        }
+        missing.retain(|name| !school.node.log.applied.lock().contains(name));
+    }
+    assert!(missing.is_empty(), "no tour applies {missing:?}: add a step for each, with its rules");
+}
