@@ -27,7 +27,7 @@ use self::school::School;
 use self::steps::Step;
 use crate::support::campus::{Campus, Transport};
 
-const STEPS: usize = 32;
+const STEPS: usize = 40;
 
 /// How often a run with policies changes the policy or a role.
 const ROUNDS: usize = 8;
@@ -37,7 +37,7 @@ type Outcome<T = ()> = Result<T, String>;
 
 fn seeds() -> Range<u64> {
     let Some(range) = std::env::var_os("MODEL_SEEDS") else {
-        return 0..if std::env::var_os("FULL_TESTS").is_some() { 8 } else { 2 };
+        return 0..if std::env::var_os("FULL_TESTS").is_some() { 12 } else { 4 };
     };
     let (from, to) = range.to_str().unwrap().split_once("..").expect("MODEL_SEEDS is a range such as 0..100");
     from.parse().unwrap()..to.parse().unwrap()

@@ -1,5 +1,6 @@
 //! Archiving must be invisible: a state that archives its meetings behaves like one that doesn't.
 
+use super::people::Membership;
 use proptest::prelude::*;
 use sha2::{Digest, Sha256};
 
@@ -7,9 +8,7 @@ use super::{ARCHIVE_FILE, ArchiveCommand};
 use crate::model::{DeliveryId, MeetingStatus, ObjectId, ObjectPlace, StoredObject};
 use crate::state::tests::random::{proposal, step, step_of};
 use crate::state::tests::*;
-use crate::state::{
-    Content, Delivery, FeatureCommand, FileCommand, ObjectCommand, RecordingCommand, RowError, Standing,
-};
+use crate::state::{Content, Delivery, FeatureCommand, FileCommand, ObjectCommand, RecordingCommand, RowError};
 
 /// The number of the table of events.
 const OUTBOX: u8 = 6;
@@ -109,8 +108,8 @@ fn a_sealed_meeting_leaves_one_row_and_can_be_read_without_restoring_it() {
     assert_eq!(state.meetings_of(&campus(), &["cyd"], None).count(), 1);
     assert_eq!(state.meetings_in(&campus(), Some(MeetingStatus::Ended), None).count(), 1);
     let record = before.meeting(meeting(1)).unwrap();
-    assert_eq!(state.archived_standings(record, &user("cyd"), None), [Some(Standing::Member), None]);
-    assert_eq!(state.archived_standings(record, &user("Cyd"), Some("cyd@example.org")), [None, None]);
+    assert_eq!(state.archived_memberships(record, &user("cyd"), None), [Some(Membership::Member), None]);
+    assert_eq!(state.archived_memberships(record, &user("Cyd"), Some("cyd@example.org")), [None, None]);
 
     let (object, bytes) = objects.read(&state, meeting(1));
     let view = state.with_content(&Content::decode(&object, bytes).unwrap());
@@ -185,7 +184,7 @@ fn an_erased_creator_disappears_from_lists_immediately() {
     log.run(forget("ada"));
     let listed = log.state.listed_meeting(meeting(1)).unwrap();
     assert_eq!(listed.creator, user("somebody_1"));
-    assert_eq!(log.state.archived_standings(&listed, &user("ada"), None), [Some(Standing::Removed), None]);
+    assert_eq!(log.state.archived_memberships(&listed, &user("ada"), None), [Some(Membership::Removed), None]);
 }
 
 #[test]
