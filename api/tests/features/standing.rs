@@ -201,6 +201,9 @@ async fn a_user_needs_the_password_again_only_after_leaving() {
     let lesson = Lesson::new(json!({})).await;
     lesson.enter("eve").await;
     lesson.host("PATCH", "", json!({"meeting_password": "1234"})).await;
+    let eve = lesson.enter("eve").await;
+    lesson.host("POST", "/waiting-room/move", json!({"participant_ids": [eve]})).await;
+    assert_eq!(lesson.join("eve").await["status"], "waiting");
     lesson.enter("eve").await;
     lesson.leave("eve").await;
     assert_eq!(lesson.ask("eve", "POST", "/join", json!({})).await.code(), "INVALID_MEETING_PASSWORD");

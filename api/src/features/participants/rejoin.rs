@@ -110,7 +110,12 @@ pub(super) fn standing_of_joiner<'s>(
 }
 
 /// Whether a join continues an admission, and so needs neither an account nor the password. A user whose page reloads
-/// has no rejoin token, but is still inside.
+/// has no rejoin token, but is still inside, or waits for a host anyway.
 pub(super) fn is_back(standing: &Standing<'_>, rejoin: Option<&Rejoin>) -> bool {
-    (rejoin.is_some() || standing.place() == Place::Inside) && standing.was_admitted()
+    match standing.place() {
+        Place::Inside => standing.was_admitted(),
+        Place::Waiting | Place::Held => standing.needs_admission(),
+        Place::Away => rejoin.is_some(),
+        Place::Outside | Place::Dismissed | Place::Blocked => false,
+    }
 }
