@@ -67,7 +67,6 @@
   // svelte-ignore state_referenced_locally
   let name = $state(preview?.participant?.keepsName ? preview.participant.name : suggestedName);
   let password = $state('');
-  // svelte-ignore state_referenced_locally
   let isResuming = $state(interrupted !== undefined);
   // svelte-ignore state_referenced_locally
   let needsPassword = $state(preview?.needsPassword === true);
