@@ -1596,7 +1596,7 @@ export interface OwnParticipant {
   /** The participant may not rename themselves, so a join keeps `name`. */
   keeps_name?: boolean;
   name: string;
-  /** A host has removed the participant, so a page should not join again by itself. */
+  /** A host has removed the participant, so a page should not rejoin automatically. */
   was_removed?: boolean;
 }
 

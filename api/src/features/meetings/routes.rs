@@ -357,7 +357,7 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         (draft.end_time == Some(None) && meeting.end_time.is_some(), OptionalField::EndTime),
         (draft.recurrence == Some(None) && meeting.recurrence.is_some(), OptionalField::Recurrence),
     ];
-    // Setting a password revokes the link, which a new hash does by itself.
+    // Setting a password revokes the link, which a new hash does automatically.
     let revokes_link = meeting.password_hash.is_some() && password_hash.as_ref() == Some(&meeting.password_hash);
     MeetingPatch {
         name: draft.name,

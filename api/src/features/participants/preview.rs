@@ -82,7 +82,7 @@ pub(crate) struct OwnParticipant {
     /// The participant may not rename themselves, so a join keeps `name`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     keeps_name: bool,
-    /// A host has removed the participant, so a page should not join again by itself.
+    /// A host has removed the participant, so a page should not rejoin automatically.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     was_removed: bool,
 }

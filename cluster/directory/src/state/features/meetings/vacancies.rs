@@ -1,4 +1,4 @@
-//! Live meetings without people or without a host. Hosts rarely press End, so what they leave behind must stop by itself.
+//! Live meetings without people or without a host. Hosts rarely press End, so these must stop automatically.
 //!
 //! A participant who is reconnecting has not left, and only a leader can time them out. A failover or a lost quorum
 //! therefore never empties a meeting. Viewers don't count, since there is nothing to watch.
