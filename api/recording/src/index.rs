@@ -175,6 +175,11 @@ impl Stream {
 }
 
 impl PartIndex {
+    /// Whether the part has media or changes of a whiteboard.
+    pub(crate) fn has_content(&self) -> bool {
+        !self.streams.is_empty() || self.whiteboards.iter().any(|whiteboard| !whiteboard.runs.is_empty())
+    }
+
     /// Reads the index from the last bytes of a part. Most indexes fit into the last 64 KiB.
     ///
     /// # Errors

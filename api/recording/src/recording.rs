@@ -12,6 +12,9 @@ use crate::index::{Format, Fragment, GAP_MS, IndexError, PartIndex, RECORDING, S
 use crate::whiteboard::{Whiteboard, WhiteboardsBuilder};
 use crate::{silence, speech};
 
+/// A longer end without content is cut off. It is the time that a deserted meeting waits for people to return.
+const MAX_EMPTY_END_MS: u64 = 60_000;
+
 /// The table of contents of a recording. It can be stored, or rebuilt from the indexes of the parts at any time, even
 /// during the recording.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
@@ -51,6 +54,12 @@ impl RecordingIndex {
     #[must_use]
     pub fn join(mut parts: Vec<(u32, u64, PartIndex)>) -> Self {
         parts.sort_by_key(|(number, _, index)| (index.span.start_ms, *number));
+        if let Some(last) = parts.iter().rposition(|(_, _, index)| index.has_content()) {
+            let limit_ms = parts[last].2.span.end_ms.saturating_add(MAX_EMPTY_END_MS);
+            if parts.last().is_some_and(|(_, _, index)| index.span.end_ms > limit_ms) {
+                parts.truncate(last + 1);
+            }
+        }
         let mut joined = Self::default();
         let mut tracks: BTreeMap<(TrackInfo, &str), TrackBuilder> = BTreeMap::new();
         let mut builder = WhiteboardsBuilder::default();
@@ -386,6 +395,22 @@ mod tests {
         let [track] = recording.tracks() else { panic!("one track") };
         assert_eq!(track.gaps(), [Span { start_ms: 1_000, end_ms: 5_500 }]);
         assert_eq!(track.span, Span { start_ms: 0, end_ms: 7_000 });
+    }
+
+    #[test]
+    fn only_a_long_empty_end_is_cut_off() {
+        let empty = |number: u32| {
+            let start_ms = u64::from(number) * 1_000;
+            let (part, index) = PartWriter::new(start_ms).finish(start_ms + 1_000);
+            (number, part.len() as u64, index)
+        };
+        let end_ms = |seconds, with_media: &[u32]| {
+            let parts = (0..seconds).map(|at| if with_media.contains(&at) { part(at, &[0]) } else { empty(at) });
+            RecordingIndex::join(parts.collect()).span().end_ms
+        };
+        assert_eq!(end_ms(900, &[0, 1]), 2_000);
+        assert_eq!(end_ms(900, &[0, 500]), 501_000);
+        assert_eq!(end_ms(30, &[0]), 30_000);
     }
 
     #[test]
