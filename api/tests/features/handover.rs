@@ -75,6 +75,7 @@ async fn a_leavers_history_and_its_usage_move_even_if_they_are_erased_next() {
     assert_eq!(hand_over(&world, "users/ada/transfer", "bob").await["transferred"], 2);
     let entry = as_admin(&world, "GET", "audit?action=user.transfer", Value::Null).await[0].take();
     assert_eq!(json!([entry["user_id"], entry["about"], entry["recipient"]]), json!(["root", "ada", "bob"]));
+    assert_eq!(entry["recipient_name"], "bob");
     assert_eq!(refusal(&world, "campus_123", "users/bob/transfer", "cyd").await, 409);
     as_admin(&world, "DELETE", "people/ada", Value::Null).await;
     for id in &meetings {

@@ -1093,6 +1093,8 @@ export interface ListedAuditEntry {
   participant_ids: string[];
   /** The user to whom meetings were handed over. */
   recipient?: string;
+  /** The name of the user in `recipient`, while they exist. */
+  recipient_name?: string;
   revision: number;
   sequence: number;
   timestamp: string;

@@ -79,6 +79,9 @@ pub(crate) struct ListedAuditEntry {
     meeting_name: Option<String>,
     /// The name of the user, API key, invitation or webhook in `about`; `null` if it no longer exists.
     about_name: Option<String>,
+    /// The name of the user in `recipient`, while they exist.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    recipient_name: Option<String>,
 }
 
 impl ListedAuditEntry {
@@ -88,6 +91,7 @@ impl ListedAuditEntry {
         Self {
             meeting_name: meeting.map(|meeting| meeting.name.clone()),
             about_name: entry.about.as_deref().and_then(|about| name_of(state, &stored.tenant, about)),
+            recipient_name: entry.recipient.as_deref().and_then(|user| name_of(state, &stored.tenant, user)),
             entry,
         }
     }

@@ -4,7 +4,7 @@
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
   import type { Choice } from '../../portal/administration/choices';
-  import ChooseUserDialog from '../../portal/administration/ChooseUserDialog.svelte';
+  import ChooseUserDialog from './ChooseUserDialog.svelte';
   import type { Session } from '../../portal/session';
   import { dateTime } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';

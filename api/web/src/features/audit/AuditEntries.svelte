@@ -30,6 +30,7 @@
       {:else if entry.participant_ids.length > 1}
         <small class="quiet">{words.participants(entry.participant_ids.length)}</small>
       {/if}
+      {#if entry.recipient_name}<small class="quiet">{words.recipient(entry.recipient_name)}</small>{/if}
     </td>
     <td class="person">
       {#if entry.forgotten}

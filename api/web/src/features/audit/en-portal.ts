@@ -30,6 +30,7 @@ export const auditText = translated('audit', {
   chosenMeeting: 'One meeting',
   deletedMeeting: 'Deleted meeting',
   only: (name: string) => `Show only entries of ${name}`,
+  recipient: (name: string) => `To: ${name}`,
   participants: (count: number) => `${number(count)} participants`,
   action: 'Action',
   anyAction: 'Any action',

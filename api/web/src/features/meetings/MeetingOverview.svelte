@@ -3,7 +3,7 @@
   import { type Api, TenantMeetings } from '@plenary/client';
 
   import type { Choice } from '../../portal/administration/choices';
-  import ChooseUserDialog from '../../portal/administration/ChooseUserDialog.svelte';
+  import ChooseUserDialog from '../accounts/ChooseUserDialog.svelte';
   import { administrationError } from '../../portal/administration/errors';
   import { sectionLink } from '../../portal/administration/links';
   import Refreshed from '../../portal/administration/Refreshed.svelte';

@@ -1,5 +1,5 @@
 // Finds the people and meetings that an administrator can choose from.
-import { type Api, TenantMeetings, Users } from '@plenary/client';
+import { type Api, TenantMeetings, type TenantUser, Users } from '@plenary/client';
 
 import { dateTime } from '../../text/time';
 
@@ -10,15 +10,15 @@ export interface Choice {
   detail: string;
 }
 
-const MAX_CHOICES = 6;
+export const MAX_CHOICES = 6;
+
+export function choiceOf({ user_id: id, name, email }: TenantUser): Choice {
+  return { id, name: name || (email ?? id), detail: email ?? '' };
+}
 
 export async function findPeople(api: Api, text: string): Promise<Choice[]> {
   const { users } = await new Users(api).list(text);
-  return users.slice(0, MAX_CHOICES).map(({ user_id: id, name, email }) => ({
-    id,
-    name: name || (email ?? id),
-    detail: email ?? '',
-  }));
+  return users.slice(0, MAX_CHOICES).map(choiceOf);
 }
 
 export async function findMeetings(api: Api, text: string): Promise<Choice[]> {

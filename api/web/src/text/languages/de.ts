@@ -1502,6 +1502,7 @@ export const portal: PortalTexts = {
     chosenPerson: 'Eine Person',
     erased: 'Gelöschte Person',
     guest: (name) => `${name} (Gast)`,
+    recipient: (name) => `An: ${name}`,
     withoutAccount: 'Kein Konto',
     address: (address) => `von ${address}`,
     meeting: 'Meeting',

@@ -1506,6 +1506,7 @@ export const portal: PortalTexts = {
     chosenPerson: 'Una persona',
     erased: 'Persona borrada',
     guest: (name) => `${name} (visitante)`,
+    recipient: (name) => `Para: ${name}`,
     withoutAccount: 'Sin cuenta',
     address: (address) => `desde ${address}`,
     meeting: 'Reunión',

@@ -1531,6 +1531,7 @@ export const portal: PortalTexts = {
     chosenPerson: 'Une personne',
     erased: 'Personne effacée',
     guest: (name) => `${name} (invité)`,
+    recipient: (name) => `À\u00a0: ${name}`,
     withoutAccount: 'Sans compte',
     address: (address) => `depuis ${address}`,
     meeting: 'Réunion',

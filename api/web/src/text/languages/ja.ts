@@ -1410,6 +1410,7 @@ export const portal: PortalTexts = {
     chosenPerson: '特定のユーザー',
     erased: '消去されたユーザー',
     guest: (name) => `${name}（ゲスト）`,
+    recipient: (name) => `引き継ぎ先：${name}`,
     withoutAccount: 'アカウントなし',
     address: (address) => `接続元：${address}`,
     meeting: '会議',

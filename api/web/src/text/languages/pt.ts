@@ -1496,6 +1496,7 @@ export const portal: PortalTexts = {
     chosenPerson: 'Uma pessoa',
     erased: 'Pessoa com dados apagados',
     guest: (name) => `${name} (visitante)`,
+    recipient: (name) => `Para: ${name}`,
     withoutAccount: 'Sem conta',
     address: (address) => `de ${address}`,
     meeting: 'Reunião',

@@ -1353,6 +1353,7 @@ export const portal: PortalTexts = {
     chosenPerson: '指定人员',
     erased: '数据已清除的人员',
     guest: (name) => `${name}（访客）`,
+    recipient: (name) => `接收人：${name}`,
     withoutAccount: '无账号',
     address: (address) => `来自 ${address}`,
     meeting: '会议',

@@ -1,11 +1,12 @@
 <script lang="ts">
   // A dialog for an action that needs a second user, such as the new organiser of a meeting.
-  import type { Api } from '@plenary/client';
+  import { type Api, Users } from '@plenary/client';
 
+  import ActionDialog from '../../portal/ActionDialog.svelte';
+  import { type Choice, choiceOf, MAX_CHOICES } from '../../portal/administration/choices';
+  import Picker from '../../portal/administration/Picker.svelte';
   import { portalText } from '../../text/portal';
-  import ActionDialog from '../ActionDialog.svelte';
-  import { type Choice, findPeople } from './choices';
-  import Picker from './Picker.svelte';
+  import { usersText } from './en-portal';
 
   interface Props {
     api: Api;
@@ -23,6 +24,18 @@
 
   const { cancel, findUser } = portalText.administration;
   let user = $state.raw<Choice | undefined>();
+
+  /** One person may have two users with the same address, so each choice shows its sign-in method. */
+  async function find(text: string): Promise<Choice[]> {
+    const { users } = await new Users(api).list(text);
+    return users
+      .filter((one) => one.user_id !== except && one.is_disabled !== true)
+      .slice(0, MAX_CHOICES)
+      .map((one) => ({
+        ...choiceOf(one),
+        detail: [one.email, usersText.signIn[one.sign_in]].filter(Boolean).join(' · '),
+      }));
+  }
 
   async function confirm(): Promise<void> {
     if (user) await run(user);
@@ -42,7 +55,7 @@
     placeholder={findUser}
     chosen={user?.name}
     testid="other-user"
-    find={async (text) => (await findPeople(api, text)).filter(({ id }) => id !== except)}
+    {find}
     onchoose={(choice) => (user = choice)}
   />
   {#if user?.detail}<p class="quiet wrap-text">{user.detail}</p>{/if}
