@@ -197,6 +197,22 @@ async fn a_viewer_needs_the_password_once_their_invitation_is_withdrawn() {
 }
 
 #[tokio::test]
+async fn a_new_password_spares_a_moved_person_but_not_one_whose_admission_has_lapsed() {
+    let mut lesson = Lesson::new(json!({"waiting_room_enabled": true})).await;
+    lesson.enter("eve").await;
+    lesson.leave("eve").await;
+    lesson.wait(16).await;
+    assert_eq!(lesson.join("eve").await["status"], "waiting");
+    let moved = json!({"participant_ids": [lesson.enter("kim").await]});
+    lesson.host("POST", "/waiting-room/move", moved.clone()).await;
+    lesson.host("PATCH", "", json!({"meeting_password": "1234"})).await;
+    assert_eq!(lesson.ask("eve", "POST", "/join", json!({})).await.code(), "INVALID_MEETING_PASSWORD");
+    lesson.server.world.wait_for_host(&lesson.id, &text(&lesson.join("kim").await["participant_id"])).await;
+    lesson.host("POST", "/waiting-room/admit", moved).await;
+    assert_ne!(lesson.join("kim").await["status"], "waiting");
+}
+
+#[tokio::test]
 async fn a_user_needs_the_password_again_only_after_leaving() {
     let lesson = Lesson::new(json!({})).await;
     lesson.enter("eve").await;

@@ -112,10 +112,9 @@ pub(super) fn standing_of_joiner<'s>(
 /// Whether a join continues an admission, and so needs neither an account nor the password. A user whose page reloads
 /// has no rejoin token, but is still inside, or was moved to the waiting room.
 pub(super) fn is_back(standing: &Standing<'_>, rejoin: Option<&Rejoin>) -> bool {
-    let was_moved = standing.record().is_some_and(|one| one.sent_to_wait_in.is_some() && one.joined_at.is_some());
     match standing.place() {
-        Place::Inside => standing.was_admitted(),
-        Place::Waiting | Place::Held => was_moved && standing.needs_admission(),
+        Place::Inside => standing.was_admitted() || standing.was_moved(),
+        Place::Waiting | Place::Held => standing.was_moved() && standing.needs_admission(),
         Place::Away => rejoin.is_some(),
         Place::Outside | Place::Dismissed | Place::Blocked => false,
     }

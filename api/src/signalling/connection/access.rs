@@ -45,7 +45,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         }
         let belongs = grant.owner.as_ref().is_some_and(|owner| owner.user.standing(&state, meeting).belongs());
         let was_uninvited = std::mem::replace(&mut self.is_member, belongs) && !belongs;
-        if was_uninvited || grant.check_person(&state, meeting).is_err() {
+        if was_uninvited || grant.audience && grant.is_revoked(&state) || grant.check_person(&state, meeting).is_err() {
             self.session.handle_removed();
         }
     }

@@ -26,6 +26,15 @@ impl Standing<'_> {
         self.record.is_some_and(|record| self.state.was_admitted(record))
     }
 
+    /// Whether a host has moved them from the live occurrence to the waiting room, and they have not connected since.
+    #[must_use]
+    pub fn was_moved(&self) -> bool {
+        self.record.is_some_and(|one| {
+            let was_inside = || self.state.attended_latest(one) && !one.was_removed && one.lapsed_at.is_none();
+            is_sent_to_wait(self.meeting, one) && was_inside()
+        })
+    }
+
     /// Whether they must sign in. The guests of an issuer need not, because it vouches for them.
     #[must_use]
     pub fn needs_account(&self) -> bool {
