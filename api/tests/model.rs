@@ -51,7 +51,8 @@ async fn play(kind: Kind, seed: u64) -> Outcome {
     for _ in 0..STEPS {
         school.play(choice::any_step(&school.facts, &mut random)).await?;
     }
-    school.play(choice::search(&school.facts, &mut random)).await
+    school.play(choice::search(&school.facts, &mut random)).await?;
+    school.search_last_notifications().await
 }
 
 /// Changes policies and roles during a call. Each change is followed by every attempt that a policy can forbid.

@@ -42,6 +42,12 @@ fn compare(what: &str, succeeds: bool, is_allowed: bool) -> Outcome {
 }
 
 impl Credential {
+    /// The alias of the meeting's id in a share's link, and its token.
+    fn as_share(&self) -> (&str, &str) {
+        let (page, token) = self.text.split_once("#share=").unwrap();
+        (page.rsplit('/').nth(2).unwrap(), token)
+    }
+
     fn blame(&self, difference: &str) -> String {
         format!("{:?} of {:?} from step {} {difference}", self.secret, self.owner, self.issued_at)
     }
@@ -132,16 +138,15 @@ impl School {
 
     /// A share's link plays its recording, and gives nothing else: not even the meeting's id.
     async fn try_share(&self, link: &Credential, meeting: usize, shared: usize) -> Outcome {
-        let (meeting, (page, token)) = (&self.facts.meetings[meeting], link.text.split_once("#share=").unwrap());
-        let id = page.rsplit('/').nth(2).unwrap();
+        let (meeting, (id, token)) = (&self.facts.meetings[meeting], link.as_share());
         let list = self.copy.read(&format!("meeting/{id}/recordings"), token).await.unwrap_or_default();
         for (place, recording) in meeting.all(Content::Recording) {
             let what = format!("play the recording of step {}", recording.at);
             compare(&what, list.contains(&recording.id), place == shared && self.facts.is_valid(link))?;
         }
-        compare("reveal the meeting's id", page.contains(&meeting.id) || list.contains(&meeting.id), false)?;
+        compare("reveal the meeting's id", link.text.contains(&meeting.id) || list.contains(&meeting.id), false)?;
         compare("read the chat", self.copy.read(&format!("meeting/{id}/chat"), token).await.is_some(), false)?;
-        compare("join", self.join_by_id(id, "").await.is_ok(), false)
+        compare("join", self.join_by_id(id, "").await.is_ok() || self.join_by_id(id, token).await.is_ok(), false)
     }
 
     async fn join_by_id(&self, meeting: &str, token: &str) -> Outcome<Value> {

@@ -67,14 +67,14 @@ tours! {
         SetPolicy(0),
     ];
     a_new_password_and_erasure_revoke_tokens in Single: [
-        Start, Join(Member, Page), Join(Member, Viewer), Leave(Member), MakeFeed(Member), SignOut(Member),
-        ForgetPassword(Member), ChangePassword(Member), Search(Member), Join(External, Viewer), Erase(External),
-        Write(Host),
+        Start, Join(Member, Page), Leave(Member), Join(Member, Viewer), MakeFeed(Member), SignOut(Member),
+        ForgetPassword(Member), ChangePassword(Member), Write(Host), Search(Member), Join(External, Viewer),
+        Erase(External), Write(Host),
     ];
     links_follow_their_makers_role in Single: [
         Start, Join(Member, Page), Promote(Member), Record, Share(Member), MakeWatchLink(Member), StartStream,
         AddTarget(Member), Demote(Member), Withhold, Share(Host), Unshare, MakeWatchLink(Host), RemoveTargets,
-        StopStream, Revoke(Host), Publish, Record, Search(Admin),
+        StopStream, Revoke(Host), Publish, Record, Share(Host), Search(Admin),
     ];
     a_breakout_room_has_its_own_chat in Single: [
         Start, Join(Member, Page), Join(Guest, Page), PermitCaptions(Guest), ForbidCaptions(Guest),
@@ -97,6 +97,7 @@ async fn play(kind: Kind, steps: &[Step]) {
     for step in steps {
         school.play(*step).await.unwrap_or_else(|difference| panic!("{difference}"));
     }
+    school.search_last_notifications().await.unwrap();
 }
 
 #[tokio::test]

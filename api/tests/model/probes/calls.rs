@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use super::compare;
 use crate::model::Outcome;
 use crate::model::clients::Client;
-use crate::model::facts::{Content, Facts, Person, Via};
+use crate::model::facts::{Content, Facts, Person, Secret, Via};
 use crate::model::school::School;
 use crate::support::socket::DEADLINE;
 
@@ -44,6 +44,15 @@ impl School {
         for client in &mut self.clients {
             let outcome = client.check(&self.facts).await;
             outcome.map_err(|difference| format!("the {:?} client of {:?} {difference}", client.via, client.who))?;
+        }
+        Ok(())
+    }
+
+    /// A frame for someone who is out can be on its way until the server has closed the connection.
+    pub(crate) async fn search_last_notifications(mut self) -> Outcome {
+        for client in self.clients.iter_mut().filter(|client| !client.is_inside(&self.facts)) {
+            client.socket.close().await?;
+            client.search_frames(&self.facts).map_err(|difference| format!("{:?} {difference}", client.who))?;
         }
         Ok(())
     }
@@ -112,7 +121,9 @@ impl Client {
         let frames = self.socket.frames.borrow();
         let new = frames[std::mem::replace(&mut self.searched, frames.len())..].join("\n");
         let items = facts.meetings.iter().flat_map(|meeting| &meeting.items).map(|item| item.marker.clone());
-        let addresses = Person::ALL.into_iter().filter(|of| !facts.may_see_address(self.who, *of)).map(Person::address);
+        let secret = if self.via == Via::SocketIo { Secret::UserToken } else { Secret::RoomToken(self.meeting) };
+        let addresses =
+            Person::ALL.into_iter().filter(|of| !facts.may_see_address(self.who, secret, *of)).map(Person::address);
         match items.filter(|marker| !self.allowed.contains(marker)).chain(addresses).find(|marker| new.contains(marker))
         {
             Some(marker) => {

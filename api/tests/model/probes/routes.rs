@@ -2,15 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::Claim;
+use super::{Claim, compare};
 use crate::model::Outcome;
 use crate::model::facts::{Content, Credential, Item, Person, Secret};
 use crate::model::node::text;
 use crate::model::school::School;
 use crate::support::conformance;
-
-/// Some routes return nothing without these query parameters.
-const QUERIES: [(&str, &str); 2] = [("q", "to."), ("since", "1")];
 
 impl School {
     /// Uses the person's newest token of each kind, even if it is revoked.
@@ -27,6 +24,27 @@ impl School {
             self.search(credential).await.map_err(|difference| credential.blame(&difference))?;
             if for_signalling.contains(&secret) {
                 self.try_signalling(credential, meeting).await.map_err(|difference| credential.blame(&difference))?;
+            }
+        }
+        let is_share = |one: &&Credential| matches!(one.secret, Secret::ShareLink(of, _) if of == current);
+        if let Some(link) = self.facts.credentials.iter().rfind(is_share) {
+            self.reset_copy().await;
+            self.search_with_share(link).await.map_err(|difference| link.blame(&difference))?;
+        }
+        Ok(())
+    }
+
+    /// A share's token gives no address, and no content except through its recording.
+    async fn search_with_share(&self, link: &Credential) -> Outcome {
+        let (meeting, (alias, token)) = (self.facts.meeting(), link.as_share());
+        let content = meeting.items.iter().filter(|item| item.content != Content::Recording);
+        let markers: Vec<String> =
+            content.map(|item| item.marker.clone()).chain(Person::ALL.map(Person::address)).collect();
+        for path in self.paths().await?.into_iter().flat_map(|path| [path.replace(&meeting.id, alias), path]) {
+            let answer = self.copy.fetch("GET", &path, token, Value::Null).await;
+            let is_recorded = |marker: &str| path.contains("/recordings/") && !marker.contains('@');
+            for marker in markers.iter().filter(|marker| !path.contains(*marker) && !is_recorded(marker)) {
+                compare(&format!("see {marker} at {path}"), answer.text.contains(marker), false)?;
             }
         }
         Ok(())
@@ -49,11 +67,8 @@ impl School {
                 }
             }
             for of in Person::ALL.into_iter().filter(|of| answer.text.contains(&of.address())) {
-                leaks.extend(
-                    limit
-                        .check(&format!("see {} at {path}", of.address()), true, |who| facts.may_see_address(who, of))
-                        .err(),
-                );
+                let rule = |who| facts.may_see_address(who, credential.secret, of);
+                leaks.extend(limit.check(&format!("see {} at {path}", of.address()), true, rule).err());
             }
             seen.extend(answer.status.is_success().then_some(answer.text));
         }
@@ -78,11 +93,14 @@ impl School {
 
     async fn paths(&self) -> Outcome<Vec<String>> {
         let (values, mut paths) = (self.parameters().await?, Vec::new());
+        // These query parameters select content.
+        let room = self.facts.meeting().breakout_room.as_deref().unwrap_or("main");
+        let queries = [("q", "to."), ("since", "1"), ("room", room), ("format", "json")];
         let routes = conformance::document().await["paths"].as_object().unwrap();
         for (route, methods) in routes.iter().filter(|(_, methods)| methods.get("get").is_some()) {
             let mut filled = vec![route.clone()];
             for parameter in methods["get"]["parameters"].as_array().into_iter().flatten() {
-                let queries = QUERIES.iter().filter(|(name, _)| parameter["name"] == *name);
+                let queries = queries.iter().filter(|(name, _)| parameter["name"] == *name);
                 filled.extend(queries.map(|(name, value)| format!("{route}?{name}={value}")));
             }
             for name in route.split('/').filter(|segment| segment.starts_with('{')) {

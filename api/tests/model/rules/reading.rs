@@ -58,9 +58,13 @@ impl Facts {
         })
     }
 
-    /// Users can look each other up, and those who belong to a meeting see its invitees. Guests see nobody's address.
-    pub(crate) fn may_see_address(&self, who: Person, of: Person) -> bool {
+    /// Users can look each other up, and those who belong to a meeting see its invitees. That takes a user token, or
+    /// the room token of a host. Guests see nobody's address.
+    pub(crate) fn may_see_address(&self, who: Person, secret: Secret, of: Person) -> bool {
         let belongs = self.meetings.iter().any(|one| self.is_expected(who, one) || one.has_seen(who));
-        who == of || who.is_user() && (of.is_user() || belongs || self.is_admin(who))
+        let is_signed_in = secret == Secret::UserToken
+            || matches!(secret, Secret::RoomToken(meeting) if self.may_moderate(who, &self.meetings[meeting]));
+        let is_own_id = (who, of) == (Person::Namesake, Person::Host);
+        who == of || is_own_id || is_signed_in && who.is_user() && (of.is_user() || belongs || self.is_admin(who))
     }
 }
