@@ -12,7 +12,7 @@ use crate::index::{Format, Fragment, GAP_MS, IndexError, PartIndex, RECORDING, S
 use crate::whiteboard::{Whiteboard, WhiteboardsBuilder};
 use crate::{silence, speech};
 
-/// A longer end without content is cut off. It is the time that a deserted meeting waits for people to return.
+/// A longer end without content is cut off, such as the time in which a deserted meeting waits for people to return.
 const MAX_EMPTY_END_MS: u64 = 60_000;
 
 /// The table of contents of a recording. It can be stored, or rebuilt from the indexes of the parts at any time, even
@@ -56,7 +56,9 @@ impl RecordingIndex {
         parts.sort_by_key(|(number, _, index)| (index.span.start_ms, *number));
         if let Some(last) = parts.iter().rposition(|(_, _, index)| index.has_content()) {
             let limit_ms = parts[last].2.span.end_ms.saturating_add(MAX_EMPTY_END_MS);
-            if parts.last().is_some_and(|(_, _, index)| index.span.end_ms > limit_ms) {
+            // A gap may be lost media, which the cut must not hide.
+            let has_gap = parts[last..].windows(2).any(|pair| pair[0].2.span.end_ms != pair[1].2.span.start_ms);
+            if !has_gap && parts.last().is_some_and(|(_, _, index)| index.span.end_ms > limit_ms) {
                 parts.truncate(last + 1);
             }
         }
@@ -411,6 +413,7 @@ mod tests {
         assert_eq!(end_ms(900, &[0, 1]), 2_000);
         assert_eq!(end_ms(900, &[0, 500]), 501_000);
         assert_eq!(end_ms(30, &[0]), 30_000);
+        assert_eq!(RecordingIndex::join(vec![part(0, &[0]), empty(900)]).span().end_ms, 901_000, "after a gap");
     }
 
     #[test]

@@ -154,12 +154,28 @@ impl Capture {
         if is_leaving && successor(state, recording, node).is_some() {
             return Err(End::Leaving);
         }
-        let selected = selection(state, recording, height);
-        if selected != self.selected {
-            self.tap.select(selected.clone());
-            self.selected = selected;
-        }
+        self.select(selection(state, recording, height));
         Ok(recording)
+    }
+
+    fn select(&mut self, selected: Vec<TapTrack>) {
+        if selected == self.selected {
+            return;
+        }
+        // Frames that wait for a lost packet would otherwise be written into the last part, however much later that is.
+        if selected.is_empty() {
+            self.flush();
+        }
+        self.tap.select(selected.clone());
+        self.selected = selected;
+    }
+
+    fn flush(&mut self) {
+        for (track, depacketizer) in &mut self.tracks {
+            for frame in depacketizer.finish() {
+                self.part.push(*track, &frame);
+            }
+        }
     }
 
     fn take(&mut self, packet: &TapPacket) {
@@ -207,11 +223,7 @@ impl Capture {
     }
 
     fn finish(&mut self, parts: &PartSender) {
-        for (track, depacketizer) in &mut self.tracks {
-            for frame in depacketizer.finish() {
-                self.part.push(*track, &frame);
-            }
-        }
+        self.flush();
         if !self.is_paused {
             self.end_part(self.now_ms(), parts);
         }
@@ -253,18 +265,36 @@ fn now() -> Instant {
 #[cfg(test)]
 mod tests {
     use plenary_directory::directory::Directory as _;
-    use plenary_directory::model::{PublishedTrack, SessionId};
+    use plenary_directory::model::{PublishedTrack, RoomId, SessionId, TrackId};
     use plenary_directory::state::Command;
+    use uuid::Uuid;
 
-    use super::super::testing::{World, participant};
+    use super::super::testing::{World, participant, speech};
     use super::*;
+    use crate::workers::driver::Mailbox;
+    use crate::workers::tap::Taps;
+
+    #[tokio::test]
+    async fn frames_after_a_lost_packet_are_written_when_the_last_person_leaves() {
+        let tap = Taps::new(&[Mailbox::stopped()]).open(RoomId::from_uuid(Uuid::from_u128(1)));
+        let mut capture = Capture::new(tap, now(), Duration::ZERO);
+        let (participant, source) = (participant(1), Source::Microphone);
+        let track = TrackId { session: SessionId::from_uuid(Uuid::from_u128(1)), source };
+        capture.select(vec![TapTrack { participant, source, max_height: 0 }]);
+        for number in [0, 2] {
+            capture.take(&TapPacket { participant, source, track, layer: 0, packet: speech(number, capture.start) });
+        }
+        let one_frame = capture.part.size();
+        capture.select(Vec::new());
+        assert_eq!([one_frame, capture.part.size()], [3, 6]);
+    }
 
     #[tokio::test]
     async fn further_tracks_are_recorded_and_further_screens_keep_their_size() {
         let (world, _) = World::recording(&["Ada"]).await;
         world.enter(1).await;
         let further = [Source::Camera, Source::Screen].map(|source| source.with_index(1).expect("within the limit"));
-        let (recording, session) = (world.recorded(), SessionId::from_uuid(uuid::Uuid::from_u128(1)));
+        let (recording, session) = (world.recorded(), SessionId::from_uuid(Uuid::from_u128(1)));
         let tracks = further.map(|source| PublishedTrack { source, muted: false }).to_vec();
         world
             .run(Command::PublishTracks { meeting: recording.meeting, participant: participant(1), session, tracks })

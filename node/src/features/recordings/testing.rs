@@ -221,7 +221,7 @@ impl World {
 pub(super) const DEADLINE: Duration = Duration::from_secs(20);
 
 /// Twenty milliseconds of speech.
-fn speech(number: u64, start: std::time::Instant) -> Packet {
+pub(super) fn speech(number: u64, start: std::time::Instant) -> Packet {
     Packet {
         sequence: number,
         rtp_time: number * 960,

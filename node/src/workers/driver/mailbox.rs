@@ -119,6 +119,12 @@ pub(super) fn mailbox() -> std::io::Result<(Mailbox, Inbox)> {
 }
 
 impl Mailbox {
+    /// The mailbox of a worker that has stopped.
+    #[cfg(test)]
+    pub(crate) fn stopped() -> Self {
+        mailbox().expect("an eventfd").0
+    }
+
     /// Queues a message that must not be lost.
     ///
     /// # Errors
