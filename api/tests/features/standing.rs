@@ -213,6 +213,18 @@ async fn a_new_password_spares_a_moved_person_but_not_one_whose_admission_has_la
 }
 
 #[tokio::test]
+async fn a_new_password_does_not_spare_one_whose_admission_a_removal_has_ended() {
+    let lesson = Lesson::new(json!({"waiting_room_enabled": true, "e2ee": true})).await;
+    lesson.enter("host").await;
+    lesson.enter("eve").await;
+    lesson.leave("eve").await;
+    lesson.host("DELETE", "/participants", json!({"participant_ids": [lesson.enter("kim").await]})).await;
+    assert_eq!(lesson.join("eve").await["status"], "waiting");
+    lesson.host("PATCH", "", json!({"meeting_password": "1234"})).await;
+    assert_eq!(lesson.ask("eve", "POST", "/join", json!({})).await.code(), "INVALID_MEETING_PASSWORD");
+}
+
+#[tokio::test]
 async fn a_user_needs_the_password_again_only_after_leaving() {
     let lesson = Lesson::new(json!({})).await;
     lesson.enter("eve").await;

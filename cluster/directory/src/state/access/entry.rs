@@ -1,7 +1,7 @@
 //! What a person needs in order to enter a meeting.
 
 use super::{Place, Standing, is_sent_to_wait};
-use crate::model::UserKind;
+use crate::model::{Departure, UserKind};
 use crate::state::Rejection;
 
 impl Place {
@@ -31,7 +31,8 @@ impl Standing<'_> {
     pub fn was_moved(&self) -> bool {
         self.record.is_some_and(|one| {
             let was_inside = || self.state.attended_latest(one) && !one.was_removed && one.lapsed_at.is_none();
-            is_sent_to_wait(self.meeting, one) && was_inside()
+            // A new password also holds people back, but they have left in another way.
+            is_sent_to_wait(self.meeting, one) && one.departure == Some(Departure::Removed) && was_inside()
         })
     }
 
