@@ -17,6 +17,7 @@ use crate::http::caller::{bearer_token, count_anonymous};
 use crate::http::fields::Fields;
 use crate::http::origin::{Site, USER_COOKIE, cookie_token};
 use crate::http::problem::{Code, Problem};
+use crate::http::provider_ids;
 use crate::http::response::{ApiResponse, MessageResponse};
 
 /// `POST /api/auth/logout`: ends the session, and deletes the cookies of the web client.
@@ -85,6 +86,10 @@ pub(super) async fn by_provider(app: App, client: ClientAddress, body: JsonObjec
 async fn end_sessions(app: &App, provider: &Provider, token: &str) -> Result<u64, Problem> {
     let Logout { request, session, tenant, user } =
         provider.verify_logout(token).await.map_err(|error| refusal(&error))?;
+    let user = tenant.clone().zip(user).and_then(|(tenant, id)| {
+        let named = User { id, tenant, name: None, email: None, user_type: None, picture: None };
+        Some(provider_ids::escaped(app, &app.directory().read_local(), provider.issuer(), named)?.id)
+    });
     let hash = |label: &String| app.pseudonyms.of_session_label(&provider.id, label);
     let (request, labels) = (hash(&request), session.ended_labels().iter().map(hash).collect());
     let replayed = || invalid("replayed", "this token was already used: each sign-out needs a new `jti`");

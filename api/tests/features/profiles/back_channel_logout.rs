@@ -127,10 +127,13 @@ async fn a_logout_token_is_no_bearer_token() {
 
 #[tokio::test]
 async fn a_logout_is_audited() {
-    let (world, provider, _) = scene();
-    signed_in(&world, &provider, json!({})).await;
-    post(&world, &token(&provider, &json!({}))).await;
-    let admin = world.token_with("root", "default", Some("admin"));
-    let trail = world.ask("GET", "/video/api/audit?action=user.back_channel_logout", Some(&admin), None).await.json();
-    assert_eq!(json!([trail["data"][0]["name"], trail["data"][0]["about"]]), json!(["Identity provider", "ada"]));
+    for (subject, user) in [("ada", "ada"), ("ada@example.org", "ada%40example.org")] {
+        let (world, provider, _) = scene();
+        signed_in(&world, &provider, json!({"sub": subject})).await;
+        post(&world, &token(&provider, &json!({"sub": subject}))).await;
+        let admin = world.token_with("root", "default", Some("admin"));
+        let trail =
+            world.ask("GET", "/video/api/audit?action=user.back_channel_logout", Some(&admin), None).await.json();
+        assert_eq!(json!([trail["data"][0]["name"], trail["data"][0]["about"]]), json!(["Identity provider", user]));
+    }
 }
