@@ -83,7 +83,7 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
       ...(canModerate(member) ? [] : [captioning(context, member)]),
       ...(isHost && mayDemote ? roles(context, member) : []),
     ]),
-    ...(context.permissions.settings.waiting_room && !canModerate(member) ? [toWaitingRoom] : []),
+    ...(canModerate(member) ? [] : [toWaitingRoom]),
     ...(mayRemove ? removals(context, member) : []),
   ];
 }

@@ -100,7 +100,6 @@ it('finds a person regardless of accents and case, and asks before it removes th
 
 it("sends what a host chooses in a person's menu", async () => {
   await joinAs('host');
-  await setSettings({ waiting_room: true });
   await click('open-people');
   for (const [action, keys, route, body] of [
     [
