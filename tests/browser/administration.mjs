@@ -71,5 +71,6 @@ test("an administrator stops a user's stream, and passes their meeting on", asyn
   for (const label of ['Stopped a live stream', 'Transferred a meeting', "Transferred a user's meetings", 'Linked two users']) {
     await admin.getByRole('cell', { name: label }).first().waitFor();
   }
+  await admin.getByRole('cell', { name: 'Transferred a meeting To: Cleo', exact: true }).waitFor();
   assert.deepEqual(admin.faults, []);
 });

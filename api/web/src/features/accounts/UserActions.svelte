@@ -4,13 +4,13 @@
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
   import type { Choice } from '../../portal/administration/choices';
-  import ChooseUserDialog from './ChooseUserDialog.svelte';
   import type { Session } from '../../portal/session';
   import { dateTime } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
   import Menu from '../../ui/Menu.svelte';
   import type { MenuItem } from '../../ui/menu-item';
   import { saveFile } from '../../ui/save-file';
+  import ChooseUserDialog from './ChooseUserDialog.svelte';
   import { usersText as words } from './en-portal';
   import LinkDialog from './LinkDialog.svelte';
   import RoleField from './RoleField.svelte';

@@ -25,7 +25,8 @@
   {#snippet row(entry)}
     <td>
       {labels.actions[entry.action] ?? entry.action}
-      {#if entry.about_name}
+      <!-- The transfer of one meeting is about its recipient, who is named below. -->
+      {#if entry.about_name && entry.about !== entry.recipient}
         <small class="quiet">{entry.about_name}</small>
       {:else if entry.participant_ids.length > 1}
         <small class="quiet">{words.participants(entry.participant_ids.length)}</small>

@@ -3,7 +3,6 @@
   import { type Api, TenantMeetings } from '@plenary/client';
 
   import type { Choice } from '../../portal/administration/choices';
-  import ChooseUserDialog from '../accounts/ChooseUserDialog.svelte';
   import { administrationError } from '../../portal/administration/errors';
   import { sectionLink } from '../../portal/administration/links';
   import Refreshed from '../../portal/administration/Refreshed.svelte';
@@ -14,6 +13,7 @@
   import { dateTime } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import ChooseUserDialog from '../accounts/ChooseUserDialog.svelte';
   import { qualityText } from '../quality/en-portal';
   import MeetingQuality from '../quality/MeetingQuality.svelte';
   import { allMeetingsText as words } from './en-portal';

@@ -1448,7 +1448,7 @@ export const portal: PortalTexts = {
     chosenPerson: 'شخص واحد',
     erased: 'شخص مُحيت بياناته',
     guest: (name) => `${isolate(name)} (ضيف)`,
-    recipient: (name) => `إلى: ${name}`,
+    recipient: (name) => `إلى: ${isolate(name)}`,
     withoutAccount: 'بلا حساب',
     address: (address) => `من ${isolate(address)}`,
     meeting: 'الاجتماع',
