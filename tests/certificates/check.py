@@ -76,14 +76,16 @@ class Story:
         assert "no quorum" in self.testbed.log("call"), self.testbed.log("call")
         return None
 
-    def the_first_node_explains_wrong_dns_and_notices_the_fix(self) -> None:
-        first = self.nodes[0]
-        self.testbed.point(SHARED, HUB)
-        first.start("--init", "--domain", SHARED, **self.authority)
+    def the_first_node_explains_wrong_dns_and_gets_its_certificate_through_haproxy(self) -> None:
+        first, wrong = self.nodes[0], self.spare.address
+        self.testbed.point(SHARED, wrong)
+        first.start("--init", "--domain", SHARED, PLENARY__HTTP__PROXY_PROTOCOL=HUB, **self.authority)
         warning = until("the status explains the failure", lambda: first.warning("open TCP port 443"))
-        assert f"resolves to {HUB}" in warning, warning
+        assert f"resolves to {wrong}" in warning, warning
+        with self.testbed.balancer(SHARED, [node.address for node in self.nodes]):
+            self.testbed.point(SHARED, HUB)
+            self.served(SHARED, nodes=[first])
         self.testbed.point(SHARED, first.address)
-        self.served(SHARED, nodes=[first])
         until("it prints the link for the administrator", lambda: f"\nhttps://{SHARED}/" in first.log())
         assert "open TCP port 443 to the internet" in first.log() and not first.warning("")
 
@@ -232,7 +234,7 @@ class Story:
 
 
 STEPS = [
-    Story.the_first_node_explains_wrong_dns_and_notices_the_fix,
+    Story.the_first_node_explains_wrong_dns_and_gets_its_certificate_through_haproxy,
     Story.further_nodes_need_only_an_address_and_a_token,
     Story.a_call_continues_while_certificates_are_renewed_and_replaced,
     Story.the_next_leader_finishes_an_interrupted_order,

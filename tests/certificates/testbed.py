@@ -10,13 +10,15 @@ import http.client
 import http.server
 import json
 import os
+import re
 import socket
 import ssl
 import subprocess
 import threading
 import urllib.request
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -80,6 +82,23 @@ class Testbed:
         return self.openssl(
             name, "-subj", "/CN=Test", *issuer, "-addext", names, "-addext", "basicConstraints=CA:FALSE"
         )
+
+    @contextmanager
+    def balancer(self, name: str, addresses: list[str]) -> Iterator[None]:
+        """Runs the manual's HAProxy example on the hub. Of these nodes, only one may be running, and none ready."""
+        manual = (Path(__file__).resolve().parents[2] / "docs/operators/load-balancing.md").read_text()
+        example = manual.split("```haproxy\n")[1].split("```")[0]
+        example = example.replace("bind :", f"bind {HUB}:").replace("meet.example.org", name)
+        config = self.folder / "haproxy.cfg"
+        config.write_text(re.sub(r"192\.0\.2\.1(\d)", lambda found: addresses[int(found[1])], example))
+        haproxy = self.start("haproxy", "haproxy", "-db", "-f", config)
+        try:
+            failed_checks = 2 * len(addresses) - 1
+            until("HAProxy has checked the nodes", lambda: self.log("haproxy").count(" is DOWN") == failed_checks)
+            yield
+        finally:
+            haproxy.terminate()
+            haproxy.wait(DEADLINE_SECONDS)
 
     def trust(self) -> ssl.SSLContext:
         return ssl.create_default_context(cafile=self.roots)
