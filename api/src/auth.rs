@@ -10,6 +10,8 @@ mod invitation;
 mod issuer;
 mod key;
 mod keyring;
+mod last_good;
+mod mapping;
 mod password;
 pub(crate) mod password_link;
 mod provider;
@@ -44,6 +46,8 @@ pub(crate) use invitation::{parse as parse_invitation, secret_in as invitation_s
 pub use issuer::{Issuer, Keys};
 pub(crate) use key::{mint as mint_key, parse as parse_key, verify as verify_key};
 pub use keyring::{Keyring, KeyringError};
+pub(crate) use mapping::Mapped;
+pub use mapping::{Attributes, Mapping};
 pub(crate) use password::DUMMY_HASH;
 pub use password::{PasswordError, Passwords};
 pub use plenary_directory::state::{Action, allows, allows_room_token};

@@ -2,7 +2,7 @@
 //! (RFC 7636).
 //!
 //! A node keeps nothing between the two halves of a sign-in, so any node can finish it. The provider's configuration
-//! and keys are fetched for each sign-in, so they are never out of date.
+//! and keys are fetched for each sign-in, so they are out of date only while their last good copy stands in.
 
 mod discovery;
 pub(super) mod documents;
@@ -12,6 +12,7 @@ mod logout_token;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine;
@@ -22,10 +23,11 @@ use url::Url;
 
 use super::claims::{self, Claims};
 use super::issuer::{Issuer, Keys, check_times};
+use super::last_good::{Current, LastGood};
+use super::mapping::Mapped;
 use super::published_keys::PublishedKeys;
 use super::report::{Received, Report, WarningLog};
 use super::token::TokenError;
-use super::user::User;
 use super::user_rules::{ClaimNames, Sources};
 use crate::ports::web::WebClient;
 use discovery::{Discovery, Metadata};
@@ -66,6 +68,8 @@ pub struct Provider {
     /// Turns ID tokens into users.
     rules: Issuer,
     discovery: Discovery,
+    /// The key set, as JSON.
+    keys: LastGood<Vec<u8>, SignInError>,
     web: Arc<dyn WebClient>,
     /// Whether the latest successful sign-in sent the client secret in the body, rather than with HTTP Basic.
     took_secret_in_body: AtomicBool,
@@ -97,7 +101,7 @@ impl Challenge {
 
 /// The result of a sign-in.
 pub(crate) struct SignedIn {
-    pub(crate) user: User,
+    pub(crate) user: Mapped,
     pub(crate) session: ProviderSession,
     /// The ID token, if the provider has a page for signing out, which may ask for it.
     pub(crate) sign_out_hint: Option<String>,
@@ -105,7 +109,7 @@ pub(crate) struct SignedIn {
 
 impl SignedIn {
     /// A sign-in that its provider can't end, and that a sign-out here does not end there.
-    pub(crate) fn without_sign_out(user: User) -> Self {
+    pub(crate) fn without_sign_out(user: Mapped) -> Self {
         Self { user, session: ProviderSession::of(&Claims::new()), sign_out_hint: None }
     }
 }
@@ -129,12 +133,14 @@ impl Provider {
         let id = URL_SAFE_NO_PAD.encode(&name.as_ref()[..9]);
         let label = registration.label.clone().unwrap_or_else(|| discovery.host().to_owned());
         let (took_secret_in_body, warnings) = (AtomicBool::new(false), WarningLog::default());
+        let keys = LastGood::new(format!("the keys of {}", registration.issuer), Duration::ZERO);
         Ok(Self {
             id,
             label,
             registration,
             rules: rules.refusing_own_ids(),
             discovery,
+            keys,
             web,
             took_secret_in_body,
             warnings,
@@ -152,12 +158,12 @@ impl Provider {
         self.rules.has_untrusted_ids()
     }
 
-    /// Fetches the provider's configuration and keys, as a sign-in would.
+    /// Fetches the provider's configuration and keys, as a sign-in would. No copy stands in for them.
     ///
     /// # Errors
     /// The reason why a sign-in would fail.
     pub async fn check(&self) -> Result<(), String> {
-        let metadata = self.discovery.fetch(&*self.web).await.map_err(|error| error.detail())?;
+        let metadata = self.discovery.download(&*self.web).await.map_err(|error| error.detail())?;
         let json = read(&*self.web, &metadata.jwks_uri, None).await.map_err(|error| error.detail())?;
         match PublishedKeys::default().replace(&json).map_err(|error| error.to_string())? {
             0 => Err("it publishes no signing key".to_owned()),
@@ -165,11 +171,24 @@ impl Provider {
         }
     }
 
+    /// Renews the copies of the configuration and the keys that stand in during an outage.
+    pub async fn refresh(&self) {
+        if let Some(metadata) = self.discovery.refresh(&*self.web, self.rules.now()).await {
+            let _ = self.keys.refresh(self.rules.now(), self.download_keys(&metadata)).await;
+        }
+    }
+
+    async fn download_keys(&self, metadata: &Metadata) -> Result<Vec<u8>, SignInError> {
+        let json = read(&*self.web, &metadata.jwks_uri, None).await?;
+        PublishedKeys::default().replace(&json).map_err(|error| SignInError::Unusable(error.to_string()))?;
+        Ok(json)
+    }
+
     /// Returns the URL to which the browser must go, and the values that [`Self::finish`] needs. The `state`
     /// begins with `state_prefix`.
     pub(crate) async fn start(&self, redirect_uri: Url, state_prefix: &str) -> Result<(Url, Challenge), SignInError> {
         // A new fetch shows whether the provider is down. The browser would only show an error page of its own.
-        let metadata = self.discovery.fetch(&*self.web).await?;
+        let metadata = self.discovery.fetch(&*self.web, self.rules.now()).await?.value;
         let (challenge, verifier) = PkceCodeChallenge::new_random_sha256();
         let nonce = CsrfToken::new_random().into_secret();
         let more = self.registration.scopes.iter().map(String::as_str).filter(|scope| !SCOPES.contains(scope));
@@ -191,7 +210,7 @@ impl Provider {
         iss: Option<&str>,
         report: &mut Report,
     ) -> Result<SignedIn, SignInError> {
-        let metadata = self.discovery.latest(&*self.web).await?;
+        let metadata = self.discovery.latest(&*self.web, self.rules.now()).await?;
         // RFC 9207 §2.4: a code from another provider must not be sent to this one.
         if iss.map_or(metadata.authorization_response_iss_parameter_supported, |iss| iss != metadata.issuer) {
             return Err(SignInError::Issuer { found: iss.map(str::to_owned), expected: metadata.issuer.clone() });
@@ -210,7 +229,7 @@ impl Provider {
         }
         report.received.extend(info.clone().map(|claims| Received { source: "userinfo", claims }));
         let sources = Sources { main: &claims, extra: info.as_ref() };
-        let user = self.rules.users.signed_in_user(sources, report).map_err(SignInError::Token)?;
+        let user = self.rules.users.signed_in_user(sources, report)?;
         let sign_out_hint = metadata.end_session_endpoint.is_some().then_some(id_token);
         Ok(SignedIn { user, session: ProviderSession::of(&claims), sign_out_hint })
     }
@@ -222,7 +241,8 @@ impl Provider {
 
     /// The URL that signs the user out at the provider (RP-Initiated Logout 1.0 §2), if it has one and can be reached.
     pub(crate) async fn sign_out_url(&self, id_token: Option<&str>, return_to: &str) -> Option<Url> {
-        let mut url = self.discovery.fetch(&*self.web).await.ok()?.end_session_endpoint.clone()?;
+        let Current { value: metadata, outage } = self.discovery.fetch(&*self.web, self.rules.now()).await.ok()?;
+        let mut url = metadata.end_session_endpoint.clone().filter(|_| outage.is_none())?;
         url.query_pairs_mut()
             .append_pair("client_id", &self.registration.client_id)
             .append_pair("post_logout_redirect_uri", return_to)
@@ -261,11 +281,14 @@ impl Provider {
         let verifier = Issuer::new(&alg, Keys::Published(keys.clone()), Some(iss), Some(aud), ClaimNames::default());
         let verifier = verifier.ok().filter(|_| metadata.id_token_signing_alg_values_supported.contains(&alg));
         let verifier = verifier.ok_or_else(|| SignInError::Algorithm(alg.chars().take(20).collect()))?;
-        let json = read(&*self.web, &metadata.jwks_uri, None).await?;
+        let Current { value: json, outage } = self.keys.read(self.rules.now(), self.download_keys(metadata)).await?;
         keys.replace(&json).map_err(|error| SignInError::Unusable(error.to_string()))?;
         verifier.signed_claims(token).map_err(|error| {
-            // The keys were just fetched, so a token that matches none of them has a wrong signature.
-            SignInError::Token(if error == TokenError::KeysUnavailable { TokenError::Invalid } else { error })
+            if error != TokenError::KeysUnavailable {
+                return SignInError::Token(error);
+            }
+            // A token that matches none of the current keys has a wrong signature, but a copy may lack a new key.
+            outage.unwrap_or(SignInError::Token(TokenError::Invalid))
         })
     }
 

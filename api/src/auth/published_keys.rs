@@ -2,6 +2,8 @@
 //!
 //! Providers rotate their keys without notice, so a token with an unknown key triggers a new fetch. Only requests with
 //! such tokens wait for it. The caller of [`PublishedKeys::fetch`] limits how often it runs.
+//!
+//! While fetches fail, the last keys stay in use for [`KEPT_FOR`].
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,6 +17,7 @@ use serde_json::Value;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 
+use super::last_good::KEPT_FOR;
 use super::token::TokenError;
 
 /// How long a request with an unknown key waits for the keys of its issuer.
@@ -43,8 +46,10 @@ struct Shared {
 
 #[derive(Default)]
 struct KeySet {
-    /// `None` until the first successful fetch.
+    /// `None` until the first successful fetch, and after a long outage.
     keys: Option<Vec<Jwk>>,
+    /// A fetch that fails after this time drops the keys, since the issuer may have withdrawn one.
+    kept_until: Option<Instant>,
     /// The ids of keys that a fetch did not return, with the time of that fetch.
     absent: BTreeMap<Option<String>, Instant>,
 }
@@ -74,7 +79,8 @@ impl PublishedKeys {
         };
         let keys: Vec<Jwk> = keys.into_iter().filter_map(|key| serde_json::from_value(key).ok()).collect();
         let count = keys.len();
-        self.0.keys.write().keys = Some(keys);
+        let mut set = self.0.keys.write();
+        (set.keys, set.kept_until) = (Some(keys), Some(Instant::now() + KEPT_FOR));
         Ok(count)
     }
 
@@ -88,6 +94,9 @@ impl PublishedKeys {
     ) -> Result<usize, E> {
         self.0.fetches.send_modify(|fetches| fetches.started += 1);
         let replaced = json.await.and_then(|json| Ok(self.replace(&json)?));
+        if replaced.is_err() && self.0.keys.read().kept_until.is_some_and(|until| until <= Instant::now()) {
+            self.0.keys.write().keys = None;
+        }
         self.0.fetches.send_modify(|fetches| {
             fetches.finished = fetches.started;
             fetches.successful = replaced.is_ok();
@@ -150,5 +159,29 @@ fn key_id(token: &str) -> Result<Option<String>, TokenError> {
 impl std::fmt::Debug for PublishedKeys {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("keys")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use base64::Engine;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn keys_outlast_a_short_outage_but_not_a_long_one() {
+        let (keys, set) = (PublishedKeys::default(), r#"{"keys": [{"kty": "OKP", "crv": "Ed25519", "x": "AAAA"}]}"#);
+        let token = format!("{}.e30.AAAA", URL_SAFE_NO_PAD.encode(r#"{"alg": "EdDSA"}"#));
+        let find_after = async |body: &str| {
+            let _ = keys.fetch(async { Ok::<_, serde_json::Error>(body.as_bytes().to_vec()) }).await;
+            keys.find(&token, |_| Some(()))
+        };
+        let earliest = Instant::now() + Duration::from_hours(24);
+        assert_eq!(find_after(set).await, Ok(()));
+        assert_eq!(find_after("<h1>Maintenance</h1>").await, Ok(()));
+        assert!(keys.0.keys.write().kept_until.replace(Instant::now()) >= Some(earliest));
+        assert_eq!(find_after("<h1>Maintenance</h1>").await, Err(TokenError::KeysUnavailable));
+        assert_eq!(find_after(set).await, Ok(()));
     }
 }

@@ -1,5 +1,5 @@
 //! Single sign-on at a SAML 2.0 identity provider: the Web Browser SSO Profile (SAML Profiles §4.1). The request travels
-//! in a redirect, and the response in a form.
+//! in a redirect, or in a form if the provider takes no other. The response travels in a form, and may be encrypted.
 //!
 //! `saml-rs` verifies signatures and conditions. A node keeps nothing between the two halves of a sign-in, so any node
 //! can finish it.
@@ -7,36 +7,38 @@
 //! **Invariant:** a response is accepted only for a request whose id the browser holds in a signed token.
 
 mod attributes;
+mod encryption;
 mod error;
 mod metadata;
 mod size;
 mod structure;
 
-use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::sync::{Arc, OnceLock};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use plenary_directory::clock::Clock;
 use plenary_directory::model::Timestamp;
 use saml_rs::metadata::generate_sp_metadata;
+use saml_rs::raw::{Binding, HttpRequest};
 use saml_rs::xml::dom::Node;
 use saml_rs::{
-    AcsEndpoint, AudienceValidationPolicy, BrowserInput, ClockSkew, EntityId, FormField, MessageId,
-    NameIdCreationPolicy, PendingAuthnRequest, RelayStateParam, ReplayPolicy, Saml, SamlError, SamlValidationContext,
-    Sp, SpConfig, SpMetadataConfig, SpValidationPolicy, SsoResponse, SsoResponseBinding, StartSso, XmlSignatureProfile,
+    AcsEndpoint, AudienceValidationPolicy, EntityId, NameIdCreationPolicy, RelayStateParam, Saml, SamlError, Sp,
+    SpConfig, SpMetadataConfig, SpValidationPolicy, StartSso, XmlSignatureProfile,
 };
 use tokio::task::spawn_blocking;
 use url::Url;
 use uuid::Uuid;
 
+use super::mapping::Mapped;
 use super::provider::Challenge;
 use super::report::{Report, WarningLog};
-use super::user::User;
 use crate::client_address::ClientAddress;
 use crate::limits::fair_queue::FairQueue;
 use crate::ports::web::WebClient;
 pub use attributes::{SamlAttributes, SamlUsers};
+use encryption::NewKey;
 pub use error::SamlFailure;
 pub use metadata::SamlMetadata;
 use metadata::Source;
@@ -44,11 +46,21 @@ use metadata::Source;
 /// The path of this cluster's metadata. Its URL is also the entity id.
 pub(crate) const METADATA_PATH: &str = "/saml/metadata";
 
+/// The path of the same metadata with a certificate for encryption. Some providers re-read [`METADATA_PATH`], and would
+/// begin to encrypt if the certificate appeared there, perhaps in a way that is refused.
+pub(crate) const ENCRYPTION_METADATA_PATH: &str = "/saml/encryption/metadata";
+
+/// The path of the page that posts a request to a provider.
+pub(crate) const REQUEST_PATH: &str = "/saml/request";
+
 /// The path of the assertion consumer service, to which the browser posts the provider's response.
 pub(crate) const CONSUMER_PATH: &str = "/saml/acs";
 
 /// The maximum length of a response in Base64. It leaves room for more than a thousand groups.
 pub(crate) const RESPONSE_MAX: usize = 300_000;
+
+/// With its other elements, the library would ask for email addresses as NameIDs, which change.
+const METADATA_ELEMENTS: [&str; 2] = ["KeyDescriptor", "AssertionConsumerService"];
 
 /// The tolerated difference between the clocks of a provider and this cluster, as in Shibboleth's service provider.
 const CLOCK_TOLERANCE_MS: i64 = 180_000;
@@ -104,7 +116,7 @@ impl SamlProvider {
         self.source.location()
     }
 
-    /// Returns the provider's current metadata.
+    /// Returns the provider's current metadata, or its last good copy during an outage.
     ///
     /// # Errors
     /// If it can't be read or used.
@@ -112,9 +124,33 @@ impl SamlProvider {
         self.source.read(now).await
     }
 
-    /// This cluster's metadata, which is the same for all providers.
-    pub(crate) fn own_metadata(&self) -> &str {
-        &self.service.metadata
+    /// Renews the copy of the metadata that stands in during an outage.
+    pub async fn refresh(&self, now: Timestamp) {
+        self.source.refresh(now).await;
+    }
+
+    /// This cluster's metadata, which is the same for all providers. `certificate` is for encryption, as DER in Base64.
+    pub(crate) fn own_metadata(&self, certificate: Option<String>) -> String {
+        let Service { site, consumer, .. } = &*self.service;
+        generate_sp_metadata(&saml_rs::metadata::SpMetadataConfig {
+            entity_id: format!("{site}{METADATA_PATH}"),
+            // Some providers stop signing assertions if the metadata says that they need not.
+            want_assertions_signed: true,
+            encrypt_certs: certificate.into_iter().collect(),
+            assertion_consumer_service: vec![consumer.to_raw()],
+            elements_order: Some(METADATA_ELEMENTS.map(str::to_owned).into()),
+            ..Default::default()
+        })
+    }
+
+    /// A key pair that the cluster can store. It is generated once, however often storing it fails.
+    pub(crate) async fn new_key(&self, now: Timestamp) -> Option<NewKey> {
+        let service = Arc::clone(&self.service);
+        let generate = move || {
+            let site = Url::parse(&service.site).ok()?;
+            service.new_key.get_or_init(|| NewKey::generate(site.host_str()?, now)).clone()
+        };
+        spawn_blocking(generate).await.ok()?
     }
 
     /// Returns the URL to which the browser must go, and the values that [`Self::finish`] needs. The `RelayState`
@@ -122,13 +158,22 @@ impl SamlProvider {
     pub(crate) async fn start(&self, state_prefix: &str, now: Timestamp) -> Result<(Url, Challenge), SamlFailure> {
         let metadata = self.metadata(now).await?;
         let state = format!("{state_prefix}{}", Uuid::new_v4().simple());
-        let options = StartSso::redirect()
+        let options = if metadata.form_action.is_some() { StartSso::post() } else { StartSso::redirect() };
+        let options = options
             .relay_state(RelayStateParam::try_from_option(Some(state.as_str()))?)
             .apply_web_browser_sso_generation_rules();
         let request = self.service.saml.start_sso(&metadata.descriptor, options)?.outbound;
         let parse = |url: &str| Url::parse(url).map_err(SamlFailure::malformed);
         let consumer = parse(self.service.consumer.location().as_str())?;
-        Ok((parse(request.redirect_url()?)?, Challenge::of_saml(state, request.id().as_str().to_owned(), consumer)))
+        let url = if metadata.form_action.is_some() {
+            let mut page = parse(&format!("{}{REQUEST_PATH}", self.service.site))?;
+            let fields = request.post_form()?.fields().iter().map(|field| (field.name(), field.value()));
+            page.query_pairs_mut().append_pair("provider", &self.id).extend_pairs(fields);
+            page
+        } else {
+            parse(request.redirect_url()?)?
+        };
+        Ok((url, Challenge::of_saml(state, request.id().as_str().to_owned(), consumer)))
     }
 
     /// Verifies a `SAMLResponse`, and returns its user. The caller must refuse a second response to the same challenge.
@@ -136,10 +181,11 @@ impl SamlProvider {
         &self,
         challenge: &Challenge,
         response: &str,
+        private_key: Option<String>,
         client: ClientAddress,
         now: Timestamp,
         report: &mut Report,
-    ) -> Result<User, SamlFailure> {
+    ) -> Result<Mapped, SamlFailure> {
         let (service, metadata) = (Arc::clone(&self.service), self.metadata(now).await?);
         let interrupted = || SamlFailure::malformed("it could not be processed");
         let turn = self.checks.take(&client.to_string()).await.map_err(|_| interrupted())?;
@@ -148,7 +194,7 @@ impl SamlProvider {
         let verified = spawn_blocking(move || {
             // Held until the work is done, even if the client has gone.
             let _turn = turn;
-            service.verify(&metadata, &request, &response, now)
+            service.verify(&metadata, &request, &response, private_key, now)
         });
         let assertion = verified.await.map_err(|_| interrupted())??;
         self.users.user(&assertion, report)
@@ -169,8 +215,9 @@ pub(crate) fn names_a_request(response: &str) -> bool {
 struct Service {
     saml: Saml<Sp>,
     consumer: AcsEndpoint,
-    /// The metadata that providers import.
-    metadata: String,
+    /// The cluster's public URL.
+    site: String,
+    new_key: OnceLock<Option<NewKey>>,
 }
 
 impl Service {
@@ -178,16 +225,7 @@ impl Service {
         let consumer = AcsEndpoint::post(format!("{site}{CONSUMER_PATH}"))?;
         let entity = EntityId::try_new(format!("{site}{METADATA_PATH}"))?;
         let mut config = SpConfig::new(entity, SpMetadataConfig::new(vec![consumer.clone()]));
-        // With its other elements, the library would ask for email addresses as NameIDs, which change.
-        config.metadata.elements_order = Some(vec!["AssertionConsumerService".to_owned()]);
-        // Some providers stop signing assertions if the metadata says that they need not.
-        let metadata = generate_sp_metadata(&saml_rs::metadata::SpMetadataConfig {
-            entity_id: config.entity_id.as_str().to_owned(),
-            want_assertions_signed: true,
-            assertion_consumer_service: vec![consumer.to_raw()],
-            elements_order: config.metadata.elements_order.clone(),
-            ..Default::default()
-        });
+        config.metadata.elements_order = Some(METADATA_ELEMENTS.map(str::to_owned).into());
         // This requires a signature on the assertion or on the response around it (Profiles §4.1.3.5).
         config.validation = SpValidationPolicy {
             xml_signatures: XmlSignatureProfile::StrictRsaSha2,
@@ -195,7 +233,7 @@ impl Service {
             name_id_creation: NameIdCreationPolicy::AllowCreate,
             ..SpValidationPolicy::recommended()
         };
-        Ok(Self { saml: Saml::sp(config)?, consumer, metadata })
+        Ok(Self { saml: Saml::sp(config)?, consumer, site: site.to_owned(), new_key: OnceLock::new() })
     }
 
     /// Returns the assertion of a valid response to the request with the id `request`.
@@ -204,25 +242,34 @@ impl Service {
         metadata: &SamlMetadata,
         request: &str,
         response: &str,
+        private_key: Option<String>,
         now: Timestamp,
     ) -> Result<Node, SamlFailure> {
         let xml = decode(response)?;
-        size::check(&xml)?;
-        let assertion = structure::only_assertion(&xml)?;
-        let pending = PendingAuthnRequest::try_new(
-            MessageId::try_new(request)?,
-            RelayStateParam::absent(),
-            self.consumer.clone(),
-            SsoResponseBinding::Post,
-            metadata.descriptor.entity_id().clone(),
-        )?;
+        let root = structure::response(&xml)?;
+        // The library's typed call would demand a NameID. This one makes the same checks, with the same policy.
+        let mut service = self.saml.raw_service_provider().clone();
+        let (xml, assertion, plain) = if select(&root, &["EncryptedAssertion"]).is_empty() {
+            (&xml[..], structure::only_assertion(&root)?, None)
+        } else {
+            // The library drops what is around a signed root, such as the XML declaration.
+            let xml = xml.get(root.start..root.end).ok_or_else(|| SamlFailure::malformed("it is not XML"))?;
+            let plain = encryption::decrypt(xml, &root, metadata, private_key.as_deref())?;
+            // With these settings, the library refuses an assertion that is not encrypted.
+            (service.setting.is_assertion_encrypted, service.setting.enc_private_key) = (true, private_key);
+            (xml, structure::only_assertion(&structure::response(&plain)?)?, Some(plain))
+        };
+        // The library reads this machine's clock, so the tolerance is shifted to the cluster's.
+        let ahead = Clock::system().now().millis() - now.millis();
+        service.setting.clock_drifts = (ahead - CLOCK_TOLERANCE_MS, ahead + CLOCK_TOLERANCE_MS);
         // Encoding it again ensures that the library reads the bytes that were checked.
-        let input = BrowserInput::<SsoResponse>::post(vec![FormField::new("SAMLResponse", STANDARD.encode(&xml))]);
-        let now = UNIX_EPOCH + Duration::from_millis(now.millis_since(Timestamp::from_millis(0)));
-        // The library's replay cache would know only this node.
-        let context = SamlValidationContext::new(now, ReplayPolicy::DisabledForCompatibility)
-            .with_clock_skew(ClockSkew::from_millis(-CLOCK_TOLERANCE_MS, CLOCK_TOLERANCE_MS));
-        self.saml.finish_sso(&metadata.descriptor, &pending, input, context)?;
+        let form = HttpRequest::post(vec![("SAMLResponse".to_owned(), STANDARD.encode(xml))]);
+        let verified =
+            service.parse_login_response_with_request_id(&metadata.provider, Binding::Post, &form, request)?;
+        // The library has decrypted the assertion again.
+        if plain.is_some_and(|plain| plain != verified.saml_content) {
+            return Err(SamlFailure::wrapped("the assertion that was verified is not the one that was read"));
+        }
         Ok(assertion)
     }
 }

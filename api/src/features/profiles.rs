@@ -8,6 +8,7 @@ mod redirect_provider;
 mod reset;
 pub(crate) mod routes;
 pub(crate) mod saml;
+mod saml_key;
 mod sign_out;
 mod single_sign_on;
 mod single_use;

@@ -68,7 +68,7 @@ pub use features::breakouts::rejection::BreakoutRejection;
 pub use features::breakouts::{BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch};
 pub use features::calendar_feeds::CalendarFeedCommand;
 pub use features::captions::{CAPTION_TEXT_MAX, CAPTIONS_AT_ONCE, CAPTIONS_MAX, CaptionCommand, CaptionWriter};
-pub use features::certificates::CertificateCommand;
+pub use features::certificates::{CertificateCommand, SamlKey};
 pub use features::chat::rejection::ChatRejection;
 pub use features::chat::{
     CHAT_REACTIONS_MAX, ChatSize, ENCRYPTED_MESSAGE_MAX, MENTIONS_MAX, MESSAGE_EMOJIS_MAX, MESSAGES_CAP,
@@ -356,6 +356,8 @@ macro_rules! for_each_table {
             229 since 5: erased_disablings: Table<u128, ()> => kept,
             /// The sessions from which each user has signed out.
             230 since 5: ended_sessions: Table<(TenantId, UserId), Arc<crate::state::features::profiles::ended_sessions::EndedSessions>> => kept,
+            /// At most one row.
+            231 since 5: saml_keys: Table<u32, Arc<crate::state::SamlKey>> => kept,
             /// When each rehearsal began. A row is deleted when its meeting ends.
             240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
             /// The live meetings without people or without a host.

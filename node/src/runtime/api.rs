@@ -3,10 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use plenary_api::auth::Keyring;
+use futures_util::future::join_all;
+use plenary_api::auth::{Keyring, Provider, SamlProvider};
 use plenary_api::settings::{Settings, Turn};
 use plenary_api::{Server, Services};
+use plenary_directory::clock::Clock;
 use plenary_directory::model::MailQuota;
+use tokio_util::sync::CancellationToken;
 
 use super::parts::Parts;
 use super::tasks::Tasks;
@@ -19,8 +22,11 @@ use crate::link::StreamKind;
 use crate::storage::ObjectStorage;
 use crate::telemetry::Exporter;
 
+/// How often the copies of the providers' metadata and keys are renewed.
+const PROVIDER_REFRESH: Duration = Duration::from_mins(10);
+
 impl Parts {
-    /// Creates the server, and starts fetching the keys of token issuers for it.
+    /// Creates the server, and starts fetching the keys of token issuers and providers for it.
     pub(super) fn api_server(
         &self,
         tasks: &mut Tasks,
@@ -70,10 +76,33 @@ impl Parts {
             storage: Arc::new(storage),
             encoders: self.start_streamer(tasks),
         };
-        let server = Server::new(settings(&self.config, defaults)?, services, self.peer_requests.whiteboards.clone());
+        let settings = settings(&self.config, defaults)?;
+        tasks.spawn("identity providers", |cancelled| {
+            refresh_providers(settings.providers.clone(), settings.saml.clone(), services.clock.clone(), cancelled)
+        });
+        let server = Server::new(settings, services, self.peer_requests.whiteboards.clone());
         self.peer_requests.forwarded.get_or_init(|| server.forwarded_requests());
         Ok(server)
     }
+}
+
+/// A sign-in can finish on any node, so each needs recent copies for an outage, also after days without a sign-in.
+async fn refresh_providers(
+    open_id: Vec<Arc<Provider>>,
+    saml: Vec<Arc<SamlProvider>>,
+    clock: Clock,
+    cancelled: CancellationToken,
+) {
+    let refresh = async {
+        loop {
+            tokio::join!(
+                join_all(open_id.iter().map(|provider| provider.refresh())),
+                join_all(saml.iter().map(|provider| provider.refresh(clock.now()))),
+            );
+            tokio::time::sleep(PROVIDER_REFRESH).await;
+        }
+    };
+    cancelled.run_until_cancelled(refresh).await;
 }
 
 /// Applies the configuration to the API's settings.

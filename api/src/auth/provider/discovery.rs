@@ -1,14 +1,15 @@
 //! Reads a provider's configuration (OpenID Connect Discovery 1.0).
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
+use plenary_directory::model::Timestamp;
 use serde::Deserialize;
-use tokio::sync::Mutex;
 use url::Url;
 
 use super::SignInError;
 use super::documents::read;
+use crate::auth::last_good::{Current, LastGood};
 use crate::ports::web::WebClient;
 
 const PATH: &str = "/.well-known/openid-configuration";
@@ -36,16 +37,11 @@ impl Metadata {
     }
 }
 
-type Fetched = Result<Arc<Metadata>, SignInError>;
-
 /// Fetches the discovery document of one provider.
 pub(super) struct Discovery {
     url: Url,
     issuer: String,
-    /// The result of the latest fetch. It stays locked during a fetch.
-    latest: Mutex<Option<Fetched>>,
-    /// The number of finished fetches.
-    fetches: AtomicU64,
+    document: LastGood<Metadata, SignInError>,
 }
 
 impl Discovery {
@@ -56,33 +52,45 @@ impl Discovery {
         }
         let url = Url::parse(&format!("{issuer}{PATH}")).ok().filter(|url| is_web(url) && url.path().ends_with(PATH));
         let url = url.ok_or("with `client_id`, `issuer` must be the provider's URL, like https://id.example.org")?;
-        Ok(Self { url, issuer: issuer.to_owned(), latest: Mutex::new(None), fetches: AtomicU64::new(0) })
+        let document = LastGood::new(url.to_string(), Duration::ZERO).without_pause();
+        Ok(Self { url, issuer: issuer.to_owned(), document })
     }
 
     pub(super) fn host(&self) -> &str {
         self.url.host_str().unwrap_or_default()
     }
 
-    /// Fetches the document. Concurrent callers share one request, because anyone can start a sign-in.
-    pub(super) async fn fetch(&self, web: &dyn WebClient) -> Fetched {
-        let before = self.fetches.load(Ordering::Acquire);
-        let mut latest = self.latest.lock().await;
-        if let Some(shared) = latest.as_ref().filter(|_| self.fetches.load(Ordering::Acquire) > before) {
-            return shared.clone();
+    /// Fetches the document, or falls back on its last good copy.
+    pub(super) async fn fetch(
+        &self,
+        web: &dyn WebClient,
+        now: Timestamp,
+    ) -> Result<Current<Metadata, SignInError>, SignInError> {
+        match self.document.read(now, self.download(web)).await? {
+            // The server that gives no answer also issues the tokens, so no copy can help.
+            Current { value, outage: Some(error @ SignInError::Unreachable(_)) }
+                if value.token_endpoint.origin() == self.url.origin() =>
+            {
+                Err(error)
+            }
+            current => Ok(current),
         }
-        let fetched = self.download(web).await;
-        *latest = Some(fetched.clone());
-        self.fetches.fetch_add(1, Ordering::Release);
-        fetched
     }
 
-    /// Returns the document of the latest fetch, or fetches it if that failed.
-    pub(super) async fn latest(&self, web: &dyn WebClient) -> Fetched {
-        let known = self.latest.lock().await.clone();
-        if let Some(Ok(metadata)) = known { Ok(metadata) } else { self.fetch(web).await }
+    /// Returns the last good copy, or fetches the document if there is none.
+    pub(super) async fn latest(&self, web: &dyn WebClient, now: Timestamp) -> Result<Arc<Metadata>, SignInError> {
+        match self.document.copy(now) {
+            Some(metadata) => Ok(metadata),
+            None => Ok(self.fetch(web, now).await?.value),
+        }
     }
 
-    async fn download(&self, web: &dyn WebClient) -> Fetched {
+    /// Renews the last good copy, and returns it.
+    pub(super) async fn refresh(&self, web: &dyn WebClient, now: Timestamp) -> Option<Arc<Metadata>> {
+        self.document.refresh(now, self.download(web)).await.ok().or_else(|| self.document.copy(now))
+    }
+
+    pub(super) async fn download(&self, web: &dyn WebClient) -> Result<Metadata, SignInError> {
         let unusable = |problem: String| SignInError::Unusable(format!("{}: {problem}", self.url));
         let json = read(web, &self.url, None).await?;
         let metadata: Metadata = serde_json::from_slice(&json).map_err(|error| unusable(error.to_string()))?;
@@ -94,7 +102,7 @@ impl Discovery {
         if !metadata.end_session_endpoint.iter().chain([&metadata.authorization_endpoint]).all(is_web) {
             return Err(unusable("an endpoint is not an HTTP URL".to_owned()));
         }
-        Ok(Arc::new(metadata))
+        Ok(metadata)
     }
 }
 

@@ -33,7 +33,7 @@ pub(in crate::auth) async fn read_as(
         }
         let location = response.headers().get(LOCATION).filter(|_| status.is_redirection());
         let Some(target) = location.and_then(|location| current.join(location.to_str().ok()?).ok()) else {
-            return Err(SignInError::Unreachable(format!("{current} responded with {status}")));
+            return Err(SignInError::Status(format!("{current} responded with {status}")));
         };
         if target.origin() != url.origin() {
             return Err(SignInError::Redirect { from: url.to_string(), to: target.origin().ascii_serialization() });

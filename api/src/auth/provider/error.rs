@@ -49,6 +49,9 @@ pub(crate) enum SignInError {
          the provider and `issuer` in `auth.issuers` ({0})"
     )]
     Unreachable(String),
+    /// The server is up, but responds with an error.
+    #[error("{}", Self::Unreachable(.0.clone()))]
+    Status(String),
     #[error("the provider's response can't be used ({0}): try again, or ask your administrator to check the provider")]
     Unusable(String),
     #[error(
@@ -73,6 +76,11 @@ pub(crate) enum SignInError {
          another `claims.user` or `tenant` in `auth.issuers`"
     )]
     ReservedId,
+    #[error(
+        "you have no role or group that gives access to this server: ask your administrator to give you one, or to \
+         check `roles` and `require_role` in `auth.issuers`"
+    )]
+    NoRole,
     #[error("this user is disabled: ask an administrator to enable them")]
     Disabled,
     #[error("{0}")]
@@ -95,9 +103,10 @@ impl SignInError {
             Self::Code => "invalid_code",
             Self::Client(_) => "invalid_client",
             Self::Refused(_) => "refused",
-            Self::Unreachable(_) => "unreachable",
+            Self::Unreachable(_) | Self::Status(_) => "unreachable",
             Self::Unusable(_) | Self::Redirect { .. } => "invalid_response",
             Self::ReservedId => "reserved_id",
+            Self::NoRole => "no_role",
             Self::Disabled => "disabled",
             Self::Ldap(error) => error.cause.code(),
         }
@@ -108,6 +117,7 @@ impl SignInError {
         matches!(
             self,
             Self::Unreachable(_)
+                | Self::Status(_)
                 | Self::Saml(SamlFailure { is_unreachable: true, .. })
                 | Self::Ldap(LdapError { cause: LdapCause::Unreachable, .. })
         )
@@ -115,7 +125,7 @@ impl SignInError {
 
     /// The cause without the advice for the person who is signing in.
     pub(crate) fn detail(&self) -> String {
-        if let Self::Unreachable(detail) | Self::Unusable(detail) = self {
+        if let Self::Unreachable(detail) | Self::Status(detail) | Self::Unusable(detail) = self {
             return detail.clone();
         }
         if let Self::Token(error) = self { error.to_string() } else { self.to_string() }

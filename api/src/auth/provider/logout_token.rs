@@ -77,7 +77,7 @@ impl Provider {
 
     /// Validates a logout token (§2.6). The caller must refuse a replay.
     pub(crate) async fn verify_logout(&self, token: &str) -> Result<Logout, SignInError> {
-        let metadata = self.discovery.latest(&*self.web).await?;
+        let metadata = self.discovery.latest(&*self.web, self.rules.now()).await?;
         let claims = self.signed_claims(&metadata, token).await?;
         read(&claims, &self.rules.users, self.rules.now()).map_err(SignInError::Token)
     }

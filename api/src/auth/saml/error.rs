@@ -8,6 +8,8 @@ use saml_rs::error::SubjectConfirmationReason as Confirmation;
 /// The maximum length of a text from a response in a message, in characters.
 const QUOTE_MAX: usize = 300;
 
+const CHECK_METADATA: &str = "check that `metadata` in `auth.saml` is the provider's current metadata";
+
 /// Why a SAML sign-in failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{problem}: ask your administrator to {fix}")]
@@ -37,6 +39,11 @@ impl SamlFailure {
         Self::new("wrapped", problem, "check that the provider sends one assertion, with a standard signature")
     }
 
+    pub(super) fn invalid_signature() -> Self {
+        let problem = "the response was altered, or signed with a key that is not in the provider's metadata";
+        Self::new("invalid_signature", problem, CHECK_METADATA)
+    }
+
     pub(super) fn weak_algorithm(algorithm: &str) -> Self {
         let problem = format!("the response's signature uses {}, which is not accepted", quote(algorithm));
         Self::new("weak_algorithm", problem, "choose RSA with SHA-256 and exclusive canonicalization at the provider")
@@ -51,7 +58,6 @@ impl SamlFailure {
 impl From<SamlError> for SamlFailure {
     #[expect(clippy::wildcard_enum_match_arm, reason = "most of the library's errors mean the same to a user")]
     fn from(error: SamlError) -> Self {
-        const CHECK_METADATA: &str = "check that `metadata` in `auth.saml` is the provider's current metadata";
         match error {
             SamlError::SignatureMissing => {
                 Self::new("unsigned", "the response is not signed", "let the provider sign its assertions")
@@ -60,10 +66,7 @@ impl From<SamlError> for SamlFailure {
                 let problem = "the response is signed with a certificate that is not in the provider's metadata";
                 Self::new("wrong_certificate", problem, CHECK_METADATA)
             }
-            SamlError::SignatureVerification { .. } => {
-                let problem = "the response was altered, or signed with a key that is not in the provider's metadata";
-                Self::new("invalid_signature", problem, CHECK_METADATA)
-            }
+            SamlError::SignatureVerification { .. } => Self::invalid_signature(),
             SamlError::PotentialWrappingAttack
             | SamlError::SignedReferenceMismatch
             | SamlError::ReferenceResolution { .. } => Self::wrapped("the signature does not cover the assertion"),

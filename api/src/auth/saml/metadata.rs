@@ -5,23 +5,24 @@
 
 use std::fmt::Display;
 use std::sync::Arc;
+use std::time::Duration;
 
 use plenary_directory::model::Timestamp;
 use saml_rs::crypto::keys::load_certificate;
 use saml_rs::metadata::{Endpoint, IdpMetadataConfig, generate_idp_metadata};
-use saml_rs::raw::Binding;
+use saml_rs::raw::{Binding, EntitySetting, IdentityProvider};
 use saml_rs::xml::dom::parse;
 use saml_rs::{IdpDescriptor, MetadataTrustPolicy};
-use tokio::sync::Mutex;
 use url::{Host, Url};
 
 use super::error::{SamlFailure, quote};
 use super::{select, subtree};
+use crate::auth::last_good::LastGood;
 use crate::auth::provider::documents;
 use crate::ports::web::WebClient;
 
 /// How long the result of reading the metadata is used. Anyone can start a sign-in, so not each one may cost a request.
-const MAX_AGE_MS: u64 = 10_000;
+const MAX_AGE: Duration = Duration::from_secs(10);
 
 const MEDIA_TYPES: &str = "application/samlmetadata+xml, application/xml;q=0.9, */*;q=0.8";
 
@@ -32,7 +33,12 @@ pub struct SamlMetadata {
     pub entity_id: String,
     /// The signing certificates, as DER in Base64. There are several during a key rollover.
     pub certificates: Vec<String>,
+    /// The URL to which the browser must post requests, if the provider takes none by redirect.
+    pub(crate) form_action: Option<String>,
+    /// The provider as the library needs it for a request.
     pub(super) descriptor: IdpDescriptor,
+    /// The provider as the library needs it for a response.
+    pub(super) provider: IdentityProvider,
 }
 
 impl SamlMetadata {
@@ -47,10 +53,13 @@ impl SamlMetadata {
         };
         let entity_id = entity.attr("entityID").ok_or("it has no `entityID`")?.to_owned();
         let services = select(entity, &["IDPSSODescriptor", "SingleSignOnService"]);
-        let service = services.into_iter().find(|service| service.attr("Binding") == Some(Binding::Redirect.urn()));
-        // The web client navigates to this URL.
-        let location = service.and_then(|service| service.attr("Location")).filter(|url| web_url(url).is_some());
-        let location = location.ok_or("it has no `SingleSignOnService` with the HTTP-Redirect binding")?;
+        let offered = [Binding::Redirect, Binding::Post].into_iter().find_map(|binding| {
+            let service = services.iter().find(|service| service.attr("Binding") == Some(binding.urn()))?;
+            // The browser goes to this URL.
+            Some((binding, service.attr("Location").filter(|url| web_url(url).is_some())?))
+        });
+        let (binding, location) =
+            offered.ok_or("it has no `SingleSignOnService` with the HTTP-Redirect or the HTTP-POST binding")?;
         let keys = select(entity, &["IDPSSODescriptor", "KeyDescriptor"]).into_iter();
         let certificates: Vec<String> = keys
             .filter(|key| key.attr("use") != Some("encryption"))
@@ -66,15 +75,17 @@ impl SamlMetadata {
         let essentials = generate_idp_metadata(&IdpMetadataConfig {
             entity_id: entity_id.clone(),
             signing_certs: certificates.clone(),
-            single_sign_on_service: vec![Endpoint::new(Binding::Redirect, location)],
+            single_sign_on_service: vec![Endpoint::new(binding, location)],
             ..IdpMetadataConfig::default()
         });
         let descriptor = IdpDescriptor::from_metadata_xml(&essentials, MetadataTrustPolicy::UnsignedForCompatibility);
-        Ok(Self { entity_id, certificates, descriptor: descriptor.map_err(|error| error.to_string())? })
+        let descriptor = descriptor.map_err(|error| error.to_string())?;
+        let provider = IdentityProvider::from_metadata(&essentials, EntitySetting::default());
+        let provider = provider.map_err(|error| error.to_string())?;
+        let form_action = (binding == Binding::Post).then(|| location.to_owned());
+        Ok(Self { entity_id, certificates, form_action, descriptor, provider })
     }
 }
-
-type Outcome = Result<Arc<SamlMetadata>, SamlFailure>;
 
 /// The URL or the file of one provider's metadata.
 pub(super) struct Source {
@@ -82,8 +93,7 @@ pub(super) struct Source {
     /// `None` for a file.
     url: Option<Url>,
     web: Arc<dyn WebClient>,
-    /// The latest outcome with its time. It stays locked during a read, which concurrent callers then share.
-    latest: Mutex<Option<(Timestamp, Outcome)>>,
+    document: LastGood<SamlMetadata, SamlFailure>,
 }
 
 impl Source {
@@ -97,7 +107,10 @@ impl Source {
                 use https://, or save it as a file";
             return Err(problem.to_owned());
         }
-        Ok(Self { location, url, web, latest: Mutex::new(None) })
+        let document = LastGood::new(location.clone(), MAX_AGE);
+        // A file has no outages. One who removes it wants the sign-ins to stop.
+        let document = if url.is_some() { document } else { document.without_copy() };
+        Ok(Self { location, url, web, document })
     }
 
     pub(super) fn location(&self) -> &str {
@@ -108,27 +121,26 @@ impl Source {
         self.url.as_ref()?.host_str()
     }
 
-    pub(super) async fn read(&self, now: Timestamp) -> Outcome {
-        let mut latest = self.latest.lock().await;
-        if let Some((_, outcome)) = latest.as_ref().filter(|(at, _)| at.millis().abs_diff(now.millis()) < MAX_AGE_MS) {
-            return outcome.clone();
-        }
-        let outcome = self.load().await;
-        *latest = Some((now, outcome.clone()));
-        outcome
+    pub(super) async fn read(&self, now: Timestamp) -> Result<Arc<SamlMetadata>, SamlFailure> {
+        Ok(self.document.read(now, self.load()).await?.value)
     }
 
-    async fn load(&self) -> Outcome {
+    pub(super) async fn refresh(&self, now: Timestamp) {
+        if self.url.is_some() {
+            let _ = self.document.refresh(now, self.load()).await;
+        }
+    }
+
+    async fn load(&self) -> Result<SamlMetadata, SamlFailure> {
         let bytes = match &self.url {
             Some(url) => documents::read_as(&*self.web, url, MEDIA_TYPES, None).await.map_err(|error| error.detail()),
             None => tokio::fs::read(&self.location).await.map_err(|error| error.to_string()),
         };
-        let metadata = SamlMetadata::parse(&bytes.map_err(unreadable)?).map_err(|detail| {
+        SamlMetadata::parse(&bytes.map_err(unreadable)?).map_err(|detail| {
             let problem = format!("the provider's metadata can't be used ({})", quote(detail));
             let fix = "set `metadata` in `auth.saml` to the SAML metadata of one identity provider";
             SamlFailure::new("invalid_metadata", problem, fix)
-        })?;
-        Ok(Arc::new(metadata))
+        })
     }
 }
 

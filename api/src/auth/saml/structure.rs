@@ -12,7 +12,7 @@ use saml_rs::xml::XmlLimits;
 use saml_rs::xml::dom::{Node, parse_with_limits};
 
 use super::error::{SamlFailure, quote};
-use super::{select, subtree};
+use super::{select, size, subtree};
 
 /// The library runs a signature's transforms before it knows who made it, so XPath and XSLT must not get there.
 const ALGORITHMS: [&str; 8] = [
@@ -30,34 +30,44 @@ const ALGORITHMS: [&str; 8] = [
 const DEPTH_MAX: usize = 32;
 const ELEMENTS_MAX: usize = 5_000;
 
-/// Returns the assertion of a successful response. Nothing in it is verified yet.
-pub(super) fn only_assertion(xml: &str) -> Result<Node, SamlFailure> {
+pub(super) fn limits() -> XmlLimits {
+    XmlLimits { max_depth: DEPTH_MAX, max_nodes: ELEMENTS_MAX, ..XmlLimits::default() }
+}
+
+/// Parses a successful response that is within the limits. Nothing in it is verified yet.
+pub(super) fn response(xml: &str) -> Result<Node, SamlFailure> {
+    size::check(xml)?;
     check_prefixes(xml)?;
-    let limits = XmlLimits { max_depth: DEPTH_MAX, max_nodes: ELEMENTS_MAX, ..XmlLimits::default() };
-    let response = parse_with_limits(xml, limits)?.root;
+    let response = parse_with_limits(xml, limits())?.root;
     check_status(&response)?;
-    if ["EncryptedAssertion", "EncryptedID", "EncryptedAttribute"].iter().any(|name| count(&response, name) > 0) {
-        let fix = "turn off encryption for this application at the provider; HTTPS protects the assertion";
-        return Err(SamlFailure::new("encrypted", "the assertion is encrypted, which this server can't read", fix));
+    Ok(response)
+}
+
+/// Returns the assertion of a response that has no encryption, or was decrypted.
+pub(super) fn only_assertion(response: &Node) -> Result<Node, SamlFailure> {
+    if ["EncryptedAssertion", "EncryptedID", "EncryptedAttribute"].iter().any(|name| count(response, name) > 0) {
+        let problem = "a part of the assertion is encrypted separately, which this server can't read";
+        let fix = "let the provider encrypt only the whole assertion, not its NameID or attributes";
+        return Err(SamlFailure::new("encrypted", problem, fix));
     }
-    let assertion = match (&select(&response, &["Assertion"])[..], count(&response, "Assertion")) {
+    let assertion = match (&select(response, &["Assertion"])[..], count(response, "Assertion")) {
         (_, 0) => return Err(SamlFailure::malformed("it has no assertion")),
-        (&[assertion], 1) if count(&response, "Response") == 1 => assertion,
+        (&[assertion], 1) if count(response, "Response") == 1 => assertion,
         _ => return Err(SamlFailure::wrapped("it has a second or a nested assertion or response")),
     };
     let mut expected = 0;
-    for signed in [&response, assertion] {
+    for signed in [response, assertion] {
         if let [signature] = select(signed, &["Signature"])[..] {
             check_signature(signature, signed)?;
             expected += 1;
         }
     }
-    if count(&response, "Signature") != expected {
+    if count(response, "Signature") != expected {
         return Err(SamlFailure::wrapped("it has a signature in an unusual place"));
     }
-    if select(assertion, &["Subject", "NameID"]).len() != 1 {
-        let fix = "let the provider send a persistent NameID";
-        return Err(SamlFailure::new("no_user_id", "the assertion does not have exactly one NameID", fix));
+    if select(assertion, &["Subject", "NameID"]).len() > 1 {
+        let fix = "let the provider send one persistent NameID";
+        return Err(SamlFailure::new("no_user_id", "the assertion has several NameIDs", fix));
     }
     Ok(assertion.clone())
 }
@@ -87,7 +97,7 @@ fn check_status(response: &Node) -> Result<(), SamlFailure> {
 }
 
 /// SAML Core §5.4: a signature has one reference, to the element that contains it, and at most two transforms.
-fn check_signature(signature: &Node, signed: &Node) -> Result<(), SamlFailure> {
+pub(super) fn check_signature(signature: &Node, signed: &Node) -> Result<(), SamlFailure> {
     let own = format!("#{}", signed.attr("ID").unwrap_or_default());
     for (name, value) in subtree(signature).into_iter().flat_map(|node| &node.attrs) {
         if name == "Algorithm" && !ALGORITHMS.contains(&value.as_str()) {
@@ -103,6 +113,6 @@ fn check_signature(signature: &Node, signed: &Node) -> Result<(), SamlFailure> {
     Ok(())
 }
 
-fn count(node: &Node, name: &str) -> usize {
+pub(super) fn count(node: &Node, name: &str) -> usize {
     usize::from(node.local_name == name) + node.children.iter().map(|child| count(child, name)).sum::<usize>()
 }

@@ -5,9 +5,10 @@ use plenary_directory::state::State;
 use url::Url;
 
 use super::provider_users::admit;
+use super::saml_key;
 use crate::app::App;
 use crate::auth::saml::RESPONSE_MAX;
-use crate::auth::{Challenge, Provider, Report, SamlFailure, SamlProvider, SignInError, SignedIn, User};
+use crate::auth::{Challenge, Mapped, Provider, Report, SamlFailure, SamlProvider, SignInError, SignedIn, User};
 use crate::client_address::ClientAddress;
 use crate::http::fields::Fields;
 use crate::http::problem::{Code, Problem};
@@ -88,7 +89,8 @@ impl<'a> RedirectProvider<'a> {
         match self {
             Self::OpenId(provider) => provider.finish(challenge, proof, iss, report).await,
             Self::Saml(provider) => {
-                let user = provider.finish(challenge, proof, client, app.services.clock.now(), report).await;
+                let (key, now) = (saml_key::private_key(app), app.services.clock.now());
+                let user = provider.finish(challenge, proof, key, client, now, report).await;
                 user.map(SignedIn::without_sign_out).map_err(SignInError::Saml)
             }
         }
@@ -102,7 +104,13 @@ impl<'a> RedirectProvider<'a> {
     }
 
     /// [`admit`], with a fix that names this protocol's settings.
-    pub(super) fn admit(self, app: &App, state: &State, user: User, report: &mut Report) -> Result<User, SignInError> {
+    pub(super) fn admit(
+        self,
+        app: &App,
+        state: &State,
+        user: Mapped,
+        report: &mut Report,
+    ) -> Result<User, SignInError> {
         match (self, admit(app, state, self.issuer(), user, report)) {
             (Self::Saml(_), Err(SignInError::ReservedId)) => Err(SignInError::Saml(SamlFailure::reserved_id())),
             (_, outcome) => outcome,

@@ -1,4 +1,4 @@
-//! The two URLs that a SAML provider knows.
+//! The URLs that a SAML provider knows, and the page that posts a request to it.
 //!
 //! The provider's form comes from another site, so the browser sends no cookie with it. The response to that form is a
 //! page that only keeps the fields in the tab and opens the sign-in page, which finishes the sign-in from this origin.
@@ -13,33 +13,90 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use quick_xml::escape::escape;
 
-use super::single_sign_on::RETURN_PAGE;
+use super::saml_key;
+use super::single_sign_on::{RETURN_PAGE, problem};
 use crate::app::App;
-use crate::auth::saml::{CONSUMER_PATH, METADATA_PATH, RESPONSE_MAX, names_a_request};
+use crate::auth::saml::{
+    CONSUMER_PATH, ENCRYPTION_METADATA_PATH, METADATA_PATH, REQUEST_PATH, RESPONSE_MAX, names_a_request,
+};
+use crate::auth::{SamlProvider, SignInError};
+use crate::client_address::ClientAddress;
 use crate::http::body::{JsonObject, MAX_BODY_BYTES};
 use crate::http::fields::Fields;
 use crate::http::problem::{Code, Problem};
+use crate::http::query::{Parameters, parameters};
+
+const CERTIFICATE_PATH: &str = "/saml/encryption/certificate.cer";
+
+const METADATA_TYPE: &str = "application/samlmetadata+xml";
+
+const SUBMIT_SCRIPT: &str = "document.forms[0].submit();";
 
 /// A response is too long for a URL. `api/web/src/features/profiles/provider-response.ts` reads the key.
-const SCRIPT: &str = "const { response, state, page } = document.body.dataset; \
+const HAND_OVER_SCRIPT: &str = "const { response, state, page } = document.body.dataset; \
     try { sessionStorage.setItem('plenary.saml-response', response); } \
     finally { location.replace(page + '?' + new URLSearchParams({ saml: '', state })); }";
 
 #[expect(clippy::disallowed_methods, reason = "public: these routes sign people in")]
 pub(crate) fn routes() -> Router<App> {
     let consumer = post(hand_over).layer(DefaultBodyLimit::max(MAX_BODY_BYTES));
-    Router::new().route(METADATA_PATH, get(async |app: App| metadata(&app))).route(CONSUMER_PATH, consumer)
+    Router::new()
+        .route(METADATA_PATH, get(async |app: App| metadata(&app)))
+        .route(ENCRYPTION_METADATA_PATH, get(encryption_metadata))
+        .route(CERTIFICATE_PATH, get(certificate))
+        .route(REQUEST_PATH, get(post_request))
+        .route(CONSUMER_PATH, consumer)
 }
 
 /// `GET /saml/metadata`.
 fn metadata(app: &App) -> Result<Response, Problem> {
-    let provider = app.settings.saml.first().ok_or_else(not_configured)?;
-    Ok(([(CONTENT_TYPE, "application/samlmetadata+xml")], provider.own_metadata().to_owned()).into_response())
+    Ok(([(CONTENT_TYPE, METADATA_TYPE)], any_provider(app)?.own_metadata(None)).into_response())
+}
+
+/// `GET /saml/encryption/metadata`.
+async fn encryption_metadata(app: App, client: ClientAddress) -> Result<Response, Problem> {
+    let provider = any_provider(&app)?;
+    let certificate = saml_key::certificate(&app, provider, client).await?;
+    Ok(([(CONTENT_TYPE, METADATA_TYPE)], provider.own_metadata(Some(certificate))).into_response())
+}
+
+/// `GET /saml/encryption/certificate.cer`, for providers that want an upload (RFC 7468 §5).
+async fn certificate(app: App, client: ClientAddress) -> Result<Response, Problem> {
+    let certificate = saml_key::certificate(&app, any_provider(&app)?, client).await?;
+    let lines: Vec<_> = certificate.as_bytes().chunks(64).map(String::from_utf8_lossy).collect();
+    let pem = format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"));
+    Ok(([(CONTENT_TYPE, "application/x-pem-file")], pem).into_response())
+}
+
+/// `GET /saml/request`: the HTTP-POST binding (SAML Bindings §3.5). The form's target never comes from the query.
+async fn post_request(app: App, query: Parameters) -> Result<Response, Problem> {
+    let (id, request, state) = parameters(query, read_request)?;
+    let unknown = || Problem::new(Code::NotFound, "no such SAML provider takes requests by POST: sign in again");
+    let provider = app.settings.saml.iter().find(|provider| provider.id == id).ok_or_else(unknown)?;
+    let metadata = provider.metadata(app.services.clock.now()).await;
+    let metadata = metadata.map_err(|failure| problem(&SignInError::Saml(failure)))?;
+    let action = metadata.form_action.clone().ok_or_else(unknown)?;
+    let [action, request, state] = [action, request, state].map(|text| escape(text).into_owned());
+    let body = format!(
+        "<body><form method=\"post\" action=\"{action}\"><input type=\"hidden\" name=\"SAMLRequest\" value=\"{request}\">\
+         <input type=\"hidden\" name=\"RelayState\" value=\"{state}\"></form>"
+    );
+    // Chromium would apply `form-action` to the provider's redirects too, which may lead to other hosts.
+    Ok(script_page(&body, SUBMIT_SCRIPT, ""))
+}
+
+fn read_request(fields: &mut Fields<'_>) -> Option<(String, String, String)> {
+    let [provider, request, state] =
+        [("provider", 100), ("SAMLRequest", 4_000), ("RelayState", 80)].map(|(name, max)| {
+            let text = fields.text(name, 1..=max);
+            fields.require(name, text)
+        });
+    Some((provider?, request?, state?))
 }
 
 /// `POST /saml/acs`. It verifies nothing and changes nothing.
 async fn hand_over(app: App, form: JsonObject) -> Result<Response, Problem> {
-    let provider = app.settings.saml.first().ok_or_else(not_configured)?;
+    let provider = any_provider(&app)?;
     let (response, state) = form.read(read_form)?;
     let page = format!("{}{RETURN_PAGE}", app.path_prefix);
     // The user chose this application in the provider's portal. Such a response is bound to no browser, so it is dropped
@@ -49,16 +106,20 @@ async fn hand_over(app: App, form: JsonObject) -> Result<Response, Problem> {
         return Ok(Redirect::to(&target).into_response());
     }
     let [response, state, page] = [response, state, page].map(|text| escape(text).into_owned());
+    let body = format!("<body data-response=\"{response}\" data-state=\"{state}\" data-page=\"{page}\">");
+    Ok(script_page(&body, HAND_OVER_SCRIPT, "form-action 'none'; "))
+}
+
+/// A page that only runs `script`. `body` begins with its start tag. `directives` go into the content security policy.
+fn script_page(body: &str, script: &str, directives: &str) -> Response {
     let html = format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"color-scheme\" content=\"light dark\">\
-         <title>Signing in</title><body data-response=\"{response}\" data-state=\"{state}\" data-page=\"{page}\">\
-         <script>{SCRIPT}</script></body></html>"
+         <title>Signing in</title>{body}<script>{script}</script></body></html>"
     );
-    let hash = STANDARD.encode(digest(&SHA256, SCRIPT.as_bytes()));
-    let policy = format!(
-        "default-src 'none'; script-src 'sha256-{hash}'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
-    );
-    Ok(([(CONTENT_SECURITY_POLICY, policy)], Html(html)).into_response())
+    let hash = STANDARD.encode(digest(&SHA256, script.as_bytes()));
+    let policy =
+        format!("default-src 'none'; script-src 'sha256-{hash}'; base-uri 'none'; {directives}frame-ancestors 'none'");
+    ([(CONTENT_SECURITY_POLICY, policy)], Html(html)).into_response()
 }
 
 fn read_form(fields: &mut Fields<'_>) -> Option<(String, String)> {
@@ -71,6 +132,8 @@ fn read_form(fields: &mut Fields<'_>) -> Option<(String, String)> {
     Some((fields.require("SAMLResponse", response)?, state))
 }
 
-fn not_configured() -> Problem {
-    Problem::new(Code::NotFound, "this server has no SAML provider: add `[[auth.saml]]` to its configuration")
+/// This cluster is the same service provider for all of them.
+fn any_provider(app: &App) -> Result<&SamlProvider, Problem> {
+    let message = "this server has no SAML provider: add `[[auth.saml]]` to its configuration";
+    app.settings.saml.first().map(|provider| &**provider).ok_or_else(|| Problem::new(Code::NotFound, message))
 }

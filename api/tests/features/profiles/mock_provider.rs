@@ -13,8 +13,10 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use futures_util::future::BoxFuture;
 use jsonwebtoken::{Algorithm, EncodingKey, Header, encode, get_current_timestamp};
 use parking_lot::{Mutex, MutexGuard};
-use plenary_api::auth::{ClaimNames, Issuer, Keys, Provider, PublishedKeys, Registration};
+use plenary_api::auth::{ClaimNames, Issuer, Keys, Mapping, Provider, PublishedKeys, Registration};
 use plenary_api::ports::web::WebClient;
+use plenary_directory::clock::Clock;
+use plenary_directory::model::Timestamp;
 use serde_json::{Value, json};
 use url::{Url, form_urlencoded};
 
@@ -28,6 +30,10 @@ pub(crate) struct MockProvider {
 /// What a test can change.
 pub(crate) struct Behaviour {
     pub(super) is_down: bool,
+    /// The status of a maintenance page that replaces the discovery document and the keys.
+    pub(super) maintenance: Option<u16>,
+    /// How many minutes the clock of the nodes is ahead.
+    pub(super) minutes_ahead: i64,
     pub(super) secret: &'static str,
     pub(super) discovery: Value,
     /// Added to each ID token.
@@ -42,7 +48,7 @@ pub(crate) struct Behaviour {
     /// The discovery document's URL redirects here.
     pub(super) discovery_redirect: Option<&'static str>,
     pub(super) signing: (Algorithm, EncodingKey),
-    keys: Value,
+    pub(super) keys: Value,
     /// The authorization request of each unused code.
     codes: BTreeMap<String, Parameters>,
 }
@@ -83,6 +89,8 @@ impl MockProvider {
         let (private, public) = new_key();
         let behaviour = Behaviour {
             is_down: false,
+            maintenance: None,
+            minutes_ahead: 0,
             secret: SECRET,
             discovery: json!({
                 "issuer": issuer,
@@ -127,7 +135,12 @@ impl MockProvider {
             label: None,
             scopes: vec!["email".to_owned(), "groups".to_owned()],
         };
-        let rules = rules.with_admins(vec!["head".to_owned()]).trusting_emails(trusts_emails);
+        let rules = rules
+            .with_mapping(Mapping { admins: vec!["head".to_owned()], ..Mapping::default() })
+            .trusting_emails(trusts_emails);
+        let mock = Arc::clone(self);
+        let now = move || Clock::system().now().millis() + mock.behaviour().minutes_ahead * 60_000;
+        let rules = rules.with_clock(Clock::from_fn(move || Timestamp::from_millis(now())));
         Arc::new(Provider::new(registration, rules, Arc::clone(self) as _).unwrap())
     }
 
@@ -182,7 +195,7 @@ impl MockProvider {
         let Some(asked) = behaviour.codes.remove(&form["code"]).filter(matches) else {
             return (400, json!({"error": "invalid_grant"}));
         };
-        let expiry = get_current_timestamp() + 600;
+        let expiry = get_current_timestamp().saturating_add_signed(600 + behaviour.minutes_ahead * 60);
         let mut claims =
             json!({"iss": self.issuer, "aud": "plenary", "sub": "ada", "exp": expiry, "nonce": asked["nonce"]});
         claims.as_object_mut().unwrap().extend(behaviour.claims.as_object().unwrap().clone());
@@ -196,7 +209,11 @@ impl MockProvider {
             return Err(io::ErrorKind::ConnectionRefused.into());
         }
         let redirect = self.behaviour().discovery_redirect;
+        let maintenance = self.behaviour().maintenance;
         let (status, body) = match request.uri().to_string().strip_prefix(self.issuer).unwrap() {
+            "/.well-known/openid-configuration" | "/keys" if maintenance.is_some() => {
+                (maintenance.unwrap(), json!("<h1>Maintenance</h1>"))
+            }
             "/.well-known/openid-configuration" if redirect.is_some() => {
                 let moved = Response::builder().status(301).header("location", redirect.unwrap());
                 return Ok(moved.body(Vec::new()).unwrap());

@@ -1,5 +1,7 @@
 //! Single sign-on with SAML.
 
+mod encryption;
+mod outages;
 mod provider;
 mod refusals;
 mod sizes;
@@ -10,7 +12,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use axum::http::StatusCode;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use plenary_api::auth::{SamlAttributes, SamlUsers};
+use plenary_api::auth::{Mapping, SamlAttributes, SamlUsers};
 use plenary_api::settings::Settings;
 use plenary_directory::directory::Directory;
 use serde_json::{Value, json};
@@ -19,7 +21,7 @@ use url::form_urlencoded::Serializer;
 use super::single_sign_on::Browser;
 use super::{PASSWORD, account, cause, minutes_later};
 use crate::support::{Answer, World};
-use provider::{Asked, Key, MockSaml, PERSISTENT, SITE, metadata};
+use provider::{Asked, Key, MockSaml, PERSISTENT, SITE, between, element, metadata};
 
 fn world_of(provider: &Arc<MockSaml>, users: SamlUsers) -> World {
     World::with(Settings {
@@ -32,6 +34,14 @@ fn world_of(provider: &Arc<MockSaml>, users: SamlUsers) -> World {
 fn scene() -> (World, Arc<MockSaml>) {
     let provider = MockSaml::new();
     (world_of(&provider, SamlUsers::default()), provider)
+}
+
+/// Another node of the cluster, which shares nothing about the provider with the first.
+async fn other_node(world: &World, provider: &Arc<MockSaml>) -> World {
+    let mut other = world.second_node().await;
+    other.settings.saml = vec![provider.registered(SamlUsers::default())];
+    other.router = other.server().router();
+    other
 }
 
 async fn provider_id(world: &World) -> Value {
@@ -72,11 +82,28 @@ fn ada() -> Value {
 }
 
 #[tokio::test]
+async fn the_order_of_attribute_names_counts_but_not_that_of_their_values() {
+    let (world, provider) = scene();
+    let role_of = async |world: &World, attributes: &[(&str, &str)]| {
+        let result = sign_in(world, |asked| provider.key.sign_assertion(&asked.response_with(0, attributes))).await;
+        result.get(3).unwrap_or(&result).clone()
+    };
+    let affiliations = [("eduPersonAffiliation", "employee"), ("eduPersonPrimaryAffiliation", "student")];
+    assert_eq!(role_of(&world, &affiliations).await, "student");
+    let keycloak = [("Role", "view-profile"), ("Role", "default-roles-school"), ("Role", "teacher")];
+    assert_eq!(role_of(&world, &keycloak).await, "teacher");
+    assert_eq!(role_of(&world, &[("role", "maths"), ("role", "art")]).await, "art");
+    assert_eq!(role_of(&world, &[("role", "art"), ("role", "maths")]).await, "art");
+
+    let mapping = Mapping { requires_role: true, ..Mapping::default() };
+    let strict = world_of(&provider, SamlUsers { mapping, ..SamlUsers::default() });
+    assert_eq!(role_of(&strict, &keycloak[..2]).await, "no_role");
+}
+
+#[tokio::test]
 async fn a_sign_in_starts_on_one_node_and_ends_on_another() {
     let (world, provider) = scene();
-    let mut other = world.second_node().await;
-    other.settings.saml = vec![provider.registered(SamlUsers::default())];
-    other.router = other.server().router();
+    let other = other_node(&world, &provider).await;
     let (mut browser, asked) = visit(&world).await;
     let own = world.ask("GET", "/video/saml/metadata", None, None).await.text;
     for url in [format!("{SITE}/saml/acs"), format!("{SITE}/saml/metadata")] {
@@ -125,6 +152,65 @@ async fn the_form_of_the_provider_is_handed_to_the_sign_in_page_as_text() {
 }
 
 #[tokio::test]
+async fn a_request_is_posted_if_the_provider_takes_no_redirect() {
+    let ((world, provider), minutes) = (scene(), Arc::<AtomicI64>::default());
+    let (world, by_redirect) = (minutes_later(&world, &minutes), metadata(&[("", &provider.key)]));
+    let by_post = by_redirect.replace("HTTP-Redirect", "HTTP-POST").replace("sso?a=1", "post?a=1&amp;b=2");
+    *provider.metadata.lock() = Some(by_post.clone());
+    let mut browser = Browser::default();
+    let started = start(&world, &mut browser).await.json();
+    let path = started["data"]["url"].as_str().unwrap().strip_prefix("https://example.org").unwrap();
+    let page = world.ask("GET", &format!("{path}&action=https://other.example"), None, None).await;
+    assert_eq!(between(&page.text, "action=\"", "\""), "https://id.example.org/post?a=1&amp;b=2");
+    let policy = page.headers["content-security-policy"].to_str().unwrap();
+    assert!(policy.starts_with("default-src 'none'; script-src 'sha256-") && !policy.contains("form-action"));
+    let field = |name: &str| between(&page.text, &format!("name=\"{name}\" value=\""), "\"").to_owned();
+    let xml = String::from_utf8(STANDARD.decode(field("SAMLRequest")).unwrap()).unwrap();
+    let asked = Asked { id: between(&xml, " ID=\"", "\"").to_owned(), state: field("RelayState"), xml };
+    finish(&world, &mut browser, &asked, &provider.key.sign_assertion(&asked.response())).await;
+    assert_eq!(browser.me(&world).await["user_id"], "ada-7");
+
+    let markup = world.ask("GET", &path.replace(&asked.state, "%22%3E%3Cimg%3E"), None, None).await;
+    assert!(markup.text.contains("value=\"&quot;&gt;&lt;img&gt;\""), "{}", markup.text);
+    let empty = world.ask("GET", "/video/saml/request", None, None).await;
+    assert_eq!(empty.paths(), ["provider", "SAMLRequest", "RelayState"]);
+
+    let service = format!("<SingleSignOnService{}/></IDP", between(&by_redirect, "<SingleSignOnService", "/>"));
+    *provider.metadata.lock() = Some(by_post.replace("</IDP", &service));
+    minutes.store(1, Ordering::Relaxed);
+    let started = start(&world, &mut browser).await.json();
+    assert!(started["data"]["url"].as_str().unwrap().starts_with("https://id.example.org/sso?a=1&"), "{started}");
+    assert_eq!(world.ask("GET", path, None, None).await.status, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn an_assertion_needs_no_name_id_if_an_attribute_identifies_the_user() {
+    let (world, provider) = scene();
+    for (name_ids, attributes, expected) in [
+        (0, vec![("uid", "ada")], json!(["ada", "ada", null, null])),
+        (0, vec![("mail", "ada@example.org")], json!("no_user_id")),
+        (2, vec![("uid", "ada")], json!("no_user_id")),
+    ] {
+        let respond = |asked: &Asked| {
+            let xml = asked.response_with(0, &attributes);
+            let name_id = element(&xml, "s:NameID");
+            provider.key.sign_assertion(&xml.replace(&name_id, &name_id.repeat(name_ids)))
+        };
+        assert_eq!(sign_in(&world, respond).await, expected, "{name_ids} {attributes:?}");
+    }
+}
+
+#[tokio::test]
+async fn assertions_expire_by_the_clock_of_the_cluster() {
+    let (world, provider) = scene();
+    let world = minutes_later(&world, &Arc::new(AtomicI64::new(60)));
+    for (minutes, is_valid) in [(-60, false), (0, false), (51, false), (53, true), (62, true), (64, false)] {
+        let found = sign_in(&world, |asked| provider.key.sign_assertion(&asked.response_with(minutes, &[]))).await;
+        assert_eq!(found.get(0).unwrap_or(&found), if is_valid { "ada-7" } else { "expired" }, "{minutes}");
+    }
+}
+
+#[tokio::test]
 async fn keys_follow_the_metadata() {
     let ((world, provider), minutes, new) = (scene(), Arc::<AtomicI64>::default(), Key::new());
     let (world, old) = (minutes_later(&world, &minutes), &provider.key);
@@ -147,7 +233,10 @@ async fn under_a_policy_a_new_role_ends_the_sessions_with_the_old_one() {
     for lesser in ["student", "guest"] {
         let provider = MockSaml::new();
         let roles = ["teacher", lesser].map(|role| (role.to_owned(), role.to_owned()));
-        let world = world_of(&provider, SamlUsers { roles: roles.into(), ..SamlUsers::default() });
+        let world = world_of(
+            &provider,
+            SamlUsers { mapping: Mapping { roles: roles.into(), ..Mapping::default() }, ..SamlUsers::default() },
+        );
         let admin = world.token_with("root", "default", Some("admin"));
         let teacher = json!({"role": "teacher", "rights": ["host", "create_meetings"]});
         let policy = json!({"roles": [teacher], "other_roles": [], "guests": []});
@@ -242,8 +331,7 @@ async fn settings_choose_the_id_and_the_role() {
         [("faculty", "teacher"), ("pupils", "student")].map(|(value, role)| (value.to_owned(), role.to_owned()));
     let users = SamlUsers {
         attributes: SamlAttributes { user: Some("number".to_owned()), ..SamlAttributes::default() },
-        admins: vec!["it".to_owned()],
-        roles: roles.into(),
+        mapping: Mapping { admins: vec!["it".to_owned()], roles: roles.into(), requires_role: false },
         ignores_emails: true,
         tenant: Some("campus_123".parse().unwrap()),
     };

@@ -1,5 +1,7 @@
 //! Single sign-on, and all the ways in which it must fail.
 
+mod outages;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -341,6 +343,8 @@ async fn a_response_or_a_discovery_document_of_another_issuer_is_refused() {
     response["iss"] = Value::Null;
     assert_eq!(browser.finish(&world, response).await.status, StatusCode::OK, "RFC 9207 is optional");
     provider.behaviour().discovery["issuer"] = json!("https://other.example");
+    // These nodes have no good copy.
+    let world = World::with(settings(&[&provider]));
     assert_failed(&browser.start(&world, &provider, "/").await, "wrong_issuer", ["other.example", "`auth.issuers`"]);
 }
 

@@ -160,7 +160,8 @@ impl Command {
                 CertificateCommand::SetDomains { .. }
                 | CertificateCommand::SetOrders { .. }
                 | CertificateCommand::Store { .. }
-                | CertificateCommand::SetAccount(_),
+                | CertificateCommand::SetAccount(_)
+                | CertificateCommand::AddSamlKey(_),
             ) => keeps_access(NONE),
             Self::Consent(ConsentCommand::Answer { .. }) => keeps_access(NONE),
             Self::File(FileCommand::Add { .. } | FileCommand::Delete { .. } | FileCommand::DeleteUnsent { .. }) => {

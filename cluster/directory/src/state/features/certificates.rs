@@ -1,6 +1,8 @@
 //! Stores the certificates for the TLS port, and the orders for them. The nodes decide when to order.
 //!
 //! Each node reports the names that it needs, and a name that no node needs is deleted. No API exposes these records.
+//!
+//! The key pair for which SAML providers encrypt assertions is also stored here. It is never replaced or deleted.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,6 +13,18 @@ use crate::state::{Applied, FeatureCommand, Properties, Rejection, State};
 
 /// The key of the only row in the table of accounts.
 const ACCOUNT: u32 = 0;
+
+/// The key of the only row in the table of SAML keys.
+const SAML_KEY: u32 = 0;
+
+/// The key pair for which SAML providers encrypt assertions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SamlKey {
+    /// Self-signed, as DER in Base64.
+    pub certificate: String,
+    /// The private key as PEM, encrypted with the cluster's secret.
+    pub sealed_key: Vec<u8>,
+}
 
 /// A command about certificates.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,6 +37,8 @@ pub enum CertificateCommand {
     Store { domain: String, certificate: Arc<IssuedCertificate> },
     /// Replaces the account.
     SetAccount(Arc<AcmeAccount>),
+    /// Stores the SAML key unless there is one, which providers may already have imported.
+    AddSamlKey(Arc<SamlKey>),
 }
 
 enum_layout!(CertificateCommand {
@@ -30,6 +46,7 @@ enum_layout!(CertificateCommand {
     1 since 3: SetOrders { domain, revision, orders },
     2 since 3: Store { domain, certificate },
     3 since 3: SetAccount(account),
+    4 since 5: AddSamlKey(key),
 });
 struct_layout!(Domain { revision, certificate, orders });
 struct_layout!(IssuedCertificate { directory, chain, sealed_key, not_before, not_after, received_at });
@@ -45,6 +62,7 @@ struct_layout!(CertificateOrders {
     problem
 });
 struct_layout!(AcmeAccount { directory, sealed_credentials });
+struct_layout!(SamlKey { certificate, sealed_key });
 
 impl FeatureCommand for CertificateCommand {
     fn meeting(&self) -> Option<MeetingId> {
@@ -72,6 +90,11 @@ impl FeatureCommand for CertificateCommand {
             Self::SetAccount(account) => {
                 state.acme_account.insert(ACCOUNT, Arc::clone(account));
             }
+            Self::AddSamlKey(key) => {
+                if state.saml_key().is_none() {
+                    state.saml_keys.insert(SAML_KEY, Arc::clone(key));
+                }
+            }
         }
         Ok(Applied::Done)
     }
@@ -96,6 +119,11 @@ impl State {
     #[must_use]
     pub fn acme_account(&self) -> Option<&AcmeAccount> {
         self.acme_account.get(&ACCOUNT).map(|account| &**account)
+    }
+
+    #[must_use]
+    pub fn saml_key(&self) -> Option<&SamlKey> {
+        self.saml_keys.get(&SAML_KEY).map(|key| &**key)
     }
 
     fn set_domains(&mut self, node: NodeId, domains: &[String]) -> Result<(), Rejection> {
@@ -150,7 +178,8 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    use super::CertificateCommand::{SetAccount, SetDomains, SetOrders, Store};
+    use super::CertificateCommand::{AddSamlKey, SetAccount, SetDomains, SetOrders, Store};
+    use super::SamlKey;
     use crate::model::{AcmeAccount, CertificateOrders, IssuedCertificate};
     use crate::state::tests::*;
 
@@ -208,6 +237,17 @@ mod tests {
         report(&mut log, node, &["all.test"]);
         assert_eq!(names(&log.state), ["all.test"]);
         assert!(log.state.domain("all.test").is_some_and(|domain| domain.certificate.is_some()));
+    }
+
+    #[test]
+    fn the_first_saml_key_stays_also_through_a_restore() {
+        let (mut log, _) = two_nodes();
+        for certificate in ["first", "second"] {
+            let key = SamlKey { certificate: certificate.to_owned(), sealed_key: vec![1] };
+            assert_eq!(log.run(Command::Certificate(AddSamlKey(Arc::new(key)))), Applied::Done);
+        }
+        log.state.restore(address(9), 5, Timestamp::default()).expect("restored");
+        assert_eq!(log.state.saml_key().map(|key| key.certificate.as_str()), Some("first"));
     }
 
     #[test]
