@@ -94,6 +94,8 @@ async fn a_cdn_can_cache_everything_until_the_link_is_revoked() {
         assert_eq!(answer.headers["access-control-allow-origin"], "*");
         assert!(!answer.headers.contains_key("x-frame-options") && !answer.text.contains(&scene.meeting));
     }
+    scene.get("host", "POST", "stream/stop", Value::Null).await;
+    assert_eq!(fetch(&scene, &page, "/a.ts").await.status, StatusCode::OK, "viewers are some seconds behind");
     scene.get("host", "DELETE", "stream/link", Value::Null).await;
     scene.get("host", "PUT", "stream/link", Value::Null).await;
     assert_eq!(fetch(&scene, &page, "/a.ts").await.status, StatusCode::NOT_FOUND);

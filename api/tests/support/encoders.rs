@@ -3,8 +3,7 @@
 use axum::body::Bytes;
 use futures_util::future::{BoxFuture, ready};
 use plenary_api::ports::encoders::Encoders;
-use plenary_directory::model::{Assignment, NodeId};
-use plenary_directory::state::StreamId;
+use plenary_directory::model::{MeetingId, NodeId};
 
 /// The node, or why there is none.
 pub(crate) struct FakeEncoders(pub(crate) Result<NodeId, String>);
@@ -14,7 +13,7 @@ impl Encoders for FakeEncoders {
         Box::pin(ready(self.0.clone()))
     }
 
-    fn read(&self, _: u128, _: StreamId, _: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>> {
+    fn read(&self, _: u128, _: MeetingId, file: String) -> BoxFuture<'_, Option<Bytes>> {
         Box::pin(ready(Some(file.into())))
     }
 }

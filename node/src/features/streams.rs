@@ -1,7 +1,7 @@
 //! Encodes live streams (`api/adr/0021-live-streams.md`).
 //!
 //! ```text
-//!        ┌► mixer ───────────────────────────┐            ┌► HLS files ─► any node ─► CDN
+//!        ┌► mixer ───────────────────────────┐            ┌► segments ─► holders ─► any node ─► CDN
 //! tap ───┤                                   ├► encoder ──┤
 //!        └► a decoder per tile ─► picture ───┘            └► FLV ─► a connection per RTMP target
 //! ```
@@ -9,18 +9,23 @@
 //! The encoder runs for as long as the stream stays on this node, and always gets the same format. Decoders come and go.
 
 mod assign;
+mod cast;
 mod decoder;
 mod encoder;
 mod files;
+mod packager;
 mod peers;
+mod playlist;
 mod production;
 mod scene;
+mod store;
 mod studio;
 mod supervise;
 mod target;
 #[cfg(test)]
 mod tests;
 mod tile;
+pub(crate) mod trial;
 mod workspace;
 
 use std::collections::BTreeSet;
@@ -40,11 +45,12 @@ use plenary_api::settings::ReceiverRules;
 use plenary_directory::changes::Topic;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{Assignment, MeetingId, NodeId};
+use plenary_directory::model::{MeetingId, NodeId};
 use plenary_directory::state::{State, Stream, StreamId};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::files::FileCache;
+pub(crate) use self::store::Store;
 use crate::config::Config;
 use crate::ffmpeg::ScratchFolder;
 use crate::ffmpeg::layout::Canvas;
@@ -53,10 +59,14 @@ use crate::workers::tap::Taps;
 
 const CANVAS: Canvas = Canvas { width: 1_280, height: 720 };
 
+/// The height of each size, and its maximum bitrate in kbit/s.
+const SIZES: [(u32, u32); 2] = [(CANVAS.height, 2_500), (CANVAS.height / 2, 700)];
+const AUDIO_KBPS: u32 = 128;
+
 /// How often the leader and the supervisors check the streams.
 const TICK: Duration = Duration::from_millis(250);
 
-/// How often expired files of other nodes are freed when nobody requests new ones.
+/// How often expired files are freed when nobody requests new ones.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The length of a problem in the directory, in characters.
@@ -72,6 +82,7 @@ pub(crate) struct Streamer {
     pub(crate) secrets: SigningSecrets,
     pub(crate) settings: Settings,
     pub(crate) cache: FileCache,
+    pub(crate) store: Store,
 }
 
 pub(crate) struct Settings {
@@ -113,6 +124,14 @@ impl Task {
     fn find(self, state: &State) -> Option<&Stream> {
         state.stream(self.meeting).filter(|stream| Self::of(stream) == self)
     }
+
+    fn has_stopped(self, state: &State) -> bool {
+        state.stream(self.meeting).is_none_or(|stream| stream.id != self.stream)
+    }
+
+    fn prefix(self) -> String {
+        playlist::prefix(self.stream, self.epoch)
+    }
 }
 
 impl Streamer {
@@ -126,15 +145,25 @@ impl Streamer {
     async fn encode_assigned(self: &Arc<Self>) {
         let mut changes = self.directory.changes().watch(Topic::Streams);
         let (mut running, mut started) = (FuturesUnordered::new(), BTreeSet::new());
+        let mut had_quorum = true;
         loop {
             let assigned: BTreeSet<Task> = self.own(&self.directory.read_local()).map(Task::of).collect();
             running.extend(assigned.difference(&started).map(|task| self.supervise(*task)));
             started = assigned;
             metrics::gauge!("plenary_streams_encoded").set(running.len() as f64);
+            self.store.expire(&self.directory.read_local());
             tokio::select! {
                 Ok(()) = changes.changed() => {}
                 Some(()) = running.next() => {}
-                () = ticks::next(CLEANUP_INTERVAL) => self.cache.expire(),
+                () = ticks::next(CLEANUP_INTERVAL) => {
+                    self.cache.expire();
+                    // One check alone could meet an election.
+                    let has_quorum = self.directory.status().quorum;
+                    if !has_quorum && !had_quorum {
+                        self.store.expire_silent();
+                    }
+                    had_quorum = has_quorum;
+                }
             }
         }
     }
@@ -151,8 +180,8 @@ impl Encoders for Streamer {
             .boxed()
     }
 
-    fn read(&self, link: u128, stream: StreamId, encoder: Assignment, file: String) -> BoxFuture<'_, Option<Bytes>> {
-        self.read_file(encoder.node, link, format!("{}/{file}", files::prefix(stream, encoder.epoch))).boxed()
+    fn read(&self, link: u128, meeting: MeetingId, file: String) -> BoxFuture<'_, Option<Bytes>> {
+        self.read_file(link, meeting, file).boxed()
     }
 }
 

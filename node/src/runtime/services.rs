@@ -263,6 +263,7 @@ impl Parts {
             secrets: self.signing_secrets(),
             settings: streams::Settings::from_config(&self.config),
             cache: streams::FileCache::default(),
+            store: streams::Store::default(),
         });
         self.peer_requests.streamer.get_or_init(|| Arc::clone(&streamer));
         tasks.spawn("live streams", |cancelled| Arc::clone(&streamer).run(cancelled));

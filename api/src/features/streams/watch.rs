@@ -37,7 +37,7 @@ struct Status<'m> {
     state: Phase,
     title: &'m str,
     starts_at: Option<Timestamp>,
-    /// Changes with each encoder, whose playlists don't continue the previous ones.
+    /// Changes with each stream and each takeover.
     generation: Option<String>,
     captions: bool,
     branding: BrandingView,
@@ -89,8 +89,7 @@ async fn find(app: &App, secret: &str, name: String) -> Option<Response> {
         (_, "ts") => ("video/mp2t", IMMUTABLE),
         _ => return None,
     };
-    let stream = state.stream(meeting.id)?;
-    let content = app.services.encoders.read(link, stream.id, stream.encoder, name).await?;
+    let content = app.services.encoders.read(link, meeting.id, name).await?;
     Some(([(CONTENT_TYPE, media_type), (CACHE_CONTROL, caching)], content).into_response())
 }
 

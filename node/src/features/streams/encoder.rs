@@ -10,13 +10,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::broadcast;
 
-use super::CANVAS;
 use super::workspace::{MATROSKA_INPUT, Process, Workspace, widen};
+use super::{AUDIO_KBPS, CANVAS, SIZES, playlist};
 use crate::ffmpeg::{Ffmpeg, FfmpegError};
-
-/// The height of each size, and its maximum bitrate in kbit/s.
-const SIZES: [(u32, u32); 2] = [(CANVAS.height, 2_500), (CANVAS.height / 2, 700)];
-const AUDIO_KBPS: u32 = 128;
 
 /// WebRTC uses the colour matrix of BT.601, and players would assume BT.709. The sound is timed by its samples, because
 /// Matroska rounds to milliseconds.
@@ -28,9 +24,11 @@ const FILTERS: &str = "[0:v]setparams=colorspace=smpte170m:color_primaries=bt709
 const VIDEO: &str = "-fps_mode passthrough -c:v libx264 -preset ultrafast -tune zerolatency -threads 1 -crf 23 -level:v 3.1 \
                      -x264-params cabac=1:deblock=0,0:8x8dct=1 -force_key_frames expr:gte(t,n_forced)";
 
-/// Segments of a second keep the delay short. They outlast their playlist, as RFC 8216 §6.2.2 requires.
+/// Segments of a second keep the delay short. They outlast their playlist, as RFC 8216 §6.2.2 requires. Without the
+/// mark of a discontinuity, players that check the counters of MPEG-TS would report corrupt packets after a takeover.
 const HLS: &str = "f=hls:hls_time=1:hls_list_size=12:hls_delete_threshold=13:\
-                   hls_flags=delete_segments+program_date_time+temp_file+independent_segments+omit_endlist";
+                   hls_flags=delete_segments+program_date_time+temp_file+independent_segments+omit_endlist:\
+                   hls_segment_options=mpegts_flags=+initial_discontinuity";
 
 /// RFC 8216 §6.3.3: players begin this many segments before the end.
 const FIRST_SEGMENTS: usize = 3;
@@ -60,7 +58,7 @@ pub(super) struct Flv {
 }
 
 impl Encoder {
-    /// Timestamps and segment numbers begin at the stream's age, so that a takeover looks like a gap to players.
+    /// Timestamps and segment numbers begin at the stream's age, so that they never go back in a takeover.
     pub(super) async fn start(
         workspace: &Workspace,
         prefix: &str,
@@ -68,21 +66,17 @@ impl Encoder {
     ) -> io::Result<(Self, ChildStdout)> {
         // The first audio frame has a negative timestamp.
         let first = age_seconds + 1;
-        let (mut rates, mut outputs, mut index) = (String::new(), String::new(), "#EXTM3U\n".to_owned());
+        let (mut rates, mut outputs) = (String::new(), String::new());
         for (number, (height, kbps)) in SIZES.into_iter().enumerate() {
-            // A tenth is added for the container. Writing to a string never fails.
-            let (width, bandwidth) = (height * 16 / 9, (kbps + AUDIO_KBPS) * 1_100);
+            // Writing to a string never fails.
             let _ = write!(rates, "-maxrate:v:{number} {kbps}k -bufsize:v:{number} {kbps}k ");
             let _ = write!(
                 outputs,
                 "[select={number},2:{HLS}:start_number={first}:hls_segment_filename={prefix}-{height}p-%d.ts]{height}p.m3u8|"
             );
-            let _ = writeln!(
-                index,
-                "#EXT-X-STREAM-INF:BANDWIDTH={bandwidth},RESOLUTION={width}x{height},CODECS=\"avc1.64001f,mp4a.40.2\"\n{height}p.m3u8"
-            );
         }
-        tokio::fs::write(workspace.folder.join("index.m3u8"), index).await?;
+        // Before cluster version 5, viewers get the files of this folder.
+        tokio::fs::write(workspace.folder.join("index.m3u8"), playlist::index(None)).await?;
         let Process { ffmpeg, mut input, output } = workspace.start(&format!(
             "{MATROSKA_INPUT} -filter_complex {FILTERS} -map [large] -map [small] -map [sound] {VIDEO} {rates}\
              -c:a aac -aac_coder fast -b:a {AUDIO_KBPS}k -flags +global_header -output_ts_offset {first} -f tee \

@@ -10,16 +10,17 @@ use parking_lot::Mutex;
 use plenary_api::features::streams::CaptionFeed;
 use plenary_directory::state::{EncoderStatus, Stream, TargetStatus};
 use tokio::task::coop::unconstrained;
-use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
 
+use super::cast::Cast;
 use super::encoder::{self, Encoder, Flv};
-use super::files::{CAPTIONS, prefix};
+use super::files::CAPTIONS;
 use super::studio::Studio;
 use super::supervise::Progress;
 use super::target::Target;
 use super::workspace::Workspace;
-use super::{Streamer, Task, scene};
+use super::{Streamer, Task};
 use crate::ffmpeg::ScratchFolder;
 use crate::ffmpeg::layout::FRAME_RATE;
 use crate::workers::tap::Tap;
@@ -39,14 +40,17 @@ const DECODING_MIN: Duration = Duration::from_millis(20);
 const LATENESS_MAX: Duration = Duration::from_secs(8);
 
 impl Streamer {
-    /// Returns when the stream is no longer assigned to this node.
-    pub(super) async fn produce(self: Arc<Self>, task: Task, progress: Arc<Mutex<Progress>>) -> anyhow::Result<()> {
-        let state = self.directory.read_local();
-        let Some((stream, meeting)) = task.find(&state).zip(state.meeting(task.meeting)) else { return Ok(()) };
+    /// Returns when the stream was reassigned, or has stopped and its last segment is in the folder.
+    pub(super) async fn produce(
+        self: Arc<Self>,
+        task: Task,
+        progress: Arc<Mutex<Progress>>,
+    ) -> anyhow::Result<ScratchFolder> {
+        let (state, prefix) = (self.directory.read_local(), task.prefix());
+        let scratch = ScratchFolder::new(&self.settings.folder.join(&prefix))?;
+        let Some((stream, meeting)) = task.find(&state).zip(state.meeting(task.meeting)) else { return Ok(scratch) };
         let (age_ms, tap) = (self.clock.now().millis_since(stream.started_at), self.taps.open(meeting.room));
         drop(state);
-        let prefix = prefix(task.stream, task.epoch);
-        let scratch = ScratchFolder::new(&self.settings.folder.join(&prefix))?;
         let workspace = Workspace { folder: scratch.0.clone(), memory_bytes: self.settings.memory_bytes };
         let flv = Arc::new(Flv::default());
         let (encoder, output) =
@@ -57,20 +61,24 @@ impl Streamer {
             std::future::pending().await
         };
         tokio::select! {
-            result = self.pace(task, tap, &workspace, encoder) => result,
-            result = self.publish(task, &workspace, &flv, &progress) => result,
+            result = self.pace(task, tap, &workspace, encoder) => result?,
+            result = self.publish(task, &workspace, &flv, &progress) => result?,
             never = forward => never,
         }
+        Ok(scratch)
     }
 
     async fn pace(&self, task: Task, mut tap: Tap, workspace: &Workspace, mut encoder: Encoder) -> anyhow::Result<()> {
         let start = Instant::now();
         let (mut studio, mut selected) = (Studio::new(workspace.clone(), start.into_std()), Vec::new());
+        let mut cast = Cast::default();
         for frame in 0.. {
             let time_ms = frame * 1_000 / FRAME_RATE;
             let due = start + DELAY + Duration::from_millis(time_ms);
             if frame.is_multiple_of(FOLLOW_FRAMES) {
-                let tracks = studio.follow(&scene::people(&self.directory.read_local(), task.meeting), time_ms);
+                let now_ms = u64::try_from(start.elapsed().as_millis())?;
+                let until_ms = (frame + FOLLOW_FRAMES) * 1_000 / FRAME_RATE;
+                let tracks = studio.follow(cast.update(&self.directory.read_local(), task, now_ms, until_ms), time_ms);
                 if tracks != selected {
                     tap.select(tracks.clone());
                     selected = tracks;
@@ -78,6 +86,10 @@ impl Streamer {
                 if studio.poll_keyframe_request(time_ms) {
                     tap.request_keyframes();
                 }
+            }
+            // Blank frames fill the last segment.
+            if cast.is_over() && frame > 0 && frame.is_multiple_of(FRAME_RATE) {
+                break;
             }
             sleep_until(due).await;
             while let Some(packet) = unconstrained(tap.next()).now_or_never().flatten() {
@@ -96,10 +108,11 @@ impl Streamer {
                 return Err(error.into());
             }
         }
-        Ok(())
+        Ok(timeout(LATENESS_MAX, encoder.finish()).await.context("its node is too busy to encode it")??)
     }
 
-    /// Keeps the captions and the targets current, and notices when the stream can be played.
+    /// Keeps the captions and the targets current, and notices when the stream can be played. Returns after a
+    /// reassignment.
     async fn publish(
         &self,
         task: Task,
@@ -111,6 +124,10 @@ impl Streamer {
         let (mut targets, mut is_live) = (BTreeMap::new(), false);
         loop {
             let state = self.directory.read_local();
+            if task.has_stopped(&state) {
+                // The targets get the last frames too.
+                return std::future::pending().await;
+            }
             let Some(stream) = task.find(&state) else { return Ok(()) };
             self.follow_targets(stream, &mut targets, workspace, flv, progress);
             // The playlists have the time of this machine, and not that of the cluster.

@@ -11,6 +11,7 @@ use rustix::process::setpriority_process;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::Instant;
 
+use super::packager::Packager;
 use super::{Streamer, TICK, Task, shortened};
 use crate::balance::cpu::cores_below_limit;
 use crate::ticks;
@@ -58,7 +59,7 @@ impl Streamer {
     async fn encode(self: &Arc<Self>, task: Task, progress: Arc<Mutex<Progress>>) -> anyhow::Result<()> {
         match task.find(&self.directory.read_local()).map(|stream| &stream.status) {
             Some(EncoderStatus::Starting) => {}
-            // Players notice a new encoder only by its new epoch.
+            // A new encoder needs a new epoch, which sets its segments apart.
             Some(EncoderStatus::Live) => bail!("its node was restarted"),
             Some(EncoderStatus::Failed(_)) | None => return Ok(()),
         }
@@ -73,10 +74,17 @@ impl Streamer {
             .build()?;
         let production = runtime.spawn(Arc::clone(self).produce(task, progress));
         let _threads = Threads(Some(runtime));
-        tokio::select! {
-            result = production => result.context("the encoder has crashed")?,
+        // It runs on the node's own threads, since its connections must outlive those of the stream.
+        let mut packager = Packager::new(Arc::clone(self), task);
+        let _folder = tokio::select! {
+            result = production => result.context("the encoder has crashed")??,
+            never = packager.run() => match never {},
             problem = self.lasting_problem() => bail!(problem),
+        };
+        if task.has_stopped(&self.directory.read_local()) {
+            packager.finish().await;
         }
+        Ok(())
     }
 
     /// Waits until this node has had a problem for longer than [`PATIENCE`].

@@ -1,13 +1,17 @@
 //! Tests with the real ffmpeg. They drive the stream's timeline themselves, so the machine's speed doesn't matter.
 
 mod assignments;
+pub(super) mod cluster;
+mod holders;
 
+use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
 use plenary_codec::packet::{self, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_directory::model::{ParticipantId, SessionId, Source, TrackId};
+use plenary_directory::state::StreamId;
 use plenary_recording::{Codec, Frame, Setup, nal};
 use tempfile::TempDir;
 use tokio::time::Instant;
@@ -16,6 +20,7 @@ use uuid::Uuid;
 use super::CANVAS;
 use super::decoder::Decoder;
 use super::encoder::{Encoder, Flv, is_playable};
+use super::playlist::{Playlist, parse_segments};
 use super::scene::{Person, View};
 use super::studio::Studio;
 use super::tile::Tile;
@@ -24,6 +29,22 @@ use crate::workers::tap::TapPacket;
 
 const DEADLINE: Duration = Duration::from_secs(60);
 const VP8: &str = "libvpx -deadline realtime";
+
+pub(super) const STREAM: StreamId = StreamId::from_uuid(Uuid::from_u128(1));
+
+/// What ffmpeg writes for the segments with these numbers.
+pub(super) fn ffmpegs_playlist(numbers: Range<u64>) -> String {
+    numbers.fold("#EXTM3U\n#EXT-X-TARGETDURATION:1\n".to_owned(), |text, number| {
+        let date = format!("2027-01-02T10:00:{number:02}.000+0000");
+        format!("{text}#EXTINF:1.000000,\n#EXT-X-PROGRAM-DATE-TIME:{date}\na-720p-{number}.ts\n")
+    })
+}
+
+pub(super) fn playlist(epoch: u64, numbers: Range<u64>) -> Playlist {
+    let mut playlist = Playlist::new(STREAM, numbers.start);
+    parse_segments(&ffmpegs_playlist(numbers), epoch).into_iter().for_each(|segment| playlist.push(segment));
+    playlist
+}
 
 pub(super) fn person(number: u128, name: &str, sources: &[Source]) -> Person {
     let id = ParticipantId::from_uuid(Uuid::from_u128(number));
@@ -184,6 +205,8 @@ async fn sound_and_picture_stay_together_when_pictures_are_skipped() {
     let tags: Vec<_> = [first].into_iter().chain(std::iter::from_fn(|| tags.try_recv().ok())).collect();
     std::fs::write(folder.path().join("sent.flv"), tags.concat()).unwrap();
     assert!(is_playable(&workspace).await);
+    let listed = parse_segments(&std::fs::read_to_string(folder.path().join("720p.m3u8")).unwrap(), 1);
+    assert_eq!(Vec::from_iter(listed.iter().map(|segment| segment.number)), [61, 62, 63]);
 
     for (file, expected_ms) in [("sent.flv", 2_500), ("a-720p-63.ts", 500), ("a-360p-63.ts", 500)] {
         let decoded = |options| ffmpeg(folder.path(), &format!("-i {file} {options} pipe:1 -f null -"));
