@@ -2,7 +2,6 @@
 // Few pages are open at a time, since the encoder gets only the CPU time that they leave.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
@@ -21,7 +20,7 @@ import { folder } from './lib/process.mjs';
 import { ask } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { byId, click, says } from './lib/steps.mjs';
-import { CACHE, createMeeting, ffmpeg, plays, processes, RTMP, RTMP_PORT, startCache, startRtmp, STREAMING } from './lib/streams.mjs';
+import { CACHE, createMeeting, ffmpeg, listen, plays, processes, RTMP, RTMP_PORT, startCache, startRtmp, STREAMING } from './lib/streams.mjs';
 import { reportDuration } from './lib/times.mjs';
 
 const COLOURS = { Ada: [220, 30, 30], Bob: [30, 200, 30], Cleo: [220, 30, 220], screen: [30, 30, 220] };
@@ -42,13 +41,6 @@ function certify(name, ...options) {
 certify('root');
 Object.assign(process.env, STREAMING, { SSL_CERT_FILE: `${certificates}/root.pem` });
 const shared = useCluster(3);
-
-/** Listens on loopback until the test ends. Returns the address. */
-async function listen(t, server) {
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => void server.close());
-  return `127.0.0.1:${server.address().port}`;
-}
 
 /** Terminates TLS for the RTMP server, with a trusted certificate for this name. Returns the URL. */
 async function startRtmps(t, name) {

@@ -29,6 +29,13 @@ export async function createMeeting(cluster) {
   return { id, token };
 }
 
+/** Listens on loopback until the test ends. Returns the address. */
+export async function listen(t, server) {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => void server.close());
+  return `127.0.0.1:${server.address().port}`;
+}
+
 /** Returns a function that stops it. */
 async function startNginx(home, port, configuration) {
   await writeFile(join(home, 'nginx.conf'), `daemon off; master_process off; pid nginx.pid; ${configuration}`);

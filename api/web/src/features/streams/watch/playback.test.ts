@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { cueAt, nextStep, type Playback, type Status } from './playback';
 
 const live: Status = { state: 'live', generation: 'a' };
-const playing: Playback = { generation: 'a', hasFailed: false, isPaused: false, stalledMs: 100 };
+const playing: Playback = { generation: 'a', hasFailed: false, hasEnded: false, isPaused: false, stalledMs: 100 };
 
 it('loads the player only for a live stream', () => {
   expect(nextStep({ state: 'waiting' }, undefined)).toBe('keep');
@@ -21,7 +21,11 @@ it.each([{ generation: 'b' }, { hasFailed: true }, { stalledMs: 7000 }])(
 
 it('plays the rest of a stream that has ended, but not of a revoked link', () => {
   expect(nextStep({ state: 'ended' }, playing)).toBe('keep');
-  expect(nextStep({ state: 'ended' }, { ...playing, stalledMs: 1000 })).toBe('stop');
+  const stalled = { ...playing, stalledMs: 1000 };
+  expect(nextStep({ state: 'ended' }, stalled)).toBe('keep');
+  for (const change of [{ hasEnded: true }, { hasFailed: true }, { stalledMs: 7000 }])
+    expect(nextStep({ state: 'ended' }, { ...stalled, ...change })).toBe('stop');
+  expect(nextStep({ state: 'interrupted' }, stalled)).toBe('stop');
   expect(nextStep({ state: 'invalid' }, playing)).toBe('stop');
 });
 

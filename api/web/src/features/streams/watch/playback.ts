@@ -15,6 +15,7 @@ export interface Status {
 export interface Playback {
   generation: Status['generation'];
   hasFailed: boolean;
+  hasEnded: boolean;
   isPaused: boolean;
   /** The time since the video last advanced. */
   stalledMs: number;
@@ -35,9 +36,13 @@ const CAPTION_MS = 6000;
 
 export function nextStep({ state, generation }: Status, playback: Playback | undefined): 'load' | 'keep' | 'stop' {
   if (playback === undefined) return state === 'live' ? 'load' : 'keep';
-  const { hasFailed, isPaused, stalledMs } = playback;
-  // Viewers are a few seconds behind, and would otherwise miss the last words.
-  if (state !== 'live') return state === 'invalid' || stalledMs > DRAINED_MS ? 'stop' : 'keep';
+  const { hasFailed, hasEnded, isPaused, stalledMs } = playback;
+  if (state === 'invalid') return 'stop';
+  if (state !== 'live') {
+    // Viewers are a few seconds behind, and after a stop the last segments can still be on their way.
+    const isDrained = hasEnded || hasFailed || state === 'interrupted';
+    return stalledMs > (isDrained ? DRAINED_MS : MAX_STALL_MS) ? 'stop' : 'keep';
+  }
   if (isPaused) return 'keep';
   return hasFailed || generation !== playback.generation || stalledMs > MAX_STALL_MS ? 'load' : 'keep';
 }

@@ -11,22 +11,7 @@ const POLL_MS = 1000;
 const MIN_PAGE_AGE_MS = 10_000;
 /** Longer than any caption is shown, since the next one removes it. */
 const CUE_SECONDS = 60;
-
-/** Durations are in seconds. */
-const HLS_CONFIG = {
-  // Enough for a cached playlist and the download of a segment.
-  liveSyncDuration: 3,
-  liveSyncOnStallIncrease: 0,
-  // After a stall, catch up by playing faster, or else by skipping.
-  maxLiveSyncPlaybackRate: 1.1,
-  liveMaxLatencyDuration: 7,
-  liveDurationInfinity: true,
-  backBufferLength: 10,
-  capLevelToPlayerSize: true,
-  // The test would download a segment without playing it.
-  testBandwidth: false,
-  enableWorker: false,
-};
+const MEDIA_TYPE = 'video/mp4; codecs="avc1.42E01E,mp4a.40.2"';
 
 /** Lives as long as the page. */
 export class Player {
@@ -66,6 +51,7 @@ export class Player {
       this.#source && {
         generation: this.#source.generation,
         hasFailed: this.#source.hasFailed || error !== null,
+        hasEnded: ended,
         // Browsers also pause at the end and after an error.
         isPaused: paused && this.hasPicture && !ended && error === null,
         stalledMs: performance.now() - this.#advancedAt,
@@ -79,19 +65,16 @@ export class Player {
   async #load({ generation }: Status): Promise<void> {
     const { video } = this;
     const source = { generation, hasFailed: false };
-    if ('MediaSource' in window && MediaSource.isTypeSupported('video/mp4; codecs="avc1.42E01E,mp4a.40.2"')) {
-      const library = (await import('hls.js/light').catch(() => undefined))?.default;
+    // iPhones have only the managed one.
+    const sources: { MediaSource?: typeof MediaSource; ManagedMediaSource?: typeof MediaSource } = globalThis;
+    if ((sources.MediaSource ?? sources.ManagedMediaSource)?.isTypeSupported(MEDIA_TYPE) === true) {
+      const library = await import('./hls').catch(() => undefined);
       if (library === undefined) {
         // Browsers remember a failed import, and an upgrade may have replaced the file.
         if (performance.now() > MIN_PAGE_AGE_MS) location.reload();
         return;
       }
-      this.#hls = new library(HLS_CONFIG);
-      this.#hls.on(library.Events.ERROR, (_, { fatal, response, details }) => {
-        // After a takeover, a cache can still have the old playlist, whose segments no retry will bring back.
-        if (fatal || response?.code === 404 || details === library.ErrorDetails.LEVEL_PARSING_ERROR)
-          source.hasFailed = true;
-      });
+      this.#hls = library.createHls(() => (source.hasFailed = true));
       this.#hls.loadSource(urlOf('index.m3u8'));
       this.#hls.attachMedia(video);
     } else if (video.canPlayType('application/vnd.apple.mpegurl') === '') {
