@@ -9,7 +9,11 @@ use crate::ffmpeg::texts::Text;
 
 /// The encoder settings. Without B-frames, the scenes can be concatenated into one file. Every browser and phone can
 /// play 4:2:0 in the `high` profile.
+///
+/// In ffmpeg 7, `setpts` drops the frame rate. Without `-r`, it would then encode 25 frames for each second.
 const ENCODER: &[&str] = &[
+    "-r",
+    "30",
     "-c:v",
     "libx264",
     "-preset",
@@ -31,6 +35,8 @@ const ENCODER: &[&str] = &[
     "h264",
     "pipe:1",
 ];
+
+const _: () = assert!(FRAME_RATE == 30, "these arguments say so");
 
 /// The file with the texts of a scene, in ffmpeg's working folder.
 pub(super) const TEXTS: &str = "texts.ass";
