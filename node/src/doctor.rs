@@ -9,9 +9,10 @@
 //!
 //! Each file has one group of checks: a function that observes, and a pure function that judges the observation.
 //!
-//! **Invariant:** a check contacts only members of the cluster and what the configuration names.
+//! **Invariant:** a check contacts only members of the cluster, what the configuration names, and a loopback port
+//! that it has opened itself.
 //!
-//! **Invariant:** no check needs a quorum, and each one ends within [`CHECK_TIMEOUT`].
+//! **Invariant:** no check needs a quorum, and each one of a running node ends within [`CHECK_TIMEOUT`].
 
 mod bucket;
 mod certificate;
@@ -146,7 +147,7 @@ impl Doctor {
             within_timeout(media::CHECK, addresses),
             within_timeout(certificate::CHECK, self.check_certificates()),
             within_timeout(turn::CHECK, self.check_own_turn(has_services)),
-            check_services(config, self.identity.cluster(), self.directory.time()),
+            check_services(config, self.identity.cluster(), self.directory.time(), ffmpeg::SHORT_WAIT),
             within_timeout(time_zones::CHECK, time_zones::check_system()),
         );
         let model = has_services.then(|| self.speech_model.borrow().clone());
@@ -197,21 +198,21 @@ pub(crate) async fn examine_configuration(config: &Config) -> Vec<Finding> {
     let cluster = identity::load(&config.data_dir).map_or(Uuid::nil(), |identity| identity.cluster());
     let (names, services, speech) = join!(
         dns::resolve(config),
-        check_services(config, cluster, crate::clock::now()),
+        check_services(config, cluster, crate::clock::now(), ffmpeg::FULL_WAIT),
         within_timeout(speech::CHECK, speech::check_files(config)),
     );
     [dns::judge(&names, &config.media.advertise), certificate::check_files(config), services, speech].concat()
 }
 
 /// Checks the machine and the configured services. Both are the same whether or not a node runs.
-async fn check_services(config: &Config, cluster: Uuid, now: Timestamp) -> Vec<Finding> {
+async fn check_services(config: &Config, cluster: Uuid, now: Timestamp, trial_wait: Duration) -> Vec<Finding> {
     let (turn, bucket, mail, ldap, providers, ffmpeg, disk) = join!(
         turn::check_servers(&config.turn, now),
         bucket::check(&config.storage.bucket, cluster),
         mail::check(&config.mail),
         ldap::check(&config.auth.ldap),
         providers::check(config, now),
-        within_timeout(ffmpeg::CHECK, ffmpeg::check(config)),
+        ffmpeg::check(config, trial_wait),
         within_timeout(machine::DISK, machine::check_disk(config)),
     );
     let mut findings = [turn, bucket, mail, ldap, providers, ffmpeg, disk, machine::check_buffers()].concat();

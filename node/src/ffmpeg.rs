@@ -2,6 +2,7 @@
 
 pub(crate) mod layout;
 mod protocols;
+pub(crate) mod sample;
 mod scratch;
 pub(crate) mod texts;
 pub(crate) mod trial;
@@ -15,6 +16,7 @@ use std::thread;
 use std::time::Duration;
 
 use rustix::process::{Pid, Resource, Rlimit, Signal, kill_process, prlimit, setpriority_process};
+use tokio::io::AsyncReadExt;
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::runtime::Handle;
 use tokio::time::sleep;
@@ -132,6 +134,13 @@ impl Ffmpeg {
         Err(failure(status, &log))
     }
 
+    /// Waits for ffmpeg to exit, and returns its standard output.
+    pub(crate) async fn output(mut self) -> Result<Vec<u8>, FfmpegError> {
+        let (mut output, mut bytes) = (self.process.stdout.take().expect("it is piped"), Vec::new());
+        output.read_to_end(&mut bytes).await.map_err(|error| FfmpegError::Failed(error.to_string()))?;
+        self.finish().await.map(|()| bytes)
+    }
+
     /// What ffmpeg has logged so far.
     pub(crate) async fn log(&self) -> String {
         String::from_utf8_lossy(&tokio::fs::read(&self.log).await.unwrap_or_default()).into_owned()
@@ -230,12 +239,15 @@ mod tests {
     #[tokio::test]
     async fn work_is_repeated_when_ffmpeg_was_told_to_stop() {
         let folder = tempfile::tempdir().expect("a folder");
-        let endless = "-re -f lavfi -i anullsrc -flush_packets 1 -f s16le pipe:1".split(' ');
-        let mut ffmpeg = Ffmpeg::start("ffmpeg", folder.path(), "log", Stdio::null(), endless).expect("started");
+        let copy = "-probesize 32 -analyzeduration 0 -f s16le -i pipe:0 -flush_packets 1 -f s16le pipe:1".split(' ');
+        let mut ffmpeg = Ffmpeg::start("ffmpeg", folder.path(), "log", Stdio::piped(), copy).expect("started");
+        tokio::io::AsyncWriteExt::write_all(ffmpeg.input(), &[0; 48_000]).await.expect("it reads");
         let mut output = ffmpeg.process.stdout.take().expect("it is piped");
-        tokio::io::AsyncReadExt::read_u8(&mut output).await.expect("it works");
+        output.read_u8().await.expect("it works");
         let process = ffmpeg.process.id().and_then(|id| Pid::from_raw(id.cast_signed())).expect("it runs");
         kill_process(process, Signal::TERM).expect("it is a child");
+        // ffmpeg 7.1.1 acts on the signal only when its input ends.
+        drop(ffmpeg.process.stdin.take());
         tokio::io::copy(&mut output, &mut tokio::io::sink()).await.expect("its output ends");
         let error = ffmpeg.finish().await.expect_err("it has not finished");
         assert!(error.is_temporary(), "{error}");

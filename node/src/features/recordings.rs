@@ -43,6 +43,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::compose::trial;
 use crate::config::{self, Config};
 use crate::ticks;
 use crate::workers::tap::Taps;

@@ -17,6 +17,7 @@ mod scenes;
 mod sound;
 #[cfg(test)]
 mod tests;
+pub(crate) mod trial;
 mod whiteboard;
 
 use std::io;

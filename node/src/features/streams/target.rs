@@ -3,6 +3,8 @@
 //! ffmpeg speaks RTMP, but only to a loopback port of this node. The node resolves and checks the server's address,
 //! verifies its certificate, and copies the bytes. ffmpeg gets no part of the address, only [`placeholders`].
 
+mod chunks;
+pub(super) mod listener;
 mod loopback;
 mod placeholders;
 
@@ -80,7 +82,8 @@ impl Target {
         }
     }
 
-    async fn send(&self, on_live: impl Fn()) -> anyhow::Result<Infallible> {
+    /// One attempt.
+    pub(super) async fn send(&self, on_live: impl Fn()) -> anyhow::Result<Infallible> {
         let server = timeout(TIMEOUT, connect(&self.address, &self.rules)).await.ok().context(STALLED)??;
         let (first, tags) = self.flv.subscribe().await;
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
@@ -184,6 +187,7 @@ fn redacted(message: &str, address: &RtmpAddress) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::listener::Listener;
     use super::*;
 
     fn address(port: u16) -> RtmpAddress {
@@ -195,6 +199,31 @@ mod tests {
     fn a_server_cannot_reveal_the_key_in_its_message() {
         let message = "ab12-cd34?sign=f00dfeed is unknown in /in/t0ken, as are 'ab12-cd34' and f00df";
         assert_eq!(redacted(message, &address(1)), "… is unknown in … as are … and …");
+    }
+
+    /// Also shows that this version of ffmpeg logs a server's message as expected.
+    #[tokio::test]
+    async fn a_refusal_that_repeats_the_key_is_shown_without_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let workspace = Workspace { folder: folder.path().to_owned(), memory_bytes: 400_000_000 };
+        let source = "-re -f lavfi -i color=s=64x64:r=30 -re -f lavfi -i anullsrc -c:v libx264 -tune zerolatency -g 10 \
+                      -threads 1 -c:a aac -flush_packets 1 -flvflags no_duration_filesize -f flv pipe:1";
+        let (Process { ffmpeg: _encoder, output, .. }, flv) = (workspace.start(source).unwrap(), Arc::<Flv>::default());
+        let listener = Listener::bind().await.unwrap();
+        let target = listener.target(workspace, Arc::clone(&flv));
+        let refuse = async {
+            let mut publisher = listener.accept().await.unwrap();
+            let description = format!("the key {} is unknown", target.address.key);
+            publisher.send_status(&[("level", "error"), ("description", &description)]).await.unwrap();
+            publisher
+        };
+        let refused = async { tokio::join!(target.send(|| panic!("it was refused")), refuse) };
+        tokio::select! {
+            (Err(error), _) = refused => {
+                assert_eq!(error.to_string(), "the server refused the stream: the key … is unknown");
+            }
+            ended = flv.forward(output) => panic!("the encoder has ended: {ended:?}"),
+        }
     }
 
     #[tokio::test]

@@ -34,12 +34,12 @@ use crate::ffmpeg::{Ffmpeg, ScratchFolder, throttle, with_lowest_priority};
 use crate::storage::check_room;
 
 const SOUND: &str = "sound.m4a";
-const CHAPTERS: &str = "chapters.txt";
-const VIDEO: &str = "recording.mp4";
+pub(super) const CHAPTERS: &str = "chapters.txt";
+pub(super) const VIDEO: &str = "recording.mp4";
 const THUMBNAIL: &str = "thumbnail.jpg";
 
 /// The arguments for encoding audio. They include a limiter, because the mix of several speakers can be too loud.
-const ENCODE_SOUND: &[&str] =
+pub(super) const ENCODE_SOUND: &[&str] =
     &["-i", "pipe:0", "-af", "alimiter=limit=0.9:level=0", "-c:a", "aac", "-b:a", "128k", SOUND];
 
 /// The arguments for writing the MP4. The index comes first, so that playback can start before the download is
@@ -49,7 +49,7 @@ const ENCODE_SOUND: &[&str] =
 /// Raw H.264 has no timestamps. `-r` generates exact timestamps, unlike `-framerate`. `setts` only copies them, because
 /// its time base differs between versions of ffmpeg.
 #[rustfmt::skip]
-const WRITE_VIDEO: &[&str] = &[
+pub(super) const WRITE_VIDEO: &[&str] = &[
     "-f", "h264", "-r", "30", "-i", "pipe:0", "-i", SOUND, "-f", "ffmetadata", "-i", CHAPTERS,
     "-map", "0:v", "-map", "1:a", "-map_metadata", "2", "-map_chapters", "2", "-c", "copy",
     "-bsf:v", "setts=pts=DTS", "-video_track_timescale", "30000",
@@ -59,7 +59,7 @@ const WRITE_VIDEO: &[&str] = &[
 const _: () = assert!(FRAME_RATE == 30, "these arguments say so");
 
 /// The arguments for taking the thumbnail, after its time. It also serves as the player's poster, and has 10 to 40 kB.
-const TAKE_THUMBNAIL: &[&str] =
+pub(super) const TAKE_THUMBNAIL: &[&str] =
     &["-i", VIDEO, "-frames:v", "1", "-vf", "scale=640:-2", "-q:v", "6", "-f", "mjpeg", THUMBNAIL];
 
 /// The minimum interval between two progress reports to the directory.

@@ -4,24 +4,13 @@
 //! as its value, so all headers stay valid. Only ffmpeg's messages are parsed, and only up to `publish`. The sections
 //! are those of Adobe's RTMP specification 1.0.
 
-use std::ops::Range;
-
-use anyhow::{Context, ensure};
 use plenary_api::features::streams::RtmpAddress;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, copy};
 
+use super::chunks::{COMMAND, Chunks, amf_string};
+
 /// §5.2: C0, C1 and C2.
 const HANDSHAKE_BYTES: u64 = 1 + 2 * 1536;
-
-/// §5.3.1.2: the size of a message header in each of its four formats.
-const HEADER_BYTES: [usize; 4] = [11, 7, 3, 0];
-
-/// §5.4.1.
-const FIRST_CHUNK_BYTES: usize = 128;
-
-/// §5.4.1 and §7.1.1: message types.
-const SET_CHUNK_SIZE: u8 = 1;
-const COMMAND: u8 = 20;
 
 /// The longest command, `connect`, has less than 3 KiB.
 const MESSAGE_BYTES_MAX: usize = 8 * 1024;
@@ -56,14 +45,12 @@ impl Placeholders {
         server: &mut (impl AsyncWrite + Unpin),
     ) -> anyhow::Result<u64> {
         copy(&mut (&mut *ffmpeg).take(HANDSHAKE_BYTES), server).await?;
-        let mut chunks = Chunks { size: FIRST_CHUNK_BYTES, latest: [Header::default(); 64] };
+        let mut chunks = Chunks::new(MESSAGE_BYTES_MAX);
         loop {
             let mut message = chunks.read(ffmpeg).await?;
             let payload = message.payload();
-            match message.kind {
-                SET_CHUNK_SIZE => chunks.size = number(payload.get(..4).context("no chunk size")?).max(1),
-                COMMAND => message.set_payload(self.filled(&payload)),
-                _ => {}
+            if message.kind == COMMAND {
+                message.set_payload(self.filled(&payload));
             }
             server.write_all(&message.bytes).await?;
             server.flush().await?;
@@ -86,91 +73,10 @@ impl Placeholders {
     }
 }
 
-/// AMF 0 §2.4.
-fn amf_string(text: &str) -> Vec<u8> {
-    let length = u16::try_from(text.len()).expect("the parts of an address are short");
-    [&[2][..], &length.to_be_bytes(), text.as_bytes()].concat()
-}
-
-fn number(big_endian: &[u8]) -> usize {
-    big_endian.iter().fold(0, |number, byte| number << 8 | usize::from(*byte))
-}
-
-struct Chunks {
-    size: usize,
-    /// By chunk stream. A header leaves out what is the same as in the one before.
-    latest: [Header; 64],
-}
-
-#[derive(Clone, Copy, Default)]
-struct Header {
-    length: usize,
-    kind: u8,
-    has_extended_time: bool,
-}
-
-/// A message as it was sent, with the headers of its chunks.
-#[derive(Default)]
-struct Message {
-    kind: u8,
-    bytes: Vec<u8>,
-    payload: Vec<Range<usize>>,
-}
-
-impl Chunks {
-    /// ffmpeg does not interleave messages, and uses only chunk stream ids that fit into the first byte (§5.3.1.1).
-    async fn read(&mut self, from: &mut (impl AsyncRead + Unpin)) -> anyhow::Result<Message> {
-        let (mut message, mut length) = (Message::default(), 0);
-        loop {
-            let first = usize::from(message.read(from, 1).await?[0]);
-            let header = &mut self.latest[first & 0x3f];
-            let fields = message.read(from, HEADER_BYTES[first >> 6]).await?;
-            if let Some(time) = fields.get(..3) {
-                header.has_extended_time = time == [0xff; 3];
-            }
-            if let Some(kind) = fields.get(6) {
-                (header.length, header.kind) = (number(&fields[3..6]), *kind);
-            }
-            ensure!(first & 0x3f > 1 && (length..=MESSAGE_BYTES_MAX).contains(&header.length), "an unexpected chunk");
-            if header.has_extended_time {
-                message.read(from, 4).await?;
-            }
-            let start = message.bytes.len();
-            length += message.read(from, self.size.min(header.length - length)).await?.len();
-            message.payload.push(start..message.bytes.len());
-            if length == header.length {
-                return Ok(Message { kind: header.kind, ..message });
-            }
-        }
-    }
-}
-
-impl Message {
-    async fn read(&mut self, from: &mut (impl AsyncRead + Unpin), count: usize) -> std::io::Result<&[u8]> {
-        let start = self.bytes.len();
-        self.bytes.resize(start + count, 0);
-        from.read_exact(&mut self.bytes[start..]).await?;
-        Ok(&self.bytes[start..])
-    }
-
-    fn payload(&self) -> Vec<u8> {
-        self.payload.iter().cloned().flatten().map(|at| self.bytes[at]).collect()
-    }
-
-    fn set_payload(&mut self, payload: Vec<u8>) {
-        self.payload.iter().cloned().flatten().zip(payload).for_each(|(at, byte)| self.bytes[at] = byte);
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use super::super::chunks::{SET_CHUNK_SIZE, chunked};
     use super::*;
-
-    fn chunked(kind: u8, payload: &[u8], size: usize) -> Vec<u8> {
-        let [.., high, low] = payload.len().to_be_bytes();
-        let header = vec![3, 0, 0, 0, 0, high, low, kind, 0, 0, 0, 0];
-        [header, payload.chunks(size).collect::<Vec<_>>().join(&0xc3)].concat()
-    }
 
     /// What a client sends that publishes with these values.
     fn session(app: &str, key: &str, url: &str) -> Vec<u8> {
