@@ -68,10 +68,11 @@ need_rust() {
   cc -E - <<<'#include <stdio.h>' >/dev/null 2>&1 || packages :libc6-dev
 }
 
-# conda_forge NAME VERSION: installs a program to .run/tools/NAME. Fails on a machine without micromamba.
+# conda_forge NAME VERSION [FOLDER]: installs a program to .run/tools/FOLDER, by default NAME. Fails without micromamba.
 conda_forge() {
-  rm -rf "${TOOLS:?}/$1"
-  have micromamba && micromamba create --quiet --yes --prefix "$TOOLS/$1" -c conda-forge "$1=$2" </dev/null >&2
+  local to=${TOOLS:?}/${3:-$1}
+  rm -rf "$to"
+  have micromamba && micromamba create --quiet --yes --prefix "$to" -c conda-forge "$1=$2" </dev/null >&2
 }
 
 # pip_install FOLDER ARGUMENT…: installs Python packages to an emptied folder.
@@ -109,6 +110,23 @@ need_node() {
   printf '#!/bin/sh\nexec node "${0%%/*}/%s/lib/node_modules/npm/bin/npm-cli.js" "$@"\n' "$prefix" >"$to/commands/npm"
   chmod +x "$to/commands/npm"
   stamp nodejs "$NODE_VERSION"
+}
+
+# need_ffmpeg VERSION…: installs each version's ffmpeg and ffprobe to .run/tools/ffmpeg-VERSION/commands.
+need_ffmpeg() {
+  local version name
+  for version in "$@"; do
+    name=ffmpeg-$version
+    up_to_date "$name" "$version" "$TOOLS/$name/commands/ffmpeg" && continue
+    have micromamba || die "missing: micromamba, which installs ffmpeg $version from conda-forge; install it" \
+      "(https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html) and try again"
+    say "installing ffmpeg $version to .run/tools"
+    # The other builds lack libx264.
+    conda_forge ffmpeg "$version.*=gpl_*" "$name" || die "could not install ffmpeg $version (is conda-forge reachable?)"
+    mkdir "$TOOLS/$name/commands"
+    ln -s ../bin/ffmpeg ../bin/ffprobe "$TOOLS/$name/commands"
+    stamp "$name" "$version"
+  done
 }
 
 # digest FOLDER [PATTERN]: a hash of the source files in a folder, without build output and the names that match.

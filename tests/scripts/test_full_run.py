@@ -3,7 +3,7 @@
 from checkout import ROOT, CheckoutTest
 
 BROWSER = ["browser/one.mjs", "browser/two.mjs"]
-UNITS = ["web", "rust", "nodes", "scenarios", "count", *BROWSER]
+UNITS = ["web", "rust", "nodes", "scenarios", "count", "ffmpeg", "active-directory", *BROWSER]
 
 
 class Resuming(CheckoutTest):
@@ -33,7 +33,10 @@ class Resuming(CheckoutTest):
             "cluster/directory/src/new.rs": product,
             "tests/src/new.rs": product,
             "cluster/src/new/tests.rs": ["rust"],
-            "api/client/src/new.ts": ["web", "rust", "nodes", *BROWSER],
+            "node/src/features/streams/tests.rs": ["rust", "ffmpeg"],
+            ".config/nextest.toml": ["rust", "nodes", "ffmpeg"],
+            "tests/providers/ldap.py": ["active-directory"],
+            "api/client/src/new.ts": ["web", "rust", "nodes", "ffmpeg", "active-directory", *BROWSER],
             "api/client/src/new.test.ts": ["web"],
             "docs/other.md": [],
             "docs/tested.md": ["browser/one.mjs"],

@@ -33,6 +33,16 @@ class Machines(CheckoutTest):
             self.shell(". scripts/lib.sh; . scripts/browsers.sh; CHROMIUM=a FIREFOX=b browser_packages"), ""
         )
 
+    def test_without_micromamba_other_versions_of_ffmpeg_fail_with_the_way_out(self):
+        output = self.shell(". scripts/lib.sh; have() { false; }; need_ffmpeg 7", status=1)
+        self.assertRegex(output, "error: missing: micromamba, which installs ffmpeg 7 .*https://")
+
+    def test_each_version_of_ffmpeg_is_installed_once_with_libx264(self):
+        self.write("bin/micromamba", 'mkdir -p "$5/bin" && touch "$5/bin/ffmpeg" && echo "$8" >>installed')
+        self.shell(". scripts/lib.sh; need_ffmpeg 7 8.1; need_ffmpeg 7")
+        self.assertEqual(self.shell("cat installed"), "ffmpeg=7.*=gpl_*\nffmpeg=8.1.*=gpl_*\n")
+        self.assertEqual(self.shell("ls .run/tools/ffmpeg-8.1/commands"), "ffmpeg\nffprobe\n")
+
     def test_a_mistyped_browser_is_refused_before_anything_is_built(self):
         output = self.shell("CHROMIUM=/missing scripts/test", status=1)
         self.assertRegex(output, "^scripts/test: error: CHROMIUM=/missing is not a program")
