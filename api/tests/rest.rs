@@ -172,6 +172,7 @@ async fn missing_invalid_and_expired_tokens_have_different_errors() {
         name: None,
         email: None,
         user_type: None,
+        other_emails: Vec::new(),
         picture: None,
     };
     let past = Timestamp::from_millis(Clock::system().now().millis() - 3_600_000);
@@ -445,6 +446,22 @@ async fn the_web_client_is_served_under_a_strict_policy() {
     let missing = world.ask("GET", "/assets/none.js", None, None).await;
     assert_eq!((missing.status, missing.code()), (StatusCode::NOT_FOUND, "NOT_FOUND".to_owned()));
     assert_eq!(world.ask("GET", "/metrics", None, None).await.text, "up 1\n");
+}
+
+#[tokio::test]
+async fn the_client_package_has_its_version_in_its_name() {
+    let (world, name) = (World::new(), concat!("plenary-client-", env!("CARGO_PKG_VERSION"), ".tgz"));
+    let versioned = world.ask("HEAD", &format!("/client/{name}"), None, None).await;
+    let unversioned = world.ask("HEAD", "/client/package.tgz", None, None).await;
+    for answer in [&versioned, &unversioned] {
+        assert_eq!(answer.status, StatusCode::OK);
+        assert_eq!(answer.headers["content-disposition"], format!("attachment; filename=\"{name}\""));
+        assert_eq!(answer.headers["access-control-allow-origin"], "*");
+    }
+    assert_eq!(versioned.headers["etag"], unversioned.headers["etag"]);
+    let other = world.ask("GET", "/client/plenary-client-0.0.1.tgz", None, None).await;
+    assert_eq!(other.status, StatusCode::NOT_FOUND);
+    assert!(other.text.contains(&format!("has only {name}")), "{}", other.text);
 }
 
 #[tokio::test]

@@ -21,7 +21,7 @@ let node;
 let browser;
 before(async () => {
   const text = await readFile(new URL('../../docs/developers/client-library.md', import.meta.url), 'utf8');
-  examples = new Map([...text.matchAll(/```(?:html|js)\n(?:<!--|\/\/) (\S+).*\n([^`]*)```/gu)].map(([, name, code]) => [name, code]));
+  examples = new Map([...text.matchAll(/```(?:html|js|sh)\n(?:<!--|\/\/|#) (\S+).*\n([^`]*)```/gu)].map(([, name, code]) => [name, code]));
   server = createServer(({ url }, response) => {
     const page = examples.get(url.slice(1));
     response.writeHead(page === undefined ? 404 : 200, { 'content-type': 'text/html' }).end(page && adapted(page));
@@ -90,12 +90,42 @@ test('the audience sees a published drawing, and knows how good it is', async ()
   await Promise.all([publisher.context().close(), viewer.context().close()]);
 });
 
+/** Installs the package as the guide says, and then again as a later build does: without the node or npm's cache. */
+async function install(folder) {
+  const env = { ...process.env, npm_config_audit: 'false', npm_config_fund: 'false', npm_config_update_notifier: 'false', no_proxy: '127.0.0.1' };
+  const shell = (script, cache) => run('sh', ['-ec', script], { cwd: folder, env: { ...env, npm_config_cache: path(folder, cache) } });
+  await writeFile(path(folder, 'package.json'), '{}');
+  await shell(adapted(examples.get('install.sh')), 'cache');
+  await shell('npm ci --offline', 'empty-cache');
+  const { packages } = JSON.parse(await readFile(path(folder, 'package-lock.json'), 'utf8'));
+  const { resolved, version } = packages['node_modules/@plenary/client'];
+  assert.equal(resolved, `file:vendor/plenary-client-${version}.tgz`);
+}
+
+test('a camera that the system mutes is published as muted, but a canvas that stands still is not', async () => {
+  for (const isDevice of [false, true]) {
+    const page = await open('call.html');
+    await page.evaluate(async ({ origin, url, isDevice }) => {
+      const { Meeting } = await import(`${origin}/client/plenary.js`);
+      const stream = isDevice ? await navigator.mediaDevices.getUserMedia({ video: true }) : document.createElement('canvas').getContext('2d').canvas.captureStream();
+      const meeting = (window.meeting = new Meeting(url));
+      meeting.on('published', (all) => (window.muted = all.filter(({ muted }) => muted).map(({ source }) => source)));
+      const tracks = [await meeting.publish('camera', stream.getVideoTracks()[0]), await meeting.publish('microphone')];
+      await meeting.join({ name: 'Ada' });
+      for (const track of tracks) Object.defineProperty(track, 'muted', { value: true }).dispatchEvent(new Event('mute'));
+    }, { origin: node.origin, url: node.url, isDevice });
+    // The microphone is muted last.
+    await eventually('the microphone is muted', page, () => window.muted?.includes('microphone'));
+    assert.deepEqual([await page.evaluate(() => window.muted.includes('camera')), page.faults], [isDevice, []]);
+    await page.evaluate(() => window.meeting.leave());
+    await page.context().close();
+  }
+});
+
 test('a bot in Node.js answers with the package that the node serves', async (t) => {
   const folder = await mkdtemp(path(tmpdir(), `plenary-${process.pid}-bot-`));
   t.after(() => rm(folder, { recursive: true, force: true }));
-  const npm = ['install', '--no-audit', '--no-fund', '--no-update-notifier', '--cache', path(folder, 'cache'), `${node.origin}/client/package.tgz`];
-  await writeFile(path(folder, 'package.json'), '{}');
-  await run('npm', npm, { cwd: folder });
+  await install(folder);
   await writeFile(path(folder, 'bot.mjs'), examples.get('bot.mjs'));
   const bot = spawn('node', ['--experimental-websocket', 'bot.mjs', node.url], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
   t.after(() => bot.kill());

@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use aws_lc_rs::digest::{SHA256, digest};
 use axum::Router;
 use axum::http::header::{
-    ACCESS_CONTROL_ALLOW_ORIGIN, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG,
-    IF_NONE_MATCH, LOCATION, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
+    ACCESS_CONTROL_ALLOW_ORIGIN, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_ENCODING, CONTENT_SECURITY_POLICY,
+    CONTENT_TYPE, ETAG, IF_NONE_MATCH, LOCATION, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
@@ -54,6 +54,9 @@ const FOREVER: &str = "public, max-age=31536000, immutable";
 
 /// Browsers revalidate pages on each visit, so that a new version appears immediately.
 const REVALIDATE: &str = "no-cache";
+
+/// The file name of the library's npm package, as `npm pack` writes it.
+const PACKAGE: &str = concat!("plenary-client-", env!("CARGO_PKG_VERSION"), ".tgz");
 
 /// The routes of the pages and files.
 #[expect(clippy::disallowed_methods, reason = "public: the pages contain no data")]
@@ -169,9 +172,25 @@ pub(crate) fn watch_page(headers: &HeaderMap) -> Result<Response, Problem> {
 ///
 /// Files that the web client has as well, such as models, are embedded only under `assets` (`client/build.sh`).
 fn library(headers: &HeaderMap, name: &str) -> Result<Response, Problem> {
-    let mut response = file(headers, &format!("assets/{name}"), FOREVER)
-        .or_else(|_| file(headers, &format!("client/{name}"), REVALIDATE))?;
+    let mut response = match name.rsplit_once('.') {
+        Some((_, "tgz")) => package(headers, name)?,
+        _ => file(headers, &format!("assets/{name}"), FOREVER)
+            .or_else(|_| file(headers, &format!("client/{name}"), REVALIDATE))?,
+    };
     response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+    Ok(response)
+}
+
+/// The library's npm package, under the name with its version and as `package.tgz`.
+fn package(headers: &HeaderMap, name: &str) -> Result<Response, Problem> {
+    if ![PACKAGE, "package.tgz"].contains(&name) {
+        let message = format!("this node has only {PACKAGE}: install that, and keep a copy of it in your project");
+        return Err(Problem::new(Code::NotFound, message));
+    }
+    // The builds between two releases have the same version, so even that name can't be cached forever.
+    let mut response = file(headers, "client/package.tgz", REVALIDATE)?;
+    let disposition = HeaderValue::from_str(&format!("attachment; filename=\"{PACKAGE}\""));
+    response.headers_mut().insert(CONTENT_DISPOSITION, disposition.map_err(|_| Problem::internal())?);
     Ok(response)
 }
 
