@@ -1,6 +1,8 @@
 //! Generates the OpenAPI 3.1 document. Paths and permissions come from the endpoint definitions, request schemas from
 //! the code that reads the requests, and response schemas from the return types of the handlers.
 
+mod enums;
+
 use axum::Json;
 use plenary_directory::model::Role;
 use schemars::generate::SchemaSettings;
@@ -26,8 +28,8 @@ const FIRST_STEPS: &str = include_str!("openapi/FIRST_STEPS.md");
 const INTRODUCTION: &str = "Create and manage video meetings, their participants and their chat. Every node serves the \
     whole API. The `Plenary-Revision` header gives the revision of a response's data; send that number as \
     `Plenary-At-Least` to read data that is at least as new. A field without a value is omitted if it is optional, `null` \
-    if it is nullable, and otherwise an empty string. Clients in a meeting receive events over a WebSocket: \
-    see Signalling.";
+    if it is nullable, and otherwise an empty string. Later versions can add fields, and values to the enums that are \
+    described with `anyOf`. Clients in a meeting receive events over a WebSocket: see Signalling.";
 
 const JSON: &str = "application/json";
 const BINARY: &str = "application/octet-stream";
@@ -66,7 +68,9 @@ fn document(endpoints: &[Endpoint]) -> Value {
     });
     // Insert the paths separately, because `json!` would copy them.
     document["paths"] = paths.into();
-    document["components"]["schemas"] = schemas.take_definitions(true).into();
+    let mut schemas = schemas.take_definitions(true);
+    enums::open(&mut schemas);
+    document["components"]["schemas"] = schemas.into();
     document
 }
 

@@ -1,4 +1,5 @@
 """Generates TypeScript and Python clients from /openapi.json, type-checks them, and holds a meeting with each.
+Both must accept the enum values of later versions.
 
   check.py BINARY PACKAGES
 
@@ -17,6 +18,8 @@ from local_cluster.node import DIRECT, Node
 from local_cluster.results import scratch_folder
 
 HERE = Path(__file__).parent
+
+PYTHON_PROGRAMS = ("meeting.py", "later_version.py")
 
 PYTHON_GENERATOR = {
     "package_name_override": "plenary_client",
@@ -53,8 +56,9 @@ def check_python(url: str, operations: set[str]) -> None:
     modules = {module.stem for module in Path("plenary_client/api").glob("*/*.py")}
     if skipped := {name for name in operations if name.replace("-", "_") not in modules}:
         raise SystemExit(f"openapi-python-client skipped {sorted(skipped)}")
-    run(sys.executable, "-m", "mypy", "--strict", "plenary_client", "meeting.py")
-    run(sys.executable, "meeting.py", url)
+    run(sys.executable, "-m", "mypy", "--strict", "plenary_client", *PYTHON_PROGRAMS)
+    for program in PYTHON_PROGRAMS:
+        run(sys.executable, program, url)
 
 
 def main() -> None:
@@ -63,7 +67,7 @@ def main() -> None:
     binary, packages = (Path(name).resolve() for name in sys.argv[1:])
     os.environ["PYTHONPATH"] = str(packages / "python")
     with scratch_folder("clients") as folder, Node(binary, folder / "node-1") as node:
-        for name in ("meeting.py", "meeting.ts", "package.json"):
+        for name in (*PYTHON_PROGRAMS, "meeting.ts", "package.json"):
             shutil.copy(HERE / name, folder)
         os.chdir(folder)
         Path("node_modules").symlink_to(packages / "node_modules")

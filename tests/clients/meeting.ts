@@ -27,6 +27,8 @@ if (ended.status !== 'ended') throw new Error(JSON.stringify(ended));
 const { error } = await api.POST('/api/meeting/{meeting_id}/join', { params, body: {} });
 if (error?.code !== 'MEETING_ENDED') throw new Error(JSON.stringify(error));
 
+// Later versions can add error codes.
+export const code: Schemas['Problem']['code'] = 'NOT_INVENTED_YET';
 // @ts-expect-error Roles are an enum, not any string.
 export const role: Schemas['MeetingAccess']['role'] = 'chair';
 // @ts-expect-error Only optional values can be null.

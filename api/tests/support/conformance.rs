@@ -1,6 +1,6 @@
 //! Validates responses against the OpenAPI document.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::sync::Arc;
 use std::task::{Poll, ready};
@@ -13,7 +13,7 @@ use axum::response::Response;
 use boon::{Compiler, SchemaIndex, Schemas};
 use futures_util::{StreamExt, stream};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use tokio::sync::OnceCell;
 use tower::ServiceExt;
 
@@ -26,8 +26,30 @@ type Validator = Arc<(Schemas, SchemaIndex)>;
 /// Validators by schema. Each test is a process, so it compiles only the schemas that it needs.
 static VALIDATORS: Mutex<BTreeMap<String, Validator>> = Mutex::new(BTreeMap::new());
 
+/// The document with closed enums, since responses and the client library have only the values of this version.
 pub(crate) async fn document() -> &'static Value {
-    DOCUMENT.get_or_init(async || serde_json::from_slice(&document_text().await).expect("JSON")).await
+    let read = async || {
+        let mut document = serde_json::from_slice(&document_text().await).expect("JSON");
+        close_enums(&mut document);
+        document
+    };
+    DOCUMENT.get_or_init(read).await
+}
+
+/// Whether a schema is "this enum, or any string".
+fn is_open_enum(schema: &Value) -> bool {
+    schema["anyOf"][1]["description"] == "A value of a later version."
+}
+
+fn close_enums(value: &mut Value) {
+    if is_open_enum(value) {
+        let mut alternatives = value.as_object_mut().and_then(|schema| schema.remove("anyOf")).expect("present");
+        value["$ref"] = alternatives[0]["$ref"].take();
+    } else if let Value::Object(all) = value {
+        all.values_mut().for_each(close_enums);
+    } else if let Value::Array(all) = value {
+        all.iter_mut().for_each(close_enums);
+    }
 }
 
 /// Generating the document takes a third of a typical test, so the processes of one build share it through a file.
@@ -161,6 +183,35 @@ async fn wrong_missing_and_undocumented_fields_are_found() {
     assert!(!is_valid(json!({"success": true, "message": "Done", "more": 1})));
     let warning = json!({"path": "a", "code": "b", "message": "c", "more": 1});
     assert!(!is_valid(json!({"success": true, "message": "Done", "warnings": [warning]})));
+
+    let content = &document["paths"]["/api/keys/{key_id}"]["delete"]["responses"]["default"]["content"];
+    let mut refusal = World::new().ask("DELETE", "/api/keys/1", None, None).await.json();
+    assert_eq!(validate(document, content, "application/json", refusal.to_string().as_bytes()), Ok(()));
+    refusal["code"] = json!("NOT_INVENTED_YET");
+    assert!(validate(document, content, "application/json", refusal.to_string().as_bytes()).is_err());
+}
+
+#[tokio::test]
+async fn only_the_promised_enums_of_responses_are_closed() {
+    /// Adds the names of the enums that a schema uses without opening them.
+    fn add_closed<'d>(schemas: &'d Value, value: &'d Value, closed: &mut BTreeSet<&'d str>) {
+        if is_open_enum(value) {
+            return;
+        }
+        // An enum with one value is a constant.
+        assert!(value["enum"][1].is_null(), "give this enum a named type, so that it is open: {value}");
+        let name = value["$ref"].as_str().and_then(|reference| reference.rsplit('/').next());
+        closed.extend(name.filter(|name| schemas[*name]["enum"].is_array()));
+        let inner = value.as_object().into_iter().flat_map(Map::values).chain(value.as_array().into_iter().flatten());
+        inner.for_each(|inner| add_closed(schemas, inner, closed));
+    }
+    let document: Value = serde_json::from_slice(&document_text().await).expect("JSON");
+    let (schemas, mut closed) = (&document["components"]["schemas"], BTreeSet::new());
+    for schema in schemas.as_object().expect("an object").values().filter(|schema| !schema["enum"].is_array()) {
+        add_closed(schemas, schema, &mut closed);
+    }
+    assert_eq!(Vec::from_iter(closed), ["MediaKind", "MeetingState", "RoleName"]);
+    assert_eq!(document["paths"], self::document().await["paths"], "requests take only the known values");
 }
 
 #[tokio::test]

@@ -1750,6 +1750,8 @@ export interface PersonalData {
   meetings_created: Meeting[];
   message_reactions: ExportedReactions[];
   messages: ExportedMessage[];
+  /** Further addresses from the identity provider. Absent if there are none. */
+  other_emails?: string[];
   participations: Participation[];
   person: User | null;
   personal_room_code: string | null;
@@ -2122,7 +2124,7 @@ export interface RecordedSpan {
 export interface RecordedTrack {
   /** The time ranges in which the track was being sent. */
   active: RecordedSpan[];
-  codec: 'opus' | 'vp8' | 'vp9' | 'h264' | 'h265' | 'av1';
+  codec: RecordedTrackCodec;
   end_ms: number;
   /** The time ranges in which the track has nothing to play, for example because it was muted. */
   gaps: RecordedSpan[];
@@ -2144,6 +2146,9 @@ export interface RecordedTrack {
   /** The video width in pixels; 0 for audio. */
   width: number;
 }
+
+/** The codec of a recorded track. */
+export type RecordedTrackCodec = 'opus' | 'vp8' | 'vp9' | 'h264' | 'h265' | 'av1';
 
 /** A whiteboard that was shown to everyone. Its file has one JSON object per line, and lists what the participants who agreed to be recorded drew over time. */
 export interface RecordedWhiteboard {

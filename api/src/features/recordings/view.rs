@@ -217,7 +217,7 @@ pub(crate) struct RecordedTrack {
     #[serde(flatten)]
     chapter: RecordedChapter,
     source: SourceName,
-    #[schemars(extend("enum" = ["opus", "vp8", "vp9", "h264", "h265", "av1"]))]
+    #[schemars(with = "RecordedTrackCodec")]
     codec: String,
     /// The video width in pixels; 0 for audio.
     width: u16,
@@ -234,6 +234,19 @@ pub(crate) struct RecordedTrack {
     /// The file size in bytes.
     size: u64,
     url: String,
+}
+
+/// The codec of a recorded track.
+#[derive(JsonSchema)]
+#[schemars(rename_all = "lowercase")]
+#[expect(dead_code, reason = "it only gives the schema a name")]
+enum RecordedTrackCodec {
+    Opus,
+    Vp8,
+    Vp9,
+    H264,
+    H265,
+    Av1,
 }
 
 /// A whiteboard that was shown to everyone. Its file has one JSON object per line, and lists what the participants who
