@@ -14,8 +14,9 @@ use std::sync::Arc;
 
 use axum::body::{Body, Bytes, to_bytes};
 use axum::http::HeaderMap;
+use axum::http::header::ACCEPT_LANGUAGE;
 use encoding_rs::Encoding;
-use plenary_directory::model::{Invitation, TenantId, Timestamp};
+use plenary_directory::model::{Invitation, Profile, TenantId, Timestamp};
 use plenary_directory::state::{Command, INVITATIONS_CAP, Import, InvitedPerson, State};
 use plenary_protocol::FieldError;
 use schemars::JsonSchema;
@@ -49,6 +50,9 @@ const MAX_FAULTS: usize = 20;
 
 /// The maximum length of the parameter `columns`, in characters. It has room for a field in each column of a file.
 const MAX_COLUMNS_LENGTH: usize = 6000;
+
+/// The number of a browser's languages that are considered.
+const MAX_LANGUAGES: usize = 8;
 
 const DESCRIPTION: &str = "The body is a CSV file with at most 5,000 people, and columns for the email address and \
     optionally the name and the role (the user type). If a row is faulty, nobody is invited, and `errors` names the \
@@ -130,8 +134,10 @@ async fn import(
     let (bytes, charset) = (read_body(body).await?, encoding::parameter(&headers, "charset"));
     let (before, now) = (app.directory().read_linearizable().await?, app.services.clock.now());
     let (state, tenant) = (Arc::clone(&before), admin.tenant.clone());
-    let read =
-        move || UserImport::read(&bytes, charset.as_deref(), options, |people| plan(&state, &tenant, people, now));
+    let languages = languages(before.profile(&admin.tenant, &admin.id), &headers);
+    let read = move || {
+        UserImport::read(&bytes, charset.as_deref(), &languages, options, |people| plan(&state, &tenant, people, now))
+    };
     let mut result = UserImport { is_mailed: mail.is_some(), ..app.background.run(read).await?? };
     if is_dry_run {
         return Ok(ApiResponse::new(before.revision(), result).with_message("Dry run: nobody was invited"));
@@ -168,10 +174,12 @@ impl UserImport {
     fn read(
         bytes: &[u8],
         charset: Option<&str>,
+        languages: &[String],
         options: Options,
         plan: impl FnOnce(Vec<(usize, InvitedPerson)>) -> Result<Vec<ImportedUser>, Problem>,
     ) -> Result<Self, Problem> {
-        let decoded = rows::decode(bytes, options.encoding, charset).map_err(|cause| refusal(Fault::of_file(cause)))?;
+        let decoded = rows::decode(bytes, options.encoding, charset, languages)
+            .map_err(|cause| refusal(Fault::of_file(cause)))?;
         let PeopleFile { people, skipped, columns, ignored_columns, faults } =
             people::read(&decoded.text, options.columns).map_err(refusal)?;
         let mut faults = errors(faults);
@@ -235,6 +243,20 @@ fn open_invitation<'s>(state: &'s State, tenant: &TenantId, email: &str, now: Ti
     state.invitations_to(tenant, email).filter(|one| one.expires_at > now).last()
 }
 
+/// The language that the administrator has chosen, those of their browser, and the one that their pages last had.
+/// The profile alone is not enough, because it has only the languages of the web client.
+fn languages(profile: Option<&Profile>, headers: &HeaderMap) -> Vec<String> {
+    let chosen = profile.and_then(|profile| profile.language.as_deref());
+    let last_shown = profile.and_then(|profile| profile.browser_language.as_deref());
+    let lines = headers.get_all(ACCEPT_LANGUAGE).iter().filter_map(|line| line.to_str().ok());
+    // Browsers list the preferred language first, so only a weight of 0 matters (RFC 9110 §12.5.4).
+    let accepted = lines.flat_map(|line| line.split(',')).filter_map(|element| {
+        let (tag, weight) = element.split_once(';').unwrap_or((element, "q=1"));
+        (weight.split_once('=')?.1.trim().parse::<f32>().ok()? > 0.0).then_some(tag.trim())
+    });
+    chosen.into_iter().chain(accepted.take(MAX_LANGUAGES)).chain(last_shown).map(str::to_owned).collect()
+}
+
 async fn read_body(body: Body) -> Result<Bytes, Problem> {
     to_bytes(body, MAX_FILE_BYTES).await.map_err(|_| {
         let megabytes = MAX_FILE_BYTES / 1_000_000;
@@ -274,7 +296,11 @@ fn read_options(fields: &mut Fields<'_>) -> Options {
 }
 
 fn read_encoding(fields: &mut Fields<'_>) -> Option<&'static Encoding> {
-    fields.about("encoding", "The encoding of a file without a byte-order mark. Default: it is detected.");
+    fields.about(
+        "encoding",
+        "The encoding of a file without a byte-order mark. Default: it is detected from the content, with the help of \
+         the caller's `language` or `Accept-Language`.",
+    );
     let encoding = Encoding::for_label_no_replacement(fields.text("encoding", 1..=40)?.as_bytes());
     if encoding.is_none() {
         fields.add_error("encoding", "unknown_value", "`encoding` is not known: send one such as `windows-1250`");

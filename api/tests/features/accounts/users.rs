@@ -114,6 +114,33 @@ async fn a_preview_shows_how_a_file_is_read_and_the_administrator_corrects_it() 
 }
 
 #[tokio::test]
+async fn the_language_of_the_administrator_guides_the_guess_of_the_code_page() {
+    let world = World::new();
+    // The byte is ě in Windows-1250, and ì in Windows-1252.
+    let file: &[u8] = b"Email;Name\r\np0@example.org;Zden\xeck Svoboda\r\n";
+    let is_read_as_czech = async |accepted: &str| {
+        let request = Request::post("/api/auth/invitations/import?dry_run=true").header("accept-language", accepted);
+        let request = request.header("authorization", format!("Bearer {}", admin(&world)));
+        let answer = world.send(request.header("content-type", "text/csv").body(file.into()).unwrap()).await;
+        assert_eq!(answer.json()["data"]["is_encoding_guessed"], true, "{}", answer.text);
+        answer.json()["data"]["people"][0]["name"] == "Zdeněk Svoboda"
+    };
+    let set = async |profile: Value| {
+        let answer = world.ask("PATCH", "/api/me", Some(&admin(&world)), Some(&profile)).await;
+        assert_eq!(answer.status, StatusCode::OK, "{}", answer.text);
+    };
+    assert!(is_read_as_czech("en-US,en;q=0.9, cs;q=0.8, de;q=0.7").await);
+    for accepted in ["en", "de, cs;q=0.8", "cs;q=0", ";;=,*,.,cs;q=high"] {
+        assert!(!is_read_as_czech(accepted).await, "{accepted}");
+    }
+    set(json!({"browser_language": "cs"})).await;
+    assert!(is_read_as_czech("en").await);
+    assert!(!is_read_as_czech("de").await);
+    set(json!({"language": "de"})).await;
+    assert!(!is_read_as_czech("cs").await);
+}
+
+#[tokio::test]
 async fn an_import_can_be_larger_than_a_log_entry() {
     let world = World::new();
     let rows: Vec<String> = (0..1200).map(|number| format!("student.{number}@example.org,Student {number}")).collect();

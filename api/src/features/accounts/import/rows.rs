@@ -62,6 +62,7 @@ impl Row {
 }
 
 /// Decodes a file. `chosen` is the administrator's choice, and `charset` is what their program has declared.
+/// Without either, their `languages` guide the guess.
 ///
 /// # Errors
 /// Why the file is not a text file, and the fix.
@@ -69,6 +70,7 @@ pub(super) fn decode<'b>(
     bytes: &'b [u8],
     chosen: Option<&'static Encoding>,
     charset: Option<&str>,
+    languages: &[String],
 ) -> Result<Decoded<'b>, String> {
     if WORKBOOKS.iter().any(|start| bytes.starts_with(start)) {
         let fix = "in your spreadsheet program, choose Save As or Download, and then the format CSV";
@@ -77,7 +79,7 @@ pub(super) fn decode<'b>(
     let fix = "save it in the format CSV UTF-8";
     let decoded = match chosen {
         Some(encoding) => decode_with(bytes, encoding),
-        None => decode_or_guess(bytes, charset).map_err(|row| {
+        None => decode_or_guess(bytes, charset, languages).map_err(|row| {
             format!("row {row} has characters in an encoding that the rest of the file doesn't have: {fix}")
         })?,
     };

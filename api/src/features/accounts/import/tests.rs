@@ -1,6 +1,8 @@
 //! Files as spreadsheet programs and user directories save them.
 
-use encoding_rs::{Encoding, GBK, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1254, WINDOWS_1256};
+use encoding_rs::{
+    BIG5, Encoding, GBK, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1254, WINDOWS_1256, WINDOWS_1257,
+};
 
 use super::columns::ImportField::{Email, FirstName, Ignored, LastName, Name};
 use super::people::{self, Fault, PeopleFile};
@@ -9,7 +11,7 @@ use super::rows::decode;
 const CLEAN: [&str; 2] = ["zoe@example.org|Zoë Müller|teacher", "bob@example.org|Bob Ray|"];
 
 fn read(file: impl AsRef<[u8]>) -> PeopleFile {
-    let decoded = decode(file.as_ref(), None, None).map_err(Fault::of_file);
+    let decoded = decode(file.as_ref(), None, None, &[]).map_err(Fault::of_file);
     let file = decoded.and_then(|decoded| people::read(&decoded.text, None));
     file.unwrap_or_else(|fault| PeopleFile { faults: vec![fault], ..PeopleFile::default() })
 }
@@ -76,6 +78,16 @@ fn exports_of_user_directories_are_read() {
 }
 
 #[test]
+fn either_mark_of_a_leaver_in_oneroster_skips_the_row() {
+    let file = "sourcedId,status,dateLastModified,enabledUser,orgSourcedIds,role,username,givenName,familyName,email\n\
+        1,active,2026-05-23,true,north,teacher,zoe,Zoë,Müller,zoe@example.org\n\
+        2,tobedeleted,2026-05-23,true,north,student,cy,Cy,Young,cy@example.org\n\
+        3,,,false,north,student,di,Di,Old,di@example.org\n\
+        4,,,true,north,student,bob,Bob,Ray,bob@example.org";
+    assert_eq!(people(file), [CLEAN[0], "bob@example.org|Bob Ray|student", "3: Inactive", "4: Inactive"]);
+}
+
+#[test]
 fn code_pages_are_detected() {
     let lists: [(&'static Encoding, &[&str]); 8] = [
         (WINDOWS_1252, &["João Gonçalves", "Søren Kjær", "Begoña Díaz"]),
@@ -96,8 +108,51 @@ fn code_pages_are_detected() {
         let text = format!("Email;Name;Role\r\n{}", rows(";").join("\r\n"));
         let bytes = encoding.encode(&text).0;
         assert_eq!(people(&bytes), rows("|"));
-        let decoded = decode(&bytes, None, None).unwrap();
+        let decoded = decode(&bytes, None, None, &[]).unwrap();
         assert_eq!((decoded.encoding, decoded.is_guessed), (encoding.name(), true));
+    }
+}
+
+/// Whether names that are saved in a code page are read correctly for a sender with these languages.
+fn is_read_correctly(names: &[&str], encoding: &'static Encoding, languages: &[&str]) -> bool {
+    let rows: Vec<String> = names.iter().map(|name| format!("p0@example.org;{name}\r\n")).collect();
+    let (text, languages) = (rows.concat(), Vec::from_iter(languages.iter().copied().map(str::to_owned)));
+    decode(&encoding.encode(&text).0, None, None, &languages).unwrap().text == text
+}
+
+#[test]
+fn the_language_decides_the_code_page_of_a_short_file() {
+    for (name, encoding, language) in [
+        ("Inês Araújo", WINDOWS_1252, "pt-BR"),
+        ("Zdeněk Svoboda", WINDOWS_1250, "cs"),
+        ("Ali Doğan", WINDOWS_1254, "TR"),
+        ("Jānis Bērziņš", WINDOWS_1257, "lv"),
+        ("李明", GBK, "zh-CN"),
+        ("李明", GBK, "zh-Hans-HK"),
+        ("周杰", BIG5, "zh-TW"),
+        ("ليلى", WINDOWS_1256, "ar"),
+    ] {
+        assert!(!is_read_correctly(&[name], encoding, &["en"]), "the content is enough for {name} in {language}");
+        assert!(is_read_correctly(&[name], encoding, &["en", language, "de"]), "{name} in {language}");
+    }
+}
+
+#[test]
+fn hungarian_decides_the_code_page_of_a_long_file_too() {
+    let names = ["Fehér Enikő"; 20];
+    assert!(!is_read_correctly(&names, WINDOWS_1250, &[]));
+    assert!(is_read_correctly(&names, WINDOWS_1250, &["hu-HU"]));
+}
+
+#[test]
+fn a_language_does_not_garble_a_file_that_is_clear() {
+    let polish = ["Michał Dąbrowski", "Małgorzata Wiśniewska", "Paweł Zając", "Bożena Kozłowska", "Łukasz Jabłoński"];
+    for language in ["en", "de", "ja", "zh", "ar", "", "*", "É.x"] {
+        assert!(is_read_correctly(&polish, WINDOWS_1250, &[language]), "{language}");
+    }
+    let western = ["Hélène Lefèvre", "Begoña Díaz", "Søren Kjær", "João Gonçalves"].repeat(10);
+    for language in ["pl", "hu", "ru"] {
+        assert!(is_read_correctly(&western, WINDOWS_1252, &[language]), "{language}");
     }
 }
 
@@ -141,6 +196,8 @@ fn suspended_and_departed_people_are_skipped() {
         ("Block credential", "FALSCH", "WAHR"),
         ("Soft deletion time stamp", "", "2026-05-23 19:59:03Z"),
         ("accountEnabled", "True", "False"),
+        ("status", "active", "tobedeleted"),
+        ("enabledUser", "true", "false"),
         ("Block sign in (Yes/No) [accountEnabled] Required", "No", "Yes"),
         ("suspended", "0", "1"),
         ("suspended", "0.0", "1.0"),

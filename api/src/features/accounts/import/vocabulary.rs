@@ -101,14 +101,14 @@ pub(super) static STATUS: Terms = Terms::new(
 
 /// Headings above "yes" or "no". As values, they mean that an account is in use.
 pub(super) static ACTIVE: Terms = Terms::new(
-    "active, is active, enabled, account enabled, aktiv, aktiviert, Konto aktiviert, actif, activé, compte activé, \
-     activo, habilitado, cuenta habilitada, ativo, conta habilitada, 有効, 启用, 已启用, نشط, مفعل",
+    "active, is active, enabled, account enabled, enabled user, aktiv, aktiviert, Konto aktiviert, actif, activé, \
+     compte activé, activo, habilitado, cuenta habilitada, ativo, conta habilitada, 有効, 启用, 已启用, نشط, مفعل",
 );
 
 /// The states of accounts that are not in use. As headings, they stand above "yes", "no" or a date.
 pub(super) static INACTIVE: Terms = Terms::new(
     "suspended, archived, deleted, disabled, deactivated, deprovisioned, inactive, blocked, terminated, departed, left, \
-     block credential, block sign in, soft deletion time stamp, deleted date time, \
+     to be deleted, block credential, block sign in, soft deletion time stamp, deleted date time, \
      gesperrt, archiviert, gelöscht, deaktiviert, inaktiv, ausgeschieden, Anmeldeinformationen blockieren, \
      Anmeldung blockieren, \
      suspendu, suspendue, archivé, supprimé, désactivé, inactif, bloqué, bloquer les informations d'identification, \
