@@ -31,6 +31,14 @@ export const changeLimit = (limit) => tc(`qdisc change ${bucket(limit)}`);
 export const removeLimit = () => tc('qdisc del dev lo root');
 
 /**
+ * Drops this share of the UDP packets from a port.
+ *
+ * @param {number} from
+ * @param {number} share
+ */
+export const losePackets = (from, share) => run('iptables', `-A INPUT -p udp --sport ${from} -m statistic --mode random --probability ${share} -j DROP`.split(' '));
+
+/**
  * Drops this share of the media packets that a page sends. Returns a function that extends the loss to the page's
  * present connection, since a page on a busy machine may move to another node.
  *
@@ -44,7 +52,7 @@ export async function loseUplink(page, share) {
     const now = await port(page).catch(() => undefined);
     if (now === undefined || ports.has(now)) return;
     ports.add(now);
-    await run('iptables', `-A INPUT -p udp --sport ${now} -m statistic --mode random --probability ${share} -j DROP`.split(' '));
+    await losePackets(now, share);
   };
   await follow();
   return follow;

@@ -9,11 +9,12 @@ export async function connectStandardClient(browser, url, endpoint, directions) 
     const pc = (window.pc = new RTCPeerConnection());
     // Browsers don't decode media that is not played.
     pc.ontrack = ({ track }) => void Object.assign(document.body.appendChild(document.createElement('video')), { srcObject: new MediaStream([track]), autoplay: true });
-    const { sender } = directions;
+    const { sender, withoutRtx } = directions;
     const media = sender ? await navigator.mediaDevices.getUserMedia({ audio: true, video: true }) : undefined;
     for (const kind of ['audio', 'video']) {
       const track = media?.getTracks().find((one) => one.kind === kind);
-      pc.addTransceiver(track ?? kind, { direction: sender ? 'sendonly' : 'recvonly' });
+      const transceiver = pc.addTransceiver(track ?? kind, { direction: sender ? 'sendonly' : 'recvonly' });
+      if (withoutRtx) transceiver.setCodecPreferences(RTCRtpSender.getCapabilities(kind).codecs.filter(({ mimeType }) => mimeType !== 'video/rtx'));
     }
     await pc.setLocalDescription();
     const response = await fetch(path, { method: 'POST', headers: { 'content-type': 'application/sdp' }, body: pc.localDescription.sdp });

@@ -196,6 +196,36 @@ fn default_directions_and_older_protocols_are_accepted() {
 }
 
 #[test]
+fn streams_that_are_resent_without_rtx_get_no_transport_wide_numbers() {
+    const EXTENSION: &str = "a=extmap:3 http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01";
+    let media = |kind: &str, formats: &str, mid: u8, direction: &str, codecs: &str| {
+        format!(
+            "m={kind} 9 UDP/TLS/RTP/SAVPF {formats}\nc=IN IP4 0.0.0.0\nTRANSPORT\na=mid:{mid}\na={direction}\n\
+            a=rtcp-mux\n{EXTENSION}\n{codecs}"
+        )
+    };
+    let opus = "a=rtpmap:111 opus/48000/2\na=rtcp-fb:111 transport-cc\n";
+    let vp8 = "a=rtpmap:96 VP8/90000\na=rtcp-fb:96 nack\na=rtcp-fb:96 transport-cc\n";
+    let with_rtx = format!("{vp8}a=rtpmap:97 rtx/90000\na=fmtp:97 apt=96\n");
+    for (formats, codecs, is_numbered) in [("96 97", with_rtx.as_str(), true), ("96", vp8, false)] {
+        let offered = [
+            media("audio", "111", 0, "sendonly", opus),
+            media("video", formats, 1, "sendonly", codecs),
+            media("audio", "111", 2, "recvonly", opus),
+            media("video", formats, 3, "recvonly", codecs),
+        ];
+        let sdp = describe(Some("0 1 2 3"), "", &offered.each_ref().map(String::as_str));
+        let answered = answer(&sdp, &["0", "1"], &["2", "3"]).unwrap();
+        let sections: Vec<&str> = answered.split("\r\nm=").skip(1).collect();
+        let numbered: Vec<bool> = sections.iter().map(|section| section.contains(EXTENSION)).collect();
+        assert_eq!(numbered, [false, is_numbered, true, true], "{answered}");
+        for feedback in ["a=rtcp-fb:111 nack", "a=rtcp-fb:111 transport-cc"] {
+            assert!(sections[0].contains(feedback), "{answered}");
+        }
+    }
+}
+
+#[test]
 fn a_rejected_m_line_stays_rejected() {
     let audio =
         "m=audio 9 UDP/TLS/RTP/SAVPF 111\nTRANSPORT\na=mid:0\na=sendonly\na=rtcp-mux\na=rtpmap:111 opus/48000/2\n";

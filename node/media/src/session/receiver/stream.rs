@@ -59,10 +59,10 @@ impl Stream {
         if !self.window.insert(sequence) {
             return None;
         }
-        // Resent audio is reported as lost, because that turns on Opus's in-band FEC. For video, reported loss would
-        // only lower the bitrate.
+        // Resent audio is reported as lost, because that turns on Opus's in-band FEC. So is video without RTX, which
+        // gets no transport-wide feedback. For other video, reported loss would only lower the bitrate.
         let was_requested = self.missing.remove(sequence..sequence + 1);
-        self.received += u64::from(!was_requested || self.repair != Repair::Audio);
+        self.received += u64::from(!was_requested || self.repair == Repair::Rtx);
         let (before, elapsed) = (self.newest.0, micros - self.newest.1);
         let ahead = timestamp.wrapping_sub(low_32(before));
         let step = i64::from(ahead.cast_signed());

@@ -147,17 +147,20 @@ fn a_gap_before_another_streams_packet_reveals_the_lost_end_of_a_frame() {
 }
 
 #[test]
-fn resent_audio_is_reported_as_lost_but_resent_video_is_not() {
-    let mut publisher = Publisher::new();
-    publisher.receiver.report_at += Duration::from_millis(40);
-    for sequence in [1, 3, 4, 2] {
-        publisher.run(10);
-        publisher.send(AUDIO, sequence, b"a");
-        publisher.send(VIDEO, sequence, b"v");
+fn resent_packets_are_reported_as_lost_unless_their_stream_has_rtx() {
+    for (rtx, video_loss) in [(Some(97), (0, 0)), (None, (64, 1))] {
+        let mut publisher = Publisher::new();
+        publisher.receiver.formats[1].rtx = rtx;
+        publisher.receiver.report_at += Duration::from_millis(40);
+        for sequence in [1, 3, 4, 2] {
+            publisher.run(10);
+            publisher.send(AUDIO, sequence, b"a");
+            publisher.send(VIDEO, sequence, b"v");
+        }
+        publisher.run(100);
+        let losses: Vec<_> = publisher.reports.iter().map(|block| (block.fraction_lost, block.packets_lost)).collect();
+        assert_eq!(losses, [(64, 1), video_loss]);
     }
-    publisher.run(100);
-    let losses: Vec<_> = publisher.reports.iter().map(|block| (block.fraction_lost, block.packets_lost)).collect();
-    assert_eq!(losses, [(64, 1), (0, 0)]);
 }
 
 #[test]

@@ -1,5 +1,7 @@
-//! Adds Opus parameters to the SDP answer that str0m writes. str0m supports them (RFC 7587 §6.1) neither together with
-//! RFC 2198 nor per m-line.
+//! Edits the SDP answer that str0m writes, where m-lines must differ. str0m has one set of header extensions for all
+//! m-lines, and supports Opus parameters (RFC 7587 §6.1) neither together with RFC 2198 nor per m-line.
+
+use str0m::rtp::Extension;
 
 /// The last of the Opus parameters that str0m writes.
 const OWN: &str = "useinbandfec=1";
@@ -20,9 +22,28 @@ pub(crate) fn complete(answer: &str, offer: &str) -> String {
                 parameters.push_str(ours);
             }
         }
-        completed.push_str(&section.replace(OWN, &parameters));
+        // RFC 7714 §8.4: the SSRC and the sequence number make up the AES-GCM nonce, so a packet that is resent with
+        // both must not change. libwebrtc would give it a new transport-wide sequence number. `a=rtcp-fb` stays, since
+        // libwebrtc expects the same type of feedback on all m-lines.
+        let resends_in_place = is_published(section) && !(has_rtx(section) && has_rtx(offered));
+        let section = section.replace(OWN, &parameters);
+        let lines = section.split_inclusive('\n');
+        completed.extend(lines.filter(|line| !(resends_in_place && enables_transport_sequence(line))));
     }
     completed
+}
+
+/// Whether the client sends on this m-line of an answer.
+fn is_published(section: &str) -> bool {
+    section.lines().any(|line| matches!(line, "a=recvonly" | "a=sendrecv"))
+}
+
+fn has_rtx(section: &str) -> bool {
+    section.lines().any(|line| line.starts_with("a=rtpmap:") && line.to_ascii_lowercase().contains(" rtx/"))
+}
+
+fn enables_transport_sequence(line: &str) -> bool {
+    line.starts_with("a=extmap:") && line.contains(Extension::TransportSequenceNumber.as_uri())
 }
 
 /// Splits a description into its session part and one part per m-line.
