@@ -7,7 +7,7 @@ import { defineConfig } from 'vitest/config';
 import { early, firstLoad } from './early.plugin.ts';
 import { excalidraw } from './excalidraw.plugin.ts';
 import { litert } from './litert.plugin.ts';
-import { languages } from './languages.plugin.ts';
+import { languages, translations } from './languages.plugin.ts';
 import { noHydration } from './no-hydration.plugin.ts';
 import { precompress } from './precompress.plugin.ts';
 import { html as messages } from './src/text/en.ts';
@@ -35,6 +35,12 @@ const portalTexts: Rolldown.CodeSplittingGroup = {
   test: /\/en-portal\.ts$/u,
   includeDependenciesRecursively: false,
 };
+
+/**
+ * Lazy files are named by their hash alone, because the first file lists them all for preloading. Tests find these
+ * chunks by their names.
+ */
+const NAMED_CHUNKS = new Set(['index', 'call-code', ...translations]);
 
 const COMPONENT_TESTS = 'src/**/*.dom.test.ts';
 
@@ -78,7 +84,12 @@ export default defineConfig({
     chunkSizeWarningLimit: 1_200,
     rollupOptions: {
       input: ['index.html', 'docs.html'],
-      output: { codeSplitting: { groups: [firstLoad, smallParts, portalTexts] } },
+      output: {
+        codeSplitting: { groups: [firstLoad, smallParts, portalTexts] },
+        chunkFileNames: ({ name }) => (NAMED_CHUNKS.has(name) ? 'assets/[name]-[hash].js' : 'assets/[hash:7].js'),
+        assetFileNames: ({ names }) =>
+          names[0]?.endsWith('.css') === true ? 'assets/[hash:7].css' : 'assets/[name]-[hash][extname]',
+      },
     },
   },
   test: {
