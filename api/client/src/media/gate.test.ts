@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { seededRandom } from '../testing/random';
+import { LONG_GAPS, rtpClock } from '../testing/rtp-time';
 import { FrameGate, MAX_QUEUE } from './gate';
 
 const [ADA, BOB, CYD] = [1, 2, 3];
@@ -273,4 +274,25 @@ it('forwards frames in the order of arrival, for random sequences', () => {
       missing: [],
     });
   }
+});
+
+it.each(LONG_GAPS)('drops a queue that has waited for %d ticks', (gap) => {
+  const [{ receive, log }, after] = [setup(), rtpClock(0)];
+  receive(ADA, after(0), true);
+  receive(ADA, after(gap));
+  expect(log()).toEqual(['change to 1 at 0', 'overflow']);
+});
+
+it.each(LONG_GAPS)('takes no frame for a late one after %d ticks without frames', (gap) => {
+  const [{ gate, receive, log }, after] = [setup(), rtpClock(0)];
+  receive(ADA, after(0), true);
+  gate.admit(ADA);
+  log();
+  const start = after(gap);
+  receive(BOB, start, true);
+  gate.admit(BOB);
+  // Modulo 2^32, this is just before Ada's last frame.
+  const next = after(2 ** 33 - start - FRAME);
+  receive(BOB, next);
+  expect(log()).toEqual([`change to 2 at ${String(start)}`, `2@${String(start)}`, `2@${String(next)}`]);
 });

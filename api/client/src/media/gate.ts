@@ -1,5 +1,5 @@
-// Holds back the encoded frames of a slot's next participant until the page is ready to show them. Pure; it runs in a
-// worker (`gate.worker.ts`).
+// Holds back the encoded frames of a slot's next participant until the page is ready to show them. Pure apart from the
+// clock; it runs in a worker (`gate.worker.ts`).
 //
 // A slot shows one participant after another. The browser renders a frame first and notifies the page afterwards, so
 // the page might change the name on the tile too late. The gate therefore intercepts frames before the decoder: a new
@@ -11,7 +11,7 @@
 // keyframes, that are written in a different order than they were read (WebRTC Encoded Transform, `writeEncodedData`).
 // A retransmitted frame arrives late but is still forwarded, since the decoder waits for it. It is dropped only if
 // another participant's frames have arrived in the meantime.
-import { reached } from './slots';
+import { CLOCK_RATE, Timeline } from './timeline';
 
 /** Passed to the worker with each transform. */
 export interface GateOptions {
@@ -38,8 +38,6 @@ export interface Admission {
   csrc: number;
 }
 
-/** RTP clock rate of video (RFC 7741 §4.1). */
-const CLOCK_RATE = 90_000;
 /** The maximum duration of the queued frames, in RTP clock units. */
 export const MAX_QUEUE = 2 * CLOCK_RATE;
 /** The maximum delay of a late frame, in RTP clock units. Browsers discard packets that are delayed this long. */
@@ -63,15 +61,17 @@ export interface GateEvents<F> {
 }
 
 export class FrameGate<F> {
+  readonly #timeline = new Timeline();
   /** The participant whose frames are forwarded as they arrive. */
   #admitted: number | undefined;
-  #queue: (EncodedFrame<F> & { csrc: number })[] = [];
+  /** `time` is the extended RTP timestamp, like `#newest` and `#previousEnd`. */
+  #queue: (EncodedFrame<F> & { csrc: number; time: number })[] = [];
   /** The participant who was announced to the page, but is not admitted yet. */
   #announced: number | undefined;
   /** The most recent participant, admitted or waiting, and the newest RTP timestamp of their frames. */
   #latest: number | undefined;
   #newest = 0;
-  /** The newest RTP timestamp of the participant before `#latest`. Kept while their late frames can still arrive. */
+  /** The newest RTP timestamp of the participant before `#latest`. */
   #previousEnd: number | undefined;
 
   constructor(private readonly events: GateEvents<F>) {}
@@ -82,15 +82,16 @@ export class FrameGate<F> {
       this.events.forward(received.frame);
       return;
     }
-    if (this.#isOutdated(csrc, received.rtpTimestamp)) return;
-    this.#track(csrc, received.rtpTimestamp);
+    const time = this.#timeline.extend(received.rtpTimestamp);
+    if (this.#isOutdated(csrc, time)) return;
+    this.#track(csrc, time);
     if (this.#queue.length === 0 && csrc === this.#admitted) {
       this.events.forward(received.frame);
       return;
     }
-    this.#queue.push({ ...received, csrc });
+    this.#queue.push({ ...received, csrc, time });
     const first = this.#queue[0];
-    if (first !== undefined && reached(received.rtpTimestamp, first.rtpTimestamp + MAX_QUEUE)) this.#overflow();
+    if (first !== undefined && time >= first.time + MAX_QUEUE) this.#overflow();
     else this.#announceNext();
   }
 
@@ -104,22 +105,19 @@ export class FrameGate<F> {
   }
 
   /** Whether this frame is late, and a newer frame of another participant has already arrived. */
-  #isOutdated(csrc: number, rtpTimestamp: number): boolean {
+  #isOutdated(csrc: number, time: number): boolean {
     const end = csrc === this.#latest ? this.#previousEnd : this.#newest;
-    return this.#latest !== undefined && end !== undefined && isBefore(rtpTimestamp, end);
+    return this.#latest !== undefined && end !== undefined && isBefore(time, end);
   }
 
-  #track(csrc: number, rtpTimestamp: number): void {
+  #track(csrc: number, time: number): void {
     if (csrc !== this.#latest) {
       this.#previousEnd = this.#latest === undefined ? undefined : this.#newest;
       this.#latest = csrc;
-      this.#newest = rtpTimestamp;
-    } else if (!isBefore(rtpTimestamp, this.#newest)) {
-      this.#newest = rtpTimestamp;
+      this.#newest = time;
+    } else if (!isBefore(time, this.#newest)) {
+      this.#newest = time;
     }
-    // Clear `#previousEnd` once it is no longer needed, because RTP timestamps wrap around after half a day.
-    if (this.#previousEnd !== undefined && (rtpTimestamp - this.#previousEnd) >>> 0 >= MAX_DELAY)
-      this.#previousEnd = undefined;
   }
 
   /** How many frames at the head of the queue belong to the same participant. */
@@ -157,11 +155,7 @@ export class FrameGate<F> {
   }
 }
 
-/**
- * Whether `rtpTimestamp` is at most `MAX_DELAY` before `other`. A greater distance means that the timestamps were
- * reset.
- */
-function isBefore(rtpTimestamp: number, other: number): boolean {
-  const distance = (other - rtpTimestamp) >>> 0;
-  return distance > 0 && distance < MAX_DELAY;
+/** Whether `time` is at most `MAX_DELAY` before `other`. A greater distance means that the timestamps were reset. */
+function isBefore(time: number, other: number): boolean {
+  return time < other && other - time < MAX_DELAY;
 }

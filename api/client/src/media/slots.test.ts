@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 
 import type { SlotAnnouncement, SourceName } from '../protocol/messages';
+import { LONG_GAPS, rtpClock } from '../testing/rtp-time';
 import { csrcOf } from './csrc';
-import { reached, SlotTable } from './slots';
+import { SlotTable } from './slots';
 
 function announcement(
   mid: string,
@@ -113,9 +114,10 @@ describe('SlotTable', () => {
   });
 
   it('compares timestamps that wrap around', () => {
-    expect(reached(5, 0xffff_fff0)).toBe(true);
-    expect(reached(0xffff_fff0, 5)).toBe(false);
-    expect(reached(7, 7)).toBe(true);
+    const table = new SlotTable();
+    table.announce(announcement('4', 1, 'ada', 0xffff_fff0));
+    table.announce(announcement('4', 2, 'bob', 7));
+    expect([0xffff_fff0, 5, 7].map((frame) => table.participantInFrame('4', frame))).toEqual(['ada', 'ada', 'bob']);
   });
 
   it('switches audio at once and clears an idle slot at once', () => {
@@ -269,5 +271,43 @@ describe('SlotTable', () => {
       table.announce(announcement('4', 2, BOB, 2000));
       expect(shown(table, '4')).toBe(BOB);
     });
+  });
+});
+
+describe.each(LONG_GAPS)('a slot that has reported no frame for %d ticks', (gap) => {
+  const FRAME = 3000;
+
+  function showingAda(): { table: SlotTable; after: (ticks: number) => number } {
+    const [table, after] = [new SlotTable(), rtpClock(1000)];
+    table.announce(announcement('4', 1, 'ada', after(0)));
+    table.frameShown('4', after(0));
+    return { table, after };
+  }
+
+  it('switches to an announced source with its first frame', () => {
+    const { table, after } = showingAda();
+    const start = after(gap);
+    table.announce(announcement('4', 2, 'bob', start, 'screen'));
+    expect(table.view()[0]).toMatchObject({ shown: { participant: 'ada' }, frozen: true, rtpTimestamp: start });
+    table.frameShown('4', start);
+    expect(table.videoSlotOf('bob', 'screen')).toBe('4');
+  });
+
+  it('follows a change of the CSRC', () => {
+    const { table, after } = showingAda();
+    table.csrcChanged('4', csrcOf('bob'), 'bob', after(gap));
+    expect(shown(table, '4')).toBe('ada');
+    table.frameShown('4', after(FRAME));
+    expect(shown(table, '4')).toBe('bob');
+  });
+
+  it('keeps its pending sources in order', () => {
+    const { table, after } = showingAda();
+    table.announce(announcement('4', 2, 'bob', after(FRAME)));
+    const last = after(gap);
+    table.announce(announcement('4', 3, 'cyd', after(FRAME)));
+    expect([last, after(0)].map((frame) => table.participantInFrame('4', frame))).toEqual(['bob', 'cyd']);
+    table.frameShown('4', after(FRAME));
+    expect(table.view()[0]).toMatchObject({ shown: { participant: 'cyd' }, pending: false });
   });
 });

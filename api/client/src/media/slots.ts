@@ -1,10 +1,12 @@
-// Tracks the participant in each receive slot, and the moment at which its video actually switches. Pure.
+// Tracks the participant in each receive slot, and the moment at which its video actually switches. Pure apart from
+// the clock.
 //
 // The server announces a slot's new source with the RTP timestamp of the source's first packet. At that moment, the
 // screen still shows the previous source. So an announcement takes effect when a frame with that timestamp or later is
 // displayed. Announcements can arrive late, but the packets' CSRC also identifies the participant (`gate.ts`).
 import type { SlotAnnouncement, SourceName } from '../protocol/messages';
 import { csrcOf } from './csrc';
+import { Timeline } from './timeline';
 
 export type SlotKind = 'audio' | 'video';
 
@@ -21,21 +23,25 @@ export interface SlotSource {
   generation: number;
 }
 
+/** An announcement with its extended RTP timestamp. */
+type Pending = SlotAnnouncement & { start: number };
+
 interface Slot {
   readonly mid: string;
+  readonly timeline: Timeline;
   kind: SlotKind;
   /** The latest announcement. */
   announced: SlotAnnouncement | undefined;
   shown: SlotSource | undefined;
-  /** RTP timestamp of the first frame of `shown`. */
+  /** Extended RTP timestamp of the first frame of `shown`. */
   shownSince: number | undefined;
   /** Upcoming sources, from announcements or CSRC changes, that are not shown yet. Ordered by timestamp. */
-  pending: SlotAnnouncement[];
+  pending: Pending[];
   /** The server is about to switch the slot to another source. */
   switching: boolean;
   /** This browser exposes the CSRC of packets, so a change of participant is known before its first frame is shown. */
   hasCsrc: boolean;
-  /** RTP timestamp of the frame that is shown. */
+  /** Extended RTP timestamp of the frame that is shown. */
   currentFrame: number | undefined;
 }
 
@@ -71,7 +77,8 @@ export class SlotTable {
       return;
     }
     const empty = { announced: undefined, shown: undefined, shownSince: undefined, currentFrame: undefined };
-    this.#slots.set(mid, { mid, kind, ...empty, pending: [], switching: false, hasCsrc: false });
+    const timeline = new Timeline();
+    this.#slots.set(mid, { mid, timeline, kind, ...empty, pending: [], switching: false, hasCsrc: false });
   }
 
   /** Applies an announcement from the server, unless a newer announcement has already been applied. */
@@ -82,18 +89,18 @@ export class SlotTable {
     if (slot === undefined || generation <= (slot.announced?.generation ?? -1)) return;
     slot.announced = announcement;
     slot.switching = false;
-    const { rtp_timestamp: start } = announcement;
-    if (slot.kind === 'audio' || start === undefined) {
+    if (slot.kind === 'audio' || announcement.rtp_timestamp === undefined) {
       slot.pending = [];
       slot.shown = sourceOf(announcement);
       slot.shownSince = undefined;
       return;
     }
+    const start = slot.timeline.extend(announcement.rtp_timestamp);
     // The announcement is late: a later participant's packets are already displayed.
-    const outdated = slot.shownSince !== undefined && start !== slot.shownSince && reached(slot.shownSince, start);
+    const outdated = slot.shownSince !== undefined && slot.shownSince > start;
     if (outdated && slot.shown?.participant !== announcement.participant) return;
-    this.#addPending(slot, announcement);
-    if (slot.currentFrame !== undefined) this.frameShown(mid, slot.currentFrame);
+    this.#addPending(slot, { ...announcement, start });
+    if (slot.currentFrame !== undefined) this.#showCurrent(slot);
   }
 
   /** Sets which slots the server is about to switch to another source. All other slots are not switching. */
@@ -109,24 +116,23 @@ export class SlotTable {
     const slot = this.#slots.get(mid);
     if (slot === undefined) return;
     slot.hasCsrc = true;
+    const start = slot.timeline.extend(rtpTimestamp);
     // Ignore the change if the displayed frame is already past it.
-    if (slot.currentFrame !== undefined && reached(slot.currentFrame, rtpTimestamp)) return;
-    const previous =
-      slot.pending.findLast((next) => reached(rtpTimestamp, next.rtp_timestamp ?? rtpTimestamp)) ?? slot.shown;
+    if (slot.currentFrame !== undefined && slot.currentFrame >= start) return;
+    const previous = slot.pending[lastStarted(slot, start)] ?? slot.shown;
     if (previous?.participant !== undefined && csrcOf(previous.participant) === csrc) return;
     const generation = slot.announced?.generation ?? 0;
     const source = participant === undefined ? {} : { participant, source: 'camera' as const };
-    this.#addPending(slot, { mid, generation, ...source, rtp_timestamp: rtpTimestamp });
+    this.#addPending(slot, { mid, generation, ...source, start });
   }
 
   /** The participant in a slot's frame. Undefined if unknown, or while the slot may switch unannounced. */
   participantInFrame(mid: string, rtpTimestamp: number): string | undefined {
     const slot = this.#slots.get(mid);
-    const next = slot?.pending.findLast(
-      ({ rtp_timestamp }) => rtp_timestamp !== undefined && reached(rtpTimestamp, rtp_timestamp),
-    );
+    if (slot === undefined) return undefined;
+    const next = slot.pending[lastStarted(slot, slot.timeline.extend(rtpTimestamp))];
     if (next !== undefined) return next.participant;
-    return slot === undefined || maySwitchUnannounced(slot) ? undefined : slot.shown?.participant;
+    return maySwitchUnannounced(slot) ? undefined : slot.shown?.participant;
   }
 
   /**
@@ -136,16 +142,8 @@ export class SlotTable {
   frameShown(mid: string, rtpTimestamp: number | undefined): boolean {
     const slot = this.#slots.get(mid);
     if (slot === undefined) return false;
-    slot.currentFrame = rtpTimestamp;
-    const index = slot.pending.findLastIndex(
-      (next) => rtpTimestamp === undefined || reached(rtpTimestamp, next.rtp_timestamp ?? rtpTimestamp),
-    );
-    const next = slot.pending[index];
-    if (next === undefined) return false;
-    slot.pending.splice(0, index + 1);
-    slot.shown = sourceOf(next);
-    slot.shownSince = next.rtp_timestamp;
-    return true;
+    slot.currentFrame = rtpTimestamp === undefined ? undefined : slot.timeline.extend(rtpTimestamp);
+    return this.#showCurrent(slot);
   }
 
   /** The video slot that shows this source. If two slots do, prefers the slot that is not about to switch. */
@@ -175,18 +173,27 @@ export class SlotTable {
     }));
   }
 
+  /** Switches to the source of the frame that is shown. Returns true if that source was pending. */
+  #showCurrent(slot: Slot): boolean {
+    const index = lastStarted(slot, slot.currentFrame ?? Infinity);
+    const next = slot.pending[index];
+    if (next === undefined) return false;
+    slot.pending.splice(0, index + 1);
+    slot.shown = sourceOf(next);
+    slot.shownSince = next.start;
+    return true;
+  }
+
   /** If two announcements have the same timestamp, the later announcement wins. */
-  #addPending(slot: Slot, next: SlotAnnouncement): void {
-    const start = next.rtp_timestamp ?? 0;
-    const index = slot.pending.findLastIndex((one) => reached(start, one.rtp_timestamp ?? start));
-    slot.pending.splice(index + 1, 0, next);
+  #addPending(slot: Slot, next: Pending): void {
+    slot.pending.splice(lastStarted(slot, next.start) + 1, 0, next);
     if (slot.pending.length > MAX_PENDING) slot.pending.shift();
   }
 }
 
-/** Whether an RTP timestamp is `target` or later, modulo 2^32. */
-export function reached(timestamp: number, target: number): boolean {
-  return (timestamp - target) >>> 0 < 0x8000_0000;
+/** The index of the last pending source that has started by an extended RTP timestamp, or -1. */
+function lastStarted(slot: Slot, time: number): number {
+  return slot.pending.findLastIndex(({ start }) => start <= time);
 }
 
 /** Whether frames of the next source may be shown before its announcement arrives. */
