@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
 
 import { eventually, join, launch, leave, newPage, receivesMedia, visit } from './lib/browser.mjs';
-import { drawnScreen, smallCamera } from './lib/devices.mjs';
+import { drawnScreen, mutableDevices, smallCamera } from './lib/devices.mjs';
 import { chatField, chooseFromMore, openPanel, pressShortcut } from './lib/panels.mjs';
 import { startDev } from './lib/process.mjs';
 import { draw, shows } from './lib/whiteboards.mjs';
@@ -153,6 +153,52 @@ test('a screen share that fails is explained, and works without sound', async ()
 /** Waits until a page receives this many videos. */
 const receives = (page, count) =>
   eventually(`${count} videos arrive`, page, (count) => window.plenary.debug().slots.filter(({ kind, shown }) => kind === 'video' && shown !== null).length === count, count);
+
+const muteBySystem = (page, muted) => page.evaluate((muted) => window.muteBySystem(muted), muted);
+
+test('devices that the system mutes are shown as muted, and come back', async () => {
+  const ada = await join(await visit(browser, node.hostUrl, { prepare: mutableDevices }), 'Ada');
+  const bob = await join(await visit(browser, node.url), 'Bob');
+  const returnToPage = () => ada.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+  await receives(bob, 1);
+  for (const [end, tracks] of [[() => muteBySystem(ada, false), 2], [returnToPage, 4]]) {
+    await muteBySystem(ada, true);
+    await ada.getByTestId('device-error').filter({ hasText: 'paused by the system' }).waitFor();
+    await micStatus(ada, "You're muted");
+    await bob.getByRole('group', { name: /^Ada.*muted/u }).waitFor();
+    await receives(bob, 0);
+
+    await end();
+    await micStatus(ada, "You're unmuted");
+    await ada.getByTestId('device-error').waitFor({ state: 'detached' });
+    await receivesMedia(bob, 'Bob', 5);
+    assert.equal(await ada.evaluate(() => window.opened.length), tracks);
+  }
+});
+
+test('a microphone comes back muted if the host has muted everyone during a phone call', async () => {
+  const ada = await join(await visit(browser, node.hostUrl), 'Ada');
+  const bob = await join(await visit(browser, node.url, { prepare: mutableDevices }), 'Bob');
+  await muteBySystem(bob, true);
+  await ada.getByRole('group', { name: /^Bob.*muted/u }).waitFor();
+  await muteBySystem(bob, false);
+  await micStatus(bob, "You're unmuted");
+  await ada.getByRole('group', { name: /^Bob.*muted/u }).waitFor({ state: 'detached' });
+
+  await muteBySystem(bob, true);
+  await ada.getByRole('group', { name: /^Bob.*muted/u }).waitFor();
+  await openPanel(ada, 'host');
+  await Promise.all([ada.waitForResponse('**/participants/mute'), ada.getByTestId('mute-all').click()]);
+  // Bob learns of both in the same order.
+  await ada.getByTestId('mic').click();
+  await bob.getByRole('group', { name: /^Ada.*muted/u }).waitFor();
+  await muteBySystem(bob, false);
+  await bob.getByTestId('device-error').waitFor({ state: 'detached' });
+  await sends(bob, ['video']);
+  await hasButton(bob, 'Unmute microphone');
+  await bob.getByTestId('mic').click();
+  await receivesMedia(ada, 'Ada', 5);
+});
 
 test('audio-only mode and picture-in-picture', async () => {
   await join(await visit(browser, node.url), 'Ada');

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
-import { eventually, join, launch, leave, receivesMedia, visit } from './lib/browser.mjs';
+import { eventually, join, launch, leave, newPage, receivesMedia, visit } from './lib/browser.mjs';
 import { COLOURS, crowd } from './lib/crowd.mjs';
 import { startDev } from './lib/process.mjs';
 import { watchScreen } from './lib/screen.mjs';
@@ -122,5 +122,17 @@ for (const [what, lacking] of Object.entries({ ...LACKING, ...SILENT })) {
       assert.deepEqual(page.faults, []);
       await page.context().close();
     }
+  });
+}
+
+for (const [how, script] of Object.entries({ missing: 'delete window.RTCPeerConnection', undefined: 'window.RTCPeerConnection = undefined' })) {
+  test(`a browser whose WebRTC is ${how} is told so, and opens no device`, async () => {
+    const page = await newPage(browser);
+    await page.addInitScript(`${script}; navigator.mediaDevices.getUserMedia = () => void (window.hasAsked = true);`);
+    await page.goto(node.url);
+    await page.getByRole('heading', { name: "This browser can't make calls" }).waitFor();
+    await eventually("the call's code has run", page, () => window.plenary !== undefined);
+    assert.deepEqual([await page.getByTestId('join').count(), await page.evaluate(() => window.hasAsked), page.faults], [0, undefined, []]);
+    await page.context().close();
   });
 }

@@ -50,6 +50,7 @@ export { canModerate, isPermitted, OPEN_SETTINGS, roleChanges, type RoleChange }
 export { onNextInteraction, playStream } from './media/autoplay';
 export {
   canOpenScreen,
+  hasWebRtc,
   openDevices,
   openScreen,
   type DeviceConstraints,
@@ -69,6 +70,7 @@ export {
   setSpeaker,
   speakerElement,
 } from './media/speaker';
+export { watchSystemMute } from './media/system-mute';
 export { keepScreenOn } from './media/wake-lock';
 export {
   microphoneConstraints,

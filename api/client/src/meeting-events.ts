@@ -6,7 +6,7 @@ import type { Encryption } from './features/encryption/encryption';
 import type { Participants } from './features/participants/roster';
 import type { WeakConnections } from './features/quality/weak-connections';
 import type { ReceivedMedia } from './media/received';
-import type { Close, Joined, Member, Push, TrackInfo } from './protocol/messages';
+import type { Close, Joined, Member, Push, SourceName, TrackInfo } from './protocol/messages';
 
 /** The server's notifications, by type. Each node documents them at `/docs`, under "Signalling". */
 export type Notifications = { [Type in Push['type']]: Extract<Push, { type: Type }> };
@@ -39,6 +39,8 @@ interface LibraryEvents {
   media: ReceivedMedia;
   /** The server has confirmed our published tracks. */
   published: TrackInfo[];
+  /** The library has replaced the track of a device that it had opened, because the system left it muted. */
+  reopened: { source: SourceName; track: MediaStreamTrack };
   /** Why there is no media connection; undefined once it is established. */
   problem: MediaProblem | undefined;
   /** The call has ended. Unless we left voluntarily, `code` gives the reason. */
@@ -58,6 +60,7 @@ const LIBRARY_EVENTS: Record<keyof LibraryEvents, true> = {
   weakConnections: true,
   media: true,
   published: true,
+  reopened: true,
   problem: true,
   ended: true,
 };

@@ -1,29 +1,14 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { OPEN_SETTINGS } from './features/moderation/hosts';
+import { MUTE_DELAY_MS } from './media/system-mute';
 import { Meeting } from './meeting';
 import { FakePeerConnection } from './testing/fake-peer-connection';
 import { FakeSocket, fakeFetch, joins, requestsTo } from './testing/fake-socket';
+import { FakeTrack } from './testing/fake-track';
 import { waitFor } from './testing/wait';
 
-class FakeTrack extends EventTarget {
-  enabled = true;
-  isStopped = false;
-
-  constructor(readonly kind: string) {
-    super();
-  }
-
-  getSettings(): MediaTrackSettings {
-    return {};
-  }
-
-  stop(): void {
-    this.isStopped = true;
-  }
-}
-
-const trackOf = (kind: string): MediaStreamTrack & FakeTrack => new FakeTrack(kind) as MediaStreamTrack & FakeTrack;
+const trackOf = (kind: string): MediaStreamTrack & FakeTrack => new FakeTrack(kind).asTrack();
 
 let meeting: Meeting;
 
@@ -253,5 +238,82 @@ it('publishes the audio of a screen without its video', async () => {
   await meeting.join({ name: 'Me' });
   expect(await meeting.publish('screen_audio')).toBe(audio);
   expect(FakePeerConnection.all[0]?.sent).toEqual([audio]);
-  expect(video.isStopped).toBe(true);
+  expect(video.readyState).toBe('ended');
+});
+
+describe('a device that the system mutes', () => {
+  let page: EventTarget;
+  const published = (): unknown => requestsTo(1).findLast(({ type }) => type === 'publish');
+  const isPublished = (...muted: boolean[]): Promise<unknown> =>
+    waitFor(() => expect(published()).toMatchObject({ tracks: muted.map((one) => ({ muted: one })) }));
+  const interrupt = async (...tracks: FakeTrack[]): Promise<void> => {
+    for (const track of tracks) track.muteBySystem(true);
+    await vi.advanceTimersByTimeAsync(MUTE_DELAY_MS);
+  };
+  const returnToPage = async (): Promise<void> => {
+    page.dispatchEvent(new Event('visibilitychange'));
+    await vi.advanceTimersByTimeAsync(MUTE_DELAY_MS);
+  };
+
+  beforeEach(async () => {
+    vi.stubGlobal('document', (page = new EventTarget()));
+    await meeting.join({ name: 'Me' });
+  });
+
+  it("is published as muted until it returns, and keeps the user's own mute", async () => {
+    const [microphone, camera] = [
+      new FakeTrack('audio', 'webcam').asTrack(),
+      new FakeTrack('video', 'webcam').asTrack(),
+    ];
+    await meeting.publish('microphone', microphone);
+    await meeting.publish('camera', camera);
+    await interrupt(microphone, camera);
+    await isPublished(true, true);
+    meeting.mute('camera');
+    for (const track of [microphone, camera]) track.muteBySystem(false);
+    await isPublished(false, true);
+  });
+
+  it('is never a screen, a canvas or a received track', async () => {
+    const tracks = [new FakeTrack('video', 'screen').asTrack(), trackOf('video'), trackOf('audio')] as const;
+    await meeting.publish('screen', tracks[0]);
+    await meeting.publish('camera', tracks[1]);
+    await meeting.publish('microphone', tracks[2]);
+    await interrupt(...tracks);
+    await isPublished(false, false, false);
+  });
+
+  it('returns muted if a host has muted everyone meanwhile', async () => {
+    const microphone = new FakeTrack('audio', 'headset').asTrack();
+    const requests: unknown[] = [];
+    meeting.on('mute', ({ source }) => requests.push(source));
+    await meeting.publish('microphone', microphone);
+    await interrupt(microphone);
+    FakeSocket.all[0]?.push({ type: 'mute_all', source: 'microphone' });
+    microphone.muteBySystem(false);
+    expect([microphone.enabled, requests]).toEqual([false, ['microphone']]);
+    meeting.mute('microphone', false);
+    await isPublished(false);
+  });
+
+  it('is reopened on return to the page if the library has opened it, and is kept if that fails', async () => {
+    const [first, second] = [trackOf('audio'), trackOf('audio')];
+    const getUserMedia = vi
+      .fn()
+      .mockResolvedValueOnce({ getAudioTracks: () => [first] })
+      .mockRejectedValueOnce(new DOMException('', 'NotReadableError'))
+      .mockResolvedValueOnce({ getAudioTracks: () => [second] });
+    vi.stubGlobal('navigator', { mediaDevices: { getUserMedia } });
+    const reopened = vi.fn();
+    meeting.on('reopened', reopened);
+    await meeting.publish('microphone');
+    await interrupt(first);
+    await returnToPage();
+    expect([getUserMedia.mock.calls.length, first.readyState]).toEqual([2, 'live']);
+    await isPublished(true);
+    await returnToPage();
+    await isPublished(false);
+    expect([first.readyState, FakePeerConnection.all[0]?.sent.includes(second)]).toEqual(['ended', true]);
+    expect(reopened.mock.calls).toEqual([[{ source: 'microphone', track: second }]]);
+  });
 });

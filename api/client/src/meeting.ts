@@ -23,7 +23,7 @@ import {
 import { RosterLimit } from './features/participants/roster-limit';
 import { SupportLog } from './features/quality/support-log';
 import { applyConnectionChanges, type WeakConnections } from './features/quality/weak-connections';
-import { canOpenScreen } from './media/devices';
+import { canOpenScreen, hasWebRtc } from './media/devices';
 import { Elements } from './media/elements';
 import { frameGates } from './media/frame-gates';
 import { ReceivedMedia } from './media/received';
@@ -77,6 +77,7 @@ export class Meeting extends Emitter<MeetingEvents> {
   readonly #tracks = new PublishedTracks(
     () => this.#connection,
     (source) => hasSource(source, this.settings),
+    (source, track) => this.emit('reopened', { source, track }),
   );
   #encryption: MeetingEncryption | undefined;
   #roster: Roster = EMPTY_ROSTER;
@@ -103,7 +104,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     const client = { name: 'plenary-client', version: VERSION, ...options.client };
     this.#supportLog = new SupportLog(this, { meeting: id, client });
     this.#rosterLimit = new RosterLimit(this, options.rosterLimit);
-    const media = options.media ?? 'RTCPeerConnection' in globalThis;
+    const media = options.media ?? hasWebRtc();
     this.#hasMedia = media;
     this.#setSecret(options.secret ?? secretInLink(link));
     if (media && this.#encryption === undefined) frameGates.start();
@@ -500,6 +501,9 @@ export class Meeting extends Emitter<MeetingEvents> {
       this.isServerBusy = push.busy;
     } else if (push.type === 'mute' && push.muted) {
       this.mute(push.source);
+    } else if (push.type === 'mute_all' && this.#tracks.isInterrupted(push.source)) {
+      this.mute(push.source);
+      this.emit('mute', { type: 'mute', source: push.source, muted: true });
     }
     this.emit(push.type, push as never);
     if (push.type === 'meeting' && push.state === 'ended')

@@ -42,3 +42,22 @@ export const onlyCodec = (codec, scalabilityMode) => (page) =>
       return transceiver;
     };
   }, [codec, scalabilityMode]);
+
+/** Adds `window.muteBySystem(muted)`, which mutes or unmutes the open devices as a telephone call does. `window.opened` has their tracks. */
+export const mutableDevices = (page) =>
+  page.addInitScript(() => {
+    const devices = navigator.mediaDevices;
+    const open = devices.getUserMedia.bind(devices);
+    window.opened = [];
+    devices.getUserMedia = async (wanted) => {
+      const stream = await open(wanted);
+      window.opened.push(...stream.getTracks());
+      return stream;
+    };
+    window.muteBySystem = (muted) => {
+      for (const track of window.opened.filter(({ readyState }) => readyState === 'live')) {
+        Object.defineProperty(track, 'muted', { value: muted, configurable: true });
+        track.dispatchEvent(new Event(muted ? 'mute' : 'unmute'));
+      }
+    };
+  });

@@ -1,5 +1,6 @@
 // The tracks that the local participant sends, and the devices that the library has opened for them.
 import { openDevices, openScreen } from '../media/devices';
+import { watchSystemMute } from '../media/system-mute';
 import type { SourceName, TrackInfo } from '../protocol/messages';
 import type { Connection } from './connection';
 import type { LocalTracks } from './peer';
@@ -9,6 +10,9 @@ interface Published {
   muted: boolean;
   /** Whether the library opened the device, and must therefore close it. */
   isOwn: boolean;
+  /** Separate from `muted`, so that the user's own mute outlasts it. */
+  isMutedBySystem?: boolean;
+  stopWatching?: () => void;
 }
 
 export class PublishedTracks {
@@ -17,7 +21,14 @@ export class PublishedTracks {
   constructor(
     private readonly connection: () => Pick<Connection, 'session' | 'otherSessions'>,
     private readonly isAllowed: (source: SourceName) => boolean,
+    private readonly reopened: (source: SourceName, track: MediaStreamTrack) => void,
   ) {}
+
+  /** Whether only the system has muted a source, so that it will come back on. */
+  isInterrupted(source: SourceName): boolean {
+    const published = this.#tracks.get(source);
+    return published?.isMutedBySystem === true && !published.muted;
+  }
 
   has(source: SourceName): boolean {
     return this.#tracks.has(source);
@@ -34,13 +45,7 @@ export class PublishedTracks {
       this.mute(source, muted);
       return opened;
     }
-    this.#remove(source);
-    opened.enabled = !muted;
-    this.#tracks.set(source, { track: opened, muted, isOwn: track === undefined });
-    opened.addEventListener('ended', () => {
-      if (this.#tracks.get(source)?.track === opened) void this.unpublish(source);
-    });
-    await this.#replace(source);
+    await this.#set(source, { track: opened, muted, isOwn: track === undefined });
     return opened;
   }
 
@@ -61,6 +66,34 @@ export class PublishedTracks {
 
   clear(): void {
     for (const source of [...this.#tracks.keys()]) this.#remove(source);
+  }
+
+  async #set(source: SourceName, published: Published): Promise<void> {
+    const { track, muted, isOwn } = published;
+    this.#remove(source);
+    track.enabled = !muted;
+    this.#tracks.set(source, published);
+    track.addEventListener('ended', () => {
+      if (this.#tracks.get(source)?.track === track) void this.unpublish(source);
+    });
+    // An application may also publish a canvas or a received track. Only devices belong to a group.
+    if ((source === 'microphone' || source === 'camera') && (isOwn || 'groupId' in track.getSettings())) {
+      const changed = (isMuted: boolean): void => {
+        published.isMutedBySystem = isMuted;
+        this.connection().session?.publish(this.infos());
+      };
+      published.stopWatching = watchSystemMute(track, changed, () => void (isOwn && this.#reopen(source, published)));
+    }
+    await this.#replace(source);
+  }
+
+  /** Replaces a device that the system has left muted. If that fails, the old track stays, since it may yet return. */
+  async #reopen(source: SourceName, old: Published): Promise<void> {
+    const track = await this.#open(source).catch(() => undefined);
+    if (track === undefined) return;
+    if (this.#tracks.get(source) !== old) return track.stop();
+    await this.#set(source, { track, muted: old.muted, isOwn: true });
+    this.reopened(source, track);
   }
 
   async #open(source: SourceName): Promise<MediaStreamTrack | undefined> {
@@ -87,6 +120,7 @@ export class PublishedTracks {
   #remove(source: SourceName): void {
     const published = this.#tracks.get(source);
     this.#tracks.delete(source);
+    published?.stopWatching?.();
     if (published?.isOwn === true) published.track.stop();
   }
 
@@ -106,6 +140,9 @@ export class PublishedTracks {
   /** Omits sources that the meeting has disabled, because the server would reject the whole list. */
   infos(): TrackInfo[] {
     const published = [...this.#tracks].filter(([source]) => this.isAllowed(source));
-    return published.map(([source, { muted }]) => ({ source, muted }));
+    return published.map(([source, { muted, isMutedBySystem = false }]) => ({
+      source,
+      muted: muted || isMutedBySystem,
+    }));
   }
 }

@@ -67,6 +67,11 @@ function candidates(settings: MediaTrackConstraints, id: string | undefined): (M
   return id === '' ? [settings] : [{ ...settings, deviceId: { exact: id } }, settings];
 }
 
+/** Whether the browser can make calls. Some extensions turn WebRTC off by setting its globals to `undefined`. */
+export function hasWebRtc(): boolean {
+  return typeof globalThis.RTCPeerConnection === 'function';
+}
+
 /** Whether screen capture is available. It isn't in phone browsers or in Node.js. */
 export function canOpenScreen(): boolean {
   const { mediaDevices } = (globalThis.navigator ?? {}) as { mediaDevices?: Partial<MediaDevices> };

@@ -537,6 +537,7 @@ export type Push =
   | { people: WaitingPerson[]; type: 'blocked' }
   | (MeetingSettings & { type: 'settings' })
   | { muted: boolean; source: SourceName; type: 'mute' }
+  | { source: SourceName; type: 'mute_all' }
   | { access_token: string; type: 'token' }
   | (Resumption & { type: 'standbys' })
   | { reason: MoveReason; to?: StandbyNode; type: 'move' }

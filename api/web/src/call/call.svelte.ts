@@ -1,7 +1,6 @@
 // The reactive state of a call. It creates each feature's state on top of the client library's `Meeting`. Only pages
 // and the code in this folder take a `Call`; features take their own state.
 import {
-  hasTrack,
   Meeting,
   type Api,
   type Close,
@@ -238,7 +237,8 @@ export class Call {
     const { camera, audioOnly } = this.devices.media;
     if (self) return source === 'camera' && camera !== undefined;
     const member = this.roster.participants.get(participant);
-    return member !== undefined && hasTrack(member, source) && !(audioOnly && source === 'camera');
+    const track = member?.tracks.find((one) => one.source === source);
+    return track !== undefined && track.muted !== true && !(audioOnly && source === 'camera');
   }
 
   /** The slot that shows this video. */

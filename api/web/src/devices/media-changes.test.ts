@@ -2,25 +2,19 @@
 import { suppressNoise, type ProcessedTrack } from '@plenary/client';
 import { afterEach, expect, it, vi } from 'vitest';
 
+import { MUTE_DELAY_MS } from '../../../client/src/media/system-mute';
+import { FakeTrack } from '../../../client/src/testing/fake-track';
 import { waitFor } from '../../../client/src/testing/wait';
 import { Backgrounds } from '../features/backgrounds/backgrounds.svelte';
 import { text } from '../text';
+import type { DeviceKind } from './device-errors';
 import { LocalMedia } from './media.svelte';
 
 vi.mock(import('@plenary/client'), async (original) => ({ ...(await original()), suppressNoise: vi.fn() }));
 
 afterEach(() => void vi.unstubAllGlobals());
 
-function fakeTrack(label: string): MediaStreamTrack {
-  const track = {
-    label,
-    enabled: true,
-    readyState: 'live',
-    stop: () => (track.readyState = 'ended'),
-    getSettings: () => ({ deviceId: label, groupId: label }),
-  };
-  return track as unknown as MediaStreamTrack;
-}
+const fakeTrack = (label: string): MediaStreamTrack => new FakeTrack('', label).asTrack();
 
 /** Stubs a browser with devices of one kind. The returned function changes them. */
 function plugged(kind: MediaDeviceKind, ...first: string[]): (...ids: string[]) => void {
@@ -177,4 +171,54 @@ it('plays through the default speaker while the chosen one is unplugged', async 
   }
   expect(new Set(elements.map(({ sinks }) => sinks.join()))).toEqual(new Set(['headset,,headset,']));
   expect(notices).toEqual(['laptop', 'headset', 'laptop']);
+});
+
+async function muteBySystem(media: LocalMedia, kind: DeviceKind): Promise<FakeTrack> {
+  const raw = media.rawTrack(kind) as unknown as FakeTrack;
+  raw.muteBySystem(true);
+  await vi.advanceTimersByTimeAsync(MUTE_DELAY_MS);
+  return raw;
+}
+
+it('stops the effect of a camera while the system mutes it, and shows the camera as off', async () => {
+  plugged('videoinput', 'raw');
+  const media = new LocalMedia();
+  const stop = vi.fn();
+  media.setProcessor('camera', () => Promise.resolve({ track: fakeTrack('blurred'), stop }));
+  await media.setCamera(true);
+  const raw = await muteBySystem(media, 'camera');
+  expect([media.camera, media.isOn('camera'), stop.mock.calls.length]).toEqual([undefined, false, 1]);
+  expect(media.cameraError?.cause).toBe(text.deviceErrors.pausedBySystem('camera'));
+
+  media.setProcessor('camera', () => Promise.resolve({ track: fakeTrack('replaced'), stop }));
+  raw.muteBySystem(false);
+  await waitFor(() => expect(media.camera?.label).toBe('replaced'));
+  expect([media.cameraError, raw.readyState]).toEqual([undefined, 'live']);
+
+  await muteBySystem(media, 'camera');
+  media.turnOffFailed();
+  expect(raw.readyState).toBe('ended');
+});
+
+it.each([true, false])('keeps a muted microphone that fails to reopen, which returns on: %s', async (isOn) => {
+  const plug = plugged('audioinput', 'raw');
+  const media = new LocalMedia();
+  await media.setMic(true);
+  const raw = await muteBySystem(media, 'microphone');
+  plug();
+  await media.setMic(true);
+  expect(media.microphoneError?.cause).toBe(text.deviceErrors.pausedBySystem('microphone'));
+  if (!isOn) await media.setMic(false);
+  raw.muteBySystem(false);
+  expect(media.microphone).toMatchObject({ readyState: 'live', enabled: isOn });
+  expect([media.isOn('microphone'), media.microphoneError]).toEqual([isOn, undefined]);
+});
+
+it('reopens a microphone that the system has muted when the user unmutes it', async () => {
+  plugged('audioinput', 'raw');
+  const media = new LocalMedia();
+  await media.setMic(true);
+  const raw = await muteBySystem(media, 'microphone');
+  await media.setMic(true);
+  expect([raw.readyState, media.microphone?.enabled, media.microphoneError]).toEqual(['ended', true, undefined]);
 });

@@ -1,5 +1,12 @@
 // The user's camera and microphone: opens them, selects devices, turns them on and off.
-import { browserName, deviceToFollow, openDevices, type DeviceConstraints, type ProcessedTrack } from '@plenary/client';
+import {
+  browserName,
+  deviceToFollow,
+  openDevices,
+  watchSystemMute,
+  type DeviceConstraints,
+  type ProcessedTrack,
+} from '@plenary/client';
 import { tick } from 'svelte';
 
 import type { DeviceState } from '../storage/interrupted-call';
@@ -30,6 +37,8 @@ export class LocalMedia {
   microphoneId = $state('');
   /** Whether `open` is waiting for the user's permission or for a device. */
   opening = $state(false);
+  /** Whether the system has muted a device, as during a telephone call. The device stays open, but has no track. */
+  readonly mutedBySystem = $state<Record<DeviceKind, boolean>>({ camera: false, microphone: false });
   /** Called when a track is replaced, removed, muted or unmuted. */
   onchange: ((kind: DeviceKind) => void) | undefined;
   /** Called when another device is used because one was plugged in or removed. */
@@ -45,6 +54,7 @@ export class LocalMedia {
   readonly #processors: Partial<Record<DeviceKind, Processor | undefined>> = {};
   /** Stops each device's processor, whether it is starting or running. */
   readonly #processing: Partial<Record<DeviceKind, AbortController>> = {};
+  readonly #stopWatching: Partial<Record<DeviceKind, () => void>> = {};
   /** The pending request for each device. Results of older requests are discarded. */
   readonly #requests = $state<Record<DeviceKind, symbol | undefined>>({ camera: undefined, microphone: undefined });
   /** Tracks that arrive after `close` are stopped. */
@@ -98,7 +108,7 @@ export class LocalMedia {
 
   /** Whether the browser is asking for permission or starting a device, or its processor is starting. */
   isStarting(kind: DeviceKind): boolean {
-    return this.#requests[kind] !== undefined || (this.#raw[kind] !== undefined && this[kind] === undefined);
+    return this.#requests[kind] !== undefined || (this.#input(kind) !== undefined && this[kind] === undefined);
   }
 
   /** The device's own track, for its label and capabilities. It must not be shown or published. */
@@ -114,7 +124,7 @@ export class LocalMedia {
     if (processor === this.#processors[kind]) return;
     this.#processors[kind] = processor;
     // The previous processor may have been the cause of an error, so try again.
-    if (this.#errorOf(kind) === undefined) this.#process(kind);
+    if (this.#errorOf(kind) === undefined || this.mutedBySystem[kind]) this.#process(kind);
     else if (this.#isWanted(kind) && !this.#closed) void this.#openOne(kind);
   }
 
@@ -200,7 +210,7 @@ export class LocalMedia {
    * turn them on.
    */
   turnOffFailed(): void {
-    if (this.cameraError !== undefined) this.cameraOn = false;
+    if (this.cameraError !== undefined) void this.setCamera(false);
     if (this.microphoneError !== undefined) this.micOn = false;
   }
 
@@ -264,7 +274,7 @@ export class LocalMedia {
     const wanted = kind === 'camera' ? { camera: this.cameraId } : { microphone: this.microphoneId };
     try {
       const stream = await openDevices(wanted, this.#constraints).catch((error: unknown) => {
-        const previous = this.#raw[kind];
+        const previous = this.#input(kind);
         if (previous === undefined || this.#requests[kind] !== request || (error as Error).name !== 'NotReadableError')
           throw error;
         // Stop the old device first, because phones can open only one camera at a time.
@@ -289,6 +299,8 @@ export class LocalMedia {
   #failed(kind: DeviceKind, request: symbol, error: unknown): void {
     if (this.#requests[kind] !== request) return;
     this.#requests[kind] = undefined;
+    // Keep a track that the system has muted, since it returns when the telephone call ends.
+    if (this.mutedBySystem[kind]) return this.#systemMuted(kind, true);
     const hadTrack = this[kind] !== undefined;
     this.#setTrack(kind, undefined);
     this.#setError(kind, explainDeviceError(kind, error, browserName(navigator.userAgent)));
@@ -298,6 +310,8 @@ export class LocalMedia {
 
   #setTrack(kind: DeviceKind, track: MediaStreamTrack | undefined): void {
     this.#raw[kind]?.stop();
+    this.#stopWatching[kind]?.();
+    this.mutedBySystem[kind] = false;
     if (this.#closed || (kind === 'camera' && !this.cameraOn)) {
       // The user turned the device off while it was starting.
       track?.stop();
@@ -307,13 +321,31 @@ export class LocalMedia {
     if (track !== undefined) {
       this.#setError(kind, undefined);
       track.onended = () => this.#disconnected(kind, track);
+      // The library watches only what is published, and a processor's output is never muted.
+      this.#stopWatching[kind] = watchSystemMute(
+        track,
+        (isMuted) => this.#systemMuted(kind, isMuted),
+        () => void (this.#isWanted(kind) && this.#openOne(kind)),
+      );
     }
     this.#process(kind);
   }
 
+  #systemMuted(kind: DeviceKind, isMuted: boolean): void {
+    const words = text.deviceErrors;
+    this.mutedBySystem[kind] = isMuted;
+    this.#setError(kind, isMuted ? { cause: words.pausedBySystem(kind), fix: words.endOtherUse } : undefined);
+    this.#process(kind);
+  }
+
+  /** The device's own track, unless the system has muted it. */
+  #input(kind: DeviceKind): MediaStreamTrack | undefined {
+    return this.mutedBySystem[kind] ? undefined : this.#raw[kind];
+  }
+
   #process(kind: DeviceKind): void {
     this.#processing[kind]?.abort();
-    const [raw, processor] = [this.#raw[kind], this.#processors[kind]];
+    const [raw, processor] = [this.#input(kind), this.#processors[kind]];
     this.#setOutput(kind, processor === undefined ? raw : undefined);
     if (raw === undefined || processor === undefined) return;
     const { signal } = (this.#processing[kind] = new AbortController());

@@ -42,7 +42,7 @@ it('changes the camera also on phones, which open one at a time', async () => {
   const getUserMedia = ({ video }: { video: { deviceId?: { exact: string } } }): Promise<unknown> => {
     if (open !== undefined) return Promise.reject(new DOMException('', 'NotReadableError'));
     const id = (open = video.deviceId?.exact ?? 'front');
-    const track = { id, stop: () => (open = open === id ? undefined : open) };
+    const track = Object.assign(new EventTarget(), { id, stop: () => (open = open === id ? undefined : open) });
     return Promise.resolve({ getTracks: () => [track] });
   };
   vi.stubGlobal('navigator', {
@@ -70,7 +70,9 @@ it('keeps the device that was chosen last, whichever starts first', async () => 
   const getUserMedia = ({ audio }: { audio: { deviceId: { exact: string } } }): Promise<unknown> => {
     const id = audio.deviceId.exact;
     return new Promise((resolve) =>
-      starts.push(() => resolve({ getTracks: () => [{ id, stop: () => stopped.push(id) }] })),
+      starts.push(() =>
+        resolve({ getTracks: () => [Object.assign(new EventTarget(), { id, stop: () => stopped.push(id) })] }),
+      ),
     );
   };
   vi.stubGlobal('navigator', {

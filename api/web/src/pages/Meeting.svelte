@@ -1,6 +1,7 @@
 <script lang="ts">
   // A meeting's page. It checks whether the user can join, and as whom. It then shows `PreJoin`, the call, and finally
   // why the call ended.
+  import { hasWebRtc } from '@plenary/client';
   import { onMount } from 'svelte';
 
   import type { Call } from '../call/call.svelte';
@@ -54,7 +55,9 @@
   /** Whether to build the call's view ahead of the join. */
   let buildsView = $state(false);
   const call = $derived(loaded?.call);
-  const mayJoin = $derived(entry.step === 'ready' && !entry.hasEnded && call?.phase !== 'ended' && !call?.waitsAgain);
+  const mayJoin = $derived(
+    hasWebRtc() && entry.step === 'ready' && !entry.hasEnded && call?.phase !== 'ended' && !call?.waitsAgain,
+  );
   const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch }) => {
     prefetch();
     // In a later task, so that the preview can start to connect first.
@@ -227,6 +230,8 @@
   <Message title={text.errors.MEETING_ENDED} details={entry.preview?.name ?? ''}>
     {#if call}{@render waysOn(call, true)}{/if}
   </Message>
+{:else if !hasWebRtc()}
+  <Message title={text.prejoin.noWebRtc} details={text.prejoin.noWebRtcHint} />
 {:else if entry.step === 'choosing'}
   <ChoosePerson {entry} otherLabel={returningText.joinAsOther} />
 {:else if entry.step === 'ready' && entry.preview?.needsAccount}

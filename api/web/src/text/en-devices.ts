@@ -89,6 +89,8 @@ export const enDevices = {
     plugIn: 'Plug in a device, or choose a different one. You can also join without it.',
     inUse: (device: Device) => `Your ${device} is in use or isn't responding.`,
     closeOtherApps: 'Close other apps and tabs that are using it, or unplug it and plug it back in.',
+    pausedBySystem: (device: Device) => `${DEVICE[device]} paused by the system.`,
+    endOtherUse: 'End your phone call, close other apps that are using it, or check its switch.',
     insecurePage: (device: Device) => `This page can't use your ${device}.`,
     useHttps: 'Open the meeting with a link that starts with https.',
     failed: (device: Device, error: string) => `Can't start your ${device} (${error}).`,

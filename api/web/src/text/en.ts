@@ -71,6 +71,8 @@ export const en = {
     inProgress: 'In progress',
     recap: 'View recap',
     lastRecap: 'Recap of last time',
+    noWebRtc: "This browser can't make calls",
+    noWebRtcHint: 'WebRTC is turned off or missing. Turn it on, or use another browser.',
     accountNeeded: 'Sign in to join this meeting',
     accountNeededHint: "It isn't open to guests. If you were invited by email, open the link in that email.",
     otherAccountHint:

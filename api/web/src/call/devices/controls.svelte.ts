@@ -49,6 +49,9 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
     meeting.on('mute', ({ source, muted }) => {
       if (muted) void this.#turnOff(source);
     });
+    meeting.on('mute_all', ({ source }) => {
+      if ((source === 'microphone' || source === 'camera') && media.mutedBySystem[source]) void this.#turnOff(source);
+    });
     meeting.on('ended', () => {
       media.close();
       this.screen.stop();
@@ -104,9 +107,12 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
     };
     // A microphone that restarts stays published, so that the others don't see the user mute and unmute.
     const restarts = this.media.isStarting('microphone') && this.media.rawTrack('microphone') === undefined;
+    const isPaused = this.media.mutedBySystem.microphone;
     await Promise.all([
       this.meeting.setAudioOnly(audioOnly),
-      restarts ? this.meeting.mute('microphone', !micOn) : send('microphone', microphone, !micOn),
+      restarts || isPaused
+        ? this.meeting.mute('microphone', !micOn || isPaused)
+        : send('microphone', microphone, !micOn),
       send('camera', cameraOn ? camera : undefined),
       send('screen', this.screen.video),
       send('screen_audio', this.screen.audio, this.#screenMuted),

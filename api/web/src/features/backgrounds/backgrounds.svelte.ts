@@ -31,7 +31,9 @@ export class Backgrounds {
 
   /** Whether the camera is open and waits for the effect. */
   get isLoading(): boolean {
-    return this.media.rawTrack('camera') !== undefined && this.media.camera === undefined;
+    return (
+      this.media.rawTrack('camera') !== undefined && this.media.camera === undefined && !this.media.mutedBySystem.camera
+    );
   }
 
   choose(choice: BackgroundChoice): void {

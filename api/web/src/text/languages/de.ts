@@ -114,6 +114,8 @@ export const call: CallTexts = {
     inProgress: 'Läuft',
     recap: 'Zusammenfassung ansehen',
     lastRecap: 'Letzte Zusammenfassung',
+    noWebRtc: 'Dieser Browser unterstützt keine Anrufe',
+    noWebRtcHint: 'WebRTC ist ausgeschaltet oder fehlt. Schalten Sie es ein oder verwenden Sie einen anderen Browser.',
     accountNeeded: 'Melden Sie sich an, um teilzunehmen',
     accountNeededHint:
       'Dieses Meeting ist nicht für Gäste geöffnet. Wenn Sie per E-Mail eingeladen wurden, öffnen Sie den Link in der E-Mail.',
@@ -225,6 +227,9 @@ export const call: CallTexts = {
     inUse: (device) => `${YOUR_DEVICE[device]} wird bereits verwendet oder reagiert nicht.`,
     closeOtherApps:
       'Schließen Sie andere Apps und Tabs, die das Gerät verwenden, oder stecken Sie es aus und wieder ein.',
+    pausedBySystem: (device) => `${YOUR_DEVICE[device]} wurde vom System angehalten.`,
+    endOtherUse:
+      'Beenden Sie Ihr Telefonat, schließen Sie andere Apps, die das Gerät verwenden, oder prüfen Sie seinen Schalter.',
     insecurePage: (device) => `Diese Seite kann ${YOUR_DEVICE[device]} nicht verwenden.`,
     useHttps: 'Öffnen Sie das Meeting über einen Link, der mit https beginnt.',
     failed: (device, error) => `${YOUR_DEVICE[device]} lässt sich nicht starten (${error}).`,
@@ -1363,6 +1368,7 @@ export const call: CallTexts = {
       'Der Server wird gerade aktualisiert und unterstützt das noch nicht. Versuchen Sie es später erneut.',
     NO_QUORUM: 'Der Server ist ausgelastet. Versuchen Sie es gleich noch einmal.',
     PARTICIPANT_NOT_FOUND: 'Diese Person hat das Meeting verlassen.',
+    PASSWORD_CHANGE_REQUIRED: 'Ihr Passwort ist richtig, aber Sie müssen es ändern, bevor Sie sich anmelden können.',
     PAYLOAD_TOO_LARGE: 'Der Inhalt ist zu groß. Verkleinern Sie ihn und versuchen Sie es erneut.',
     POLL_NOT_FOUND: 'Der Host hat diese Umfrage gelöscht.',
     POLL_NOT_OPEN: 'Diese Umfrage ist beendet.',

@@ -105,6 +105,8 @@ export const call: CallTexts = {
     inProgress: 'En curso',
     recap: 'Ver resumen',
     lastRecap: 'Resumen de la última vez',
+    noWebRtc: 'Este navegador no puede hacer llamadas',
+    noWebRtcHint: 'WebRTC está desactivado o no está disponible. Actívelo o use otro navegador.',
     accountNeeded: 'Inicie sesión para unirse a esta reunión',
     accountNeededHint: 'No admite visitantes. Si recibió una invitación por correo, abra el enlace de ese mensaje.',
     otherAccountHint: 'No puede unirse con su cuenta. Use una de la organización del anfitrión o pida una invitación.',
@@ -211,6 +213,9 @@ export const call: CallTexts = {
     inUse: (device) => `${YOUR_DEVICE[device]} está en uso o no responde.`,
     closeOtherApps:
       'Cierre las demás aplicaciones y pestañas que usen el dispositivo, o desconéctelo y vuelva a conectarlo.',
+    pausedBySystem: (device) => `El sistema puso en pausa su ${device === 'camera' ? 'cámara' : 'micrófono'}.`,
+    endOtherUse:
+      'Termine la llamada telefónica, cierre otras aplicaciones que usen el dispositivo o revise su interruptor.',
     insecurePage: (device) => `Esta página no puede usar ${THE_DEVICE[device]}.`,
     useHttps: 'Abra la reunión con un enlace que empiece por https.',
     failed: (device, error) => `No se puede iniciar ${THE_DEVICE[device]} (${error}).`,
@@ -1339,6 +1344,7 @@ export const call: CallTexts = {
     NOT_SUPPORTED_YET: 'El servidor se está actualizando y aún no puede hacer esto. Inténtelo más tarde.',
     NO_QUORUM: 'El servidor está ocupado. Vuelva a intentarlo en un momento.',
     PARTICIPANT_NOT_FOUND: 'Esta persona ya salió de la reunión.',
+    PASSWORD_CHANGE_REQUIRED: 'Su contraseña es correcta, pero debe cambiarla antes de iniciar sesión.',
     PAYLOAD_TOO_LARGE: 'El contenido es demasiado grande. Redúzcalo y vuelva a intentarlo.',
     POLL_NOT_FOUND: 'El anfitrión eliminó esta encuesta.',
     POLL_NOT_OPEN: 'Esta encuesta está cerrada.',

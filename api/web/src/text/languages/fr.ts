@@ -130,6 +130,8 @@ export const call: CallTexts = {
     inProgress: 'En cours',
     recap: 'Voir le récapitulatif',
     lastRecap: 'Dernier récapitulatif',
+    noWebRtc: 'Ce navigateur ne permet pas les appels',
+    noWebRtcHint: 'WebRTC est désactivé ou absent. Activez-le ou utilisez un autre navigateur.',
     accountNeeded: 'Connectez-vous pour rejoindre cette réunion',
     accountNeededHint:
       'Elle n’est pas ouverte aux invités sans compte. Si vous avez reçu une invitation par e-mail, ouvrez le lien qu’elle contient.',
@@ -242,6 +244,9 @@ export const call: CallTexts = {
       `${device === 'camera' ? 'Votre caméra est déjà utilisée' : 'Votre micro est déjà utilisé'} ou ne répond pas.`,
     closeOtherApps:
       'Fermez les autres applications et onglets qui l’utilisent, ou débranchez puis rebranchez l’appareil.',
+    pausedBySystem: (device) => `Le système a mis ${YOUR_DEVICE[device]} en pause.`,
+    endOtherUse:
+      'Terminez votre appel téléphonique, fermez les autres applications qui l’utilisent ou vérifiez son interrupteur.',
     insecurePage: (device) => `Cette page ne peut pas utiliser ${YOUR_DEVICE[device]}.`,
     useHttps: 'Ouvrez la réunion avec un lien commençant par https.',
     failed: (device, error) => `Impossible de démarrer ${YOUR_DEVICE[device]} (${error}).`,
@@ -1392,6 +1397,7 @@ export const call: CallTexts = {
       'Le serveur est en cours de mise à jour et ne peut pas encore effectuer cette action. Réessayez plus tard.',
     NO_QUORUM: 'Le serveur est occupé. Réessayez dans un instant.',
     PARTICIPANT_NOT_FOUND: 'Cette personne a quitté la réunion.',
+    PASSWORD_CHANGE_REQUIRED: 'Votre mot de passe est correct, mais vous devez le changer avant de vous connecter.',
     PAYLOAD_TOO_LARGE: 'Ce contenu est trop volumineux. Réduisez sa taille et réessayez.',
     POLL_NOT_FOUND: 'L’hôte a supprimé ce sondage.',
     POLL_NOT_OPEN: 'Ce sondage est clos.',

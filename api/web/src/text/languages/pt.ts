@@ -96,6 +96,8 @@ export const call: CallTexts = {
     inProgress: 'Em andamento',
     recap: 'Ver resumo',
     lastRecap: 'Resumo da última reunião',
+    noWebRtc: 'Este navegador não faz chamadas',
+    noWebRtcHint: 'O WebRTC está desativado ou indisponível. Ative-o ou use outro navegador.',
     accountNeeded: 'Faça login para entrar nesta reunião',
     accountNeededHint:
       'Ela não está aberta a visitantes. Se você recebeu um convite por e-mail, abra o link desse e-mail.',
@@ -203,6 +205,9 @@ export const call: CallTexts = {
     inUse: (device) => `${device === 'camera' ? 'A câmera' : 'O microfone'} está em uso ou não responde.`,
     closeOtherApps:
       'Feche outros aplicativos e abas que estejam usando o dispositivo, ou desconecte-o e conecte-o de novo.',
+    pausedBySystem: (device) => `O sistema pausou ${device === 'camera' ? 'a câmera' : 'o microfone'}.`,
+    endOtherUse:
+      'Encerre a ligação telefônica, feche outros aplicativos que estejam usando o dispositivo ou verifique o interruptor dele.',
     insecurePage: (device) => `Esta página não pode usar ${THE_DEVICE[device]}.`,
     useHttps: 'Abra a reunião com um link que comece com https.',
     failed: (device, error) => `Não foi possível iniciar ${THE_DEVICE[device]} (${error}).`,
@@ -1330,6 +1335,7 @@ export const call: CallTexts = {
     NOT_SUPPORTED_YET: 'O servidor está sendo atualizado e ainda não pode fazer isso. Tente novamente mais tarde.',
     NO_QUORUM: 'O servidor está ocupado. Tente novamente em instantes.',
     PARTICIPANT_NOT_FOUND: 'Esta pessoa saiu da reunião.',
+    PASSWORD_CHANGE_REQUIRED: 'Sua senha está correta, mas você precisa alterá-la antes de fazer login.',
     PAYLOAD_TOO_LARGE: 'O conteúdo é grande demais. Reduza-o e tente novamente.',
     POLL_NOT_FOUND: 'O anfitrião excluiu esta votação.',
     POLL_NOT_OPEN: 'Esta votação está encerrada.',
