@@ -1,11 +1,12 @@
 //! Opens TLS connections as a browser would, but with the certificate authorities that this machine trusts.
 
+pub(crate) mod trust;
+
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 
 use rustls::pki_types::ServerName;
-use rustls::{ClientConfig, RootCertStore};
 use tokio::net::{TcpStream, ToSocketAddrs};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -21,6 +22,14 @@ pub(crate) fn own_port(config: &Config) -> SocketAddr {
     address
 }
 
+/// Begins an HTTP client that accepts the same certificates as [`connect`].
+pub(crate) fn http() -> reqwest::ClientBuilder {
+    let mut settings = trust::settings(trust::installed());
+    // `reqwest` offers no protocols with settings that it has not made.
+    settings.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+    reqwest::Client::builder().tls_backend_preconfigured(settings)
+}
+
 /// Connects to `address`, and verifies that its certificate is valid for `host`.
 pub(crate) async fn connect(address: impl ToSocketAddrs, host: &str) -> io::Result<TlsStream<TcpStream>> {
     secure(TcpStream::connect(address).await?, host).await
@@ -28,10 +37,7 @@ pub(crate) async fn connect(address: impl ToSocketAddrs, host: &str) -> io::Resu
 
 /// Like [`connect`], on an open connection.
 pub(crate) async fn secure(stream: TcpStream, host: &str) -> io::Result<TlsStream<TcpStream>> {
-    let mut authorities = RootCertStore::empty();
-    let installed = tokio::task::spawn_blocking(rustls_native_certs::load_native_certs).await?;
-    authorities.add_parsable_certificates(installed.certs);
-    let config = ClientConfig::builder().with_root_certificates(authorities).with_no_client_auth();
+    let config = trust::settings(tokio::task::spawn_blocking(trust::installed).await?);
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
     TlsConnector::from(Arc::new(config)).connect(name, stream).await
 }

@@ -52,5 +52,5 @@ pub use rest::{RestError, Ticket};
 pub use signalling::{Received, Signalling, SignallingError};
 pub use source::{Clip, ClipError, Codec, Epoch, Layers, Speech, TemporalLayers, Trace, Video};
 pub use srtp::Profiles;
-pub use tls::{TrustError, trust_authorities};
+pub use tls::{TrustError, use_tls_settings};
 pub use turn::TurnServer;

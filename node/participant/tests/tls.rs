@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plenary_participant::{Signalling, TrustError, trust_authorities};
+use plenary_participant::{Signalling, TrustError, use_tls_settings};
 use rustls::crypto::aws_lc_rs;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
@@ -26,9 +26,13 @@ async fn a_node_behind_https_is_reached_if_its_authority_is_named() {
         accept_async(acceptor.accept(stream).await.unwrap()).await.unwrap()
     };
 
-    assert!(matches!(trust_authorities(b"no certificate"), Err(TrustError::NoCertificate)));
-    trust_authorities(key.cert.pem().as_bytes()).unwrap();
+    let mut roots = rustls::RootCertStore::empty();
+    roots.add(key.cert.der().clone()).unwrap();
+    let client = rustls::ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
+    let client = client.with_safe_default_protocol_versions().unwrap().with_root_certificates(roots);
+    let client = Arc::new(client.with_no_client_auth());
+    use_tls_settings(Arc::clone(&client)).unwrap();
     let (connected, _node) = tokio::join!(Signalling::connect(&url), node);
     connected.unwrap();
-    assert!(matches!(trust_authorities(key.cert.pem().as_bytes()), Err(TrustError::TooLate)));
+    assert!(matches!(use_tls_settings(client), Err(TrustError::TooLate)));
 }

@@ -23,6 +23,7 @@ use rustls::pki_types::pem::PemObject;
 use super::failure::Failure;
 use crate::clock::now;
 use crate::config::Acme;
+use crate::tls_client;
 
 /// How long the authority may take for one request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
@@ -75,7 +76,7 @@ pub(super) struct Authority<'c> {
 
 impl<'c> Authority<'c> {
     pub(super) fn new(config: &'c Acme) -> Result<Self, Failure> {
-        let client = reqwest::Client::builder().https_only(true).timeout(REQUEST_TIMEOUT).build().map_err(other)?;
+        let client = tls_client::http().https_only(true).timeout(REQUEST_TIMEOUT).build().map_err(other)?;
         Ok(Self { config, http: Http { client, retry_after: Arc::default() } })
     }
 

@@ -19,7 +19,9 @@ use super::Source;
 /// Why PEM text is not a certificate with its key. Each text completes a sentence that begins with the file's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum PemError {
-    #[error("has no certificate in PEM format; convert a DER or PKCS #12 file with `openssl x509` or `openssl pkcs12`")]
+    #[error(
+        "has no certificate in PEM or DER format; convert it with `openssl pkcs7` (.p7b) or `openssl pkcs12` (.pfx)"
+    )]
     NoCertificate,
     #[error("is incomplete or damaged: copy it again")]
     DamagedCertificate,

@@ -138,7 +138,7 @@ fn a_refusal_names_the_file_and_the_fix() {
         (&chain, Some(&issued.key[..100]), "`tls.key`", "incomplete"),
         (&chain, None, "`tls.certificate`", "set `tls.key`"),
         (&chain[..chain.len() - 100], Some(&issued.key), "`tls.certificate`", "incomplete"),
-        (&issued.key, Some(&chain), "`tls.certificate`", "no certificate in PEM format"),
+        (&issued.key, Some(&chain), "`tls.certificate`", "no certificate in PEM or DER format"),
     ] {
         let error = open(chain, key).unwrap_err().to_string();
         assert!(error.starts_with(setting) && error.contains(words), "{error}");

@@ -57,7 +57,7 @@ impl Api {
 
     async fn execute(self) -> anyhow::Result<()> {
         // Ignore proxy settings, like `plenary load`: the node is on this machine or in this network.
-        let client = Client::builder().connect_timeout(TIMEOUT).no_proxy().build()?;
+        let client = crate::tls_client::http().connect_timeout(TIMEOUT).no_proxy().build()?;
         let node = self.node()?;
         let document = fetch_openapi(&client, &node).await?;
         let all = operation::all(&document);

@@ -2,16 +2,18 @@
 
 use std::fmt::Write;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, anyhow, ensure};
 use clap::Args;
 use plenary_participant::load::{Limit, Limits, Person, Plan, Spread, Summary};
-use plenary_participant::{Video, trust_authorities};
+use plenary_participant::{Video, use_tls_settings};
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::say;
+use crate::tls_client::trust;
 
 /// Open files per participant: sockets for signalling and media, plus spares.
 const FILES_PER_PARTICIPANT: u64 = 4;
@@ -28,7 +30,7 @@ pub(super) struct Load {
     /// are spread over them.
     #[arg(long, required = true, value_delimiter = ',')]
     url: Vec<String>,
-    /// For HTTPS: also trust the certificate authorities in this file (PEM), besides those of the system.
+    /// For HTTPS: also trust the authorities or the self-signed certificate in this file (PEM or DER).
     #[arg(long)]
     ca: Option<PathBuf>,
     /// Token of the user who creates the meetings (`plenary token user`). Not needed when `auth.guest_users` is on.
@@ -146,11 +148,12 @@ impl Load {
     /// Runs the test. Returns whether it passed.
     pub(super) fn run(self) -> anyhow::Result<bool> {
         let plan = self.plan()?;
+        let mut trusted = trust::installed();
         if let Some(path) = &self.ca {
-            let pem = std::fs::read(path).with_context(|| format!("--ca: can't read {}", path.display()))?;
-            trust_authorities(plenary_input::file::pem(&pem).as_bytes())
-                .with_context(|| format!("--ca: {}", path.display()))?;
+            let bytes = std::fs::read(path).with_context(|| format!("--ca: can't read {}", path.display()))?;
+            trusted.extend(trust::in_file(&bytes).map_err(|fault| anyhow!("--ca: {} {fault}", path.display()))?);
         }
+        use_tls_settings(Arc::new(trust::settings(trusted)))?;
         let create = |path: &PathBuf| {
             std::fs::File::create(path).with_context(|| format!("--json: can't write {}", path.display()))
         };

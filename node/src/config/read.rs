@@ -22,6 +22,9 @@ const SECRET: &str = "Secret";
 /// The suffix of a key that names a file with a secret: `secret_file` for `secret`.
 const FILE_ENDING: &str = "_file";
 
+/// The only secret that is a list of certificates, so its file need not be text.
+const CERTIFICATES_KEY: &str = "auth.ldap.ca";
+
 /// Reads a whole configuration. Also returns warnings for the operator.
 ///
 /// # Errors
@@ -230,7 +233,12 @@ impl Reader {
         let Some(named) = entries.get(FILE_ENDING) else { return Ok(self) };
         let path = self.inner(named.clone(), "").text()?;
         let bytes = std::fs::read(&path).map_err(|error| de::Error::custom(format!("{path}: {error}")))?;
-        let secret = file::secret(&bytes).map_err(|fault| de::Error::custom(format!("{path} {fault}")))?;
+        // Text is never converted, since nodes of different releases compare the value.
+        let secret = match file::secret(&bytes) {
+            Ok(secret) => secret,
+            Err(_) if self.key == CERTIFICATES_KEY => file::pem(&bytes).trim().to_owned(),
+            Err(fault) => return Err(de::Error::custom(format!("{path} {fault}"))),
+        };
         self.entry.value = Value::Text(secret);
         Ok(self)
     }

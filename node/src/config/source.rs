@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use plenary_input::encoding::utf_16_lossy;
+use plenary_input::file::is_der_certificate;
 
 use super::names;
 use super::text::Text;
@@ -62,12 +63,18 @@ pub(super) fn gather(
     Ok((root, warnings))
 }
 
-/// The TLS libraries read this file themselves, and silently skip certificates in UTF-16 or after a byte-order mark.
+/// The TLS libraries read this file themselves, and silently skip certificates in DER or UTF-16, or after a byte-order
+/// mark.
 fn check_roots(path: &Path) -> Option<String> {
     let bytes = std::fs::read(path).ok()?;
-    let is_skipped = utf_16_lossy(&bytes).is_some() || String::from_utf8_lossy(&bytes).contains("\u{feff}-----BEGIN");
-    let fix = "save it as UTF-8 without a byte-order mark";
-    is_skipped.then(|| format!("{ROOTS_VARIABLE}: certificates in {} are ignored: {fix}", path.display()))
+    let fix = if is_der_certificate(&bytes) {
+        "convert it to PEM with `openssl x509 -inform DER`"
+    } else if utf_16_lossy(&bytes).is_some() || String::from_utf8_lossy(&bytes).contains("\u{feff}-----BEGIN") {
+        "save it as UTF-8 without a byte-order mark"
+    } else {
+        return None;
+    };
+    Some(format!("{ROOTS_VARIABLE}: certificates in {} are ignored: {fix}", path.display()))
 }
 
 fn read_file(path: &Path) -> Result<Entry, String> {

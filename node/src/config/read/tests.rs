@@ -180,6 +180,21 @@ fn trusted_roots_that_the_tls_library_would_skip_cause_a_warning() {
 }
 
 #[test]
+fn a_certificate_in_der_is_read_where_certificates_are_expected() {
+    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate").cert;
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
+    let path = file.path().to_str().expect("a path");
+    std::fs::write(path, made.der()).expect("written");
+    let ldap = "[auth.ldap]\nurls = \"ldaps://localhost\"\nbase = \"dc=example\"\n";
+    let config = load(ldap, &[("PLENARY__AUTH__LDAP__CA_FILE", path)]).expect("valid");
+    assert_eq!((config.auth.ldap.ca.0.as_str(), config.warnings.len()), (made.pem().trim(), 0));
+    let error = load("[turn]\nurls = \"turn:a\"\n", &[("PLENARY__TURN__SECRET_FILE", path)]).expect_err("no text");
+    assert!(error.contains("is not text"), "{error}");
+    let warnings = load("", &[("SSL_CERT_FILE", path)]).expect("valid").warnings;
+    assert!(matches!(&warnings[..], [one] if one.contains("-inform DER")), "{warnings:?}");
+}
+
+#[test]
 fn a_secret_is_taken_as_it_stands() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let file = folder.path().join("secret");

@@ -11,6 +11,7 @@ use reqwest::redirect::Policy;
 
 use super::read_body;
 use crate::features::USER_AGENT;
+use crate::tls_client;
 
 /// The timeout of one request. The web client waits for ten seconds, and must learn why a sign-in has failed.
 const TIMEOUT: Duration = Duration::from_secs(6);
@@ -21,7 +22,7 @@ pub(super) struct ProviderClient(reqwest::Client);
 impl ProviderClient {
     pub(super) fn new() -> Result<Self> {
         // A redirect could send the client secret or an access token to another server.
-        Ok(Self(reqwest::Client::builder().user_agent(USER_AGENT).timeout(TIMEOUT).redirect(Policy::none()).build()?))
+        Ok(Self(tls_client::http().user_agent(USER_AGENT).timeout(TIMEOUT).redirect(Policy::none()).build()?))
     }
 }
 

@@ -4,12 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 
 use reqwest::Url;
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
-use rustls::{ClientConfig, RootCertStore};
+use rustls::ClientConfig;
 
 use super::{LdapServers, schema};
 use crate::config::{self, ConfigError, invalid};
+use crate::tls_client::trust;
 
 impl LdapServers {
     /// `None` if LDAP is off.
@@ -90,20 +89,7 @@ fn check_roles(config: &config::Ldap) -> Result<(), ConfigError> {
     Ok(())
 }
 
-fn tls(authorities: &str) -> Result<ClientConfig, ConfigError> {
-    let mut roots = RootCertStore::empty();
-    if authorities.is_empty() {
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    } else {
-        let pem = plenary_input::file::pem(authorities.as_bytes());
-        roots.add_parsable_certificates(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
-        if roots.is_empty() {
-            let problem = "has no certificate: set `ca_file` to a PEM file, which Windows calls Base-64 encoded X.509";
-            return Err(invalid("auth.ldap.ca", problem));
-        }
-    }
-    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-    let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-    let builder = builder.map_err(|error| invalid("auth.ldap.urls", &error.to_string()))?;
-    Ok(builder.with_root_certificates(roots).with_no_client_auth())
+fn tls(trusted: &str) -> Result<ClientConfig, ConfigError> {
+    let trusted = if trusted.is_empty() { Ok(trust::installed()) } else { trust::in_file(trusted.as_bytes()) };
+    Ok(trust::settings(trusted.map_err(|fault| invalid("auth.ldap.ca", &format!("{fault}; then set `ca_file`")))?))
 }

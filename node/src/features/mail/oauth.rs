@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::header::CONTENT_TYPE;
 use reqwest::redirect::Policy;
-use reqwest::{Client, StatusCode, Url};
+use reqwest::{StatusCode, Url};
 use serde_json::Value;
 use tokio::time::Instant;
 
@@ -16,6 +16,7 @@ use super::InvalidSetting;
 use super::refusal::{Refusal, Stage};
 use crate::config::OAuth;
 use crate::features::USER_AGENT;
+use crate::tls_client;
 
 /// The timeout of a token request, including its response.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -85,7 +86,7 @@ impl TokenSource {
         ];
         let form = fields.map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, ESCAPED)));
         // Follow no redirects, and bypass proxies for loopback URLs, so that no third party sees the secret.
-        let client = Client::builder().user_agent(USER_AGENT).timeout(TIMEOUT).redirect(Policy::none());
+        let client = tls_client::http().user_agent(USER_AGENT).timeout(TIMEOUT).redirect(Policy::none());
         let client = if is_loopback(&self.url) { client.no_proxy() } else { client }.build()?;
         let request = client.post(self.url.clone()).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
         let response = request.body(form.join("&")).send().await?;

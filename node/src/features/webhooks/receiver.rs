@@ -126,7 +126,7 @@ impl Receivers {
         if let Some(client) = self.client.get() {
             return Ok(client);
         }
-        let client = Client::builder()
+        let client = crate::tls_client::http()
             .dns_resolver(AllowedAddresses(self.rules.clone()))
             // Never use a proxy, since it would bypass the address check.
             .no_proxy()
