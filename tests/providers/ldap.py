@@ -8,6 +8,7 @@ import json
 import re
 import secrets
 import signal
+import ssl
 import subprocess
 import sys
 from pathlib import Path
@@ -15,7 +16,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
 from glewlwyd import Browser, free_port
-from slapd import GROUPS, PEOPLE, SERVICE, Slapd, certificate
+from slapd import GROUPS, PEOPLE, SERVICE, SUFFIX, Slapd, certificate, self_signed_by_x509
 
 from check import check
 from local_cluster.basics import until
@@ -26,7 +27,9 @@ PASSWORD = f"ü {secrets.token_hex()}"
 ADMIN = {"email": "root@example.org", "password": secrets.token_hex()}
 ADA, BOB, EMILE = f"uid=ada,{PEOPLE}", f"uid=bob,{PEOPLE}", f"cn=Borel\\, Émile (9b),{PEOPLE}"
 IT, STAFF, MATHS, ALGEBRA, PUPILS = (f"cn={name},{GROUPS}" for name in ("it", "staff", "maths", "algebra", "pupils"))
+LOCKED = "000001010000Z"
 OUTAGE = "could not check which LDAP users are disabled"
+HIDDEN_STATUS = "the LDAP server hides whether users are disabled"
 
 
 class Site:
@@ -43,6 +46,17 @@ class Site:
         self.node.kill()
         self.node.start(*arguments)
         self.node.until_ready()
+
+    def bootstrap(self) -> Browser:
+        """Starts a new cluster, and returns its built-in administrator."""
+        self.start("--init")
+        admin, link = Browser(), next(word for word in self.node.command("init").split() if "/invite/" in word)
+        admin.expect("POST", f"{self.api}/auth/accept", ADMIN | {"invitation": link, "name": "Root"})
+        return admin
+
+    def disabled(self, admin: Browser) -> list[str]:
+        users = admin.expect("GET", f"{self.api}/users").json()["data"]["users"]
+        return [user["name"] for user in users if user.get("is_disabled")]
 
     def sign_in(self, name: str, password: str = PASSWORD) -> Browser:
         browser = Browser()
@@ -69,9 +83,12 @@ class Site:
         until(f"the log says: {text}", lambda: self.node.log().count(text) > before, 60)
 
     def doctor(self) -> list[str]:
+        return [finding["level"] for finding in self.findings()]
+
+    def findings(self) -> list[Any]:
         command = [self.node.binary, "doctor", "--json", "--data-dir", self.node.data]
         report = json.loads(subprocess.run(command, capture_output=True, check=False).stdout)
-        return [finding["level"] for finding in report["findings"] if finding["check"] == "ldap"]
+        return [finding for finding in report["findings"] if finding["check"] == "ldap"]
 
 
 def configure(site: Site, server: Slapd, urls: list[str], authority: Path | None = None, more: str = "") -> None:
@@ -91,16 +108,16 @@ def configure(site: Site, server: Slapd, urls: list[str], authority: Path | None
     """)
 
 
-def fill(server: Slapd) -> None:
-    def person(dn: str, uid: str, name: str, mail: str) -> None:
-        more = {} if dn.startswith("cn=") else {"cn": name}
-        attributes = {"uid": uid, "sn": uid, "displayName": name, "mail": mail, "userPassword": PASSWORD, **more}
-        server.add(dn, objectClass="inetOrgPerson", **attributes)
+def person(server: Slapd, dn: str, uid: str, name: str, mail: str | list[str], **more: str | list[str]) -> None:
+    attributes = {"objectClass": "inetOrgPerson", "uid": uid, "sn": uid, "displayName": name, "mail": mail, **more}
+    server.add(dn, userPassword=PASSWORD, **attributes, **({} if dn.startswith("cn=") else {"cn": name}))
 
-    person(ADA, "ada", "Ada Lovelace", "lovelace@example.org")
-    person(BOB, "bob", "Bob Ray", "family@example.org")
-    person(f"uid=cyd,{PEOPLE}", "cyd", "Cyd Ray", "family@example.org")
-    person(EMILE, "émile b", "Émile Borel", "emile@example.org")
+
+def fill(server: Slapd) -> None:
+    person(server, ADA, "ada", "Ada Lovelace", "lovelace@example.org")
+    person(server, BOB, "bob", "Bob Ray", "family@example.org")
+    person(server, f"uid=cyd,{PEOPLE}", "cyd", "Cyd Ray", "family@example.org")
+    person(server, EMILE, "émile b", "Émile Borel", "emile@example.org")
     server.add(IT, objectClass="groupOfNames", member=ADA)
     # Émile is three levels below `staff`, which is its own member through the two others.
     server.add(STAFF, objectClass="groupOfNames", member=[ADA, MATHS])
@@ -139,13 +156,69 @@ def signing_in(site: Site, server: Slapd, admin: Browser) -> None:
     check("a renamed user stays the same", after, [*(before or []), "Sid Ray"])
 
 
+def entries_as_they_are(site: Site, server: Slapd, admin: Browser) -> None:
+    addresses = ["noether@example.org", "emmy@example.org"]
+    posix = {"uidNumber": "1001", "gidNumber": "7", "homeDirectory": "/home/emmy"}
+    classes = ["inetOrgPerson", "posixAccount"]
+    person(server, f"uid=emmy,{PEOPLE}", "emmy", "Emmy Noether", addresses, objectClass=classes, **posix)
+    emmy = site.sign_in("emmy")
+    check("the primary group counts", site.me(emmy, "user_type", "email"), ["student", "emmy@example.org"])
+    for address, status in ((addresses[0], 200), (addresses[1], 200), ("other@example.org", 404)):
+        created = admin.expect("POST", f"{site.api}/meeting", {"meeting_name": "Algebra", "participants": [address]})
+        found = emmy.ask("GET", f"{site.api}/meeting/{created.json()['data']['id']}")
+        check(f"an invitation to {address}", found.status, status)
+
+    person(server, f"cn=Max,{PEOPLE}", "max@example.org", "Max Born", "born@example.org")
+    person(server, f"uid=planck,{PEOPLE}", "planck", "Max Planck", ["max@example.org", "born@example.org"])
+    check("`uid` comes before `mail`", site.me(site.sign_in("max@example.org"), "name"), ["Max Born"])
+    server.replace(f"uid=planck,{PEOPLE}", "pwdAccountLockedTime", LOCKED)
+    check("a disabled entry makes no name ambiguous", site.me(site.sign_in("born@example.org"), "name"), ["Max Born"])
+
+
+def password_policies(site: Site, server: Slapd) -> None:
+    def user_with_policy(uid: str, **rules: str) -> str:
+        dn, policy = f"uid={uid},{PEOPLE}", f"cn={uid},{SUFFIX}"
+        server.add(policy, objectClass=["organizationalRole", "pwdPolicy"], pwdAttribute="userPassword", **rules)
+        person(server, dn, uid, uid, f"{uid}@example.org", pwdPolicySubentry=policy, pwdChangedTime="20200101000000Z")
+        return dn
+
+    server.replace(user_with_policy("reset", pwdMustChange="TRUE"), "pwdReset", "TRUE")
+    user_with_policy("expired", pwdMaxAge="60")
+    for name in ("reset", "expired"):
+        check(f"a password that is {name}", site.refusal(name), [401, "password_must_change"])
+        check("and a wrong one", site.refusal(name, f"{PASSWORD}!"), [401, "wrong_password"])
+    user_with_policy("grace", pwdMaxAge="60", pwdGraceAuthNLimit="3")
+    check("a grace login works", site.me(site.sign_in("grace"), "name"), ["grace"])
+
+
+def hidden_status(site: Site, server: Slapd, admin: Browser) -> None:
+    server.replace(BOB, "pwdAccountLockedTime", LOCKED)
+    until("Bob is disabled", lambda: site.disabled(admin) == ["Bob Ray"], 60)
+    server.start(hidden="attrs=pwdAccountLockedTime")
+    for _ in range(2):
+        site.until_logged_again(HIDDEN_STATUS)
+    # Without a policy that has `pwdLockout`, the server accepts his password.
+    check(
+        "an unreadable status enables nobody",
+        [site.refusal("bob"), site.disabled(admin)],
+        [[401, "disabled"], ["Bob Ray"]],
+    )
+    check("others sign in", site.me(site.sign_in("ada"), "name"), ["Ada Lovelace"])
+    found = site.findings()[0]
+    check(
+        "doctor names the attribute", [found["level"], "`pwdAccountLockedTime`" in found["summary"]], ["problem", True]
+    )
+    server.start()
+    server.replace(BOB, "pwdAccountLockedTime")
+    until("Bob is enabled again", lambda: not site.disabled(admin), 60)
+
+
 def losing_access(site: Site, server: Slapd, admin: Browser) -> None:
     def disabled() -> list[str]:
-        users = admin.expect("GET", f"{site.api}/users").json()["data"]["users"]
-        return [user["name"] for user in users if user.get("is_disabled")]
+        return site.disabled(admin)
 
     ada, bob, emile = site.sign_in("ada"), site.sign_in("bob"), site.sign_in("émile b")
-    server.replace(BOB, "pwdAccountLockedTime", "000001010000Z")
+    server.replace(BOB, "pwdAccountLockedTime", LOCKED)
     until("a disabled user's session has ended", lambda: site.me(bob) is None, 60)
     check("a disabled user", [disabled(), site.refusal("bob")], [["Bob Ray"], [401, "disabled"]])
     server.replace(BOB, "pwdAccountLockedTime")
@@ -167,7 +240,7 @@ def outages(site: Site, server: Slapd) -> None:
     site.until_logged_again(OUTAGE)
     check("a server that is down", [site.refusal("ada"), site.doctor()], [[503, "unreachable"], ["problem"] * 2])
     check("a built-in administrator signs in", site.me(site.sign_in(*ADMIN.values()), "user_type"), ["admin"])
-    server.start(hidden=PEOPLE)
+    server.start(hidden=f'dn.children="{PEOPLE}"')
     site.until_logged_again("no user with `entryUUID` is found")
     check("sessions survive all of this", site.me(ada, "name"), ["Ada Lovelace"])
 
@@ -190,16 +263,37 @@ def certificates(site: Site, server: Slapd) -> None:
     server.start()
     is_refused("a certificate of another authority gets no password")
 
+    own = certificate(server.folder, "own", "-addext", "subjectAltName=IP:127.0.0.1")
+    as_der = own.with_suffix(".cer")
+    as_der.write_bytes(ssl.PEM_cert_to_DER_cert(own.read_text()))
+    plain = self_signed_by_x509(server.folder, "127.0.0.1")
+    server.start(pem=own)
+    is_refused("an unknown self-signed certificate gets no password")
+    for what, pem, trusted in (
+        ("as PEM", own, own),
+        ("as DER", own, as_der),
+        ("with only a common name", plain, plain),
+    ):
+        server.start(pem=pem)
+        configure(site, server, [server.tls_url], trusted)
+        site.start()
+        check(
+            f"a self-signed certificate {what}",
+            [site.me(site.sign_in("ada"), "name"), site.doctor()],
+            [["Ada Lovelace"], ["ok"]],
+        )
+    server.start()
+
 
 def losing_the_leader(sites: list[Site], server: Slapd) -> None:
     first, second, _ = sites
-    configure(first, server, [server.tls_url], more="require_role = true")
+    configure(first, server, [server.tls_url], more="require_role = true\ntrust_emails = false")
     first.start()
     check("a role can be required", first.refusal("sid"), [403, "no_role"])
     for site in sites[1:]:
         site.start("--join", first.control, "--token", first.node.command("token"))
     emile = second.sign_in("émile b")
-    check("a node that joins inherits the settings", second.me(emile, "user_type"), ["teacher"])
+    check("a node that joins inherits the settings", second.me(emile, "user_type", "email"), ["teacher", None])
     until("all nodes vote", lambda: len(first.node.status()["raft"]["voters"]) == len(sites), 60)
     leader = next(site for site in sites if (status := site.node.status())["raft"]["leader"] == status["node"])
     leader.node.kill()
@@ -210,14 +304,15 @@ def losing_the_leader(sites: list[Site], server: Slapd) -> None:
 
 
 def run(sites: list[Site], server: Slapd) -> None:
-    site, admin = sites[0], Browser()
+    site = sites[0]
     fill(server)
     configure(site, server, [f"ldaps://127.0.0.1:{free_port()}", server.tls_url])
-    site.start("--init")
-    link = next(word for word in site.node.command("init").split() if "/invite/" in word)
-    admin.expect("POST", f"{site.api}/auth/accept", ADMIN | {"invitation": link, "name": "Root"})
+    admin = site.bootstrap()
     signing_in(site, server, admin)
+    entries_as_they_are(site, server, admin)
+    password_policies(site, server)
     losing_access(site, server, admin)
+    hidden_status(site, server, admin)
     outages(site, server)
     certificates(site, server)
     losing_the_leader(sites, server)

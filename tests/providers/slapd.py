@@ -27,6 +27,17 @@ def certificate(folder: Path, name: str, *options: str | Path) -> Path:
     return pem
 
 
+def self_signed_by_x509(folder: Path, name: str) -> Path:
+    """Like `certificate`, but with `openssl x509`, which writes version 1 before OpenSSL 3.2."""
+    pem = certificate(folder, name)
+    key, request = pem.with_suffix(".key"), pem.with_suffix(".csr")
+    subprocess.run(["openssl", "req", "-new", "-key", key, "-subj", f"/CN={name}", "-out", request], check=True)
+    subprocess.run(
+        ["openssl", "x509", "-req", "-in", request, "-signkey", key, "-out", pem], check=True, capture_output=True
+    )
+    return pem
+
+
 class Slapd:
     """The end of a `with` block kills the process."""
 
@@ -53,15 +64,17 @@ class Slapd:
     def __exit__(self, *_: object) -> None:
         self.stop()
 
-    def start(self, valid_for: str | None = "IP:127.0.0.1", hidden: str | None = None) -> None:
-        """Starts again. With `valid_for=None`, it has no TLS. Nobody may read the entries below `hidden`."""
+    def start(self, valid_for: str | None = "IP:127.0.0.1", hidden: str | None = None, pem: Path | None = None) -> None:
+        """Starts again, with the certificate `pem`, or else one from its authority. With `valid_for=None`, it has
+        no TLS. `hidden` says what nobody may read, in the syntax of an access rule."""
         self.stop()
         schemas = ("core", "cosine", "nis", "inetorgperson")
         lines = [f"include {UNPACKED}/etc/ldap/schema/{name}.schema" for name in schemas]
-        if valid_for:
+        if valid_for and not pem:
             signed = ["-CA", self.authority, "-CAkey", self.authority.with_suffix(".key")]
             extensions = ["-addext", f"subjectAltName={valid_for}", "-addext", "basicConstraints=CA:FALSE"]
             pem = certificate(self.folder, "server", *signed, *extensions)
+        if pem:
             lines += [f"TLSCertificateFile {pem}", f"TLSCertificateKeyFile {pem.with_suffix('.key')}"]
         lines += [
             f"modulepath {UNPACKED}/usr/lib/ldap",
@@ -77,7 +90,7 @@ class Slapd:
             "dbnosync",
             "overlay ppolicy",
             "access to attrs=userPassword by * auth",
-            *([f'access to dn.children="{hidden}" by * none'] if hidden else []),
+            *([f"access to {hidden} by * none"] if hidden else []),
             f'access to * by dn.exact="{SERVICE}" read by * auth',
         ]
         config = self.folder / "slapd.conf"
@@ -98,6 +111,8 @@ class Slapd:
 
     def change(self, dn: str, kind: str, *lines: str) -> None:
         command = [UNPACKED / "usr/bin/ldapmodify", "-x", "-H", self.url, "-D", MANAGER, "-w", self.password]
+        # Allows setting `pwdChangedTime`.
+        command += ["-e", "relax"]
         ldif = "\n".join([f"dn: {dn}", f"changetype: {kind}", *lines, ""])
         done = subprocess.run(command, input=ldif, env=self.environment, capture_output=True, text=True, check=False)
         if done.returncode != 0:

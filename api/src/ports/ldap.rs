@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use futures_util::future::BoxFuture;
 use plenary_directory::model::{TenantId, UserId};
 
+use super::mapping::{Attributes, Mapping};
+
 /// The issuer in the profiles of LDAP users. It names no server, so that users stay the same when servers are replaced.
 pub const ISSUER: &str = "ldap";
 
@@ -35,10 +37,14 @@ pub struct LdapUser {
     /// It stays the same when the entry is renamed or moved.
     pub id: UserId,
     pub name: Option<String>,
-    pub email: Option<String>,
-    pub user_type: Option<String>,
-    /// Only users with a role may sign in, and this one has none.
-    pub lacks_required_role: bool,
+    /// The user's groups and addresses.
+    pub sent: Attributes,
+    /// The configured roles, with their groups spelled as in `sent`.
+    pub mapping: Mapping,
+    /// The attribute that says whether the user is disabled, if nodes may not read it.
+    pub hidden_status: Option<&'static str>,
+    /// The entry or the server's answer to the password proves that the user is not disabled.
+    pub is_known_active: bool,
     /// The attributes that were read, with the entry's `dn` and its `groups`.
     pub attributes: BTreeMap<String, Vec<String>>,
     /// The groups in the configuration that the server doesn't have.
@@ -69,6 +75,8 @@ pub enum LdapCause {
     /// The entry lacks the attribute that identifies users.
     NoId,
     WrongPassword,
+    /// The password is right, but it has expired or an administrator has reset it.
+    PasswordMustChange,
     Disabled,
     TooManyAttempts,
     NoRole,
@@ -88,6 +96,7 @@ impl LdapCause {
             Self::AmbiguousName => "ambiguous_name",
             Self::NoId => "no_id",
             Self::WrongPassword => "wrong_password",
+            Self::PasswordMustChange => "password_must_change",
             Self::Disabled => "disabled",
             Self::TooManyAttempts => "too_many_attempts",
             Self::NoRole => "no_role",

@@ -7,17 +7,20 @@
 mod connection;
 mod entry;
 mod groups;
+mod refusal;
 pub(crate) mod review;
 mod schema;
 mod settings;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, join_all};
+use plenary_api::auth::Attributes;
 use plenary_api::ports::ldap::{Ldap, LdapCause, LdapError, LdapUser, MayTry};
 use plenary_directory::model::TenantId;
 use reqwest::Url;
@@ -26,11 +29,24 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::config;
 use connection::Connection;
+pub(crate) use entry::ACCOUNT_CONTROL;
 use entry::Entry;
 use groups::Roles;
 
 /// The shortest time that a refusal takes. It hides that the server checks no password for an unknown user.
 const REFUSAL_TIME: Duration = Duration::from_millis(500);
+
+/// How many users an examination looks at. One is too few: it could be the service account, which may read itself.
+const USERS_EXAMINED: i32 = 50;
+
+/// What is wrong with a server at which users can sign in.
+#[derive(Debug, Default)]
+pub(crate) struct Examination {
+    /// The configured groups that it lacks.
+    pub(crate) missing_groups: Vec<String>,
+    /// The attribute that says whether a user is disabled, if the service account may not read it.
+    pub(crate) hidden_status: Option<&'static str>,
+}
 
 /// The configured servers. Each sign-in has a connection of its own.
 pub(crate) struct LdapServers {
@@ -69,13 +85,18 @@ impl LdapServers {
         Err(LdapError::new(cause, errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")))
     }
 
-    /// Checks all that a sign-in needs from one server, and returns the configured groups that it lacks.
-    pub(crate) async fn examine(&self, url: &Url) -> Result<Vec<String>, LdapError> {
+    /// Checks all that a sign-in and the review need from one server.
+    pub(crate) async fn examine(&self, url: &Url) -> Result<Examination, LdapError> {
         let connection = Connection::open(self, url).await?;
-        connection.check_users_are_visible().await?;
+        let users = connection.some_users(USERS_EXAMINED).await?;
+        let mut checks = Vec::new();
+        for user in &users {
+            checks.push(connection.hidden_status(user));
+        }
+        let hidden_status = join_all(checks).await.into_iter().flatten().next();
         let roles = Roles::read(&connection).await?;
         connection.close().await;
-        Ok(roles.missing)
+        Ok(Examination { missing_groups: roles.missing, hidden_status })
     }
 
     async fn sign_in(&self, name: &str, password: &str, may_try: MayTry<'_>) -> Result<LdapUser, LdapError> {
@@ -137,25 +158,32 @@ async fn verify(
     connection.check_password(&entry.dn, password).await.map_err(about_user)?;
     let roles = Roles::read(connection).await?;
     let groups = groups::of_user(connection, &entry).await?;
-    let user_type = roles.user_type(&groups);
+    let addresses = entry.texts(&config.attributes.email).into_iter().filter(|_| config.trust_emails).collect();
+    let sent = Attributes { roles: BTreeSet::new(), groups: groups::comparable(&groups), addresses };
+    let hidden_status = connection.hidden_status(&entry).await;
     let text = |attribute: &str| entry.texts(attribute).into_iter().next();
     let mut attributes = schema.shown(&entry);
     attributes.insert("groups".to_owned(), groups.into_iter().collect());
     Ok(LdapUser {
         id,
         name: text(&config.attributes.name).or_else(|| text("cn")).or_else(|| Some(name.to_owned())),
-        email: text(&config.attributes.email),
-        lacks_required_role: config.require_role && user_type.is_none(),
-        user_type,
+        sent,
+        mapping: roles.mapping,
+        hidden_status,
+        // Active Directory refuses the bind of a disabled user. OpenLDAP does so only under a policy with `pwdLockout`.
+        is_known_active: hidden_status.is_none() || schema.is_active_directory,
         attributes,
         missing_groups: roles.missing,
     })
 }
 
-/// Finds the only entry that goes by a name.
+/// Finds the one entry that a name stands for. The password is never tried at several.
 async fn find(connection: &Connection<'_>, typed: &str) -> Result<Entry, LdapError> {
     for name in schema::names(typed, &connection.config.base) {
         let mut entries = connection.users(&connection.schema.named(&name)).await?;
+        if entries.len() > 1 {
+            entries = best_matches(connection, &name).await?;
+        }
         if entries.len() > 1 {
             let detail = "several entries have this name: correct them, or set `auth.ldap.attributes.login`";
             return Err(LdapError::new(LdapCause::AmbiguousName, detail));
@@ -169,4 +197,16 @@ async fn find(connection: &Connection<'_>, typed: &str) -> Result<Entry, LdapErr
         connection.schema.login.join("`, `")
     );
     Err(LdapError::new(LdapCause::UnknownUser, detail))
+}
+
+/// The entries with a name in the first login attribute in which any has it. Active ones come before disabled ones.
+async fn best_matches(connection: &Connection<'_>, name: &str) -> Result<Vec<Entry>, LdapError> {
+    for attribute in &connection.schema.login {
+        let (entries, now) = (connection.users(&schema::equals(attribute, name)).await?, crate::clock::now());
+        if !entries.is_empty() {
+            let (disabled, active): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| entry.is_disabled(now));
+            return Ok(if active.is_empty() { disabled } else { active });
+        }
+    }
+    Ok(Vec::new())
 }

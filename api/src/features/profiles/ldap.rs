@@ -39,14 +39,14 @@ pub(super) async fn sign_in(
     // The attempt was counted as a wrong password. If there is an account, it was one: an LDAP user could otherwise set
     // their own password to each guess in turn.
     if accounts.is_empty() {
-        match &outcome {
-            Ok(_) => password_attempts::refund(&limits, counted),
+        if is_password_right(&outcome) {
+            password_attempts::refund(&limits, counted);
+        } else if outcome.as_ref().is_err_and(|error| error.cause.is_outage()) {
             // A school that keeps trying must not lock out its administrator, who has the same IP address.
-            Err(error) if error.cause.is_outage() => password_attempts::refund(&limits[..ADDRESS_LIMITS], counted),
-            Err(_) => {}
+            password_attempts::refund(&limits[..ADDRESS_LIMITS], counted);
         }
     }
-    let found = outcome.map_err(|error| failure(attempt, &error))?;
+    let found = outcome.map_err(|error| failure(ldap, attempt, &error))?;
     start_session(app, ldap, &found, attempt, site).await
 }
 
@@ -61,14 +61,22 @@ async fn authenticate(app: &App, ldap: &dyn Ldap, attempt: &PasswordAttempt<'_>)
     let limits = |id: &UserId| {
         [(&quotas.account_passwords, format!("{address}\0{id}")), (&quotas.all_account_passwords, format!("\0{id}"))]
     };
-    let mut may_try = |id: &UserId| password_attempts::count(&limits(id), now).is_ok();
-    let found = ldap.authenticate(attempt.email, &attempt.password, &mut may_try).await?;
-    password_attempts::refund(&limits(&found.id), now);
-    Ok(found)
+    let mut tried = None;
+    let mut may_try = |id: &UserId| password_attempts::count(tried.insert(limits(id)).as_slice(), now).is_ok();
+    let outcome = ldap.authenticate(attempt.email, &attempt.password, &mut may_try).await;
+    if let Some(limits) = tried.filter(|_| is_password_right(&outcome)) {
+        password_attempts::refund(&limits, now);
+    }
+    outcome
 }
 
-/// Logs the cause. The response doesn't reveal whether a user exists, nor anything about the servers.
-fn failure(attempt: &PasswordAttempt<'_>, error: &LdapError) -> Problem {
+/// A password that must be changed is no guess: a whole class may have been given the same first password.
+fn is_password_right(outcome: &Result<LdapUser, LdapError>) -> bool {
+    outcome.as_ref().err().is_none_or(|error| error.cause == LdapCause::PasswordMustChange)
+}
+
+/// Logs the cause. Without the right password, the response reveals nothing about the user or the servers.
+fn failure(ldap: &dyn Ldap, attempt: &PasswordAttempt<'_>, error: &LdapError) -> Problem {
     let cause = error.cause.code();
     if error.cause.is_outage() {
         tracing::warn!(cause, %error, "an LDAP sign-in failed");
@@ -79,6 +87,11 @@ fn failure(attempt: &PasswordAttempt<'_>, error: &LdapError) -> Problem {
     tracing::info!(cause, %error, "an LDAP sign-in failed");
     if error.cause == LdapCause::NoRole {
         return Problem::new(Code::AccessDenied, "you are in no group that may sign in here: ask your administrator");
+    }
+    if error.cause == LdapCause::PasswordMustChange {
+        let label = ldap.label();
+        let message = format!("your password is right, but must be changed first: change it at {label}, then sign in");
+        return Problem::new(Code::PasswordChangeRequired, message);
     }
     attempt.error()
 }
@@ -93,7 +106,7 @@ async fn start_session(
     let state = app.directory().read_linearizable().await?;
     let user = user_of(app, &state, ldap, found, &mut Report::default()).map_err(|error| {
         if let SignInError::Ldap(error) = &error {
-            return failure(attempt, error);
+            return failure(ldap, attempt, error);
         }
         tracing::info!(cause = error.cause(), %error, "an LDAP sign-in failed");
         problem(&error)
@@ -116,12 +129,17 @@ fn user_of(
     found: &LdapUser,
     report: &mut Report,
 ) -> Result<User, SignInError> {
-    let LdapUser { id, name, email, user_type, lacks_required_role, .. } = found.clone();
-    if lacks_required_role {
+    let user = User { name: found.name.clone(), ..User::new(found.id.clone(), ldap.tenant().clone()) };
+    let Ok(mapped) = found.mapping.apply(user, found.sent.clone()) else {
         let detail = "the user is in no group of `admins` or `roles`, and `require_role` is set: add them to one";
         return Err(SignInError::Ldap(LdapError::new(LdapCause::NoRole, detail)));
+    };
+    let user = admit(app, state, ISSUER, mapped, report)?;
+    if !found.is_known_active && state.is_disabled(&user.tenant, &user.id) {
+        let detail = "the user was disabled, and the server hides whether they still are: run `plenary doctor`";
+        return Err(SignInError::Ldap(LdapError::new(LdapCause::Disabled, detail)));
     }
-    admit(app, state, ISSUER, User { id, tenant: ldap.tenant().clone(), name, email, user_type, picture: None }, report)
+    Ok(user)
 }
 
 /// Stores what has changed at the server. The periodic check compares with the stored role, so a failure here must fail
@@ -135,7 +153,8 @@ async fn catch_up(app: &App, state: &State, user: &User) -> Result<(), Problem> 
     }
     store_new_role(app, state, user).await?;
     let seen_at = known.map_or_else(Timestamp::default, |known| known.seen_at);
-    let person = Person { tenant, id, name: name.unwrap_or_default(), email, user_type, image: None, seen_at };
+    let (name, other_emails) = (name.unwrap_or_default(), user.stored_other_emails(state));
+    let person = Person { tenant, id, name, email, other_emails, user_type, image: None, seen_at };
     if known != Some(&person) {
         app.directory().propose(None, Command::UpdatePerson(Arc::new(person))).await?;
     }
@@ -159,9 +178,12 @@ pub(super) async fn test(
     let limits = attempt.limits(&app);
     let counted = password_attempts::count(&limits, app.services.clock.now()).map_err(Problem::rate_limited)?;
     let mut report = Report::default();
-    let outcome = match authenticate(&app, ldap, &attempt).await {
+    let outcome = authenticate(&app, ldap, &attempt).await;
+    if is_password_right(&outcome) {
+        password_attempts::refund(&limits, counted);
+    }
+    let outcome = match outcome {
         Ok(found) => {
-            password_attempts::refund(&limits, counted);
             explain(&found, &mut report);
             let state = app.directory().read_linearizable().await?;
             user_of(&app, &state, ldap, &found, &mut report)
@@ -173,15 +195,22 @@ pub(super) async fn test(
 
 fn explain(found: &LdapUser, report: &mut Report) {
     report.received.push(Received::of_attributes("ldap", &found.attributes));
-    if found.email.is_none() {
-        let message = "the entry has no address, so invitations don't reach the user: add one, or set \
-            `auth.ldap.attributes.email`";
+    if found.sent.addresses.is_empty() {
+        let message = "the user has no address, so invitations don't reach them: add one, or check `attributes.email` \
+            and `trust_emails` in `auth.ldap`";
         report.warn("email_missing", message);
     }
     for group in &found.missing_groups {
         report.warn("group_missing", format!("there is no group `{group}` in `group_base`: correct it in `auth.ldap`"));
     }
-    if found.user_type.is_none() {
+    if let Some(attribute) = found.hidden_status {
+        let message = format!(
+            "`bind_dn` may not read `{attribute}`, so users who are disabled keep their sessions: `plenary doctor` \
+             names the permission"
+        );
+        report.warn("status_unknown", message);
+    }
+    if found.mapping.listed_type(|group| found.sent.groups.contains(group)).is_none() {
         report.inform("roles_missing", "the user is in no group of `admins` or `roles`, so they have no user type");
     }
 }

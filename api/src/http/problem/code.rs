@@ -43,6 +43,8 @@ codes! {
     TokenExpired = UNAUTHORIZED, "TOKEN_EXPIRED", "The token has expired";
     /// The email address or the password is wrong.
     InvalidCredentials = UNAUTHORIZED, "INVALID_CREDENTIALS", "The email address or the password is wrong";
+    /// The password is correct, but the LDAP server demands that it is changed.
+    PasswordChangeRequired = UNAUTHORIZED, "PASSWORD_CHANGE_REQUIRED", "The password must be changed";
     /// An administrator has disabled the user.
     AccountDisabled = UNAUTHORIZED, "ACCOUNT_DISABLED", "The account is disabled";
     /// A single sign-on at an identity provider has failed.

@@ -1,11 +1,12 @@
 //! Signing in with the password of an LDAP user. `tests/providers/ldap.py` does so at a real server.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use plenary_api::auth::{Attributes, Mapping};
 use plenary_api::ports::ldap::{ISSUER, Ldap, LdapCause, LdapError, LdapUser, MayTry};
 use plenary_api::settings::{Limits, Settings};
 use plenary_directory::directory::Directory;
@@ -18,6 +19,7 @@ use crate::support::{Answer, World};
 
 const ID: &str = "ldap-7";
 const AT_SERVER: &str = "at the server";
+const FIRST_PASSWORD: &str = "to be changed";
 const HOST: &str = "dc1.school.example";
 
 /// A server with one user, who goes by every name that contains `ada`.
@@ -25,6 +27,7 @@ struct Server {
     tenant: TenantId,
     user_type: Mutex<Option<String>>,
     is_down: Mutex<bool>,
+    hides_status: Mutex<bool>,
     requests: Mutex<u32>,
 }
 
@@ -38,15 +41,20 @@ impl Server {
             return Err(LdapCause::UnknownUser);
         } else if !may_try(&id) {
             return Err(LdapCause::TooManyAttempts);
+        } else if password == FIRST_PASSWORD {
+            return Err(LdapCause::PasswordMustChange);
         } else if password != AT_SERVER {
             return Err(LdapCause::WrongPassword);
         }
+        let roles = self.user_type.lock().iter().map(|user_type| ("cn=group".to_owned(), user_type.clone())).collect();
+        let hides_status = *self.hides_status.lock();
         Ok(LdapUser {
             id,
             name: Some("Ada Lovelace".to_owned()),
-            email: None,
-            user_type: self.user_type.lock().clone(),
-            lacks_required_role: false,
+            sent: Attributes { groups: BTreeSet::from(["cn=group".to_owned()]), ..Attributes::default() },
+            mapping: Mapping { roles, ..Mapping::default() },
+            hidden_status: hides_status.then_some("pwdAccountLockedTime"),
+            is_known_active: !hides_status,
             attributes: BTreeMap::from([("uid".to_owned(), vec!["ada".to_owned()])]),
             missing_groups: Vec::new(),
         })
@@ -76,7 +84,8 @@ impl Ldap for Server {
 
 fn scene(limits: Limits) -> (World, Arc<Server>) {
     let (tenant, user_type) = ("campus_123".parse().unwrap(), Mutex::new(Some("admin".to_owned())));
-    let server = Arc::new(Server { tenant, user_type, is_down: Mutex::default(), requests: Mutex::default() });
+    let (is_down, hides_status, requests) = Default::default();
+    let server = Arc::new(Server { tenant, user_type, is_down, hides_status, requests });
     (World::with(Settings { ldap: Some(Arc::clone(&server) as _), limits, ..World::new().settings }), server)
 }
 
@@ -92,6 +101,14 @@ async fn session(world: &World) -> String {
 /// `null` if the token is refused.
 async fn me(world: &World, token: &str) -> Value {
     world.ask("GET", "/api/me", Some(token), None).await.json()["data"].clone()
+}
+
+/// Does what the periodic check does.
+async fn disable_at_server(world: &World) {
+    let (tenant, user): (TenantId, UserId) = ("campus_123".parse().unwrap(), ID.parse().unwrap());
+    let author = Arc::new(Author::provider(tenant.clone()));
+    let command = Command::Account(AccountCommand::DisableByProvider { tenant, user });
+    world.directory.propose_for(Some(author), None, command).await.unwrap();
 }
 
 #[tokio::test]
@@ -114,12 +131,7 @@ async fn a_refusal_reveals_nothing_and_a_new_role_ends_earlier_sessions() {
 async fn the_server_can_enable_only_those_whom_it_has_disabled() {
     let (world, _) = scene(Limits::NONE);
     let admin = world.token_with("root", "campus_123", Some("admin"));
-    let disable = async || {
-        let (tenant, user): (TenantId, UserId) = ("campus_123".parse().unwrap(), ID.parse().unwrap());
-        let author = Arc::new(Author::provider(tenant.clone()));
-        let command = Command::Account(AccountCommand::DisableByProvider { tenant, user });
-        world.directory.propose_for(Some(author), None, command).await.unwrap();
-    };
+    let disable = async || disable_at_server(&world).await;
     let before = session(&world).await;
     disable().await;
     let after = session(&world).await;
@@ -133,6 +145,30 @@ async fn the_server_can_enable_only_those_whom_it_has_disabled() {
     disable().await;
     let refused = login(&world, "ada", AT_SERVER).await;
     assert!(!refused.status.is_success() && refused.text.contains("disabled"), "{}", refused.text);
+}
+
+#[tokio::test]
+async fn an_unknown_status_admits_active_users_but_enables_nobody() {
+    let (world, server) = scene(Limits::NONE);
+    *server.hides_status.lock() = true;
+    let (admin, body) = (session(&world).await, json!({"username": "ada", "password": AT_SERVER}));
+    let test = world.ask("POST", "/api/auth/ldap/test", Some(&admin), Some(&body)).await;
+    assert!(test.text.contains("status_unknown") && test.text.contains("pwdAccountLockedTime"), "{}", test.text);
+    disable_at_server(&world).await;
+    assert_eq!(login(&world, "ada", AT_SERVER).await.code(), "INVALID_CREDENTIALS");
+    *server.hides_status.lock() = false;
+    assert_eq!(login(&world, "ada", AT_SERVER).await.status, StatusCode::OK);
+}
+
+#[tokio::test]
+async fn a_password_that_must_be_changed_is_not_treated_as_a_wrong_one() {
+    let (world, _) = scene(Limits { passwords: 2, account_passwords: 2, ..Limits::NONE });
+    for _ in 0..30 {
+        let answer = login(&world, "ada", FIRST_PASSWORD).await;
+        assert_eq!(answer.code(), "PASSWORD_CHANGE_REQUIRED");
+        assert!(answer.status == StatusCode::UNAUTHORIZED && answer.text.contains("at School"), "{}", answer.text);
+    }
+    assert_eq!(login(&world, "ada", "guess").await.code(), "INVALID_CREDENTIALS");
 }
 
 #[tokio::test]

@@ -6,8 +6,11 @@ use ldap3::SearchEntry;
 use plenary_directory::model::Timestamp;
 
 /// The attributes that [`Entry::is_disabled`] reads. Servers ignore those that they don't know.
-pub(super) const STATUS_ATTRIBUTES: [&str; 4] =
-    ["userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock"];
+pub(super) const STATUS_ATTRIBUTES: [&str; 4] = [ACCOUNT_CONTROL, "accountExpires", LOCKED_TIME, "nsAccountLock"];
+
+/// Where Active Directory and OpenLDAP record that an account is disabled.
+pub(crate) const ACCOUNT_CONTROL: &str = "userAccountControl";
+pub(super) const LOCKED_TIME: &str = "pwdAccountLockedTime";
 
 /// The bit `ACCOUNTDISABLE` of Active Directory's `userAccountControl`.
 const ACCOUNT_DISABLED: i64 = 2;
@@ -17,7 +20,7 @@ const STEPS_PER_MILLISECOND: i64 = 10_000;
 const MILLISECONDS_BEFORE_1970: i64 = 11_644_473_600_000;
 
 /// The `pwdAccountLockedTime` with which an administrator locks an account in OpenLDAP.
-const LOCKED_PERMANENTLY: &str = "000001010000Z";
+pub(super) const LOCKED_PERMANENTLY: &str = "000001010000Z";
 
 #[derive(Debug)]
 pub(super) struct Entry {
@@ -52,9 +55,9 @@ impl Entry {
     /// A lockout after wrong passwords doesn't count, or anybody could end the user's calls by guessing.
     pub(super) fn is_disabled(&self, now: Timestamp) -> bool {
         let is_past = |steps: i64| steps > 0 && steps / STEPS_PER_MILLISECOND - MILLISECONDS_BEFORE_1970 < now.millis();
-        self.number("userAccountControl").is_some_and(|flags| flags & ACCOUNT_DISABLED != 0)
+        self.number(ACCOUNT_CONTROL).is_some_and(|flags| flags & ACCOUNT_DISABLED != 0)
             || self.number("accountExpires").is_some_and(is_past)
-            || self.texts("pwdAccountLockedTime").iter().any(|time| time == LOCKED_PERMANENTLY)
+            || self.texts(LOCKED_TIME).iter().any(|time| time == LOCKED_PERMANENTLY)
             || self.texts("nsAccountLock").iter().any(|lock| lock.eq_ignore_ascii_case("true"))
     }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use plenary_api::auth::Mapping;
 use plenary_api::ports::ldap::LdapError;
 
 use super::connection::Connection;
@@ -13,8 +14,8 @@ const GROUPS_PER_SEARCH: usize = 50;
 
 /// The configured roles, as one server knows their groups.
 pub(super) struct Roles {
-    /// Each group as the server spells it, with its user type.
-    found: Vec<(String, String)>,
+    /// Its `roles` have all groups that exist, those of administrators first, in the form of [`comparable`].
+    pub(super) mapping: Mapping,
     /// The groups that don't exist, or that no search for groups would find.
     pub(super) missing: Vec<String>,
 }
@@ -29,13 +30,19 @@ impl Roles {
                 None => missing.push(group.to_owned()),
             }
         }
-        Ok(Self { found, missing })
+        let mapping = Mapping { admins: Vec::new(), roles: found, requires_role: connection.config.require_role };
+        Ok(Self { mapping, missing })
     }
 
     pub(super) fn user_type(&self, groups: &BTreeSet<String>) -> Option<String> {
-        let groups: BTreeSet<String> = groups.iter().map(|dn| dn.to_lowercase()).collect();
-        self.found.iter().find(|(group, _)| groups.contains(group)).map(|(_, user_type)| user_type.clone())
+        let groups = comparable(groups);
+        self.mapping.listed_type(|group| groups.contains(group)).map(str::to_owned)
     }
+}
+
+/// Distinguished names ignore case.
+pub(super) fn comparable(groups: &BTreeSet<String>) -> BTreeSet<String> {
+    groups.iter().map(|dn| dn.to_lowercase()).collect()
 }
 
 /// All groups that a user is in, directly or through other groups. Empty if no roles are configured.

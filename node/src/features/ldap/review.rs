@@ -2,6 +2,8 @@
 //! sessions of those whose role has changed. The leader does this, and keeps nothing that its successor would need.
 //!
 //! **Invariant:** only a complete answer of the server changes a user. An outage changes nobody.
+//!
+//! **Invariant:** nobody is enabled while the server hides whether they are disabled.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -72,12 +74,13 @@ async fn review(servers: &LdapServers, directory: &dyn Directory, clock: &Clock)
         return Ok(());
     }
     let connection = servers.connect().await?;
-    connection.check_users_are_visible().await?;
+    connection.some_users(1).await?;
     let roles = Roles::read(&connection).await?;
     if !roles.missing.is_empty() {
         let groups = roles.missing.join("; ");
         tracing::warn!(groups, "groups in `auth.ldap` don't exist, so roles change only when users sign in");
     }
+    let mut unknown = Vec::new();
     for some in users.chunks(USERS_PER_SEARCH) {
         let state = directory.read_local();
         let ids: Vec<&UserId> = some.iter().map(|(_, id)| id).collect();
@@ -95,10 +98,22 @@ async fn review(servers: &LdapServers, directory: &dyn Directory, clock: &Clock)
             lookups.push(look_up(&connection, checks_role.then_some(&roles), active.get(user)));
         }
         for ((tenant, user), standing) in some.iter().zip(join_all(lookups).await) {
-            if let Some(command) = change(&state, tenant, user, standing, servers.config.require_role) {
+            let command = change(&state, tenant, user, standing, servers.config.require_role);
+            let enables = matches!(command, Some(AccountCommand::EnableByProvider { .. }));
+            // Other servers need a request for each user, so they are asked only when it matters.
+            let hidden = match active.get(user).filter(|_| enables || connection.schema.is_active_directory) {
+                Some(entry) => connection.hidden_status(entry).await,
+                None => None,
+            };
+            unknown.extend(hidden);
+            if let Some(command) = command.filter(|_| !enables || hidden.is_none()) {
                 carry_out(directory, tenant, user, command).await;
             }
         }
+    }
+    if let Some(&attribute) = unknown.first() {
+        let users = unknown.len();
+        tracing::warn!(attribute, users, "the LDAP server hides whether users are disabled; run `plenary doctor`");
     }
     connection.close().await;
     Ok(())

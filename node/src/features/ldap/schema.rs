@@ -22,7 +22,7 @@ pub(super) struct Schema {
     described_by: Vec<String>,
     /// The conditions that make an entry a user.
     conditions: String,
-    is_active_directory: bool,
+    pub(super) is_active_directory: bool,
 }
 
 impl Schema {
@@ -44,7 +44,7 @@ impl Schema {
 
     /// The attributes to request of a user.
     pub(super) fn attributes(&self) -> Vec<String> {
-        let for_groups = if self.is_active_directory { vec!["objectSid", "primaryGroupID"] } else { vec!["uid"] };
+        let for_groups = if self.is_active_directory { ["objectSid", "primaryGroupID"] } else { ["uid", "gidNumber"] };
         let fixed = STATUS_ATTRIBUTES.into_iter().chain(for_groups).map(str::to_owned);
         let mut all: Vec<String> = self.login.iter().chain(&self.described_by).chain([&self.id]).cloned().collect();
         all.extend(fixed);
@@ -94,6 +94,9 @@ impl Schema {
         if !self.is_active_directory {
             // The members of a `posixGroup` (RFC 2307).
             all.extend(user.texts("uid").iter().map(|uid| equals("memberUid", uid)));
+            // The primary group doesn't list its members. Users have a `gidNumber` too, hence the class.
+            let primary = |gid: &String| format!("(&(objectClass=posixGroup){})", equals("gidNumber", gid));
+            all.extend(user.texts("gidNumber").iter().map(primary));
         }
         any(all.into_iter())
     }
@@ -105,7 +108,7 @@ impl Schema {
     }
 }
 
-fn equals(attribute: &str, value: &str) -> String {
+pub(super) fn equals(attribute: &str, value: &str) -> String {
     format!("({attribute}={})", ldap_escape(value))
 }
 

@@ -2,7 +2,8 @@
 
 use std::collections::HashMap;
 
-use ldap3::SearchEntry;
+use ldap3::controls::{Control, RawControl};
+use ldap3::{LdapResult, SearchEntry};
 use plenary_directory::model::Timestamp;
 
 use super::schema::{self, Schema};
@@ -43,6 +44,52 @@ fn values_in_filters_are_escaped() {
     let groups = schema.groups_of_user(&entry("uid", b"a*"));
     assert!(groups.contains(r"(member=cn=Ada \28staff\29,dc=example)") && groups.contains(r"(memberUid=a\2a)"));
     assert!(ldap3::parse_filter(schema.users(&groups)).is_ok());
+}
+
+#[test]
+fn a_posix_account_is_in_its_primary_group() {
+    let (user, primary) = (entry("gidNumber", b"500*"), r"(&(objectClass=posixGroup)(gidNumber=500\2a))");
+    assert!(Schema::new(&settings(), false).groups_of_user(&user).contains(primary));
+    assert!(!Schema::new(&settings(), true).groups_of_user(&user).contains("gidNumber"));
+}
+
+fn bind(rc: u32, text: String, policy: Option<&[u8]>) -> Option<LdapCause> {
+    let control = |value: &[u8]| Control(None, RawControl { val: Some(value.to_vec()), ..refusal::policy_request() });
+    let ctrls = policy.map(control).into_iter().collect();
+    refusal::of_bind(&LdapResult { rc, matched: String::new(), text, refs: Vec::new(), ctrls }).map(|error| error.cause)
+}
+
+#[test]
+fn active_directory_says_why_it_refuses_a_bind() {
+    let table = [
+        ("52e", LdapCause::WrongPassword),
+        ("775", LdapCause::WrongPassword),
+        ("532", LdapCause::PasswordMustChange),
+        ("773", LdapCause::PasswordMustChange),
+        ("533", LdapCause::Disabled),
+        ("701", LdapCause::Disabled),
+    ];
+    for (data, cause) in table {
+        let text =
+            format!("80090308: LdapErr: DSID-0C090447, comment: AcceptSecurityContext error, data {data}, v4563");
+        assert_eq!(bind(49, text, None), Some(cause), "{data}");
+    }
+}
+
+#[test]
+fn a_password_policy_can_demand_a_change_even_after_a_successful_bind() {
+    let table: [(&str, u32, &[u8], Option<LdapCause>); 7] = [
+        ("nothing to report", 0, &[0x30, 0], None),
+        ("two grace logins left", 0, &[0x30, 5, 0xa0, 3, 0x81, 1, 2], None),
+        ("reset", 0, &[0x30, 3, 0x81, 1, 2], Some(LdapCause::PasswordMustChange)),
+        ("reset, expires soon", 0, &[0x30, 8, 0xa0, 3, 0x80, 1, 9, 0x81, 1, 2], Some(LdapCause::PasswordMustChange)),
+        ("expired", 49, &[0x30, 3, 0x81, 1, 0], Some(LdapCause::PasswordMustChange)),
+        ("locked", 49, &[0x30, 3, 0x81, 1, 1], Some(LdapCause::WrongPassword)),
+        ("truncated", 49, &[0x30, 3, 0x81], Some(LdapCause::WrongPassword)),
+    ];
+    for (what, rc, policy, cause) in table {
+        assert_eq!(bind(rc, String::new(), Some(policy)), cause, "{what}");
+    }
 }
 
 #[test]

@@ -22,6 +22,17 @@ it('signs in with a name that is no email address', async () => {
   await showsAlert('Wrong username or password');
 });
 
+it('says that a correct password must be changed', async () => {
+  signedIn();
+  render(Login, { invitation: undefined });
+  await screen.findByLabelText('Username or email');
+  server.refuse('POST /api/auth/login', 401, { code: 'PASSWORD_CHANGE_REQUIRED' });
+  await fill({ email: 'ada', password: 'first password' });
+  await click('submit');
+  await server.received('POST /api/auth/login');
+  await showsAlert('Your password is correct, but you must change it');
+});
+
 it('says where a password of the directory is reset', async () => {
   render(Reset);
   await screen.findByText(/North School, reset your password there/u);
