@@ -89,7 +89,12 @@
   /** The frame that a video shows. Undefined in Firefox and Safari, which don't expose its timestamp. */
   function currentFrame(element: HTMLVideoElement): FrameWithMetadata | undefined {
     if (!('VideoFrame' in window) || !('metadata' in VideoFrame.prototype)) return undefined;
-    return new VideoFrame(element) as FrameWithMetadata;
+    try {
+      return new VideoFrame(element) as FrameWithMetadata;
+    } catch {
+      // A video can report data and have no frame.
+      return undefined;
+    }
   }
 
   $effect(() => {
