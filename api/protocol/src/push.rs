@@ -153,6 +153,12 @@ pub enum Push {
         /// `true` if the source was muted, `false` if the participant is asked to unmute it.
         muted: bool,
     },
+    /// A host muted everyone. A source that is on also gets `mute`. This push is for one that is muted only for the moment,
+    /// as during a telephone call: it must not come back on.
+    MuteAll {
+        /// The source.
+        source: SourceName,
+    },
     /// A new room token, sent because tokens expire after ten minutes. A client that loses its connection can join
     /// again with it as the same participant.
     Token {

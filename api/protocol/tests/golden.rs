@@ -255,6 +255,8 @@ fn replies() {
 #[test]
 fn pushes() {
     push(Push::Queued { ahead: 120 }, &json!({"v": 1, "seq": 3, "type": "queued", "ahead": 120}));
+    let mute_all = json!({"v": 1, "seq": 3, "type": "mute_all", "source": "microphone"});
+    push(Push::MuteAll { source: SourceName::Microphone }, &mute_all);
     push(Push::Busy { busy: true }, &json!({"v": 1, "seq": 3, "type": "busy", "busy": true}));
     push(
         Push::Roster {

@@ -180,7 +180,7 @@ async fn a_message_to_the_waiting_room_has_the_name_of_its_host() {
     let token = |name: Option<&str>| {
         let (name, email) = (name.map(str::to_owned), name.map(|name| format!("{name}@example.org")));
         let (id, tenant) = ("u17".parse().unwrap(), "campus_123".parse().unwrap());
-        let user = User { id, tenant, name, email, user_type: None, picture: None };
+        let user = User { name, email, ..User::new(id, tenant) };
         world.tokens.issue_user(&user, Clock::system().now(), Duration::from_mins(5)).unwrap()
     };
     let meeting = world.meeting(&token(None), &json!({"meeting_name": "M"})).await;
@@ -223,4 +223,16 @@ async fn nobody_is_told_to_wait_once_a_host_has_admitted_them() {
         frame["re"] == join
     });
     assert_eq!(joined.await["type"], "joined");
+}
+
+#[tokio::test]
+async fn muting_everyone_also_reaches_those_who_are_muted_for_the_moment() {
+    let open = LiveServer::new().await;
+    let (meeting, host) = open.world.live().await;
+    let (mut bob, _) = open.joined(&meeting, "bob").await;
+    bob.ask(json!({"type": "publish", "tracks": [{"source": "microphone", "muted": true}]})).await;
+    let path = format!("/api/meeting/{meeting}/participants/mute");
+    let answer = open.world.ask("POST", &path, Some(&host), Some(&json!({}))).await;
+    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text);
+    assert_eq!(bob.push("mute_all").await["source"], "microphone");
 }

@@ -85,6 +85,12 @@ impl Session {
                         pushes.push(Push::Mute { source: source_name(*source), muted: *muted });
                     }
                 }
+                EventKind::AllMuted { source, host, .. } => {
+                    let me = self.identity().map(|(_, me, _)| me);
+                    if host.is_none_or(|(host, room)| room == self.room && Some(host) != me) {
+                        pushes.push(Push::MuteAll { source: source_name(*source) });
+                    }
+                }
                 EventKind::Reacted { room, reactions, .. } => {
                     if *room == self.room {
                         pushes.push(reactions_of(reactions));

@@ -94,6 +94,13 @@ pub enum EventKind {
         /// True if muted, false if asked to unmute.
         muted: bool,
     },
+    /// A host muted everyone. Unlike `MuteRequested`, it also reaches those whose source is muted only for the moment.
+    AllMuted {
+        meeting: MeetingId,
+        source: Source,
+        /// The host, and the room to which the request is limited.
+        host: Option<(ParticipantId, Option<RoomId>)>,
+    },
     /// Participants sent reactions.
     Reacted {
         meeting: MeetingId,
@@ -186,6 +193,7 @@ impl EventKind {
             | Self::MessageReactionsChanged { meeting, .. }
             | Self::WaitingChanged { meeting }
             | Self::MuteRequested { meeting, .. }
+            | Self::AllMuted { meeting, .. }
             | Self::Reacted { meeting, .. }
             | Self::PollChanged { meeting, .. }
             | Self::QuestionChanged { meeting, .. }
@@ -225,6 +233,7 @@ enum_layout!(EventKind {
     22 since 2: CaptionsChanged { meeting },
     23 since 2: NewObjectDeleted { meeting, file, object },
     24 since 2: ListChanged { meeting, list },
+    25 since 5: AllMuted { meeting, source, host },
     360 since 4: StreamChanged { meeting },
 });
 enum_layout!(MeetingList { 0 since 2: Whiteboards, 1 since 2: BreakoutRooms, 2 since 2: Consents });

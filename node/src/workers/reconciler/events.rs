@@ -34,6 +34,7 @@ pub(super) const fn affects_view(event: &EventKind) -> bool {
         | EventKind::MessageReactionsChanged { .. }
         | EventKind::WaitingChanged { .. }
         | EventKind::MuteRequested { .. }
+        | EventKind::AllMuted { .. }
         | EventKind::Reacted { .. }
         | EventKind::PollChanged { .. }
         | EventKind::QuestionChanged { .. }

@@ -143,7 +143,8 @@ impl EventView {
             {
                 return None;
             }
-            EventKind::MessageReactionsChanged { readers: Some(_), .. } => return None,
+            // Each person whom a host has muted has an event of their own.
+            EventKind::MessageReactionsChanged { readers: Some(_), .. } | EventKind::AllMuted { .. } => return None,
             EventKind::MeetingChanged { meeting, status, .. } => {
                 details.status = Some(status.map(meeting_state));
                 (if status.is_some() { EventType::MeetingChanged } else { EventType::MeetingDeleted }, meeting)

@@ -178,6 +178,9 @@ impl State {
                 self.emit(EventKind::MuteRequested { meeting, participant: id, source, muted });
             }
         }
+        if muted && whom.is_none() && self.cluster_version() >= 5 {
+            self.emit(EventKind::AllMuted { meeting, source, host: except.zip(room) });
+        }
         ids.truncate(LISTED_PARTICIPANTS_MAX);
         Ok(Applied::Participants(ids))
     }
