@@ -2,6 +2,7 @@
 
 pub mod encoders;
 pub mod ldap;
+pub(crate) mod mapping;
 pub mod media;
 pub mod peers;
 pub mod relays;

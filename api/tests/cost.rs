@@ -70,6 +70,7 @@ async fn searching_users_does_not_compare_each_with_all_invitations() {
             name: format!("Zoë {number}"),
             email: Some(format!("zoë.{number}@example.org")),
             user_type: None,
+            other_emails: Vec::new(),
             image: None,
             seen_at: Timestamp::default(),
         };

@@ -297,6 +297,7 @@ impl World {
             name: Some(user.to_owned()),
             email: Some(format!("{user}@example.org")),
             user_type: user_type.map(str::to_owned),
+            other_emails: Vec::new(),
             picture: Some(format!("https://example.org/{user}.jpg")),
         };
         let lifetime = Duration::from_mins(5);

@@ -39,6 +39,7 @@ pub use sections::media::{Media, Turn};
 pub use sections::memory::Memory;
 pub use sections::network::{CONTROL_PORT, Control, DEFAULT_HTTP_PORT, Http, Link, origin};
 pub use sections::quotas::Quotas;
+pub(crate) use sections::roles::mapping;
 pub use sections::saml::Saml;
 pub use sections::storage::Storage;
 pub(crate) use sections::tls::dns_name;

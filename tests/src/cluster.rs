@@ -389,6 +389,7 @@ impl Cluster {
             name: Some(name.to_owned()),
             email: Some(format!("{user}@example.org")),
             user_type: Some(user_type.to_owned()),
+            other_emails: Vec::new(),
             picture: Some(format!("https://example.org/{user}.jpg")),
         };
         self.token_for(&user)

@@ -144,6 +144,7 @@ impl Fixture {
                     name: Some("John Roe".to_owned()),
                     email: None,
                     user_type: Some("student".to_owned()),
+                    other_emails: Vec::new(),
                     picture: None,
                 };
                 for token in [named, self.cluster.token_for(&minimal)?] {

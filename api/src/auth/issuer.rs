@@ -8,6 +8,7 @@ use plenary_directory::clock::Clock;
 use plenary_directory::model::{TenantId, Timestamp};
 
 use super::claims::{self, Claims, fault};
+use super::mapping::{Mapped, Mapping};
 use super::published_keys::PublishedKeys;
 use super::token::TokenError;
 use super::user::User;
@@ -107,10 +108,10 @@ impl Issuer {
         Self { users: UserRules { emails, distrusts_emails: !trusted, ..self.users }, ..self }
     }
 
-    /// Sets the user types, roles or groups that make a user an administrator.
+    /// Sets the user types that roles or groups give.
     #[must_use]
-    pub fn with_admins(self, admins: Vec<String>) -> Self {
-        Self { users: UserRules { admins, ..self.users }, ..self }
+    pub fn with_mapping(self, mapping: Mapping) -> Self {
+        Self { users: UserRules { mapping, ..self.users }, ..self }
     }
 
     /// Refuses user ids like those that this cluster creates, so that the issuer's users can't act as its accounts.
@@ -153,25 +154,25 @@ impl Issuer {
     }
 
     fn verify(&self, token: &str) -> Result<User, TokenError> {
-        self.verify_with_claims(token).map(|(user, _)| user)
+        self.verify_with_claims(token).map(|(mapped, _)| mapped.user)
     }
 
-    pub(super) fn verify_with_claims(&self, token: &str) -> Result<(User, Claims), TokenError> {
+    pub(super) fn verify_with_claims(&self, token: &str) -> Result<(Mapped, Claims), TokenError> {
         let claims = self.signed_claims(token)?;
         check_times(&claims, self.now())?;
         // It has the same signature, issuer, audience and subject as a user's token.
         if is_logout(&claims) {
             return Err(fault("events", "makes it a logout token, which gives no access"));
         }
-        let user = self.users.user(Sources::only(&claims))?;
-        if user.email.is_none()
+        let mapped = self.users.user(Sources::only(&claims))?;
+        if mapped.user.email.is_none()
             && !self.warning.is_completed()
             && let Some(detail) = self.users.distrust(Sources::only(&claims))
         {
             let [(_, issuer), _] = &self.parties;
             self.warning.call_once(|| tracing::warn!(issuer, detail, "the email address in a token is ignored"));
         }
-        Ok((user, claims))
+        Ok((mapped, claims))
     }
 
     /// The claims of a token whose signature, issuer and audience are right. Its times are not checked.
@@ -286,7 +287,7 @@ mod tests {
     #[test]
     fn an_address_gives_a_role_or_an_id_only_if_it_is_trusted() {
         let by_role = with_claims(ClaimNames { user_type: "email".to_owned(), ..ClaimNames::default() })
-            .with_admins(vec!["head@example.org".to_owned()]);
+            .with_mapping(Mapping { admins: vec!["head@example.org".to_owned()], ..Mapping::default() });
         let by_id = with_claims(ClaimNames { user: "email".to_owned(), ..ClaimNames::default() });
         let without_address = json!({"sub": "7", "email_verified": true});
         for verified in [Some(true), Some(false), None] {
@@ -294,7 +295,7 @@ mod tests {
             let (token, counts) = (signed(&claims), verified == Some(true));
             assert_eq!(by_role.verify(&token).unwrap().is_admin(), counts);
             let sources = Sources { main: without_address.as_object().unwrap(), extra: claims.as_object() };
-            assert_eq!(by_role.users.user(sources).unwrap().is_admin(), counts);
+            assert_eq!(by_role.users.user(sources).unwrap().user.is_admin(), counts);
             assert_eq!(by_id.users.user(sources).is_ok(), counts);
             assert_eq!(by_id.verify(&token).is_ok(), counts);
             assert!(by_role.clone().trusting_emails(true).verify(&token).unwrap().is_admin());

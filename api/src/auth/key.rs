@@ -39,6 +39,7 @@ pub(crate) fn verify(key: &ApiKey, secret: &str, now: Timestamp) -> Result<User,
         name: Some(key.name.clone()),
         email: None,
         user_type: key.user_type.clone(),
+        other_emails: Vec::new(),
         picture: None,
     })
 }

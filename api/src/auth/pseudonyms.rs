@@ -44,8 +44,8 @@ impl Pseudonyms {
 
     /// The pseudonyms under which a user may have been blocked before their data was erased.
     pub(crate) fn of_person(&self, user: &User) -> Vec<Pseudonym> {
-        let by_mail = user.email.as_ref().and_then(|email| UserId::of_address(&email.to_lowercase()));
-        by_mail.iter().chain([&user.id]).map(|id| self.of_user(&user.tenant, id)).collect()
+        let by_mail = user.addresses().filter_map(|email| UserId::of_address(&email.to_lowercase()));
+        by_mail.chain([user.id.clone()]).map(|id| self.of_user(&user.tenant, &id)).collect()
     }
 
     fn hash(&self, text: &str) -> Pseudonym {

@@ -9,37 +9,38 @@ use crate::input::address;
 
 impl User {
     pub(crate) fn standing<'s>(&'s self, state: &'s State, meeting: &'s Meeting) -> Standing<'s> {
-        let (user, email) = (Some(&self.id), self.address_in(meeting));
+        let (user, email) = (Some(&self.id), self.address_in(state, meeting));
         state.standing(meeting, Principal { tenant: &self.tenant, user, email, is_guest: self.is_guest() })
     }
 
-    /// Their address as the meeting's invitations spell it, since older versions did not normalise international domains.
-    fn address_in<'s>(&'s self, meeting: &'s Meeting) -> Option<&'s str> {
-        let email = self.email.as_deref()?;
-        if email.is_ascii() || meeting.invites(None, Some(email)) {
-            return Some(email);
-        }
-        let forms = address::forms(email);
-        let listed = meeting.invited.iter().find(|one| forms.iter().any(|form| form.eq_ignore_ascii_case(one)));
-        Some(listed.map_or(email, String::as_str))
+    fn address_in<'s>(&'s self, state: &State, meeting: &'s Meeting) -> Option<&'s str> {
+        let others = self.other_emails.iter().map(|email| as_listed(meeting, email));
+        Some(state.address_in(meeting, &self.id, as_listed(meeting, self.email.as_deref()?), others))
     }
 
     /// The guest whom the link in an email stands for. `None` if the invitation was revoked, or if the person has an
     /// account and must sign in, or is disabled.
     pub(crate) fn invited_at(state: &State, meeting: &Meeting, address: &str) -> Option<Self> {
         let user = Self {
-            id: UserId::of_address(address)?,
-            tenant: meeting.tenant.clone(),
-            name: None,
             email: Some(address.to_owned()),
             user_type: Some(GUEST.to_owned()),
-            picture: None,
+            ..Self::new(UserId::of_address(address)?, meeting.tenant.clone())
         };
         let has_account = state.participant_at(meeting.id, address).is_some_and(|record| record.account().is_some());
         let standing = user.standing(state, meeting);
         let is_known = standing.belongs() || standing.is_blocked();
         (is_known && !has_account && !state.has_lost_access(&user.tenant, &user.id)).then_some(user)
     }
+}
+
+/// An address as the meeting's invitations spell it, since older versions did not normalise international domains.
+fn as_listed<'s>(meeting: &'s Meeting, email: &'s str) -> &'s str {
+    if email.is_ascii() || meeting.invites(None, Some(email)) {
+        return email;
+    }
+    let forms = address::forms(email);
+    let listed = meeting.invited.iter().find(|one| forms.iter().any(|form| form.eq_ignore_ascii_case(one)));
+    listed.map_or(email, String::as_str)
 }
 
 impl Owner {

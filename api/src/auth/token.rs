@@ -25,6 +25,7 @@ use tokio::sync::watch;
 use uuid::Uuid;
 
 use super::issuer::Issuer;
+use super::mapping::Mapped;
 use super::user::User;
 pub use keys::TokenKeys;
 pub(super) use room::RoomClaims;
@@ -49,7 +50,7 @@ const LEEWAY_SECONDS: u64 = 5;
 /// The tenant of tokens that do not name one.
 pub(crate) const DEFAULT_TENANT: &str = "default";
 
-/// The maximum token size. Longer tokens are rejected unparsed. This cluster's own tokens are under 1 KiB.
+/// The maximum token size. Longer tokens are rejected unparsed. This cluster's own tokens are under 2 KiB.
 const MAX_TOKEN_BYTES: usize = 8 * 1024;
 
 /// Why a token was rejected.
@@ -97,9 +98,9 @@ impl TokenError {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum VerifiedToken {
     /// The user data from the token.
-    User(User),
+    User(Mapped),
     /// The user data from a token of the identity provider with this issuer URL. The id may belong to somebody else.
-    Provider(User, String),
+    Provider(Mapped, String),
     /// A reference to an account on this cluster. The user data is in the account.
     Account(AccountToken, UserSession),
     /// The user data from a single sign-on. Erasure and a sign-out at the provider invalidate the token.
@@ -171,6 +172,8 @@ struct UserClaims {
     user_name: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     email: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    other_emails: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     user_type: Option<String>,
     /// The standard claim for a profile picture (OpenID Connect Core 1.0 §5.1).
@@ -312,7 +315,7 @@ impl Tokens {
     /// [`TokenError`] if no issuer accepts the token, or it has expired.
     pub fn verify_user(&self, token: &str) -> Result<User, TokenError> {
         match self.verify(token)? {
-            VerifiedToken::User(user) | VerifiedToken::Provider(user, _) => Ok(user),
+            VerifiedToken::User(mapped) | VerifiedToken::Provider(mapped, _) => Ok(mapped.user),
             VerifiedToken::Account(..) | VerifiedToken::Session(..) => Err(TokenError::Invalid),
         }
     }
@@ -407,9 +410,9 @@ impl Verifier {
 
 impl UserClaims {
     fn of(user: &User, exp: i64) -> Self {
-        let User { id, tenant, name, email, user_type, picture } = user.clone();
+        let User { id, tenant, name, email, other_emails, user_type, picture } = user.clone();
         let (sub, campus_id, aud) = (Some(id.to_string()), Some(tenant), USER_AUDIENCE.to_owned());
-        Self { sub, campus_id, name, email, user_type, picture, aud, exp, ..Self::default() }
+        Self { sub, campus_id, name, email, other_emails, user_type, picture, aud, exp, ..Self::default() }
     }
 
     fn into_verified(self) -> Result<VerifiedToken, TokenError> {
@@ -426,7 +429,7 @@ impl UserClaims {
             (None, Some(revision)) => {
                 VerifiedToken::Session(user, SessionToken { revision, provider, labels }, session)
             }
-            (None, None) => VerifiedToken::User(user),
+            (None, None) => VerifiedToken::User(user.into()),
         })
     }
 
@@ -438,6 +441,7 @@ impl UserClaims {
             tenant: tenant.map_err(|_| TokenError::Invalid)?,
             name: self.name.or(self.user_name),
             email: self.email,
+            other_emails: self.other_emails,
             user_type: self.user_type,
             picture: self.picture,
         })
@@ -477,6 +481,7 @@ mod tests {
             tenant: "campus".parse().unwrap(),
             name: Some("Ada".to_owned()),
             email: Some("ada@example.org".to_owned()),
+            other_emails: vec!["lovelace@example.org".to_owned()],
             user_type: None,
             picture: None,
         }

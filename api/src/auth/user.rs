@@ -1,6 +1,7 @@
 //! The user represented by a token, an API key or an account.
 
 use plenary_directory::model::{Account, TenantId, UserId, UserKind};
+use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
 /// The user that a token identifies.
@@ -12,8 +13,11 @@ pub struct User {
     pub tenant: TenantId,
     /// The display name.
     pub name: Option<String>,
-    /// The email address.
+    /// The main email address.
     pub email: Option<String>,
+    /// Further addresses from an identity provider. They only match invitations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_emails: Vec<String>,
     /// The user type, which each tenant can choose freely. Guests of this cluster have the type `guest`.
     pub user_type: Option<String>,
     /// The URL of a profile picture.
@@ -26,6 +30,22 @@ pub use plenary_directory::model::ADMIN;
 pub(crate) const GUEST: &str = "guest";
 
 impl User {
+    /// A user of whom nothing else is known.
+    #[must_use]
+    pub const fn new(id: UserId, tenant: TenantId) -> Self {
+        Self { id, tenant, name: None, email: None, other_emails: Vec::new(), user_type: None, picture: None }
+    }
+
+    /// All email addresses, the main one first.
+    pub(crate) fn addresses(&self) -> impl Iterator<Item = &str> {
+        self.email.iter().chain(&self.other_emails).map(String::as_str)
+    }
+
+    /// The further addresses for the user directory, which has room for them from cluster version 5.
+    pub(crate) fn stored_other_emails(&self, state: &State) -> Vec<String> {
+        if state.cluster_version() >= 5 { self.other_emails.clone() } else { Vec::new() }
+    }
+
     #[must_use]
     pub fn is_admin(&self) -> bool {
         self.user_type.as_deref() == Some(ADMIN)
@@ -46,12 +66,10 @@ impl User {
 impl From<&Account> for User {
     fn from(account: &Account) -> Self {
         Self {
-            id: account.id.clone(),
-            tenant: account.tenant.clone(),
             name: Some(account.name.clone()),
             email: Some(account.email.clone()),
             user_type: account.user_type.clone(),
-            picture: None,
+            ..Self::new(account.id.clone(), account.tenant.clone())
         }
     }
 }

@@ -2,9 +2,13 @@
 
 mod notes;
 
+use std::collections::BTreeSet;
+
 use plenary_directory::model::{KeyId, TenantId, UserId, UserKind};
 
 use super::claims::{self, Claims, fault};
+use super::mapping::{Attributes, Mapped, Mapping, NoRole};
+use super::provider::SignInError;
 use super::report::Report;
 use super::token::{DEFAULT_TENANT, TokenError};
 use super::user::{ADMIN, User};
@@ -77,8 +81,7 @@ pub(super) struct UserRules {
     /// If set, all users of this issuer belong to this tenant.
     pub(super) tenant: Option<TenantId>,
     pub(super) emails: TrustedEmails,
-    /// The user types of administrators.
-    pub(super) admins: Vec<String>,
+    pub(super) mapping: Mapping,
     /// Whether user ids like those of this cluster's accounts, guests and API keys are refused.
     pub(super) refuses_own_ids: bool,
     /// Whether the operator has declared that users can choose their address.
@@ -91,7 +94,7 @@ impl UserRules {
             names,
             tenant: None,
             emails,
-            admins: vec![ADMIN.to_owned()],
+            mapping: Mapping { admins: vec![ADMIN.to_owned()], ..Mapping::default() },
             refuses_own_ids: false,
             distrusts_emails: false,
         }
@@ -102,30 +105,40 @@ impl UserRules {
         self.distrusts_emails && !self.is_address(&self.names.user)
     }
 
-    pub(super) fn user(&self, sources: Sources<'_>) -> Result<User, TokenError> {
-        Ok(User {
-            id: self.id(sources)?,
-            tenant: self.tenant(sources.main)?,
-            name: self.name(sources),
-            email: self.email(sources)?,
-            user_type: self.user_type(sources)?,
-            // Microsoft Entra links to a picture that can't be loaded without an access token.
-            picture: sources.label("picture").filter(|url| !url.starts_with("https://graph.microsoft.com/")),
-        })
+    pub(super) fn user(&self, sources: Sources<'_>) -> Result<Mapped, TokenError> {
+        let (user, sent) = self.read(sources)?;
+        let problem = "has no role that gives access: see `require_role` in `auth.issuers`";
+        self.mapping.apply(user, sent).map_err(|NoRole| fault(&self.names.user_type, problem))
     }
 
     /// The user of a sign-in, who needs some name. Explains in `report` what is missing or ignored.
-    pub(super) fn signed_in_user(&self, sources: Sources<'_>, report: &mut Report) -> Result<User, TokenError> {
-        let user = self.user(sources)?;
-        self.explain(sources, &user, report);
+    pub(super) fn signed_in_user(&self, sources: Sources<'_>, report: &mut Report) -> Result<Mapped, SignInError> {
+        let (user, sent) = self.read(sources).map_err(SignInError::Token)?;
+        let Ok(mut mapped) = self.mapping.apply(user, sent) else {
+            self.explain_roles(sources, report);
+            return Err(SignInError::NoRole);
+        };
+        let user = &mut mapped.user;
+        self.explain(sources, user, report);
         let login = || LOGIN_NAMES.iter().find_map(|name| sources.label(name));
-        Ok(User { name: user.name.clone().or_else(login).or_else(|| user.email.clone()), ..user })
+        user.name = user.name.take().or_else(login).or_else(|| user.email.clone());
+        Ok(mapped)
     }
 
     /// Whether these claims leave nothing that another source could add.
     pub(super) fn is_complete(&self, claims: &Claims) -> bool {
-        claims::has(claims, &self.names.user_type)
-            && self.user(Sources::only(claims)).is_ok_and(|user| user.name.is_some() && user.email.is_some())
+        let is_described = |Mapped { user, .. }| user.name.is_some() && user.email.is_some();
+        claims::has(claims, &self.names.user_type) && self.user(Sources::only(claims)).is_ok_and(is_described)
+    }
+
+    /// The user without type and addresses, and the values that decide about those.
+    pub(super) fn read(&self, sources: Sources<'_>) -> Result<(User, Attributes), TokenError> {
+        // Microsoft Entra links to a picture that can't be loaded without an access token.
+        let picture = sources.label("picture").filter(|url| !url.starts_with("https://graph.microsoft.com/"));
+        let user =
+            User { name: self.name(sources), picture, ..User::new(self.id(sources)?, self.tenant(sources.main)?) };
+        let (addresses, roles) = (self.addresses(sources)?, self.roles(sources)?.into_iter().collect());
+        Ok((user, Attributes { roles, addresses, ..Attributes::default() }))
     }
 
     /// The source to read a claim from. An address and the mark that it is verified always come from the same one.
@@ -199,10 +212,10 @@ impl UserRules {
         self.is_address(name) && !self.trusts_address(claims)
     }
 
-    /// Returns the user's email address if it is trusted.
-    fn email(&self, sources: Sources<'_>) -> Result<Option<String>, TokenError> {
+    /// The user's email addresses, if they are trusted.
+    fn addresses(&self, sources: Sources<'_>) -> Result<BTreeSet<String>, TokenError> {
         let claims = self.source_of(&self.names.email, sources);
-        Ok(claims::list(claims, &self.names.email)?.into_iter().next().filter(|_| self.trusts_address(claims)))
+        Ok(claims::list(claims, &self.names.email)?.into_iter().filter(|_| self.trusts_address(claims)).collect())
     }
 
     /// The user's roles or groups.
@@ -210,15 +223,6 @@ impl UserRules {
         let name = &self.names.user_type;
         let claims = self.source_of(name, sources);
         if self.is_untrusted_address(claims, name) { Ok(Vec::new()) } else { claims::roles(claims, name) }
-    }
-
-    /// Returns the user type. If there are several roles or groups, an administrator role takes precedence.
-    fn user_type(&self, sources: Sources<'_>) -> Result<Option<String>, TokenError> {
-        let roles = self.roles(sources)?;
-        if roles.iter().any(|one| self.admins.contains(one)) {
-            return Ok(Some(ADMIN.to_owned()));
-        }
-        Ok(roles.into_iter().find(|one| one != ADMIN && !is_role_of_everyone(one)))
     }
 }
 
@@ -231,9 +235,4 @@ fn is_reserved(id: &UserId, own_ids: bool) -> bool {
             own_ids && id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())
         }
     }
-}
-
-/// Whether this is one of the roles that Keycloak gives to every user.
-fn is_role_of_everyone(role: &str) -> bool {
-    matches!(role, "offline_access" | "uma_authorization") || role.starts_with("default-roles-")
 }

@@ -65,8 +65,8 @@ pub(crate) fn meetings_of<'s>(
     before: Option<MeetingId>,
 ) -> impl Iterator<Item = Cow<'s, Meeting>> {
     // An email address can be stored in several forms, so look up all of them.
-    let addresses = user.email.as_deref().map(address::forms).unwrap_or_default();
-    let names = [Some(user.id.as_str()), user.email.as_deref()].into_iter().flatten();
+    let addresses: Vec<String> = user.addresses().flat_map(address::forms).collect();
+    let names = [user.id.as_str()].into_iter().chain(user.addresses());
     let names: Vec<&str> = names.chain(addresses.iter().map(String::as_str)).collect();
     state.meetings_of(&user.tenant, &names, before).filter(|meeting| user.standing(state, meeting).belongs())
 }

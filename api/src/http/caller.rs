@@ -225,11 +225,16 @@ async fn identify(app: &App, text: &str, method: &Method, address: ClientAddress
 async fn verify(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
     let Some((id, secret)) = parse_key(text) else {
         return match app.tokens.authenticate(text).await.map_err(|error| token_fault(app, text, error))? {
-            VerifiedToken::User(user) => Ok(normalised(&app.directory().read_local(), user)),
-            VerifiedToken::Provider(user, provider) => {
+            VerifiedToken::User(mut mapped) => {
                 let state = app.directory().read_local();
-                let user = provider_ids::escaped(app, &state, &provider, normalised(&state, user))
+                mapped.user = normalised(&state, mapped.user);
+                Ok(mapped.settle(&state))
+            }
+            VerifiedToken::Provider(mut mapped, provider) => {
+                let state = app.directory().read_local();
+                mapped.user = provider_ids::escaped(app, &state, &provider, normalised(&state, mapped.user))
                     .ok_or(TokenError::Invalid)?;
+                let user = mapped.settle(&state);
                 provider_ids::check_token(app, &provider, &user, address).await.map(|()| user)
             }
             VerifiedToken::Session(user, token, session) => {

@@ -66,7 +66,7 @@ fn host_of(state: &State, id: MeetingId, grant: &Grant) -> Option<User> {
         record.account().filter(|_| state.standing_of(meeting, record).moderates_call() && !grant.is_revoked(state))?;
     let (user, tenant, name) = (user.clone(), meeting.tenant.clone(), Some(record.name.clone()));
     let user_type = grant.user_type(state, &tenant, &user);
-    Some(User { id: user, tenant, name, email: None, user_type, picture: None })
+    Some(User { name, user_type, ..User::new(user, tenant) })
 }
 
 impl FromRequestParts<App> for ParticipantRequest {

@@ -77,6 +77,7 @@ pub fn with_new_role(state: &State, user: &User) -> Option<Person> {
             id: user.id.clone(),
             name: user.name.clone().unwrap_or_default(),
             email: user.email.clone(),
+            other_emails: user.stored_other_emails(state),
             user_type,
             image: user.picture.clone(),
             seen_at: Timestamp::default(),

@@ -5,6 +5,7 @@
 mod back_channel_logout;
 mod guests;
 mod ldap;
+mod mapping;
 pub(crate) mod mock_provider;
 mod providers;
 mod reset;

@@ -39,7 +39,7 @@ pub(crate) struct School {
 
 pub(crate) fn external_token(world: &World, id: &str, address: String, user_type: &str) -> String {
     let (id, tenant, name) = (id.parse().unwrap(), TENANT.parse().unwrap(), Some("Someone".to_owned()));
-    let user = User { id, tenant, name, email: Some(address), user_type: Some(user_type.to_owned()), picture: None };
+    let user = User { name, email: Some(address), user_type: Some(user_type.to_owned()), ..User::new(id, tenant) };
     world.tokens.issue_user(&user, Clock::system().now(), Duration::from_hours(100)).unwrap()
 }
 

@@ -285,6 +285,7 @@ pub(crate) fn http_token(world: &World, scene: &Scene, who: &str) -> Option<Stri
                 name: None,
                 email: None,
                 user_type: None,
+                other_emails: Vec::new(),
                 picture: None,
             };
             Some(world.tokens.issue_user(&user, an_hour_ago(), Duration::from_mins(1)).unwrap())

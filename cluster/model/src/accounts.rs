@@ -71,7 +71,10 @@ pub struct Person {
     pub id: UserId,
     /// The name; empty if no token contained one.
     pub name: String,
+    /// The main address, to which emails go.
     pub email: Option<String>,
+    /// Further addresses from the identity provider. They only match invitations.
+    pub other_emails: Vec<String>,
     /// The user's type, such as `teacher`. Each tenant defines its own.
     pub user_type: Option<String>,
     /// The URL of a profile picture.
@@ -81,6 +84,11 @@ pub struct Person {
 }
 
 impl Person {
+    /// All email addresses, the main one first.
+    pub fn addresses(&self) -> impl Iterator<Item = &str> {
+        self.email.iter().chain(&self.other_emails).map(String::as_str)
+    }
+
     /// The search terms for this person, as [`words`] returns them. May contain duplicates.
     pub fn words(&self) -> impl Iterator<Item = String> {
         let texts = [Some(&self.name), self.email.as_ref()];

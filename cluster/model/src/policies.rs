@@ -156,6 +156,13 @@ impl Policy {
         rights.contains(&right) || !self.lists_account_rights && Right::OF_ACCOUNTS.contains(&right)
     }
 
+    /// How many rights a role has, if the policy lists it.
+    #[must_use]
+    pub fn rights_of_listed(&self, role: &str) -> Option<usize> {
+        let is_listed = self.roles.iter().any(|one| is_same_role(role, &one.role));
+        is_listed.then(|| Right::ALL.into_iter().filter(|right| self.allows(Some(role), *right)).count())
+    }
+
     /// The same rules, with all rights in the lists.
     #[must_use]
     pub fn explicit(mut self) -> Self {

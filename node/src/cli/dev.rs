@@ -107,7 +107,7 @@ impl Dev {
 /// Creates the user who hosts the meeting and administers the node.
 fn host() -> anyhow::Result<User> {
     let (id, tenant, name) = ("plenary-dev".parse()?, "default".parse()?, Some("Host".to_owned()));
-    Ok(User { id, tenant, name, email: None, user_type: Some(ADMIN.to_owned()), picture: None })
+    Ok(User { name, user_type: Some(ADMIN.to_owned()), ..User::new(id, tenant) })
 }
 
 /// Issues the host's token with the secret in a data folder.

@@ -65,6 +65,7 @@ impl Token {
                     name,
                     email: None,
                     user_type,
+                    other_emails: Vec::new(),
                     picture: None,
                 };
                 say(&Tokens::new(identity.secret().as_bytes()).issue_user(&user, crate::clock::now(), lifetime)?)
@@ -81,6 +82,7 @@ pub(super) fn administrator(data_dir: &Path) -> anyhow::Result<String> {
         name: Some("Operator".to_owned()),
         email: None,
         user_type: Some(ADMIN.to_owned()),
+        other_emails: Vec::new(),
         picture: None,
     };
     let tokens = Tokens::new(identity::load(data_dir)?.secret().as_bytes());

@@ -9,6 +9,7 @@ pub(super) mod media;
 pub(super) mod memory;
 pub(super) mod network;
 pub(super) mod quotas;
+pub(super) mod roles;
 pub(super) mod saml;
 pub(super) mod storage;
 pub(super) mod tls;

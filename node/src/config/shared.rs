@@ -103,6 +103,8 @@ fn issuer(issuer: &Issuer) -> String {
         tenant,
         claims,
         admins,
+        roles,
+        require_role,
         trust_emails,
         shares_users,
         client_id,
@@ -115,6 +117,7 @@ fn issuer(issuer: &Issuer) -> String {
     let tokens = json!([algorithm, secret.0, jwks, issuer, audience, tenant, claims, unordered(admins), trust_emails]);
     // Without the newer keys, the value has the form that earlier releases compare.
     let tokens = if *shares_users { json!([tokens, shares_users]) } else { tokens };
+    let tokens = if roles.is_empty() && !require_role { tokens } else { json!([tokens, roles, require_role]) };
     let all = if client_id.is_empty() {
         tokens
     } else {

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::USER_AGENT;
-use crate::config;
+use crate::{config, tls_client};
 use web::ProviderClient;
 
 /// How often published keys are fetched. Identity providers announce new keys a day or more in advance.
@@ -75,7 +75,9 @@ fn issuer(one: &config::Issuer, algorithm: &str, keys: Keys) -> Result<Issuer> {
     let claims = ClaimNames { user, tenant, name, email, user_type };
     let [iss, aud] = [&one.issuer, &one.audience].map(|text| Some(text.as_str()).filter(|text| !text.is_empty()));
     let issuer = Issuer::new(algorithm, keys, iss, aud, claims);
-    let issuer = issuer.map_err(|error| anyhow::anyhow!("`auth.issuers`: {error}"))?.with_admins(one.admins.clone());
+    let issuer = issuer.map_err(|error| anyhow::anyhow!("`auth.issuers`: {error}"))?;
+    let mapping = config::mapping(&one.admins, &one.roles, one.require_role);
+    let issuer = issuer.with_mapping(mapping.map_err(|error| anyhow::anyhow!("`auth.issuers`: {error}"))?);
     let issuer = if one.client_id.is_empty() { issuer } else { issuer.refusing_own_ids() };
     let issuer = issuer.sharing_users(one.shares_users);
     let issuer = match one.trust_emails {
@@ -147,7 +149,7 @@ async fn fetch(source: &str) -> Result<Vec<u8>> {
     let Some(url) = Url::parse(source).ok().filter(|url| matches!(url.scheme(), "http" | "https")) else {
         return Ok(tokio::fs::read(source).await?);
     };
-    let client = reqwest::Client::builder().user_agent(USER_AGENT).timeout(FETCH_TIMEOUT).build()?;
+    let client = tls_client::http().user_agent(USER_AGENT).timeout(FETCH_TIMEOUT).build()?;
     let json = download(&client, url).await?;
     match serde_json::from_slice::<Discovery>(&json) {
         Ok(Discovery { jwks_uri }) => download(&client, jwks_uri.parse()?).await,

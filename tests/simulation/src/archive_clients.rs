@@ -98,6 +98,7 @@ impl Workload {
             name: creator.to_string(),
             email: None,
             user_type: None,
+            other_emails: Vec::new(),
             image: None,
             seen_at: Timestamp::default(),
         };

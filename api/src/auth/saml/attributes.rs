@@ -1,6 +1,6 @@
 //! Turns a verified assertion into a user.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use plenary_directory::model::TenantId;
 use saml_rs::constants::name_id_format;
@@ -9,16 +9,17 @@ use serde_json::Value;
 
 use super::{SamlFailure, SamlProvider, select};
 use crate::auth::claims::Claims;
+use crate::auth::mapping::{Attributes, Mapped, Mapping, NoRole, can_be_user_type};
 use crate::auth::report::{Received, Report};
 use crate::auth::token::TokenError;
-use crate::auth::user::{ADMIN, User};
+use crate::auth::user::ADMIN;
 use crate::auth::user_rules::{ClaimNames, Sources, TrustedEmails, UserRules};
 
 /// The name under which the subject's `NameID` appears among the attributes.
 const NAME_ID: &str = "NameID";
 
 // The usual names, best first. URLs are those of Microsoft Entra ID and AD FS, OIDs those of Shibboleth, and plain names
-// those of Okta and SimpleSAMLphp.
+// those of Okta, Keycloak and SimpleSAMLphp.
 
 /// Changing this order would give existing users other ids.
 const IDS: &[&str] = &[
@@ -59,8 +60,9 @@ const ROLES: &[&str] = &[
     "eduPersonPrimaryAffiliation",
     "urn:oid:1.3.6.1.4.1.5923.1.1.1.1",
     "eduPersonAffiliation",
+    "Role",
 ];
-/// These count only for `admins` and `roles`, since a user's first group is rarely their role.
+/// These count only for `admins` and `roles`, since a user's group is rarely their role.
 const GROUPS: &[&str] = &[
     "http://schemas.microsoft.com/ws/2008/06/identity/claims/groups",
     "http://schemas.xmlsoap.org/claims/Group",
@@ -96,10 +98,7 @@ pub struct SamlUsers {
     pub attributes: SamlAttributes,
     /// `None` for the default tenant.
     pub tenant: Option<TenantId>,
-    /// The roles or groups of administrators.
-    pub admins: Vec<String>,
-    /// Roles or groups, each with the user type that it gives. The first match counts.
-    pub roles: Vec<(String, String)>,
+    pub mapping: Mapping,
     /// Whether email addresses are left out, because users can choose them.
     pub ignores_emails: bool,
 }
@@ -113,7 +112,7 @@ impl SamlProvider {
 
 impl SamlUsers {
     /// Explains in `report` what is missing or ignored.
-    pub(super) fn user(&self, assertion: &Node, report: &mut Report) -> Result<User, SamlFailure> {
+    pub(super) fn user(&self, assertion: &Node, report: &mut Report) -> Result<Mapped, SamlFailure> {
         let sent = Sent::read(assertion);
         report.received.push(Received::of_attributes("assertion", &sent.values));
         let (source, id) = self.id(&sent, report)?;
@@ -121,14 +120,18 @@ impl SamlUsers {
         let mut rules = UserRules::new(ClaimNames::default(), TrustedEmails::All);
         (rules.tenant, rules.refuses_own_ids) = (self.tenant.clone(), true);
         let claims = Claims::from_iter([("sub".to_owned(), Value::from(id))]);
-        let user = rules.user(Sources::only(&claims)).map_err(|error| {
+        let (user, _) = rules.read(Sources::only(&claims)).map_err(|error| {
             let problem =
                 if let TokenError::Claim { problem, .. } = &error { problem.as_str() } else { "can't be used" };
             no_user_id(format!("the user id in `{source}` {problem}"))
         })?;
-        let email = self.email(&sent, report);
-        let name = self.name(&sent, report).or_else(|| email.clone()).unwrap_or_else(|| id.to_owned());
-        Ok(User { name: Some(name), email, user_type: self.user_type(&sent, report), ..user })
+        let name = self.name(&sent, report);
+        let mut mapped = self.mapping.apply(user, self.attributes(&sent, report)).map_err(|NoRole| {
+            let fix = "give you one, or to check `roles` and `require_role` in `auth.saml`";
+            SamlFailure::new("no_role", "you have no role or group that gives access to this server".to_owned(), fix)
+        })?;
+        mapped.user.name = name.or_else(|| mapped.user.email.clone()).or_else(|| Some(id.to_owned()));
+        Ok(mapped)
     }
 
     /// The name of the attribute that identifies the user, and its value.
@@ -144,7 +147,8 @@ impl SamlUsers {
                         "the provider identifies you only by a transient NameID, which changes at each sign-in";
                     SamlFailure { cause: "transient_id", ..no_user_id(problem.to_owned()) }
                 }
-                name => no_user_id(format!("the provider sent no `{}`", name.unwrap_or(NAME_ID))),
+                None => no_user_id(format!("the provider sent no `{NAME_ID}` and none of the usual id attributes")),
+                Some(name) => no_user_id(format!("the provider sent no `{name}`")),
             });
         };
         let [id] = values[..] else { return Err(no_user_id(format!("`{source}` has several values"))) };
@@ -176,37 +180,41 @@ impl SamlUsers {
         name
     }
 
-    fn email(&self, sent: &Sent<'_>, report: &mut Report) -> Option<String> {
+    fn addresses(&self, sent: &Sent<'_>, report: &mut Report) -> BTreeSet<String> {
         if self.ignores_emails {
             report.inform("email_ignored", "email addresses are ignored, because `trust_emails` is false");
-            return None;
+            return BTreeSet::new();
         }
         let mut candidates = names(self.attributes.email.as_deref(), EMAILS);
         if self.attributes.email.is_none() && sent.format == name_id_format::EMAIL_ADDRESS {
             candidates.push(NAME_ID);
         }
-        let email = sent.all(&candidates).into_iter().find(|text| text.contains('@'));
-        if email.is_none() {
+        let addresses = sent.best(&candidates, |text| text.contains('@'));
+        if addresses.is_empty() {
             report.warn("email_missing", missing("email address, so invitations don't reach the user", "email"));
         }
-        email.map(str::to_owned)
+        addresses
     }
 
-    fn user_type(&self, sent: &Sent<'_>, report: &mut Report) -> Option<String> {
-        let configured = self.attributes.user_type.as_deref();
-        let (roles, groups) = (sent.all(&names(configured, ROLES)), sent.all(&names(configured, GROUPS)));
-        let has = |value: &str| roles.iter().chain(&groups).any(|one| *one == value);
-        let mapped = self.roles.iter().find(|(value, _)| has(value)).map(|(_, user_type)| user_type.as_str());
-        if self.admins.iter().any(|value| has(value)) || mapped == Some(ADMIN) {
-            return Some(ADMIN.to_owned());
+    fn attributes(&self, sent: &Sent<'_>, report: &mut Report) -> Attributes {
+        let addresses = self.addresses(sent, report);
+        let [roles, groups] = [ROLES, GROUPS].map(|usual| names(self.attributes.user_type.as_deref(), usual));
+        let groups: BTreeSet<String> =
+            sent.all(&[&roles[..], &groups].concat()).into_iter().map(str::to_owned).collect();
+        if self.mapping.listed_type(|value| groups.contains(value)) != Some(ADMIN) {
+            self.explain_roles(sent, &groups, report);
         }
+        Attributes { roles: sent.best(&roles, |role| role != MEMBER && can_be_user_type(role)), groups, addresses }
+    }
+
+    fn explain_roles(&self, sent: &Sent<'_>, values: &BTreeSet<String>, report: &mut Report) {
         if sent.values.contains_key(GROUPS_LINK) {
             let message = "the provider sent only a link in place of the groups, as it does for users in very many \
                 groups: let it send only the groups that are assigned to this application, or use roles";
             report.warn("roles_too_many", message);
-        } else if roles.is_empty() && groups.is_empty() {
+        } else if values.is_empty() {
             let message = missing("role or group, so the user has no user type", "user_type");
-            if configured.is_none() && self.admins.is_empty() && self.roles.is_empty() {
+            if self.attributes.user_type.is_none() && self.mapping == Mapping::default() {
                 report.inform("roles_missing", message);
             } else {
                 report.warn("roles_missing", message);
@@ -216,9 +224,6 @@ impl SamlUsers {
                 should be one, add their value to `admins` in `auth.saml`";
             report.inform("not_admin", message);
         }
-        let first = roles.iter().copied().find(|role| !matches!(*role, ADMIN | MEMBER));
-        let user_type = if self.roles.is_empty() { first } else { mapped };
-        user_type.map(str::to_owned)
     }
 }
 
@@ -249,6 +254,13 @@ impl<'a> Sent<'a> {
 
     fn all(&self, names: &[&str]) -> Vec<&'a str> {
         names.iter().filter_map(|name| self.values.get(*name)).flatten().copied().collect()
+    }
+
+    /// The usable values of the first of these attributes that has any.
+    fn best(&self, names: &[&str], is_usable: impl Fn(&str) -> bool) -> BTreeSet<String> {
+        let usable =
+            |name: &&str| self.all(&[name]).into_iter().filter(|value| is_usable(value)).map(str::to_owned).collect();
+        names.iter().map(usable).find(|values: &BTreeSet<String>| !values.is_empty()).unwrap_or_default()
     }
 
     fn first(&self, names: &[&str]) -> Option<&'a str> {

@@ -59,11 +59,11 @@ impl UserRules {
         report.warn("email_missing", message);
     }
 
-    fn explain_roles(&self, sources: Sources<'_>, report: &mut Report) {
+    pub(super) fn explain_roles(&self, sources: Sources<'_>, report: &mut Report) {
         let name = &self.names.user_type;
         let roles = self.roles(sources).unwrap_or_default();
         if !roles.is_empty() {
-            let admins = self.admins.join("`, `");
+            let admins = self.mapping.admins.join("`, `");
             let message = format!(
                 "no value of `{name}` is in `admins` (`{admins}`), so the user is no administrator. If they should be \
                  one, add their value to `admins`"
@@ -90,7 +90,10 @@ impl UserRules {
             "the provider sent no role in `{name}`, so the user has no user type. If they should have one, {}",
             fix("user_type", other)
         );
-        let expects_roles = *name != ClaimNames::default().user_type || self.admins != [ADMIN];
+        let expects_roles = *name != ClaimNames::default().user_type
+            || self.mapping.admins != [ADMIN]
+            || !self.mapping.roles.is_empty()
+            || self.mapping.requires_role;
         if expects_roles {
             report.warn("roles_missing", message);
         } else {

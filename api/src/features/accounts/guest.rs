@@ -28,6 +28,7 @@ pub(crate) async fn sign_in(
         name: Some(name.clone()),
         email: None,
         user_type: Some(GUEST.to_owned()),
+        other_emails: Vec::new(),
         picture: None,
     };
     let lifetime = app.settings.guest_lifetime;

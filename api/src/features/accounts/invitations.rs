@@ -120,7 +120,7 @@ pub(crate) async fn accept(
     let account = Arc::new(NewAccount { id: id.clone(), email: email.clone(), name: name.clone(), password_hash });
     let command = AccountCommand::Accept { invitation: invitation.id, account };
     let Invitation { tenant, user_type, .. } = invitation;
-    let user = User { id, tenant, name: Some(name.clone()), email: Some(email), user_type, picture: None };
+    let user = User { name: Some(name.clone()), email: Some(email), user_type, ..User::new(id, tenant) };
     let context = AuditContext { tenant: &user.tenant, actor: &Actor::user(&user, address), request: None };
     let written = app.propose(context, None, Command::Account(command)).await?;
     let account_token =

@@ -184,6 +184,7 @@ pub(crate) async fn remember(app: &App, user: &User) {
         id: user.id.clone(),
         name: with_known_name(&state, user.clone()).name.unwrap_or_default(),
         email: user.email.clone(),
+        other_emails: user.stored_other_emails(&state),
         user_type: known.filter(has_consequences).map_or(&user.user_type, |known| &known.user_type).clone(),
         image: user.picture.clone(),
         seen_at: Timestamp::default(),

@@ -57,8 +57,8 @@ impl Words {
 
 /// The part of a user in one of their meetings, with the recordings that they may see without sharing.
 pub(super) fn part_in<'s>(state: &'s State, meeting: &Meeting, user: &User) -> Participation<'s> {
-    let mut part =
-        state.participation(meeting, &user.id, user.email.as_deref(), user.standing(state, meeting).is_invited());
+    let standing = user.standing(state, meeting);
+    let mut part = state.participation(meeting, &user.id, standing.email(), standing.is_invited());
     if user.is_admin() {
         part.recordings = state.recordings(meeting.id).collect();
     } else if part.is_outsider && (meeting.waiting_room_enabled || meeting.require_host_approval) {

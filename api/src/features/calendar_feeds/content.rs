@@ -20,11 +20,10 @@ const PAST_MS: i64 = 90 * 24 * 3600 * 1000;
 /// The maximum number of meetings in a feed. A series counts once. Creators with the most meetings lose their oldest.
 const MAX_MEETINGS: usize = 2000;
 
-/// The owner of a feed, with their current address, since meetings may invite them by address.
+/// The owner of a feed, with their current addresses, since meetings may invite them by address.
 pub(super) fn owner(state: &State, tenant: &TenantId, id: &UserId) -> User {
-    let of_account = state.account(tenant, id).map(|account| account.email.clone());
-    let email = of_account.or_else(|| state.person(tenant, id)?.email.clone());
-    User { id: id.clone(), tenant: tenant.clone(), name: None, email, user_type: None, picture: None }
+    let mut addresses = state.stored_addresses(tenant, id).into_iter().map(str::to_owned);
+    User { email: addresses.next(), other_emails: addresses.collect(), ..User::new(id.clone(), tenant.clone()) }
 }
 
 /// The iCalendar file with a user's meetings. `site` is the URL of the web client.

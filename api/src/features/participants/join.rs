@@ -141,7 +141,7 @@ impl JoinRequest {
             meeting: id,
             participant: ParticipantId::from_uuid(Uuid::now_v7()),
             user: Some(user.id.clone()),
-            email: user.email.clone(),
+            email: state.meeting(id).and_then(|meeting| user.standing(state, meeting).email()).map(str::to_owned),
             name: self.name.clone(),
             role: Role::Attendee,
             device: self.device.clone(),

@@ -116,6 +116,9 @@ pub(super) struct UserData {
     /// Absent if the person has never changed their name.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_names: Vec<String>,
+    /// Further addresses from the identity provider. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    other_emails: Vec<String>,
     person: Option<UserView>,
     personal_room_code: Option<MeetingCode>,
     profile: Option<ProfileView>,
@@ -129,6 +132,7 @@ impl UserData {
             calendar_feed: CalendarFeedView::new(state, tenant, user),
             hidden_meetings: state.hidden_meetings(tenant, user),
             former_names: state.former_names(tenant, user).to_vec(),
+            other_emails: state.person(tenant, user).map(|person| person.other_emails.clone()).unwrap_or_default(),
             person: state.person(tenant, user).map(UserView::new),
             personal_room_code: state.personal_room(tenant, user).map(|room| app.codes.of_room(room)),
             profile: state.profile(tenant, user).map(ProfileView::new),

@@ -47,7 +47,7 @@ fn current_user(app: &App, state: &State, user: &User) -> CurrentUser {
     let profile = state.profile(&user.tenant, &user.id).cloned().unwrap_or_default();
     let has_password = state.account(&user.tenant, &user.id).is_some();
     let policy = state.policy(&user.tenant).map(|policy| policy.for_role(role_of(state, user)));
-    let User { id, tenant, name, email, user_type, picture } = user.clone();
+    let User { id, tenant, name, email, user_type, picture, .. } = user.clone();
     CurrentUser {
         user_id: id,
         campus_id: tenant,

@@ -6,7 +6,7 @@ use plenary_directory::model::{Author, TenantId};
 use plenary_directory::state::{AccountCommand, Command, State};
 
 use crate::app::App;
-use crate::auth::{Report, SignInError, User};
+use crate::auth::{Mapped, Report, SignInError, User};
 use crate::http::caller::normalised;
 use crate::http::problem::Problem;
 use crate::http::provider_ids;
@@ -23,9 +23,10 @@ pub(super) fn admit(
     app: &App,
     state: &State,
     issuer: &str,
-    mut user: User,
+    mut mapped: Mapped,
     report: &mut Report,
 ) -> Result<User, SignInError> {
+    let mut user = mapped.user;
     if let Some(name) = user.name.as_mut().filter(|name| name.chars().count() > NAME_MAX) {
         *name = name.chars().take(NAME_MAX).collect();
         report.inform("name_shortened", format!("the name is cut off after {NAME_MAX} characters"));
@@ -33,7 +34,8 @@ pub(super) fn admit(
     if user.picture.take_if(|url| url.len() > PICTURE_MAX).is_some() {
         report.inform("picture_ignored", format!("the picture is ignored: its URL has more than {PICTURE_MAX} bytes"));
     }
-    let user = provider_ids::escaped(app, state, issuer, normalised(state, user)).ok_or(SignInError::ReservedId)?;
+    mapped.user = provider_ids::escaped(app, state, issuer, normalised(state, user)).ok_or(SignInError::ReservedId)?;
+    let user = mapped.settle_and_explain(state, report);
     if provider_ids::is_taken(app, state, issuer, &user) {
         return Err(SignInError::ReservedId);
     }

@@ -87,7 +87,7 @@ async fn end_sessions(app: &App, provider: &Provider, token: &str) -> Result<u64
     let Logout { request, session, tenant, user } =
         provider.verify_logout(token).await.map_err(|error| refusal(&error))?;
     let user = tenant.clone().zip(user).and_then(|(tenant, id)| {
-        let named = User { id, tenant, name: None, email: None, user_type: None, picture: None };
+        let named = User::new(id, tenant);
         Some(provider_ids::escaped(app, &app.directory().read_local(), provider.issuer(), named)?.id)
     });
     let hash = |label: &String| app.pseudonyms.of_session_label(&provider.id, label);

@@ -16,7 +16,7 @@ use super::single_use::{EndedSessions, use_once};
 use super::token_hint;
 use super::view::{FinishedSignIn, SignInMethods, SignInProvider, StartedSignIn};
 use crate::app::App;
-use crate::auth::{Report, SessionToken, SignInError, SignInFlow, SignedIn};
+use crate::auth::{Report, SessionToken, SignInError, SignInFlow, SignedIn, User};
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
 use crate::http::body::JsonObject;
@@ -119,14 +119,14 @@ pub(super) async fn finish(
     failures.peek(app.services.clock.now(), &who).transpose().map_err(Problem::rate_limited)?;
     let mut report = Report::default();
     let finished = provider.finish(&app, &challenge, proof, client, response.iss.as_deref(), &mut report).await;
-    let mut signed_in = finished.map_err(|error| {
+    let signed_in = finished.map_err(|error| {
         failures.take(app.services.clock.now(), &who);
         provider.log_warnings(&app, &report);
         failure(provider, &error)
     })?;
     let state = app.directory().read_linearizable().await?;
-    signed_in.user =
-        provider.admit(&app, &state, signed_in.user, &mut report).map_err(|error| failure(provider, &error))?;
+    let user = provider.admit(&app, &state, signed_in.user.clone(), &mut report);
+    let user = user.map_err(|error| failure(provider, &error))?;
     if let Some(label) = provider.single_use_label(&app, &challenge)
         && use_once(&app, label, EndedSessions::default()).await?.is_none()
     {
@@ -135,18 +135,18 @@ pub(super) async fn finish(
     }
     // An older session would otherwise store the old role again.
     if state.cluster_version() >= 4 {
-        store_new_role(&app, &state, &signed_in.user).await?;
+        store_new_role(&app, &state, &user).await?;
     }
-    let revision = provider_ids::record(&app, provider.issuer(), &signed_in.user, client).await?;
-    people::remember(&app, &signed_in.user).await;
-    let [session, at_provider] = session_of(&app, provider, &signed_in, revision, &mut report)?;
+    let revision = provider_ids::record(&app, provider.issuer(), &user, client).await?;
+    people::remember(&app, &user).await;
+    let [session, at_provider] = session_of(&app, provider, &user, &signed_in, revision, &mut report)?;
     provider.log_warnings(&app, &report);
     let cookies = set([
         site.cookie(USER_COOKIE, &session, SESSION_LIFETIME),
         site.cookie(PROVIDER_COOKIE, &at_provider, SESSION_LIFETIME),
         site.cookie(FLOW_COOKIE, "", Duration::ZERO),
     ]);
-    let data = FinishedSignIn { next, name: signed_in.user.name, expires_in: SESSION_LIFETIME.as_secs() };
+    let data = FinishedSignIn { next, name: user.name, expires_in: SESSION_LIFETIME.as_secs() };
     Ok((cookies, ApiResponse::new(revision, data).with_message("Signed in")))
 }
 
@@ -163,7 +163,8 @@ fn flow_of(app: &App, headers: &HeaderMap, response: &ProviderResponse) -> Resul
 pub(super) fn session_of(
     app: &App,
     provider: RedirectProvider<'_>,
-    SignedIn { user, session, sign_out_hint }: &SignedIn,
+    user: &User,
+    SignedIn { session, sign_out_hint, .. }: &SignedIn,
     revision: u64,
     report: &mut Report,
 ) -> Result<[String; 2], Problem> {

@@ -4,7 +4,7 @@ use super::redirect_provider::{ProviderResponse, RedirectProvider, read_response
 use super::single_sign_on::{TEST_PREFIX, begin, problem, read_provider, session_of};
 use super::view::{SignInTest, StartedSignInTest};
 use crate::app::App;
-use crate::auth::{Challenge, Report, SignInError, SignInFlow, SignedIn, User};
+use crate::auth::{Challenge, Report, SignInError, SignInFlow, User};
 use crate::client_address::ClientAddress;
 use crate::http::body::JsonObject;
 use crate::http::caller::Admin;
@@ -70,7 +70,7 @@ async fn try_sign_in(
         Err(error) => return Ok(Err(error)),
     };
     // The cookies are discarded. Only their size can add to the report.
-    session_of(app, provider, &SignedIn { user: user.clone(), ..signed_in }, state.revision(), report)?;
+    session_of(app, provider, &user, &signed_in, state.revision(), report)?;
     Ok(Ok(user))
 }
 

@@ -113,7 +113,7 @@ impl SignInTest {
     ) -> Self {
         let failure =
             outcome.as_ref().err().map(|error| SignInFailure { code: error.cause(), message: error.to_string() });
-        let user = outcome.ok().map(|User { id, tenant, name, email, user_type, picture }| TestedUser {
+        let user = outcome.ok().map(|User { id, tenant, name, email, user_type, picture, .. }| TestedUser {
             user_id: id,
             campus_id: tenant,
             name,

@@ -18,7 +18,7 @@ pub(super) fn person_named<'s>(state: &'s State, tenant: &TenantId, name: &str) 
 pub(super) fn record_named<'s>(state: &'s State, meeting: &Meeting, name: &str) -> Option<&'s Participant> {
     let person = person_named(state, &meeting.tenant, name);
     let user = person.map(|person| person.id.clone()).or_else(|| name.parse().ok());
-    let address = person.and_then(|person| person.email.as_deref()).unwrap_or(name);
+    let address = person.and_then(|person| state.stored_address_in(meeting, &person.id)).unwrap_or(name);
     let by_user = user.and_then(|user| state.participant_of(meeting.id, &user));
     let by_address =
         state.participant_at(meeting.id, address).filter(|one| person.is_none() || one.account().is_none());

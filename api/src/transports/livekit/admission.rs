@@ -85,7 +85,7 @@ fn request_of(state: &State, access: &Access, meeting: MeetingId, id: UserId) ->
     let was_streamed = earlier.is_some_and(|one| state.may_stream(meeting, one.id));
     let has_answered = earlier.is_some_and(|one| state.consent(meeting, one.id).is_some());
     let (tenant, user_type) = (key.tenant.clone(), Some(GUEST.to_owned()));
-    let user = User { id, tenant, name: Some(name.clone()), email: None, user_type, picture: None };
+    let user = User { name: Some(name.clone()), user_type, ..User::new(id, tenant) };
     let request = JoinRequest {
         name,
         password: None,

@@ -35,6 +35,6 @@ pub(crate) fn reader<'r>(
         // As a guest, the key learns nothing from the user directory.
         let (tenant, name, user_type) =
             (access.key.tenant.clone(), Some(access.key.name.clone()), Some(GUEST.to_owned()));
-        Ok(Some(User { id, tenant, name, email: None, user_type, picture: None }))
+        Ok(Some(User { name, user_type, ..User::new(id, tenant) }))
     })
 }

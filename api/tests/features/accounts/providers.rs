@@ -88,6 +88,7 @@ async fn a_tenant_that_was_stored_with_white_space_keeps_its_data() {
         name: "Ada".to_owned(),
         email: None,
         user_type: None,
+        other_emails: Vec::new(),
         image: None,
         seen_at: Timestamp::default(),
     };

@@ -53,6 +53,7 @@ impl Log {
             name: name.to_owned(),
             email: email.map(ToOwned::to_owned),
             user_type: Some("teacher".to_owned()),
+            other_emails: Vec::new(),
             image: None,
             seen_at: Timestamp::default(),
         };

@@ -6,6 +6,7 @@
 //! Other code may check that a token or a command is still valid, but lets nobody in on its own.
 
 pub(crate) mod actions;
+mod addresses;
 pub(crate) mod commands;
 pub(crate) mod decisions;
 mod entry;
@@ -71,7 +72,7 @@ impl State {
 
     /// The standing of a user whose address is only in the user directory.
     pub(crate) fn standing_of_user<'s>(&'s self, meeting: &'s Meeting, user: &'s UserId) -> Standing<'s> {
-        let (tenant, email) = (&meeting.tenant, user.address().or_else(|| self.stored_address(&meeting.tenant, user)));
+        let (tenant, email) = (&meeting.tenant, user.address().or_else(|| self.stored_address_in(meeting, user)));
         self.standing(meeting, Principal { tenant, user: Some(user), email, is_guest: false })
     }
 
@@ -84,8 +85,12 @@ impl State {
     /// The standing of the person behind a record. An encoder's record has none of its owner's rights.
     #[must_use]
     pub fn standing_of<'s>(&'s self, meeting: &'s Meeting, record: &'s Participant) -> Standing<'s> {
-        let person = || self.person(&meeting.tenant, record.account()?);
-        let email = record.email.as_deref().or_else(|| person()?.email.as_deref());
+        let stored = || {
+            let person = self.person(&meeting.tenant, record.account()?)?;
+            let (main, others) = (person.email.as_deref()?, person.other_emails.iter().map(String::as_str));
+            Some(self.address_in(meeting, &person.id, main, others))
+        };
+        let email = record.email.as_deref().or_else(stored);
         Standing::of_record(self, meeting, record, email)
     }
 
@@ -271,7 +276,16 @@ mod tests {
         let (mut log, address) = (Log::with_users(), "bob@example.org".to_owned());
         log.run(Command::SetClusterVersion { version: 5 });
         let (name, email, seen_at) = (String::new(), Some(address.clone()), Timestamp::default());
-        let bob = Person { tenant: campus(), id: user("bob"), name, email, user_type: None, image: None, seen_at };
+        let bob = Person {
+            tenant: campus(),
+            id: user("bob"),
+            name,
+            email,
+            other_emails: vec![],
+            user_type: None,
+            image: None,
+            seen_at,
+        };
         log.run(Command::UpdatePerson(Arc::new(bob)));
         let patch = Arc::new(MeetingPatch { invited: Some(vec![address]), ..MeetingPatch::default() });
         log.run(Command::UpdateMeeting { meeting: meeting(1), patch, expected: None });

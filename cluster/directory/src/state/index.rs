@@ -418,7 +418,7 @@ pub(crate) fn address_digest(tenant: &TenantId, address: &str) -> AddressDigest 
 /// The entries of a user in [`Index::addresses`].
 fn addresses(person: &Person) -> impl Iterator<Item = (AddressDigest, UserId)> {
     let id = Some(person.id.as_str()).filter(|id| id.contains('@'));
-    let texts = id.into_iter().chain(person.email.as_deref());
+    let texts = id.into_iter().chain(person.addresses());
     texts.map(|text| (address_digest(&person.tenant, text), person.id.clone()))
 }
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Secret;
 use super::ldap::Ldap;
+use super::roles::Role;
 use super::saml::Saml;
 
 /// User tokens.
@@ -47,6 +48,13 @@ pub struct Issuer {
     pub claims: Claims,
     /// The user types, roles or groups that make a user an administrator.
     pub admins: Vec<String>,
+    /// The user types that roles or groups give. The first match counts.
+    // These two keys are left out when they are unset, so that nodes of earlier releases can inherit the others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<Role>,
+    /// Whether users without a user type are refused.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub require_role: bool,
     /// Whether email addresses are trusted without `email_verified`. Default: only if the issuer has a `secret`.
     pub trust_emails: Option<bool>,
     /// Whether the issuer's tokens may name users of other issuers.
@@ -92,6 +100,8 @@ impl Default for Issuer {
             tenant,
             claims: Claims::default(),
             admins: vec![ADMIN.to_owned()],
+            roles: Vec::new(),
+            require_role: false,
             trust_emails: None,
             shares_users: false,
             client_id,

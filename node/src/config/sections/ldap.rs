@@ -29,6 +29,10 @@ pub struct Ldap {
     pub roles: Vec<GroupRole>,
     /// Whether users without a role are refused.
     pub require_role: bool,
+    /// Whether the directory's email addresses are used.
+    // Left out when it is true, so that nodes of earlier releases can inherit the other keys.
+    #[serde(skip_serializing_if = "Clone::clone")]
+    pub trust_emails: bool,
     pub attributes: LdapAttributes,
     /// The tenant of all users.
     pub tenant: String,
@@ -62,6 +66,7 @@ impl Default for Ldap {
             admins: Vec::new(),
             roles: Vec::new(),
             require_role: false,
+            trust_emails: true,
             attributes: LdapAttributes::default(),
             tenant: "default".to_owned(),
             label: String::new(),
@@ -76,6 +81,7 @@ impl Default for Ldap {
 pub struct GroupRole {
     pub user_type: String,
     /// Distinguished names.
+    #[serde(alias = "values")]
     pub groups: Vec<String>,
 }
 

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::roles::Role;
+
 /// A SAML identity provider.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -17,6 +19,10 @@ pub struct Saml {
     pub admins: Vec<String>,
     /// The user types that roles or groups give. The first match counts.
     pub roles: Vec<Role>,
+    /// Whether users without a user type are refused.
+    // Left out when it is false, so that nodes of earlier releases can inherit the other keys.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub require_role: bool,
     /// Whether the provider's email addresses are used.
     pub trust_emails: bool,
 }
@@ -25,7 +31,8 @@ impl Default for Saml {
     fn default() -> Self {
         let [metadata, label, tenant] = [const { String::new() }; 3];
         let attributes = Attributes::default();
-        Self { metadata, label, tenant, attributes, admins: Vec::new(), roles: Vec::new(), trust_emails: true }
+        let (admins, roles) = Default::default();
+        Self { metadata, label, tenant, attributes, admins, roles, require_role: false, trust_emails: true }
     }
 }
 
@@ -37,12 +44,4 @@ pub struct Attributes {
     pub name: String,
     pub email: String,
     pub user_type: String,
-}
-
-/// A user type, with the roles or groups that give it.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct Role {
-    pub user_type: String,
-    pub values: Vec<String>,
 }

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use plenary_api::auth::{SamlAttributes, SamlProvider, SamlRegistration, SamlUsers};
 
 use super::web::ProviderClient;
-use crate::config::{Config, Saml};
+use crate::config::{Config, Saml, mapping};
 
 pub(crate) fn providers(config: &Config) -> Result<Vec<Arc<SamlProvider>>> {
     // The configuration is checked before `http.url` is derived from the domain.
@@ -24,21 +24,15 @@ pub(crate) fn providers(config: &Config) -> Result<Vec<Arc<SamlProvider>>> {
 }
 
 fn registration(
-    Saml { metadata, label, tenant, attributes, admins, roles, trust_emails }: &Saml,
+    Saml { metadata, label, tenant, attributes, admins, roles, require_role, trust_emails }: &Saml,
 ) -> Result<SamlRegistration> {
     let given = |text: &String| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
-    let is_complete = roles.iter().all(|role| !role.user_type.trim().is_empty() && !role.values.is_empty());
-    ensure!(is_complete, "an entry in `roles` is incomplete: set its `user_type` and its `values`");
     let [user, name, email, user_type] =
         [&attributes.user, &attributes.name, &attributes.email, &attributes.user_type].map(given);
     let users = SamlUsers {
         attributes: SamlAttributes { user, name, email, user_type },
         tenant: given(tenant).map(|tenant| tenant.parse()).transpose().context("`tenant`")?,
-        admins: admins.clone(),
-        roles: roles
-            .iter()
-            .flat_map(|role| role.values.iter().map(|value| (value.clone(), role.user_type.trim().to_owned())))
-            .collect(),
+        mapping: mapping(admins, roles, *require_role)?,
         ignores_emails: !trust_emails,
     };
     Ok(SamlRegistration { metadata: metadata.trim().to_owned(), label: given(label), users })

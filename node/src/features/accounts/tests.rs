@@ -139,7 +139,7 @@ async fn roles_and_addresses_are_read_as_providers_write_them() {
     let (admin, email) = (Some("admin".to_owned()), Some("ada@example.org".to_owned()));
     let table = [
         ("realm_access.roles", "meeting-admin", None, &keycloak, (admin.clone(), email.clone())),
-        ("realm_access.roles", "admin", None, &keycloak, (Some("teacher".to_owned()), email.clone())),
+        ("realm_access.roles", "admin", None, &keycloak, (Some("meeting-admin".to_owned()), email.clone())),
         ("resource_access.meet.example.org.roles", "admin", None, &keycloak, (admin.clone(), email.clone())),
         ("resource_access.meet.example.org.roles", "other", None, &keycloak, (None, email.clone())),
         ("user_type", "admin", None, &keycloak, (None, email.clone())),

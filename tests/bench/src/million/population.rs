@@ -61,6 +61,7 @@ pub(super) fn person(number: u32) -> Person {
         name: format!("Participant {number}"),
         email: Some(format!("{:016x}@example.org", mix((!number).into()))),
         user_type: Some("student".to_owned()),
+        other_emails: Vec::new(),
         image: None,
         seen_at: Timestamp::default(),
     }

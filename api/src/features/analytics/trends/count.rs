@@ -51,12 +51,8 @@ impl<'p> Count<'p> {
     pub(super) fn of_user(state: &State, user: &User, periods: &'p Periods) -> Self {
         let mut count = Self::new(periods);
         for meeting in meetings_of(state, user, None) {
-            let part = state.participation(
-                &meeting,
-                &user.id,
-                user.email.as_deref(),
-                user.standing(state, &meeting).is_invited(),
-            );
+            let standing = user.standing(state, &meeting);
+            let part = state.participation(&meeting, &user.id, standing.email(), standing.is_invited());
             if part.is_host {
                 count.add(meeting.creator.clone(), &part.occurrences, &part.recordings);
             }

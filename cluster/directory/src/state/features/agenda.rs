@@ -90,7 +90,7 @@ mod tests {
     fn the_list_is_bounded_and_deleted_meetings_make_room() {
         let mut log = Log::with_node();
         let (tenant, id, name, seen_at) = (campus(), user("bob"), String::new(), Timestamp::default());
-        let bob = Person { tenant, id, name, email: None, user_type: None, image: None, seen_at };
+        let bob = Person { tenant, id, name, email: None, other_emails: vec![], user_type: None, image: None, seen_at };
         log.run(Command::UpdatePerson(Arc::new(bob)));
         log.run(Command::CreateMeeting(Arc::new(new_meeting(0))));
         let (mut state, last) = (log.state, HIDDEN_MEETINGS_MAX as u128);

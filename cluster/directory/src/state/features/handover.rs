@@ -165,8 +165,9 @@ impl State {
 
     /// A user's participant record, or else the one for their address, unless a guest is using that.
     fn record_of_user(&self, tenant: &TenantId, meeting: MeetingId, user: &UserId) -> Option<Participant> {
-        let invited = self.stored_address(tenant, user).and_then(|address| self.participant_at(meeting, address));
-        let invited = invited.filter(|one| one.account().is_none() && !is_present(one));
+        let addresses = self.stored_addresses(tenant, user).into_iter();
+        let mut invited = addresses.filter_map(|address| self.participant_at(meeting, address));
+        let invited = invited.find(|one| one.account().is_none() && !is_present(one));
         self.participant_of(meeting, user).or(invited).cloned()
     }
 

@@ -225,9 +225,10 @@ impl State {
         participant.email.clone().or_else(|| self.address_of_user(tenant, participant.user.as_ref()?))
     }
 
-    /// The email address of a participant's account. Ignores the address that a host entered for them.
-    pub(crate) fn address_of_account(&self, meeting: &Meeting, participant: &Participant) -> Option<String> {
-        self.address_of_user(&meeting.tenant, participant.account()?)
+    /// The email addresses of a participant's account. Ignores the address that a host entered for them.
+    pub(crate) fn addresses_of_account(&self, meeting: &Meeting, participant: &Participant) -> Vec<&str> {
+        let person = participant.account().and_then(|user| self.person(&meeting.tenant, user));
+        person.into_iter().flat_map(|person| person.addresses()).collect()
     }
 
     fn address_of_user(&self, tenant: &TenantId, user: &UserId) -> Option<String> {

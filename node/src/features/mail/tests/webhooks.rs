@@ -22,6 +22,7 @@ impl Cluster {
             name: "Root".to_owned(),
             email: Some("root@example.org".to_owned()),
             user_type: Some(ADMIN.to_owned()),
+            other_emails: Vec::new(),
             image: None,
             seen_at: Timestamp::default(),
         };

@@ -95,9 +95,8 @@ impl State {
         }
         self.remove_stream_targets_of(old);
         self.revoke_secrets_in(id, |state, tenant, maker| {
-            let addresses = old.email.as_deref().zip(state.stored_address(tenant, maker));
-            user == Some(maker)
-                || old.account().is_none() && addresses.is_some_and(|(one, other)| is_same_address(one, other))
+            let is_theirs = |email| state.stored_addresses(tenant, maker).iter().any(|own| is_same_address(own, email));
+            user == Some(maker) || old.account().is_none() && old.email.as_deref().is_some_and(is_theirs)
         });
     }
 
@@ -144,12 +143,7 @@ impl State {
         let has_role = self.role_of(&maker.tenant, Some(user)) == Some(ADMIN);
         matches!(link, Secret::Share { .. }) && maker.key.map_or(has_role, |key| self.is_administrator_key(key))
             || user.kind() == UserKind::Application
-            || self.participation(&meeting, user, self.stored_address(&maker.tenant, user), false).is_host
-    }
-
-    pub(crate) fn stored_address(&self, tenant: &TenantId, user: &UserId) -> Option<&str> {
-        let of_account = self.account(tenant, user).map(|account| account.email.as_str());
-        of_account.or_else(|| self.person(tenant, user)?.email.as_deref())
+            || self.participation(&meeting, user, self.stored_address_in(&meeting, user), false).is_host
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::model::{Person, TenantId, UserId};
+use crate::model::{Person, TenantId, UserId, is_same_address};
 use crate::state::index::address_digest;
 use crate::state::{Applied, Rejection, State};
 
@@ -46,11 +46,29 @@ impl State {
     }
 
     /// The known users who have an email address, or whose user id is that address. The one with an account is first, and
-    /// may appear twice.
+    /// may appear twice. A further address counts only if it is nobody's main one.
     pub fn users_at(&self, tenant: &TenantId, address: &str) -> impl Iterator<Item = &UserId> + use<'_> {
         let account = self.account_at(address, tenant).map(|account| &account.id);
         let people = self.index.addresses.prefixed(&address_digest(tenant, address));
-        account.into_iter().chain(people.map(|(_, user)| user))
+        let mut users: Vec<&UserId> = account.into_iter().chain(people.map(|(_, user)| user)).collect();
+        if users.len() > 1 && users.iter().any(|user| !self.is_further_address(tenant, user, address)) {
+            users.retain(|user| !self.is_further_address(tenant, user, address));
+        }
+        users.into_iter()
+    }
+
+    /// The first of [`Self::users_at`]. A further address that several users have, such as an office's, names nobody.
+    #[must_use]
+    pub fn user_at(&self, tenant: &TenantId, address: &str) -> Option<&UserId> {
+        let mut users = self.users_at(tenant, address);
+        users
+            .next()
+            .filter(|first| users.all(|other| other == *first) || !self.is_further_address(tenant, first, address))
+    }
+
+    fn is_further_address(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
+        let person = self.person(tenant, user);
+        person.is_some_and(|person| person.other_emails.iter().any(|other| is_same_address(other, address)))
     }
 
     /// The names that a user had before, oldest first. They are kept only so that an erasure finds them in texts.
@@ -112,6 +130,7 @@ impl State {
             id: UserId::of_address(address)?,
             name: invitation.name.clone().unwrap_or_default(),
             email: invitation.email.clone(),
+            other_emails: Vec::new(),
             user_type: invitation.user_type.clone(),
             image: None,
             seen_at: invitation.created_at,
@@ -120,7 +139,7 @@ impl State {
 
     pub(crate) fn update_person(&mut self, person: &Person) -> Result<Applied, Rejection> {
         let texts = [Some(&person.name), person.email.as_ref(), person.user_type.as_ref(), person.image.as_ref()];
-        if texts.into_iter().flatten().map(String::len).sum::<usize>() > PERSON_TEXT_MAX {
+        if texts.into_iter().flatten().chain(&person.other_emails).map(String::len).sum::<usize>() > PERSON_TEXT_MAX {
             return Err(Rejection::TooLarge);
         }
         let key = (person.tenant.clone(), person.id.clone());

@@ -75,6 +75,7 @@ pub(crate) fn update_person(id: &str, name: &str) -> Command {
         name: name.to_owned(),
         email: Some(format!("{id}@example.org")),
         user_type: None,
+        other_emails: Vec::new(),
         image: None,
         seen_at: Timestamp::default(),
     }))

@@ -123,10 +123,9 @@ impl State {
         let is_withdrawn = |one: &&Participant| {
             let has_joined = one.status != ParticipantStatus::Invited || one.joined_at.is_some();
             // A person who was invited by user id may now be listed by address.
-            let account = self.address_of_account(&meeting, one);
-            let by_address = [account.as_deref(), one.email.as_deref()].into_iter().flatten();
+            let mut by_address = self.addresses_of_account(&meeting, one).into_iter().chain(one.email.as_deref());
             let is_invited = one.user.as_ref().is_some_and(|user| kept.contains(user.as_str()))
-                || by_address.into_iter().any(|email| addresses.contains(&email.to_lowercase()));
+                || by_address.any(|email| addresses.contains(&email.to_lowercase()));
             !has_joined && !one.role.can_moderate() && !is_invited
         };
         let withdrawn: Vec<Participant> = records.filter(is_withdrawn).cloned().collect();

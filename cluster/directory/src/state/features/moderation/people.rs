@@ -71,17 +71,16 @@ impl State {
     fn records_with_same_address(&self, meeting: &Meeting, named: &[ParticipantId]) -> Vec<ParticipantId> {
         let records = named.iter().filter_map(|id| self.participant(meeting.id, *id));
         let (accounts, linked): (Vec<_>, Vec<_>) = records.partition(|one| one.account().is_some());
-        let by_mail = accounts.into_iter().filter_map(|one| {
-            let address = self.address_of_account(meeting, one)?;
-            self.participant_at(meeting.id, &address).filter(|one| one.account().is_none())
-        });
+        let by_mail = accounts.into_iter().flat_map(|one| self.addresses_of_account(meeting, one));
+        let by_mail = by_mail.filter_map(|address| self.participant_at(meeting.id, address));
+        let by_mail = by_mail.filter(|one| one.account().is_none());
         let mut others: Vec<ParticipantId> = by_mail.map(|one| one.id).collect();
         let addresses: BTreeSet<String> =
             linked.iter().filter_map(|one| Some(one.email.as_ref()?.to_lowercase())).collect();
         if !addresses.is_empty() {
             let is_theirs = |one: &&Participant| {
-                let address = self.address_of_account(meeting, one);
-                !one.role.can_moderate() && address.is_some_and(|address| addresses.contains(&address.to_lowercase()))
+                let own = self.addresses_of_account(meeting, one);
+                !one.role.can_moderate() && own.iter().any(|address| addresses.contains(&address.to_lowercase()))
             };
             others.extend(self.participants(meeting.id).filter(is_theirs).map(|one| one.id));
         }

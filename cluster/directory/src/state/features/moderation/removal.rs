@@ -53,8 +53,8 @@ impl State {
                 continue;
             }
             let user = participant.user.as_ref().map(ToString::to_string);
-            let own = [user, participant.email.clone(), self.address_of_account(&record, &participant)];
-            let own: Vec<String> = own.into_iter().flatten().collect();
+            let addresses = self.addresses_of_account(&record, &participant).into_iter().map(str::to_owned);
+            let own: Vec<String> = user.into_iter().chain(participant.email.clone()).chain(addresses).collect();
             if has_come {
                 let is_invited = |name: &&String| record.invited.iter().any(|one| is_same_address(name, one));
                 // Cluster version 1 does not record which sources a host has muted.

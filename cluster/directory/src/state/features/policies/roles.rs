@@ -65,7 +65,7 @@ impl State {
     /// The role of a person who has never signed in is unknown, so it is checked when they join.
     pub(super) fn invitee_may_host(&self, tenant: &TenantId, user: Option<&UserId>, email: Option<&str>) -> bool {
         let is_known = |user: &&UserId| self.account(tenant, user).is_some() || self.person(tenant, user).is_some();
-        let known = user.filter(is_known).or_else(|| self.users_at(tenant, email?).next());
+        let known = user.filter(is_known).or_else(|| self.user_at(tenant, email?));
         known.is_none_or(|user| self.has_right(tenant, Some(user), Right::Host))
     }
 

@@ -198,7 +198,8 @@ impl State {
         });
         let mut identity = PersonIdentity::of_user(tenant, owner.as_ref().unwrap_or(user));
         if let Some(person) = self.person(&identity.tenant, &identity.user) {
-            identity.add(&person.name, person.email.as_deref());
+            identity.add(&person.name, None);
+            identity.addresses.extend(person.addresses().map(str::to_lowercase));
         }
         if let Some(account) = self.account(&identity.tenant, &identity.user) {
             identity.add(&account.name, Some(&account.email));
@@ -229,12 +230,6 @@ impl State {
         self.cluster_version() >= 4 && self.users_at(tenant, address).any(is_other)
     }
 
-    /// The known user who has an email address, or whose user id is that address.
-    #[must_use]
-    pub fn user_at(&self, tenant: &TenantId, address: &str) -> Option<&UserId> {
-        self.users_at(tenant, address).next()
-    }
-
     /// The audit subjects of a person.
     pub fn subjects_of<'s>(&'s self, identity: &'s PersonIdentity) -> impl Iterator<Item = SubjectId> + 's {
         identity.users().flat_map(|user| self.subjects(&identity.tenant, &user).collect::<Vec<_>>())
@@ -262,11 +257,18 @@ impl State {
         pseudonyms: &[Pseudonym],
     ) -> Result<Applied, Rejection> {
         let mut forgotten = Err(Rejection::PersonNotFound);
+        let owners: Vec<UserId> =
+            user.address().into_iter().flat_map(|at| self.users_at(tenant, at)).cloned().collect();
+        let owner = |state: &Self| state.user_at(tenant, user.address()?).cloned();
         // Repeat, because several users may have the same address.
-        while user.address().is_some_and(|address| self.user_at(tenant, address).is_some()) {
+        while owner(self).is_some_and(|owner| owners.contains(&owner)) {
             forgotten = self.forget_user(tenant, user, alias, pseudonyms).or(forgotten);
         }
-        self.forget_user(tenant, user, alias, pseudonyms).or(forgotten)?;
+        // By now, the address may name somebody who has it as a further one.
+        if owner(self).is_none() {
+            forgotten = self.forget_user(tenant, user, alias, pseudonyms).or(forgotten);
+        }
+        forgotten?;
         self.forgot_at = self.revision;
         Ok(Applied::Done)
     }
@@ -493,6 +495,7 @@ impl State {
             | EventKind::ParticipantRemoved { .. }
             | EventKind::WaitingChanged { .. }
             | EventKind::MuteRequested { .. }
+            | EventKind::AllMuted { .. }
             | EventKind::Reacted { .. }
             | EventKind::PollChanged { .. }
             | EventKind::QuestionChanged { .. }
