@@ -15,6 +15,11 @@ interface Published {
   stopWatching?: () => void;
 }
 
+/** Unlike a canvas or a received track, a device belongs to a group. WebRTC for Node.js has no `getSettings`. */
+function isDevice(track: Partial<MediaStreamTrack>): boolean {
+  return 'groupId' in (track.getSettings?.() ?? {});
+}
+
 export class PublishedTracks {
   readonly #tracks = new Map<SourceName, Published>();
 
@@ -76,8 +81,7 @@ export class PublishedTracks {
     track.addEventListener('ended', () => {
       if (this.#tracks.get(source)?.track === track) void this.unpublish(source);
     });
-    // An application may also publish a canvas or a received track. Only devices belong to a group.
-    if ((source === 'microphone' || source === 'camera') && (isOwn || 'groupId' in track.getSettings())) {
+    if ((source === 'microphone' || source === 'camera') && (isOwn || isDevice(track))) {
       const changed = (isMuted: boolean): void => {
         published.isMutedBySystem = isMuted;
         this.connection().session?.publish(this.infos());

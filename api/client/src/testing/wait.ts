@@ -11,3 +11,8 @@ export function waitFor<T>(check: () => T | Promise<T>): Promise<T> {
 export async function waitUntil(condition: () => boolean | Promise<boolean>): Promise<void> {
   await vi.waitUntil(condition, DEADLINE_MS);
 }
+
+/** Replaces `performance.now` until the test's mocks are restored. */
+export function fakePageClock(now: () => number): void {
+  vi.spyOn(performance, 'now').mockImplementation(now);
+}
