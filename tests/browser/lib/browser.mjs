@@ -48,13 +48,16 @@ export async function launch(args = [], disabled = [], executablePath = CHROMIUM
   return browser;
 }
 
+/** Firefox reports a WebSocket that ends before it has opened like an exception. Chromium only logs it. */
+const CLOSED_WHILE_CONNECTING = /^(?:Firefox can’t establish a connection to the server at|The connection to) wss?:\S+(?: was interrupted while the page was loading\.)?$/u;
+
 /** Opens an empty page in a context of its own, with these options of `newContext`. `faults` collects the errors of its scripts. */
 export async function newPage(browser, options) {
   const context = await browser.newContext(options);
   context.setDefaultTimeout(WITHIN_MS);
   const page = await context.newPage();
   page.faults = [];
-  page.on('pageerror', (error) => page.faults.push(String(error)));
+  page.on('pageerror', (error) => CLOSED_WHILE_CONNECTING.test(error.message) || page.faults.push(String(error)));
   // The participant of a closed tab would stay as reconnecting, and show up in the next test.
   const close = context.close.bind(context);
   context.close = () => hangUp(page).then(() => close());
