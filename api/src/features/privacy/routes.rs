@@ -1,7 +1,7 @@
 //! Exports and deletes the data of a person (GDPR, articles 15, 17 and 20).
 
-use plenary_directory::model::{Right, UserId};
-use plenary_directory::state::{Command, Rejection};
+use plenary_directory::model::{Right, TenantId, UserId};
+use plenary_directory::state::{Command, Rejection, State};
 use uuid::Uuid;
 
 use super::export::{Recipient, export};
@@ -16,7 +16,7 @@ use crate::http::endpoint::{Access, Endpoint};
 use crate::http::fields::Fields;
 use crate::http::path::Path;
 use crate::http::policy::check_right;
-use crate::http::problem::Problem;
+use crate::http::problem::{Code, Problem};
 use crate::http::query::{Parameters, parameters};
 use crate::http::response::{ApiResponse, Streamed};
 use crate::http::revision::Consistency;
@@ -93,7 +93,19 @@ async fn forget_them(
         return Err(Rejection::PersonNotFound.into());
     }
     let user = people::data_subject(&state, &admin.tenant, &user).ok_or(Rejection::PersonNotFound)?;
+    check_not_further_address(&state, &admin.tenant, &user)?;
     forget(&app, &admin, user).await
+}
+
+/// Once its owner is erased, an address may name somebody who has it as a further one. A repeated request must spare them.
+fn check_not_further_address(state: &State, tenant: &TenantId, user: &UserId) -> Result<(), Problem> {
+    let Some(address) = user.address() else { return Ok(()) };
+    let Some(owner) = state.user_at(tenant, address).filter(|owner| state.is_further_address(tenant, owner, address))
+    else {
+        return Ok(());
+    };
+    let message = format!("this is only a further address of the user `{owner}`: to erase them, use that id");
+    Err(Problem::of_field(Code::ValidationFailed, "user_id", "further_address", message))
 }
 
 fn read_is_id(fields: &mut Fields<'_>) -> bool {

@@ -198,24 +198,49 @@ async fn export_disabling_and_erasure_include_a_second_address() {
     assert_eq!(state.user_at(&"campus_123".parse().unwrap(), ADDRESSES[1]), None);
 }
 
-#[tokio::test]
-async fn erasing_an_address_erases_its_owner_and_not_those_who_share_it() {
+/// Ada also has Bob's main address, and shares the office's with Cyd.
+const SHARING: [(&str, &[&str]); 3] = [
+    ("ada", &["ada@example.org", "bob@example.org", "office@example.org"]),
+    ("bob", &["bob@example.org"]),
+    ("cyd", &["cyd@example.org", "office@example.org"]),
+];
+
+async fn users_who_share_addresses() -> World {
     let world = application(Mapping::default());
-    let admin = world.token_with("root", "campus_123", Some("admin"));
-    for (id, addresses) in [
-        ("ada", &["ada@example.org", "bob@example.org", "office@example.org"][..]),
-        ("bob", &["bob@example.org"]),
-        ("cyd", &["cyd@example.org", "office@example.org", "second@example.org"]),
-    ] {
+    for (id, addresses) in SHARING {
         world.meeting(&token_of(id, addresses, &[]), &json!({"meeting_name": "Notes"})).await;
     }
-    for (name, left) in [("office", &["ada", "bob", "cyd"][..]), ("bob", &["ada", "cyd"]), ("second", &["ada"])] {
-        world.ask("DELETE", &format!("/api/people/{name}@example.org"), Some(&admin), None).await;
+    world
+}
+
+#[tokio::test]
+async fn erasing_an_address_erases_its_owner_and_not_those_who_share_it() {
+    let world = users_who_share_addresses().await;
+    let admin = world.token_with("root", "campus_123", Some("admin"));
+    let erase = async |name: &str| {
+        let answer = world.ask("DELETE", &format!("/api/people/{name}@example.org"), Some(&admin), None).await;
         let (state, tenant) = (world.directory.read_local(), "campus_123".parse().unwrap());
-        let known =
-            ["ada", "bob", "cyd"].into_iter().filter(|id| state.person(&tenant, &id.parse().unwrap()).is_some());
-        assert_eq!(known.collect::<Vec<_>>(), left, "{name}");
-    }
+        let known = SHARING.into_iter().filter(|(id, _)| state.person(&tenant, &id.parse().unwrap()).is_some());
+        (answer, known.map(|(id, _)| id).collect::<Vec<_>>())
+    };
+    assert_eq!(erase("office").await.1, ["ada", "bob", "cyd"]);
+    assert_eq!(erase("bob").await.1, ["ada", "cyd"]);
+    let (repeated, left) = erase("bob").await;
+    assert_eq!((repeated.code().as_str(), left), ("VALIDATION_FAILED", vec!["ada", "cyd"]));
+}
+
+#[tokio::test]
+async fn a_block_leaves_shared_addresses_invited_and_still_holds() {
+    let world = users_who_share_addresses().await;
+    let (host, token) = (world.token("host"), ada(SHARING[0].1, &[]));
+    let id = world.meeting(&host, &json!({"meeting_name": "Seminar", "participants": SHARING[0].1})).await;
+    done(&world, "POST", &format!("/api/meeting/{id}/start"), &host, json!({})).await;
+    block(&world, &id, &join(&world, &id, &token).await).await;
+    assert_eq!(world.directory.read_local().meeting(id.parse().unwrap()).unwrap().invited, SHARING[0].1[1..]);
+
+    let office = json!({"participants": [{"email": "office@example.org"}], "send_invitation": false});
+    done(&world, "POST", &format!("/api/meeting/{id}/participants"), &host, office).await;
+    assert_eq!(join(&world, &id, &token).await.code(), "ACCESS_DENIED");
 }
 
 #[tokio::test]

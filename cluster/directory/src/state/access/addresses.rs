@@ -20,17 +20,18 @@ impl State {
         if others.len() == 0 {
             return main;
         }
-        // Until further addresses are stored, a block does not revoke their invitations.
         let own = self.participant_of(meeting.id, user);
-        if self.cluster_version() < 5 && own.is_some_and(|own| own.status == ParticipantStatus::Removed) {
-            return main;
-        }
+        let is_archived = self.archive(meeting.id).is_some();
+        let is_blocked = own.is_some_and(|own| own.status == ParticipantStatus::Removed)
+            || is_archived && self.archived_memberships(meeting, user, None)[0] == Some(Membership::Removed);
+        // A block leaves the invitations to an address that is shared or not stored.
+        let others = others.filter(|other| !is_blocked || self.user_at(&meeting.tenant, other) == Some(user));
         let rank = |address: &&str| {
             let email = Some(*address);
             let who = Principal { tenant: &meeting.tenant, user: Some(user), email, is_guest: false };
             let standing = self.standing(meeting, who);
             // What a host has decided about the user's own record comes before that about an address.
-            let (is_shut_out, is_host) = if self.archive(meeting.id).is_some() {
+            let (is_shut_out, is_host) = if is_archived {
                 let is_blocked = self.archived_memberships(meeting, user, email) == [None, Some(Membership::Removed)];
                 (is_blocked, self.participation(meeting, user, email, false).is_host)
             } else {

@@ -225,10 +225,14 @@ impl State {
         participant.email.clone().or_else(|| self.address_of_user(tenant, participant.user.as_ref()?))
     }
 
-    /// The email addresses of a participant's account. Ignores the address that a host entered for them.
+    /// The email addresses of a participant's account, without further ones that others have too. Ignores the address that a
+    /// host entered for them.
     pub(crate) fn addresses_of_account(&self, meeting: &Meeting, participant: &Participant) -> Vec<&str> {
-        let person = participant.account().and_then(|user| self.person(&meeting.tenant, user));
-        person.into_iter().flat_map(|person| person.addresses()).collect()
+        let Some(person) = participant.account().and_then(|user| self.person(&meeting.tenant, user)) else {
+            return Vec::new();
+        };
+        let own = person.other_emails.iter().filter(|other| self.user_at(&person.tenant, other) == Some(&person.id));
+        person.email.iter().chain(own).map(String::as_str).collect()
     }
 
     fn address_of_user(&self, tenant: &TenantId, user: &UserId) -> Option<String> {

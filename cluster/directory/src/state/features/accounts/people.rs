@@ -66,7 +66,9 @@ impl State {
             .filter(|first| users.all(|other| other == *first) || !self.is_further_address(tenant, first, address))
     }
 
-    fn is_further_address(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
+    /// Whether a user has this address besides their main one.
+    #[must_use]
+    pub fn is_further_address(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
         let person = self.person(tenant, user);
         person.is_some_and(|person| person.other_emails.iter().any(|other| is_same_address(other, address)))
     }
