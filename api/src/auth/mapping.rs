@@ -14,7 +14,7 @@ use super::user::{ADMIN, GUEST, User};
 use crate::input::address;
 pub use crate::ports::mapping::{Attributes, Mapping};
 
-/// The limits for a user's further addresses, which are part of the session's cookie.
+/// The limits for a user's secondary addresses, which are part of the session's cookie.
 const OTHER_ADDRESSES_MAX: usize = 10;
 const OTHER_ADDRESSES_MAX_BYTES: usize = 500;
 

@@ -15,7 +15,7 @@ pub struct User {
     pub name: Option<String>,
     /// The main email address.
     pub email: Option<String>,
-    /// Further addresses from an identity provider. They only match invitations.
+    /// Secondary addresses from an identity provider. They only match invitations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_emails: Vec<String>,
     /// The user type, which each tenant can choose freely. Guests of this cluster have the type `guest`.
@@ -41,7 +41,7 @@ impl User {
         self.email.iter().chain(&self.other_emails).map(String::as_str)
     }
 
-    /// The further addresses for the user directory, which has room for them from cluster version 5.
+    /// The secondary addresses for the user directory, which has room for them from cluster version 5.
     pub(crate) fn stored_other_emails(&self, state: &State) -> Vec<String> {
         if state.cluster_version() >= 5 { self.other_emails.clone() } else { Vec::new() }
     }

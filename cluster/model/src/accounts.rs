@@ -73,7 +73,7 @@ pub struct Person {
     pub name: String,
     /// The main address, to which emails go.
     pub email: Option<String>,
-    /// Further addresses from the identity provider. They only match invitations.
+    /// Secondary addresses from the identity provider. They only match invitations.
     pub other_emails: Vec<String>,
     /// The user's type, such as `teacher`. Each tenant defines its own.
     pub user_type: Option<String>,

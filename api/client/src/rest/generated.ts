@@ -1750,7 +1750,7 @@ export interface PersonalData {
   meetings_created: Meeting[];
   message_reactions: ExportedReactions[];
   messages: ExportedMessage[];
-  /** Further addresses from the identity provider. Absent if there are none. */
+  /** Secondary addresses from the identity provider. Absent if there are none. */
   other_emails?: string[];
   participations: Participation[];
   person: User | null;

@@ -68,7 +68,7 @@ async fn export_theirs(
     consistency: Consistency,
 ) -> Result<Streamed<ApiResponse<PersonalData>>, Problem> {
     let state = consistency.state(&app).await?;
-    let user = people::data_subject(&state, &admin.tenant, &user).ok_or(Rejection::PersonNotFound)?;
+    let user = data_subject(&state, &admin.tenant, &user)?;
     let recipient = if user == admin.id { Recipient::ThePerson } else { Recipient::Administrator };
     export(&app, state, admin.tenant.clone(), user, recipient).await
 }
@@ -92,20 +92,20 @@ async fn forget_them(
     if is_id && !matches!(Named::resolve(&state, &admin.tenant, &user), Some(Named::User(_))) {
         return Err(Rejection::PersonNotFound.into());
     }
-    let user = people::data_subject(&state, &admin.tenant, &user).ok_or(Rejection::PersonNotFound)?;
-    check_not_further_address(&state, &admin.tenant, &user)?;
+    let user = data_subject(&state, &admin.tenant, &user)?;
     forget(&app, &admin, user).await
 }
 
-/// Once its owner is erased, an address may name somebody who has it as a further one. A repeated request must spare them.
-fn check_not_further_address(state: &State, tenant: &TenantId, user: &UserId) -> Result<(), Problem> {
-    let Some(address) = user.address() else { return Ok(()) };
-    let Some(owner) = state.user_at(tenant, address).filter(|owner| state.is_further_address(tenant, owner, address))
-    else {
-        return Ok(());
-    };
-    let message = format!("this is only a further address of the user `{owner}`: to erase them, use that id");
-    Err(Problem::of_field(Code::ValidationFailed, "user_id", "further_address", message))
+/// Once its owner is erased, an address may name somebody who has it as a secondary one. A repeated request must neither
+/// erase nor export them.
+fn data_subject(state: &State, tenant: &TenantId, text: &str) -> Result<UserId, Problem> {
+    let user = people::data_subject(state, tenant, text).ok_or(Rejection::PersonNotFound)?;
+    let owner = user.address().and_then(|address| {
+        state.user_at(tenant, address).filter(|one| state.is_secondary_address(tenant, one, address))
+    });
+    let Some(owner) = owner else { return Ok(user) };
+    let message = format!("this is only a secondary address of the user `{owner}`: if you mean them, use that id");
+    Err(Problem::of_field(Code::ValidationFailed, "user_id", "secondary_address", message))
 }
 
 fn read_is_id(fields: &mut Fields<'_>) -> bool {

@@ -116,7 +116,7 @@ pub(super) struct UserData {
     /// Absent if the person has never changed their name.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_names: Vec<String>,
-    /// Further addresses from the identity provider. Absent if there are none.
+    /// Secondary addresses from the identity provider. Absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     other_emails: Vec<String>,
     person: Option<UserView>,

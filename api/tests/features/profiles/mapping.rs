@@ -227,6 +227,8 @@ async fn erasing_an_address_erases_its_owner_and_not_those_who_share_it() {
     assert_eq!(erase("bob").await.1, ["ada", "cyd"]);
     let (repeated, left) = erase("bob").await;
     assert_eq!((repeated.code().as_str(), left), ("VALIDATION_FAILED", vec!["ada", "cyd"]));
+    let export = world.ask("GET", "/api/people/bob@example.org/export", Some(&admin), None).await;
+    assert_eq!(export.code(), "VALIDATION_FAILED");
 }
 
 #[tokio::test]

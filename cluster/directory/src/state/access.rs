@@ -85,12 +85,7 @@ impl State {
     /// The standing of the person behind a record. An encoder's record has none of its owner's rights.
     #[must_use]
     pub fn standing_of<'s>(&'s self, meeting: &'s Meeting, record: &'s Participant) -> Standing<'s> {
-        let stored = || {
-            let person = self.person(&meeting.tenant, record.account()?)?;
-            let (main, others) = (person.email.as_deref()?, person.other_emails.iter().map(String::as_str));
-            Some(self.address_in(meeting, &person.id, main, others))
-        };
-        let email = record.email.as_deref().or_else(stored);
+        let email = record.email.as_deref().or_else(|| self.listed_address_in(meeting, record.account()?));
         Standing::of_record(self, meeting, record, email)
     }
 

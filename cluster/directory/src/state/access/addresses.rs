@@ -46,9 +46,12 @@ impl State {
     /// [`Self::address_in`] for a user whose addresses are only in the user directory.
     #[must_use]
     pub fn stored_address_in(&self, meeting: &Meeting, user: &UserId) -> Option<&str> {
-        if let Some(account) = self.account(&meeting.tenant, user) {
-            return Some(&account.email);
-        }
+        let account = self.account(&meeting.tenant, user);
+        account.map(|account| account.email.as_str()).or_else(|| self.listed_address_in(meeting, user))
+    }
+
+    /// [`Self::stored_address_in`] without the lookup of an account.
+    pub(super) fn listed_address_in(&self, meeting: &Meeting, user: &UserId) -> Option<&str> {
         let person = self.person(&meeting.tenant, user)?;
         Some(self.address_in(meeting, user, person.email.as_deref()?, person.other_emails.iter().map(String::as_str)))
     }

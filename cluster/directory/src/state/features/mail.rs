@@ -225,7 +225,7 @@ impl State {
         participant.email.clone().or_else(|| self.address_of_user(tenant, participant.user.as_ref()?))
     }
 
-    /// The email addresses of a participant's account, without further ones that others have too. Ignores the address that a
+    /// The email addresses of a participant's account, without shared secondary ones. Ignores the address that a
     /// host entered for them.
     pub(crate) fn addresses_of_account(&self, meeting: &Meeting, participant: &Participant) -> Vec<&str> {
         let Some(person) = participant.account().and_then(|user| self.person(&meeting.tenant, user)) else {

@@ -46,29 +46,29 @@ impl State {
     }
 
     /// The known users who have an email address, or whose user id is that address. The one with an account is first, and
-    /// may appear twice. A further address counts only if it is nobody's main one.
+    /// may appear twice. A secondary address counts only if it is nobody's main one.
     pub fn users_at(&self, tenant: &TenantId, address: &str) -> impl Iterator<Item = &UserId> + use<'_> {
         let account = self.account_at(address, tenant).map(|account| &account.id);
         let people = self.index.addresses.prefixed(&address_digest(tenant, address));
         let mut users: Vec<&UserId> = account.into_iter().chain(people.map(|(_, user)| user)).collect();
-        if users.len() > 1 && users.iter().any(|user| !self.is_further_address(tenant, user, address)) {
-            users.retain(|user| !self.is_further_address(tenant, user, address));
+        if users.len() > 1 && users.iter().any(|user| !self.is_secondary_address(tenant, user, address)) {
+            users.retain(|user| !self.is_secondary_address(tenant, user, address));
         }
         users.into_iter()
     }
 
-    /// The first of [`Self::users_at`]. A further address that several users have, such as an office's, names nobody.
+    /// The first of [`Self::users_at`]. A secondary address that several users have, such as an office's, names nobody.
     #[must_use]
     pub fn user_at(&self, tenant: &TenantId, address: &str) -> Option<&UserId> {
         let mut users = self.users_at(tenant, address);
         users
             .next()
-            .filter(|first| users.all(|other| other == *first) || !self.is_further_address(tenant, first, address))
+            .filter(|first| users.all(|other| other == *first) || !self.is_secondary_address(tenant, first, address))
     }
 
     /// Whether a user has this address besides their main one.
     #[must_use]
-    pub fn is_further_address(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
+    pub fn is_secondary_address(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
         let person = self.person(tenant, user);
         person.is_some_and(|person| person.other_emails.iter().any(|other| is_same_address(other, address)))
     }

@@ -264,7 +264,7 @@ impl State {
         while owner(self).is_some_and(|owner| owners.contains(&owner)) {
             forgotten = self.forget_user(tenant, user, alias, pseudonyms).or(forgotten);
         }
-        // By now, the address may name somebody who has it as a further one.
+        // By now, the address may name somebody who has it as a secondary one.
         if owner(self).is_none() {
             forgotten = self.forget_user(tenant, user, alias, pseudonyms).or(forgotten);
         }
