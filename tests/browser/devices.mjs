@@ -189,9 +189,7 @@ test('a microphone comes back muted if the host has muted everyone during a phon
   await ada.getByRole('group', { name: /^Bob.*muted/u }).waitFor();
   await openPanel(ada, 'host');
   await Promise.all([ada.waitForResponse('**/participants/mute'), ada.getByTestId('mute-all').click()]);
-  // Bob learns of both in the same order.
-  await ada.getByTestId('mic').click();
-  await bob.getByRole('group', { name: /^Ada.*muted/u }).waitFor();
+  await bob.getByTestId('asked').getByText('The host muted you').waitFor();
   await muteBySystem(bob, false);
   await bob.getByTestId('device-error').waitFor({ state: 'detached' });
   await sends(bob, ['video']);

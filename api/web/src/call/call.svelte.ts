@@ -139,6 +139,9 @@ export class Call {
     this.encryption = encryption;
     encryption.follow(this.meeting);
     this.moderation = new Moderation(this.meeting);
+    this.meeting.on('mute_all', ({ source }) => {
+      if (this.devices.turnOffPaused(source)) this.moderation.muteRequest = { source, muted: true };
+    });
     this.breakouts = new BreakoutState(this.meeting);
     this.whiteboards = new WhiteboardState(this.meeting);
     this.recordings = new RecordingState(

@@ -49,9 +49,6 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
     meeting.on('mute', ({ source, muted }) => {
       if (muted) void this.#turnOff(source);
     });
-    meeting.on('mute_all', ({ source }) => {
-      if ((source === 'microphone' || source === 'camera') && media.mutedBySystem[source]) void this.#turnOff(source);
-    });
     meeting.on('ended', () => {
       media.close();
       this.screen.stop();
@@ -126,6 +123,14 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
     if (micOn && disabled.includes('audio')) await this.setMic(false);
     if (cameraOn && disabled.includes('video')) await this.setCamera(false);
     if (this.screen.video !== undefined && disabled.includes('screen_sharing')) await this.shareScreen(false);
+  }
+
+  /** Keeps a device that the system has muted from coming back. Returns whether it would have. */
+  turnOffPaused(source: SourceName): boolean {
+    if (source !== 'microphone' && source !== 'camera') return false;
+    const returns = this.media.mutedBySystem[source] && (source === 'camera' ? this.media.cameraOn : this.media.micOn);
+    if (returns) void this.#turnOff(source);
+    return returns;
   }
 
   async #turnOff(source: SourceName): Promise<void> {
