@@ -42,3 +42,4 @@ pub(crate) mod spreadsheet;
 pub(crate) mod starting;
 pub(crate) mod streamed;
 pub(crate) mod time_range;
+pub(crate) mod weights;

@@ -13,6 +13,8 @@ use tower::util::MapRequestLayer;
 use tower_http::CompressionLevel;
 use tower_http::compression::{CompressionLayer, Predicate};
 
+use super::weights::acceptable;
+
 /// The codings that this server uses, best first, and the endings of precompressed files.
 const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
 
@@ -21,17 +23,9 @@ const MIN_BYTES: u64 = 4 * 1024;
 
 /// The codings that a request accepts, best first, and the endings of precompressed files.
 pub(crate) fn accepted(headers: &HeaderMap) -> impl Iterator<Item = (&'static str, &'static str)> {
-    CODINGS.into_iter().filter(|(coding, _)| accepts(headers, coding))
-}
-
-/// Whether `Accept-Encoding` names the coding with a weight above 0 (RFC 9110 §12.5.3).
-fn accepts(headers: &HeaderMap, coding: &str) -> bool {
-    let lines = headers.get_all(ACCEPT_ENCODING).iter().filter_map(|line| line.to_str().ok());
-    lines.flat_map(|line| line.split(',')).any(|element| {
-        let (name, weight) = element.split_once(';').unwrap_or((element, "q=1"));
-        let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok());
-        name.trim().eq_ignore_ascii_case(coding) && weight.is_some_and(|weight| weight > 0.0)
-    })
+    CODINGS
+        .into_iter()
+        .filter(|(coding, _)| acceptable(headers, ACCEPT_ENCODING).any(|name| name.eq_ignore_ascii_case(coding)))
 }
 
 /// Compresses the large JSON responses of a router with gzip.

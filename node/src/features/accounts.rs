@@ -149,7 +149,9 @@ async fn fetch(source: &str) -> Result<Vec<u8>> {
     let Some(url) = Url::parse(source).ok().filter(|url| matches!(url.scheme(), "http" | "https")) else {
         return Ok(tokio::fs::read(source).await?);
     };
-    let client = tls_client::http().user_agent(USER_AGENT).timeout(FETCH_TIMEOUT).build()?;
+    // This reads the trusted certificates from the disk.
+    let client = tokio::task::spawn_blocking(tls_client::http).await?;
+    let client = client.user_agent(USER_AGENT).timeout(FETCH_TIMEOUT).build()?;
     let json = download(&client, url).await?;
     match serde_json::from_slice::<Discovery>(&json) {
         Ok(Discovery { jwks_uri }) => download(&client, jwks_uri.parse()?).await,

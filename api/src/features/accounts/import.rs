@@ -37,6 +37,7 @@ use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
 use crate::http::query::{Parameters, parameters};
 use crate::http::response::ApiResponse;
+use crate::http::weights::acceptable;
 use crate::input::encoding;
 
 /// The maximum size of a file in bytes. Exports of user directories have dozens of columns, and may be in UTF-16.
@@ -248,12 +249,8 @@ fn open_invitation<'s>(state: &'s State, tenant: &TenantId, email: &str, now: Ti
 fn languages(profile: Option<&Profile>, headers: &HeaderMap) -> Vec<String> {
     let chosen = profile.and_then(|profile| profile.language.as_deref());
     let last_shown = profile.and_then(|profile| profile.browser_language.as_deref());
-    let lines = headers.get_all(ACCEPT_LANGUAGE).iter().filter_map(|line| line.to_str().ok());
-    // Browsers list the preferred language first, so only a weight of 0 matters (RFC 9110 §12.5.4).
-    let accepted = lines.flat_map(|line| line.split(',')).filter_map(|element| {
-        let (tag, weight) = element.split_once(';').unwrap_or((element, "q=1"));
-        (weight.split_once('=')?.1.trim().parse::<f32>().ok()? > 0.0).then_some(tag.trim())
-    });
+    // Browsers list the preferred language first, so the weights need no sorting.
+    let accepted = acceptable(headers, ACCEPT_LANGUAGE);
     chosen.into_iter().chain(accepted.take(MAX_LANGUAGES)).chain(last_shown).map(str::to_owned).collect()
 }
 

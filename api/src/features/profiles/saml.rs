@@ -63,8 +63,7 @@ async fn encryption_metadata(app: App, client: ClientAddress) -> Result<Response
 /// `GET /saml/encryption/certificate.cer`, for providers that want an upload (RFC 7468 §5).
 async fn certificate(app: App, client: ClientAddress) -> Result<Response, Problem> {
     let certificate = saml_key::certificate(&app, any_provider(&app)?, client).await?;
-    let lines: Vec<_> = certificate.as_bytes().chunks(64).map(String::from_utf8_lossy).collect();
-    let pem = format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"));
+    let pem = plenary_input::file::pem(&STANDARD.decode(certificate).map_err(|_| Problem::internal())?);
     Ok(([(CONTENT_TYPE, "application/x-pem-file")], pem).into_response())
 }
 

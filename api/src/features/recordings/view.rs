@@ -6,7 +6,7 @@ use plenary_directory::model::{
 };
 use plenary_directory::state::State;
 use plenary_protocol::{ConsentName, RecordingState, SourceName};
-use plenary_recording::{Chapter, Span, Track, Whiteboard};
+use plenary_recording::{Chapter, Codec, Span, Track, Whiteboard};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -217,8 +217,7 @@ pub(crate) struct RecordedTrack {
     #[serde(flatten)]
     chapter: RecordedChapter,
     source: SourceName,
-    #[schemars(with = "RecordedTrackCodec")]
-    codec: String,
+    codec: RecordedTrackCodec,
     /// The video width in pixels; 0 for audio.
     width: u16,
     height: u16,
@@ -237,9 +236,8 @@ pub(crate) struct RecordedTrack {
 }
 
 /// The codec of a recorded track.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "lowercase")]
-#[expect(dead_code, reason = "it only gives the schema a name")]
+#[derive(Debug, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
 enum RecordedTrackCodec {
     Opus,
     Vp8,
@@ -247,6 +245,19 @@ enum RecordedTrackCodec {
     H264,
     H265,
     Av1,
+}
+
+impl From<Codec> for RecordedTrackCodec {
+    fn from(codec: Codec) -> Self {
+        match codec {
+            Codec::Opus => Self::Opus,
+            Codec::Vp8 => Self::Vp8,
+            Codec::Vp9 => Self::Vp9,
+            Codec::H264 => Self::H264,
+            Codec::H265 => Self::H265,
+            Codec::Av1 => Self::Av1,
+        }
+    }
 }
 
 /// A whiteboard that was shown to everyone. Its file has one JSON object per line, and lists what the participants who
@@ -472,7 +483,7 @@ impl ViewBuilder<'_> {
         RecordedTrack {
             chapter: self.chapter(recording, track.info.participant, track.span),
             source: source_name(track.info.source),
-            codec: track.codec().name().to_lowercase(),
+            codec: track.codec().into(),
             width,
             height,
             gaps: spans(track.gaps()),

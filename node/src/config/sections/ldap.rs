@@ -77,7 +77,7 @@ impl Default for Ldap {
 
 /// The user type of the members of some groups.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(deny_unknown_fields, default, expecting = "a table with `user_type` and `groups`")]
 pub struct GroupRole {
     pub user_type: String,
     /// Distinguished names.

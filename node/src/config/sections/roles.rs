@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// A user type, with the roles or groups that give it.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(deny_unknown_fields, default, expecting = "a table with `user_type` and `values`")]
 pub struct Role {
     pub user_type: String,
     #[serde(alias = "groups")]

@@ -78,6 +78,7 @@ impl Packager {
         let text = tokio::fs::read_to_string(self.folder.join(format!("{}p.m3u8", SIZES[0].0))).await.ok()?;
         for segment in parse_segments(&text, self.task.epoch) {
             let mut playlist = match &self.listed {
+                Some((_, listed)) if !listed.precedes(&segment) => continue,
                 Some((_, listed)) => listed.clone(),
                 None => self.first_playlist(link, &segment).await,
             };
