@@ -182,7 +182,7 @@ impl Export {
         let state = self.state_for(meeting);
         let records: Vec<Participant> =
             state.participants_of(identity).filter(|one| one.meeting == meeting).cloned().collect();
-        identity.add_entered_addresses(&records);
+        *identity = state.with_entered_addresses(identity.clone(), &records);
         for (kind, id) in records.iter().flat_map(|one| Kind::of(&state, one).map(|kind| (kind, one.id))) {
             self.write_data(kind, meeting, id);
             found.extend((!std::mem::take(&mut self.text).is_empty()).then_some((kind, meeting, id)));

@@ -103,7 +103,7 @@ fn data_subject(state: &State, tenant: &TenantId, text: &str) -> Result<UserId, 
     let owner = user.address().and_then(|address| {
         state.user_at(tenant, address).filter(|one| state.is_secondary_address(tenant, one, address))
     });
-    let Some(owner) = owner else { return Ok(user) };
+    let Some(owner) = owner.filter(|owner| owner.as_str() != text) else { return Ok(user) };
     let message = format!("this is only a secondary address of the user `{owner}`: if you mean them, use that id");
     Err(Problem::of_field(Code::ValidationFailed, "user_id", "secondary_address", message))
 }

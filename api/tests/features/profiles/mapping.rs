@@ -246,6 +246,46 @@ async fn a_block_leaves_shared_addresses_invited_and_still_holds() {
 }
 
 #[tokio::test]
+async fn a_shared_secondary_address_opens_nothing() {
+    let world = users_who_share_addresses().await;
+    let host = world.token("host");
+    let settings = json!({"meeting_name": "Seminar", "guests_allowed": false, "participants": SHARING[0].1[1..]});
+    let path = format!("/api/meeting/{}", world.meeting(&host, &settings).await);
+    for ((id, addresses), is_invited) in SHARING.into_iter().zip([false, true, false]) {
+        let answer = world.ask("GET", &path, Some(&token_of(id, addresses, &[])), None).await;
+        assert_eq!(answer.status.is_success(), is_invited, "{id}");
+    }
+}
+
+#[tokio::test]
+async fn nobody_takes_the_record_or_the_block_of_an_address_that_they_share() {
+    let world = users_who_share_addresses().await;
+    let host = world.token("host");
+    let [ada, bob, _] = SHARING.map(|(id, addresses)| token_of(id, addresses, &[]));
+    let id = world.meeting(&host, &json!({"meeting_name": "Seminar", "participants": [SHARING[0].1[0]]})).await;
+    done(&world, "POST", &format!("/api/meeting/{id}/start"), &host, json!({})).await;
+    let entered = json!({"participants": [{"email": "bob@example.org", "role": "co_host"}], "send_invitation": false});
+    done(&world, "POST", &format!("/api/meeting/{id}/participants"), &host, entered).await;
+    let joined = join(&world, &id, &ada).await;
+    assert_eq!(joined.json()["data"]["role"], "attendee", "{}", joined.text);
+    block(&world, &id, &joined).await;
+    assert_eq!(join(&world, &id, &bob).await.json()["data"]["role"], "co_host");
+}
+
+#[tokio::test]
+async fn a_user_whose_id_is_their_secondary_address_can_be_exported_and_erased() {
+    let world = application(Mapping::default());
+    world.meeting(&token_of(ADDRESSES[1], &ADDRESSES, &[]), &json!({"meeting_name": "Notes"})).await;
+    let (admin, path) =
+        (world.token_with("root", "campus_123", Some("admin")), format!("/api/people/{}", ADDRESSES[1]));
+    assert!(world.ask("GET", &format!("{path}/export"), Some(&admin), None).await.text.contains("Notes"));
+    assert!(world.ask("DELETE", &path, Some(&admin), None).await.status.is_success());
+    assert!(
+        world.directory.read_local().person(&"campus_123".parse().unwrap(), &ADDRESSES[1].parse().unwrap()).is_none()
+    );
+}
+
+#[tokio::test]
 async fn at_cluster_version_4_only_the_token_has_a_second_address() {
     let world = application(Mapping::default());
     // A cluster version never falls, so begin with an empty state.

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use super::{Place, Principal};
-use crate::model::{Meeting, ParticipantStatus, TenantId, UserId};
+use crate::model::{Meeting, ParticipantStatus, Person, TenantId, UserId};
 use crate::state::State;
 use crate::state::archives::people::Membership;
 
@@ -24,8 +24,10 @@ impl State {
         let is_archived = self.archive(meeting.id).is_some();
         let is_blocked = own.is_some_and(|own| own.status == ParticipantStatus::Removed)
             || is_archived && self.archived_memberships(meeting, user, None)[0] == Some(Membership::Removed);
-        // A block leaves the invitations to an address that is shared or not stored.
-        let others = others.filter(|other| !is_blocked || self.user_at(&meeting.tenant, other) == Some(user));
+        // A shared address would give the user the record, role and messages of somebody else.
+        let others = others.filter(|other| !self.is_address_of_other(&meeting.tenant, user, other));
+        // A block leaves the invitations to an address that is not stored.
+        let others = others.filter(|other| !is_blocked || self.is_secondary_address(&meeting.tenant, user, other));
         let rank = |address: &&str| {
             let email = Some(*address);
             let who = Principal { tenant: &meeting.tenant, user: Some(user), email, is_guest: false };
@@ -56,12 +58,17 @@ impl State {
         Some(self.address_in(meeting, user, person.email.as_deref()?, person.other_emails.iter().map(String::as_str)))
     }
 
-    /// All addresses of a user, the main one first.
+    /// A user's main address, and then the secondary ones that no other user has.
     #[must_use]
     pub fn stored_addresses(&self, tenant: &TenantId, user: &UserId) -> Vec<&str> {
         match self.account(tenant, user) {
             Some(account) => vec![&account.email],
-            None => self.person(tenant, user).into_iter().flat_map(|person| person.addresses()).collect(),
+            None => self.person(tenant, user).into_iter().flat_map(|person| self.own_addresses(person)).collect(),
         }
+    }
+
+    pub(crate) fn own_addresses<'s>(&'s self, person: &'s Person) -> impl Iterator<Item = &'s str> {
+        let is_own = |other: &&String| !self.is_address_of_other(&person.tenant, &person.id, other);
+        person.email.iter().chain(person.other_emails.iter().filter(is_own)).map(String::as_str)
     }
 }

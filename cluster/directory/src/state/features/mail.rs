@@ -228,11 +228,8 @@ impl State {
     /// The email addresses of a participant's account, without shared secondary ones. Ignores the address that a
     /// host entered for them.
     pub(crate) fn addresses_of_account(&self, meeting: &Meeting, participant: &Participant) -> Vec<&str> {
-        let Some(person) = participant.account().and_then(|user| self.person(&meeting.tenant, user)) else {
-            return Vec::new();
-        };
-        let own = person.other_emails.iter().filter(|other| self.user_at(&person.tenant, other) == Some(&person.id));
-        person.email.iter().chain(own).map(String::as_str).collect()
+        let person = participant.account().and_then(|user| self.person(&meeting.tenant, user));
+        person.into_iter().flat_map(|person| self.own_addresses(person)).collect()
     }
 
     fn address_of_user(&self, tenant: &TenantId, user: &UserId) -> Option<String> {

@@ -47,23 +47,36 @@ impl State {
 
     /// The known users who have an email address, or whose user id is that address. The one with an account is first, and
     /// may appear twice. A secondary address counts only if it is nobody's main one.
-    pub fn users_at(&self, tenant: &TenantId, address: &str) -> impl Iterator<Item = &UserId> + use<'_> {
+    fn holders_of(&self, tenant: &TenantId, address: &str) -> Vec<&UserId> {
         let account = self.account_at(address, tenant).map(|account| &account.id);
         let people = self.index.addresses.prefixed(&address_digest(tenant, address));
         let mut users: Vec<&UserId> = account.into_iter().chain(people.map(|(_, user)| user)).collect();
         if users.len() > 1 && users.iter().any(|user| !self.is_secondary_address(tenant, user, address)) {
             users.retain(|user| !self.is_secondary_address(tenant, user, address));
         }
+        users
+    }
+
+    /// The [holders](Self::holders_of) that an address names. A secondary address that several users have, such as an
+    /// office's, names nobody.
+    pub fn users_at(&self, tenant: &TenantId, address: &str) -> impl Iterator<Item = &UserId> + use<'_> {
+        let mut users = self.holders_of(tenant, address);
+        if users.iter().any(|user| *user != users[0]) && self.is_secondary_address(tenant, users[0], address) {
+            users.clear();
+        }
         users.into_iter()
     }
 
-    /// The first of [`Self::users_at`]. A secondary address that several users have, such as an office's, names nobody.
+    /// The first of [`Self::users_at`].
     #[must_use]
     pub fn user_at(&self, tenant: &TenantId, address: &str) -> Option<&UserId> {
-        let mut users = self.users_at(tenant, address);
-        users
-            .next()
-            .filter(|first| users.all(|other| other == *first) || !self.is_secondary_address(tenant, first, address))
+        self.users_at(tenant, address).next()
+    }
+
+    /// Whether another user has this address, as after a move to single sign-on. Its invitations and emails are then theirs.
+    pub(crate) fn is_address_of_other(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
+        let is_other = |other: &UserId| other != user && !self.is_account_removed(tenant, other);
+        self.cluster_version() >= 4 && self.holders_of(tenant, address).into_iter().any(is_other)
     }
 
     /// Whether a user has this address besides their main one.

@@ -83,12 +83,6 @@ impl PersonIdentity {
         users.chain(self.addresses.iter().chain(&self.names).cloned())
     }
 
-    /// Adds the addresses that hosts have entered in the person's participant records.
-    pub fn add_entered_addresses<'r>(&mut self, records: impl IntoIterator<Item = &'r Participant>) {
-        let written = |record: &Participant| Some((record.meeting, record.email.as_ref()?.to_lowercase()));
-        self.entered_addresses.extend(records.into_iter().filter_map(written));
-    }
-
     fn add(&mut self, name: &str, address: Option<&str>) {
         self.names.extend((!name.is_empty()).then(|| name.to_owned()));
         self.addresses.extend(address.map(str::to_lowercase));
@@ -214,20 +208,13 @@ impl State {
         self.with_entered_addresses(identity, &records)
     }
 
-    pub(crate) fn with_entered_addresses(
-        &self,
-        mut identity: PersonIdentity,
-        records: &[Participant],
-    ) -> PersonIdentity {
-        identity.add_entered_addresses(records);
+    /// Adds the addresses that hosts have entered in the person's participant records, except those of other users.
+    #[must_use]
+    pub fn with_entered_addresses(&self, mut identity: PersonIdentity, records: &[Participant]) -> PersonIdentity {
+        let written = |record: &Participant| Some((record.meeting, record.email.as_ref()?.to_lowercase()));
+        identity.entered_addresses.extend(records.iter().filter_map(written));
         identity.entered_addresses.retain(|(_, at)| !self.is_address_of_other(&identity.tenant, &identity.user, at));
         identity
-    }
-
-    /// Whether another user has this address, as after a move to single sign-on. Its invitations and emails are then theirs.
-    fn is_address_of_other(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
-        let is_other = |other: &UserId| other != user && !self.is_account_removed(tenant, other);
-        self.cluster_version() >= 4 && self.users_at(tenant, address).any(is_other)
     }
 
     /// The audit subjects of a person.
