@@ -158,7 +158,16 @@ export {
 } from './rest/api';
 export type { MeetingData, ResponseData } from './rest/routes';
 export type { UploadOptions } from './rest/upload';
-export { hasTrack, isMuted, participantsOf, type Participants } from './features/participants/roster';
+export {
+  firstDeviceOf,
+  hasTrack,
+  isMuted,
+  otherDeviceOf,
+  participantsOf,
+  type Participants,
+} from './features/participants/roster';
+export { isOnStage, isWebinar } from './features/webinars/webinars';
+export { SLIDE_LIMITS, Slides, type RenderedSlide } from './features/slides/slides';
 export { StoredRecordings } from './features/recordings/stored-recordings';
 export type {
   CreatedInvitation,

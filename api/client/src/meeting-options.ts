@@ -42,6 +42,11 @@ export interface JoinOptions {
   secret?: MeetingSecret | undefined;
   /** Join as a viewer, whom nobody sees or hears. */
   audience?: boolean;
+  /**
+   * Join in addition to the user's connected client, which would otherwise be replaced. A second device can't vote or
+   * moderate. Mute one of the two, or they echo: `otherDeviceOf` finds the other one.
+   */
+  secondDevice?: boolean | undefined;
   /** The `rejoinToken` of an earlier join, to continue as the same participant. An expired token is ignored. */
   rejoinToken?: string | undefined;
   /**

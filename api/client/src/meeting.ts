@@ -268,13 +268,15 @@ export class Meeting extends Emitter<MeetingEvents> {
   }
 
   /** Joins the meeting, waiting for admission or the meeting's start if necessary. Throws a `PlenaryError`. */
-  async join({ name, password, audience = false, rejoinToken, secret, busyTimeoutMs }: JoinOptions): Promise<void> {
+  async join(options: JoinOptions): Promise<void> {
+    const { name, password, audience = false, secondDevice, rejoinToken, secret, busyTimeoutMs } = options;
     this.#setSecret(secret);
     const [video, audio] = [this.#tracks.has('camera'), this.#tracks.has('microphone')];
     const request = {
       name,
       password,
       audience,
+      secondDevice,
       rejoinToken,
       video,
       audio,
@@ -351,6 +353,16 @@ export class Meeting extends Emitter<MeetingEvents> {
 
   async raiseHand(raised = true): Promise<void> {
     await this.request({ type: 'hand', raised });
+  }
+
+  /** Accepts a host's invitation on a webinar's stage: see `me.stage`. We may then use microphone and camera. */
+  async joinStage(): Promise<void> {
+    await this.rest('PUT', `participants/${this.participantId ?? ''}/stage`);
+  }
+
+  /** Leaves the stage, or declines the invitation. */
+  async leaveStage(): Promise<void> {
+    await this.hostControls.removeFromStage(this.participantId ?? '');
   }
 
   /** Shows an emoji to everyone. */

@@ -291,3 +291,22 @@ describe('a download', () => {
     await expect(file).rejects.toMatchObject({ code: 'UNREACHABLE' });
   });
 });
+
+describe('a second device', () => {
+  it('learns from the preview that it can join too', async () => {
+    const participant = { id: 'me', name: 'Ada', is_connected: true, may_add_device: true };
+    const { api } = apiReplying(200, { data: { participant, denied: ['rename'], account_name: 'Ada Lovelace' } });
+    expect(await api.preview('meeting_1')).toMatchObject({
+      participant: { isConnected: true, mayAddDevice: true },
+      denied: ['rename'],
+      accountName: 'Ada Lovelace',
+    });
+  });
+
+  it('is requested only on demand', async () => {
+    const { api, requests } = apiReplying(200, { data: { access_token: 'jwt' } });
+    for (const secondDevice of [true, false]) await api.join('meeting_1', { ...REQUEST, secondDevice });
+    const bodies = requests.map(({ init }) => JSON.parse(init?.body as string) as { second_device?: boolean });
+    expect(bodies.map((body) => body.second_device)).toEqual([true, undefined]);
+  });
+});

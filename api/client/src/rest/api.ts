@@ -1,6 +1,6 @@
 // The part of the REST API that clients use.
 import { ApiError } from '../errors';
-import type { ConsentName, FileInfo, IceServer } from '../protocol/messages';
+import type { ConsentName, FileInfo, IceServer, PermissionName } from '../protocol/messages';
 import type * as Rest from './generated';
 import { lifecyclePath, type RehearsalOptions } from './rehearsal';
 import { asObject, errorOf, iceServers, object, type Received, text } from './responses';
@@ -36,7 +36,22 @@ export interface MeetingPreview {
   isKnown: boolean;
   /** Our participant in the meeting, with their recording consent. With `keepsName`, a join ignores a new name. */
   participant:
-    { id: string; name: string; consent: ConsentName | undefined; keepsName?: true; wasRemoved?: true } | undefined;
+    | {
+        id: string;
+        name: string;
+        consent: ConsentName | undefined;
+        keepsName?: true;
+        wasRemoved?: true;
+        /** Another client is in the call as this participant. A join replaces it. */
+        isConnected?: true;
+        /** We can join beside that client, with `secondDevice`. */
+        mayAddDevice?: true;
+      }
+    | undefined;
+  /** The permissions that we would lack. With `see_attendees`, we would join a webinar as an attendee. */
+  denied?: PermissionName[];
+  /** The name of our account, if a join would use it in place of the one that we give. */
+  accountName?: string;
   /** The short code to pass on. */
   code: string | undefined;
   /** We can't join without signing in. */
@@ -79,6 +94,8 @@ export interface JoinRequest {
   screen: boolean;
   /** Join as a viewer, whom nobody sees or hears. */
   audience?: boolean;
+  /** Join in addition to the user's connected client. */
+  secondDevice?: boolean | undefined;
   browser: string;
   /** The idempotency key: a guest who repeats the join with the same key stays the same participant. */
   key?: string;
@@ -112,6 +129,8 @@ export interface RequestOptions {
   ifMatch?: string | undefined;
   /** Receives the headers of a successful response. */
   onHeaders?: (headers: Headers) => void;
+  /** Cancels a request whose body is a file. Such a request has no timeout. */
+  signal?: AbortSignal | undefined;
 }
 
 export type RequestArguments<M, P> = [method: M, path: P, body?: object, options?: RequestOptions];
@@ -249,7 +268,7 @@ export class Api {
   async #request(method: Method, path: string, body: object, options: SendOptions): Promise<Untyped> {
     const hasPassword = Object.keys(body).some((field) => field.endsWith('password'));
     const response = await (body instanceof Blob
-      ? this.#ask(method, path, body, { ...options, upload: { fetch: this.#fetch, signal: undefined } })
+      ? this.#ask(method, path, body, { ...options, upload: { fetch: this.#fetch, signal: options.signal } })
       : this.#ask(method, path, method === 'GET' ? undefined : JSON.stringify(body), { ...options, hasPassword }));
     options.onHeaders?.(response.headers);
     const reply = asObject(await response.json().catch(() => undefined));
@@ -311,7 +330,7 @@ export class Api {
   async preview(meeting: string, rejoinToken?: string): Promise<MeetingPreview> {
     const path = pathInMeeting(meeting, 'preview');
     const data: Received<Rest.MeetingPreview> = await this.#beforeJoining('GET', path, {}, { rejoinToken });
-    const { id, name = '', consent, keeps_name: keepsName, was_removed: wasRemoved } = data.participant ?? {};
+    const { id, name = '', consent, ...own } = data.participant ?? {};
     const participant =
       id === undefined
         ? undefined
@@ -319,14 +338,18 @@ export class Api {
             id,
             name,
             consent: consent ?? undefined,
-            ...(keepsName === true && { keepsName }),
-            ...(wasRemoved === true && { wasRemoved }),
+            ...(own.keeps_name === true && { keepsName: own.keeps_name }),
+            ...(own.was_removed === true && { wasRemoved: own.was_removed }),
+            ...(own.is_connected === true && { isConnected: own.is_connected }),
+            ...(own.may_add_device === true && { mayAddDevice: own.may_add_device }),
           };
     return {
       hasEnded: data.has_ended === true,
       signedIn: data.signed_in === true,
       isKnown: data.is_known !== false,
       participant,
+      ...(data.denied && { denied: data.denied }),
+      ...(typeof data.account_name === 'string' && { accountName: data.account_name }),
       code: data.code,
       needsAccount: data.needs_account === true,
       needsPassword: data.needs_password === true,
@@ -350,6 +373,7 @@ export class Api {
       ...(request.password === undefined ? {} : { meeting_password: request.password }),
       ...(this.#invitation === undefined ? {} : { invitation: this.#invitation }),
       ...(request.audience === true ? { audience: true } : {}),
+      ...(request.secondDevice === true ? { second_device: true } : {}),
       device_info: {
         platform: 'web',
         browser: request.browser,

@@ -95,7 +95,27 @@ export class HostControls {
 
   /** Grants or revokes a permission for attendees. Hosts, co-hosts and presenters always have it. */
   async permit(permission: PermissionName, isPermitted: boolean): Promise<void> {
-    await this.rest('PATCH', '', { attendee_permissions: { [permission]: isPermitted } });
+    await this.setPermissions({ [permission]: isPermitted });
+  }
+
+  /** Like `permit`, for several permissions at once. */
+  async setPermissions(changes: Partial<Record<PermissionName, boolean>>): Promise<void> {
+    await this.rest('PATCH', '', { attendee_permissions: changes });
+  }
+
+  /** Sets how many people can be in the meeting. Hosts can always join. Acting hosts can't change the limit. */
+  async setLimit(participants: number): Promise<void> {
+    await this.rest('PATCH', '', { max_participants: participants });
+  }
+
+  /** Invites an attendee of a webinar on stage. Nothing changes for the others until they call `Meeting.joinStage`. */
+  async inviteToStage(participant: string): Promise<void> {
+    await this.rest('PUT', `participants/${encodeURIComponent(participant)}/stage-invitation`);
+  }
+
+  /** Sends an attendee back to the audience, which turns off their devices, or withdraws their invitation. */
+  async removeFromStage(participant: string): Promise<void> {
+    await this.rest('DELETE', `participants/${encodeURIComponent(participant)}/stage`);
   }
 
   /** With `hosts`, the sender or the recipient of a private message must be a host or co-host. */

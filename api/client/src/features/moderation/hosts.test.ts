@@ -41,3 +41,17 @@ it('knows what the hosts let participants do', () => {
   expect(may('chat'), 'the meeting has no chat').toEqual([false, false, false, false, false]);
   expect(may('react')).toEqual([true, true, true, true, true]);
 });
+
+it.each([
+  [{}, []],
+  [{ stage: 'invited' }, []],
+  [{ stage: 'accepted' }, ['unmute', 'camera']],
+  [{ may_use_camera: true }, ['camera']],
+  [{ breakout_room: 'room_1' }, ['unmute']],
+] as const)('makes an exception for an attendee with %j', (fields, permitted) => {
+  const denied = ['unmute', 'camera', 'share_screen', 'see_attendees'] as const;
+  const attendee = { ...member('ada', 'attendee'), ...fields };
+  expect(denied.filter((one) => isPermitted(one, { ...OPEN_SETTINGS, denied: [...denied] }, attendee))).toEqual(
+    permitted,
+  );
+});

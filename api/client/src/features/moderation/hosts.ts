@@ -15,6 +15,7 @@ const FEATURES: Partial<Record<PermissionName, FeatureName>> = {
   share_screen: 'screen_sharing',
   chat: 'chat',
   unmute: 'audio',
+  camera: 'video',
 };
 
 /** Whether the meeting's settings give a participant a permission. For viewers, `member` is undefined. */
@@ -25,10 +26,15 @@ export function isPermitted(
 ): boolean {
   const feature = FEATURES[permission];
   if (feature !== undefined && settings.disabled.includes(feature)) return false;
-  const isAttendee = member === undefined || member.role === 'attendee';
-  return (
-    !isAttendee || !settings.denied.includes(permission) || (permission === 'unmute' && member?.may_unmute === true)
-  );
+  if (!settings.denied.includes(permission)) return true;
+  return member !== undefined && (member.role !== 'attendee' || isExempt(member, permission));
+}
+
+/** Whether an attendee has a permission that the others lack: on stage, at a host's request, or in a breakout room. */
+function isExempt(member: Member, permission: PermissionName): boolean {
+  if (member.stage === 'accepted' && ['unmute', 'camera', 'join_unmuted'].includes(permission)) return true;
+  if (permission === 'camera') return member.may_use_camera === true;
+  return permission === 'unmute' && (member.may_unmute === true || member.breakout_room !== undefined);
 }
 
 /** The meeting feature that each source requires. */

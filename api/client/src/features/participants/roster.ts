@@ -56,3 +56,13 @@ export function hasTrack(member: Member, source: SourceName): boolean {
 export function isMuted(member: Member): boolean {
   return !member.tracks.some((track) => track.source === 'microphone' && track.muted !== true);
 }
+
+/** For a second device, the participant id of its user's first device. */
+export function firstDeviceOf(member: Member | undefined): string | undefined {
+  return member?.attributes?.['plenary.first_device'];
+}
+
+/** The participant id of the same user's other device, whether first or second. That device may have left. */
+export function otherDeviceOf(member: Member | undefined): string | undefined {
+  return firstDeviceOf(member) ?? member?.attributes?.['plenary.second_device'];
+}

@@ -15,6 +15,7 @@ export function spotlights(participants: Participants): Member[] {
 /** The participants for whom this timestamp is set, earliest first. */
 function inOrderOf(time: 'hand_raised_at' | 'spotlighted_at', participants: Participants): Member[] {
   const found = [...participants.values()].filter((member) => member[time] !== undefined);
-  const key = (member: Member): string => `${Date.parse(member[time] ?? '')} ${member.id}`;
-  return found.sort((one, other) => (key(one) < key(other) ? -1 : 1));
+  // Parsing in the comparator would take too long with a thousand hands.
+  const keyed = found.map((member) => ({ member, key: `${Date.parse(member[time] ?? '')} ${member.id}` }));
+  return keyed.sort((one, other) => (one.key < other.key ? -1 : 1)).map(({ member }) => member);
 }

@@ -115,9 +115,9 @@ export class Recap {
     return (await this.#page('whiteboards', period)).items;
   }
 
-  /** The whiteboard as it is now, which includes changes from later occurrences. */
-  exportWhiteboard(whiteboard: string, format: 'svg' | 'excalidraw'): Promise<Blob> {
-    return this.#download(`whiteboards/${whiteboard}/export`, { format });
+  /** The whiteboard as it is now, which includes changes from later occurrences. Slides are exported by `page`. */
+  exportWhiteboard(whiteboard: string, format: 'svg' | 'excalidraw', page?: number): Promise<Blob> {
+    return this.#download(`whiteboards/${whiteboard}/export`, { format, page });
   }
 
   /** The transcript. Without a `limit`, the page has all of it. */

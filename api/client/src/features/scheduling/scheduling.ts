@@ -1,4 +1,5 @@
 // Plans meetings: their times, settings, invitees and occurrences. Works without joining a meeting.
+import type { PermissionName } from '../../protocol/messages';
 import type { Api } from '../../rest/api';
 import type {
   AddressList,
@@ -34,6 +35,10 @@ export interface MeetingPlan {
   private_chat?: MeetingDefaults['private_chat'];
   chat_history?: MeetingDefaults['chat_history'];
   recording_access?: MeetingDefaults['recording_access'];
+  /** What attendees may do. Omitted permissions keep their values. */
+  attendee_permissions?: Partial<Record<PermissionName, boolean>>;
+  /** How many people can be in the meeting. Hosts can always join. */
+  max_participants?: number;
   features?: Partial<Features>;
   recording_config?: Partial<RecordingConfig>;
   /** All invited people, by user id or email address. They get no email until `Scheduling.invite` is called. */
