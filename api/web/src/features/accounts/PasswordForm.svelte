@@ -25,6 +25,8 @@
   let { api, invitation, next, isPrimary, ldap }: Props = $props();
 
   let name = $state(loadPrefs().name);
+  /** The policy doesn't let the invited role choose a name. */
+  let keepsName = $state(false);
   let email = $state('');
   let password = $state('');
   let busy = $state(false);
@@ -40,7 +42,8 @@
     const suggested = name;
     // If the invitation is no longer valid, submitting the form says so.
     const person = await invitedPerson(api, invitation).catch(ignoreFailedRequest);
-    if (name === suggested) name = person?.name ?? name;
+    keepsName = person?.keeps_name === true;
+    if (name === suggested || keepsName) name = person?.name ?? name;
     email ||= person?.email ?? '';
   });
 
@@ -81,6 +84,7 @@
         autocomplete="name"
         required
         maxlength="80"
+        readonly={keepsName}
         placeholder={text.profile.namePlaceholder}
         data-testid="name"
       />
@@ -123,6 +127,10 @@
 <style>
   a {
     justify-self: center;
+  }
+
+  input:read-only {
+    background: var(--sunken);
   }
 
   .organisations {

@@ -1,18 +1,18 @@
 <script lang="ts">
   // The defaults of new meetings, and their locks.
-  import type { LockableSetting, Policy } from '@plenary/client';
+  import type { Policy } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
+  import { everyoneText } from '../moderation/en';
+  import { highestLimit } from '../moderation/limit';
+  import { withLimit } from './draft';
   import { policiesText } from './en-portal';
+  import Lock from './Lock.svelte';
   import { labelOf, SETTINGS, VALUES } from './settings';
 
   let { policy = $bindable() }: { policy: Policy } = $props();
 
   const words = policiesText.meetings;
-
-  function lock(setting: LockableSetting, isLocked: boolean): void {
-    policy.locked = SETTINGS.filter((one) => (one === setting ? isLocked : policy.locked.includes(one)));
-  }
 </script>
 
 <Card title={words.title} description={words.description}>
@@ -26,18 +26,28 @@
             {#each VALUES[setting] as value (value)}<option {value}>{labelOf(setting, value)}</option>{/each}
           </select>
         </label>
-        <label class="control-label">
-          <input
-            type="checkbox"
-            class="checkbox"
-            aria-label={words.lockOf(name)}
-            data-testid="lock-{setting}"
-            bind:checked={() => policy.locked.includes(setting), (on) => lock(setting, on)}
-          />
-          {words.lock}
-        </label>
+        <Lock bind:policy {setting} {name} />
       </div>
     {/each}
+    <div class="setting">
+      <label class="field">
+        <span>{everyoneText.limit}</span>
+        <!-- A lock without a number would limit nothing. -->
+        <input
+          type="number"
+          min="1"
+          max={highestLimit()}
+          required={policy.locked.includes('max_participants')}
+          placeholder={words.limitByKind}
+          data-testid="default-max_participants"
+          bind:value={
+            () => policy.meeting_defaults.max_participants ?? null,
+            (limit) => (policy.meeting_defaults = withLimit(policy.meeting_defaults, limit))
+          }
+        />
+      </label>
+      <Lock bind:policy setting="max_participants" name={everyoneText.limit} />
+    </div>
   </div>
 </Card>
 
@@ -53,12 +63,5 @@
     grid-template-columns: minmax(0, 1fr) auto;
     align-items: end;
     gap: 0.75rem;
-  }
-
-  .control-label {
-    gap: 0.4rem;
-    min-height: 48px;
-    font-size: 0.9rem;
-    cursor: pointer;
   }
 </style>

@@ -6,6 +6,7 @@
   import { Query } from '../../portal/query.svelte';
   import { errorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
+  import AttendeeDefaults from './AttendeeDefaults.svelte';
   import DefaultFields from './DefaultFields.svelte';
   import { isSame, type Loss, lossesOf, type Preset, presetOf, PRESETS, shortensRetention, withPreset } from './draft';
   import { policiesText as words } from './en-portal';
@@ -82,6 +83,7 @@
   <PresetChoice preset={presetOf(policy, presets)} onchoose={choose} />
   <RoleFields bind:policy {knownRoles} />
   <DefaultFields bind:policy />
+  <AttendeeDefaults bind:policy />
   <RetentionFields bind:policy {limits} />
   <PrivacyFields bind:policy />
   <div class="actions wrap-row">

@@ -28,6 +28,9 @@
   let typed = $state('');
   let fault = $state('');
   let field: HTMLInputElement | undefined = $state();
+  const isApplication = ({ role }: { role: string }): number => Number(role === 'application');
+  /** People come first. */
+  const listed = $derived([...policy.roles].sort((one, other) => isApplication(one) - isApplication(other)));
   const unlisted = $derived(knownRoles.map(({ role }) => role).filter((role) => !faultOfRole(role, policy)));
 
   function hintOf(role: string): string {
@@ -52,8 +55,8 @@
     if (policy.roles.length < ROLES_MAX) add();
   }
 
-  function remove(place: number): void {
-    policy.roles.splice(place, 1);
+  function remove(role: string): void {
+    policy.roles = policy.roles.filter((one) => one.role !== role);
     field?.focus();
   }
 </script>
@@ -86,14 +89,14 @@
       <span></span>
       {#each RIGHTS as right (right)}<span>{words.names[right]}</span>{/each}
     </div>
-    {#each policy.roles as entry, place (entry.role)}
+    {#each listed as entry (entry.role)}
       {@render row({
         key: entry.role,
         name: roleName(entry.role),
         hint: hintOf(entry.role),
         rights: entry.rights,
         set: (rights) => (entry.rights = rights),
-        remove: () => remove(place),
+        remove: () => remove(entry.role),
       })}
     {/each}
     {@render row({

@@ -1,5 +1,7 @@
 // The changes that the administration page makes to a policy. Pure.
-import type { Policy, PolicyDetails, Right } from '@plenary/client';
+import type { MeetingDefaults, PermissionName, Policy, PolicyDetails, Right } from '@plenary/client';
+
+import { PERMISSIONS } from '../moderation/presets';
 
 export const PRESETS = ['open', 'school', 'confidential'] as const;
 export const PERIODS = ['meeting_days', 'occurrence_days', 'recording_days'] as const;
@@ -15,6 +17,7 @@ export const RIGHTS: readonly Right[] = [
   'stream',
   'search_users',
   'erase_self',
+  'rename_self',
 ];
 
 export type Preset = (typeof PRESETS)[number];
@@ -30,6 +33,26 @@ export function withRight(rights: readonly Right[], right: Right, isGranted: boo
 /** A preset, with the parts of a policy that no preset decides. */
 export function withPreset({ domains, retention }: Policy, preset: Policy): Policy {
   return structuredClone({ ...preset, domains: [...domains], retention: { ...retention } });
+}
+
+/** Responses have these permissions only while they are denied. */
+const OPTIONAL: readonly PermissionName[] = ['camera', 'join_unmuted', 'see_attendees'];
+
+/** Sets the attendee permissions. Like `withLimit`, it omits what the server omits, since `isSame` compares fields. */
+export function withDenied(defaults: MeetingDefaults, denied: readonly PermissionName[]): MeetingDefaults {
+  const listed = PERMISSIONS.filter((name) => denied.includes(name) || !OPTIONAL.includes(name));
+  const permissions = Object.fromEntries(listed.map((name) => [name, !denied.includes(name)]));
+  return withField(defaults, 'attendee_permissions', denied.length === 0 ? null : permissions);
+}
+
+export function withLimit(defaults: MeetingDefaults, limit: number | null): MeetingDefaults {
+  return withField(defaults, 'max_participants', limit);
+}
+
+/** `null` removes the field. */
+function withField(defaults: MeetingDefaults, name: keyof MeetingDefaults, value: unknown): MeetingDefaults {
+  const fields = Object.entries({ ...defaults, [name]: value }).filter(([, one]) => one !== null);
+  return Object.fromEntries(fields) as unknown as MeetingDefaults;
 }
 
 /** The same text for equal values, whatever the order of their fields and lists. */

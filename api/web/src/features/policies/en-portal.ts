@@ -44,6 +44,7 @@ export const policiesText = translated('policies', {
       encrypt: 'Encrypt end to end',
       search_users: 'Search for users',
       erase_self: 'Erase their own data',
+      rename_self: 'Change their own name',
     },
     users: (count: number) => counted(count, 'user'),
     application: 'LiveKit keys, and API keys without a role',
@@ -65,6 +66,8 @@ export const policiesText = translated('policies', {
   meetings: {
     title: 'Meeting defaults',
     description: 'New meetings start with these settings. If you lock one, hosts can only make it stricter.',
+    /** The placeholder of the participant limit, while the policy has none. */
+    limitByKind: 'Depends on the type of meeting',
     lock: 'Lock',
     lockOf: (setting: string) => `Lock: ${setting}`,
     settings: {

@@ -2,7 +2,7 @@ import type { Policy } from '@plenary/client';
 import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it } from 'vitest';
 
-import { click, clickRole, fill, hasFocus, isGone, press, shows, showsAlert, textsOf } from '../../testing/page';
+import { click, clickRole, fill, hasFocus, isGone, press, shows, showsAlert, textsOf, user } from '../../testing/page';
 import { detailsOf, OPEN, ownPolicy, SCHOOL } from '../../testing/policies';
 import { server, signedIn } from '../../testing/server';
 import Policies from './Policies.svelte';
@@ -104,4 +104,34 @@ it('asks only administrators without a policy for a preset, until they postpone 
   await click('postpone-preset');
   render(PresetPrompt, { me: signedIn().me });
   expect(textsOf('preset-prompt')).toEqual([]);
+});
+
+it('saves attendee permissions and the limit, with their locks', async () => {
+  await open(SCHOOL);
+  await click('default-permit-rename', 'lock-attendee_permissions.rename', 'default-permit-join_unmuted');
+  await fill({ 'default-max_participants': '300' });
+  await click('lock-max_participants', 'lock-guests_allowed', 'save-policy');
+  expect(await server.received(SAVE)).toMatchObject({
+    meeting_defaults: {
+      attendee_permissions: { chat: true, rename: false, join_unmuted: false },
+      max_participants: 300,
+    },
+    locked: ['guests_allowed', 'private_chat', 'max_participants', 'attendee_permissions.rename'],
+  });
+});
+
+it('recognises the preset again when changes of permissions and limit are undone', async () => {
+  await open(SCHOOL);
+  await click('default-permit-camera');
+  await fill({ 'default-max_participants': '300' });
+  expect(isChecked('preset-school')).toBe(false);
+  await click('default-permit-camera');
+  await user.clear(screen.getByTestId('default-max_participants'));
+  expect(isChecked('preset-school')).toBe(true);
+});
+
+it('lists applications after the roles of people', async () => {
+  await open({ ...SCHOOL, roles: [{ role: 'application', rights: [] }, ...SCHOOL.roles] });
+  const rows = screen.getAllByTestId(/^rights-/u).map(({ dataset }) => dataset['testid']);
+  expect(rows.slice(0, 3)).toEqual(['rights-student', 'rights-teacher', 'rights-application']);
 });

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The user's name, language and time zone.
-  import { updateProfile } from '@plenary/client';
+  import { hasRight, updateProfile } from '@plenary/client';
   import { untrack } from 'svelte';
 
   import Card from '../../portal/Card.svelte';
@@ -16,6 +16,7 @@
   let { session }: { session: Session } = $props();
 
   const { api, me } = untrack(() => session);
+  const mayRename = me.has_password && hasRight(me.policy, 'rename_self');
   const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const zones = zoneChoices(me.timezone ?? 'UTC');
   const shownLanguage = chosenLanguage(me.language ?? '');
@@ -28,7 +29,7 @@
   history.replaceState(null, '');
 
   async function save(): Promise<void> {
-    const change = { ...(me.has_password && { name }), language: language || null, timezone: timezone || null };
+    const change = { ...(mayRename && { name }), language: language || null, timezone: timezone || null };
     const saved = await updateProfile(api, change);
     rememberUser(saved);
     savePrefs({ chosenLanguage: language });
@@ -55,7 +56,7 @@
           autocomplete="name"
           required
           maxlength="100"
-          readonly={!me.has_password}
+          readonly={!mayRename}
           data-testid="profile-name"
         />
       </label>

@@ -1,7 +1,8 @@
-import { render } from '@testing-library/svelte/pure';
+import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it } from 'vitest';
 
 import { click, fill, shows, valueOf } from '../../testing/page';
+import { ownPolicy } from '../../testing/policies';
 import { server, signedIn } from '../../testing/server';
 import ChangePassword from './ChangePassword.svelte';
 import Profile from './Profile.svelte';
@@ -27,4 +28,13 @@ it('changes the password and clears the fields', async () => {
   });
   await shows('password-changed', 'Password changed');
   expect([await valueOf('current-password'), await valueOf('new-password')]).toEqual(['', '']);
+});
+
+it('keeps the name of someone who may not change it', async () => {
+  const session = signedIn({ policy: ownPolicy({ rights: [] }) });
+  server.respond('PATCH /api/me', session.me);
+  render(Profile, { session });
+  expect(screen.getByTestId<HTMLInputElement>('profile-name').readOnly).toBe(true);
+  await click('save-profile');
+  expect(await server.received('PATCH /api/me')).toEqual({ language: null, timezone: null });
 });

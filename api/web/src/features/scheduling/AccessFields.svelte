@@ -4,10 +4,13 @@
 
   import Card from '../../portal/Card.svelte';
   import Switch from '../../ui/Switch.svelte';
+  import { everyoneText } from '../moderation/en';
+  import { policiesText } from '../policies/en-portal';
   import LimitedSelect from '../policies/LimitedSelect.svelte';
   import { permits } from '../policies/settings';
   import { schedulingText } from './en-portal';
   import type { Form } from './form';
+  import { ceilingOf } from './kinds';
 
   let {
     form = $bindable(),
@@ -45,6 +48,24 @@
       options={waitingRooms}
       testid="schedule-waiting-room"
     />
+    <div class="field">
+      <label class="field">
+        <span>{everyoneText.limit}</span>
+        <input
+          type="number"
+          required
+          min="1"
+          max={ceilingOf(policy, form.e2ee)}
+          aria-describedby="{id}-limit"
+          data-testid="schedule-limit"
+          bind:value={form.limit}
+        />
+      </label>
+      <p class="quiet" id="{id}-limit">
+        {everyoneText.limitHint}
+        {policy?.locked.includes('max_participants') ? policiesText.limited : ''}
+      </p>
+    </div>
   </div>
   <div class="field">
     <label class="field">

@@ -11,7 +11,11 @@
 
   let { form = $bindable(), policy }: { form: Form; policy: OwnPolicy | undefined } = $props();
 
+  /** Turning these off also affects hosts. The attendee permissions replace them, unless a meeting has them off. */
+  const REPLACED = ['audio_enabled', 'video_enabled', 'screen_sharing_enabled'];
+
   const words = schedulingText.features;
+  const offered = FEATURES.filter((name) => !REPLACED.includes(name) || !form.features[name]);
   const recordings = $derived(
     (['allowed', 'automatic', 'off'] as const).map((value) => ({
       value,
@@ -61,7 +65,7 @@
     {/if}
   </div>
   <div class="switches">
-    {#each FEATURES as name (name)}
+    {#each offered as name (name)}
       <Switch
         label={words.names[name]}
         on={form.features[name]}

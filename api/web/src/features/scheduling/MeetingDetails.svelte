@@ -14,6 +14,8 @@
   import Icon from '../../ui/Icon.svelte';
   import SecretCard from '../encryption/SecretCard.svelte';
   import PasswordLink from '../meetings/PasswordLink.svelte';
+  import { deniedIn, kindOf } from '../moderation/presets';
+  import SlidesCard from '../slides/SlidesCard.svelte';
   import AddToCalendar from './AddToCalendar.svelte';
   import CancelMeeting from './CancelMeeting.svelte';
   import { schedulingText } from './en-portal';
@@ -27,7 +29,7 @@
 
   let { api, details, sendsMail }: { api: Api; details: Details; sendsMail: boolean } = $props();
 
-  const { details: words, access, features, inZone } = schedulingText;
+  const { details: words, access, features, kinds, inZone } = schedulingText;
   const meeting = $derived(details.meeting);
   // svelte-ignore state_referenced_locally
   const saved = takeSaved(details.meeting.id);
@@ -51,6 +53,7 @@
       : [meeting.meeting_start_time, meeting.meeting_end_time];
     return inZone(range(start, end), zoneName(zone()));
   });
+  const kind = $derived(kinds[kindOf(deniedIn(meeting.attendee_permissions))].name);
   const organizer = $derived(details.list.organizer.name);
   const requests = new Requests(schedulingError);
 
@@ -86,7 +89,7 @@
   {#if meeting.started_at !== null}
     <a class="button small" class:plain={!hasEnded} href="{path}/recap" data-testid="details-recap">{words.recap}</a>
   {/if}
-  {#if details.canEdit && hasEnded}
+  {#if details.canEdit && hasEnded && !meeting.is_personal}
     <button
       type="button"
       class="button plain small"
@@ -143,6 +146,7 @@
           {:else}
             {@render fact(access.password, meeting.has_password ? access.passwordSet : access.noPassword)}
           {/if}
+          {@render fact(kinds.title, kinds.summary(kind, meeting.max_participants), 'details-kind')}
           {@render fact(access.who, meeting.guests_allowed ? access.anyone : access.signedIn)}
           {@render fact(access.waitingRoom, access.waitingRooms[waitingRoomOf(meeting)])}
           {@render fact(features.recording, features.recordings[meeting.e2ee ? 'off' : recordingOf(meeting)])}
@@ -167,6 +171,9 @@
     </Card>
     {#if meeting.e2ee && !hasEnded}
       <SecretCard meeting={meeting.id} code={meeting.code ?? undefined} isHost={details.canEdit} bind:secret />{/if}
+    {#if details.canEdit && !hasEnded && meeting.features.whiteboard_enabled}
+      <SlidesCard {api} meeting={meeting.id} />
+    {/if}
     {#if meeting.recurrence}<Occurrences {details} {sendsMail} recurrence={meeting.recurrence} />{/if}
   </div>
   <Invitees

@@ -8,13 +8,17 @@
   import { zone } from '../../text/time';
   import EncryptionFields from '../encryption/EncryptionFields.svelte';
   import { newChoice, secretOf } from '../encryption/new-secret';
+  import { kindOf } from '../moderation/presets';
   import AccessFields from './AccessFields.svelte';
+  import AttendeeFields from './AttendeeFields.svelte';
   import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
   import FeatureFields from './FeatureFields.svelte';
   import { changesOf, type Form, formOf, newcomers, newForm, planOf } from './form';
   import InviteeFields from './InviteeFields.svelte';
   import { noteSaved } from './just-saved';
+  import KindFields from './KindFields.svelte';
+  import { withEncryption } from './kinds';
   import TimeFields from './TimeFields.svelte';
 
   interface Props {
@@ -110,6 +114,7 @@
           {@attach (input) => (meeting ? undefined : input.focus())}
         />
       </label>
+      <KindFields bind:form {policy} />
       <TimeFields bind:form {meeting} />
       <label class="field">
         <span>{words.description}</span>
@@ -142,9 +147,10 @@
   {/if}
   <div class="options stack">
     <AccessFields bind:form {policy} hasPassword={meeting?.has_password ?? false} />
-    {#if initial.e2ee || hasRight(policy, 'encrypt')}
+    <AttendeeFields bind:form {policy} />
+    {#if (initial.e2ee || hasRight(policy, 'encrypt')) && kindOf(form.denied) !== 'webinar'}
       <EncryptionFields
-        bind:isOn={form.e2ee}
+        bind:isOn={() => form.e2ee, (on) => Object.assign(form, withEncryption(form, on, policy))}
         bind:choice={secretChoice}
         wasOn={initial.e2ee}
         isLive={meeting?.status === 'live' || meeting?.status === 'paused'}

@@ -95,6 +95,14 @@ export const schedulingText = translated('scheduling', {
     details: 'Show the meeting',
     notInvited: (reason: string) => `The meeting is saved, but no invitations were sent. ${reason}`,
   },
+  kinds: {
+    title: 'Type',
+    meeting: { name: 'Meeting', hint: 'Everyone can talk and share.' },
+    lecture: { name: 'Lecture', hint: 'Attendees are muted, and raise a hand to speak.' },
+    webinar: { name: 'Webinar', hint: 'Attendees watch and ask questions. They don’t see each other.' },
+    notEncrypted: 'Not available with end-to-end encryption.',
+    summary: (kind: string, limit: number) => `${kind} · up to ${people(limit)}`,
+  },
   repeat: {
     label: 'Repeat',
     none: 'Does not repeat',

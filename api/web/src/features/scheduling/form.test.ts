@@ -88,3 +88,12 @@ it('lists cancelled occurrences between the others, and marks moved ones', () =>
   const rows = rowsOf([2, 5].map(day).map(at), recurrence, true, Date.parse(day(2)));
   expect(rows).toMatchObject([{ id: day(2) }, { id: day(3), isCancelled: true }, { id: day(5), movedFrom: day(4) }]);
 });
+
+it('saves only the permissions that the user has changed', () => {
+  const lecture = { ...MEETING, attendee_permissions: { unmute: false, chat: true }, max_participants: 500 };
+  const before = formOf(lecture as PlannedMeeting, [], 'UTC');
+  expect(before).toMatchObject({ denied: ['unmute'], limit: 500 });
+  expect(changesOf({ ...before, denied: ['unmute', 'camera'] }, before)).toEqual({
+    attendee_permissions: { camera: false },
+  });
+});

@@ -1,8 +1,10 @@
 // The values of the scheduling form, and their conversion from and to the fields of a meeting.
-import type { Invitee, MeetingDefaults, MeetingPlan, PlannedMeeting, Recipient } from '@plenary/client';
+import type { Invitee, MeetingDefaults, MeetingPlan, PermissionName, PlannedMeeting, Recipient } from '@plenary/client';
 
 import { instantOf, isComplete, wallClock } from '../../portal/wall-clock';
 import { knownZone } from '../../text/time';
+import { deniedIn, PERMISSIONS } from '../moderation/presets';
+import { defaultsOf } from './kinds';
 import { type Repeat, repeatOf, ruleOf, type Start } from './repeat';
 
 export const FEATURES = [
@@ -34,6 +36,10 @@ export interface Form {
   removesPassword: boolean;
   allowsGuests: boolean;
   waitingRoom: WaitingRoom;
+  /** The participant limit; `null` while its field is empty. */
+  limit: number | null;
+  /** The permissions that attendees lack. */
+  denied: PermissionName[];
   e2ee: boolean;
   recording: Recording;
   privateChat: MeetingDefaults['private_chat'];
@@ -72,6 +78,7 @@ export function newForm(now: Date, zone: string, defaults = OPEN): Form {
     removesPassword: false,
     allowsGuests: defaults.guests_allowed,
     waitingRoom: defaults.waiting_room_enabled || defaults.guests_allowed ? 'uninvited' : 'off',
+    ...defaultsOf(defaults),
     e2ee: false,
     recording: defaults.recording_enabled ? 'allowed' : 'off',
     privateChat: defaults.private_chat,
@@ -124,6 +131,8 @@ export function formOf(meeting: PlannedMeeting, people: Invitee[], readersZone: 
     removesPassword: false,
     allowsGuests: meeting.guests_allowed,
     waitingRoom: waitingRoomOf(meeting),
+    limit: meeting.max_participants,
+    denied: deniedIn(meeting.attendee_permissions),
     e2ee: meeting.e2ee,
     recording: recordingOf(meeting),
     privateChat: meeting.private_chat ?? OPEN.private_chat,
@@ -159,6 +168,8 @@ export function planOf(form: Form): MeetingPlan & { meeting_name: string } {
     guests_allowed: form.allowsGuests,
     waiting_room_enabled: form.waitingRoom !== 'off',
     require_host_approval: form.waitingRoom === 'everyone',
+    ...(form.limit !== null && { max_participants: form.limit }),
+    attendee_permissions: Object.fromEntries(PERMISSIONS.map((name) => [name, !form.denied.includes(name)])),
     e2ee: form.e2ee,
     private_chat: form.privateChat,
     chat_history: form.chatHistory,
@@ -172,9 +183,18 @@ export function planOf(form: Form): MeetingPlan & { meeting_name: string } {
 
 /** Only the fields that the user has changed, so that saving never rewrites what the form shows approximately. */
 export function changesOf(form: Form, before: Form): MeetingPlan {
-  const old: Record<string, unknown> = { ...planOf(before) };
+  const old = planOf(before);
+  const changes = changedFields(planOf(form), old);
+  // Saving must not undo what a host has changed in the call meanwhile.
+  if (changes.attendee_permissions)
+    changes.attendee_permissions = changedFields(changes.attendee_permissions, old.attendee_permissions);
+  return changes;
+}
+
+function changedFields<Fields extends object>(fields: Fields, before: Fields | undefined): Partial<Fields> {
+  const old: Record<string, unknown> = { ...before };
   const isChanged = ([name, value]: [string, unknown]): boolean => JSON.stringify(value) !== JSON.stringify(old[name]);
-  return Object.fromEntries(Object.entries(planOf(form)).filter(isChanged));
+  return Object.fromEntries(Object.entries(fields).filter(isChanged)) as Partial<Fields>;
 }
 
 export function isSamePerson(one: Pick<Invitee, 'id' | 'email'>, other: Pick<Invitee, 'id' | 'email'>): boolean {

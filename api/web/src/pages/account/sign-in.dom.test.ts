@@ -75,6 +75,13 @@ it('creates an account with the address of an invitation', async () => {
   await opens('/');
 });
 
+it('shows the name of an invitation as fixed if the policy says so', async () => {
+  server.respond('POST /api/auth/invitation', { name: 'Ada Lovelace', keeps_name: true });
+  render(Login, { invitation: 'secret' });
+  await server.received('POST /api/auth/invitation');
+  expect((await screen.findByDisplayValue<HTMLInputElement>('Ada Lovelace')).readOnly).toBe(true);
+});
+
 it('says why an invitation is not valid', async () => {
   server.refuse('POST /api/auth/accept', 404, { code: 'INVITATION_NOT_FOUND', message: 'it has expired' });
   render(Login, { invitation: 'secret' });

@@ -1,0 +1,42 @@
+<script lang="ts">
+  // The switches of the attendee permissions, which are the same in a policy, in the form and in a call.
+  import type { PermissionName } from '@plenary/client';
+  import type { Snippet } from 'svelte';
+
+  import Switch from '../../ui/Switch.svelte';
+  import { everyoneText, permissionsText } from './en';
+
+  interface Props {
+    names: readonly PermissionName[];
+    denied: readonly PermissionName[];
+    /** The settings that a policy has locked. */
+    locked?: readonly string[] | undefined;
+    hints?: Partial<Record<PermissionName, string>>;
+    /** Followed by the permission's name. */
+    testid?: string;
+    /** Returns whether the change succeeded. */
+    onchange: (permission: PermissionName, isGranted: boolean) => Promise<boolean>;
+    /** Rendered after each switch. */
+    after?: Snippet<[PermissionName]>;
+  }
+
+  let { names, denied, locked = [], hints = {}, testid = 'permit', onchange, after }: Props = $props();
+</script>
+
+{#each names as name (name)}
+  {@const isDenied = denied.includes(name)}
+  {@const isLocked = isDenied && locked.includes(`attendee_permissions.${name}`)}
+  {@const hint = isLocked ? everyoneText.lockedByPolicy : hints[name]}
+  <!-- People know this permission by its opposite: "Mute people when they join". -->
+  {@const isInverted = name === 'join_unmuted'}
+  {@const isImplied = isInverted && denied.includes('unmute')}
+  <Switch
+    label={permissionsText.names[name]}
+    {...hint === undefined ? {} : { hint }}
+    on={isImplied || isDenied === isInverted}
+    isFixed={isLocked || isImplied}
+    testid="{testid}-{name}"
+    onchange={(on) => onchange(name, on !== isInverted)}
+  />
+  {@render after?.(name)}
+{/each}
